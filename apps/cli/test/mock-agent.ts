@@ -54,6 +54,7 @@ export class MockAgent {
     const body = await buffer(request)
     const [, , route, id] = (request.url ?? '').split(/[/?]/)
     if (route === 'blocks') return { digest: digestOf(body) }
+    if (route === 'shared') return { digest: digestOf(body), bytes: body.byteLength }
     if (route === 'programs') return { module: digestOf(body), kind: 'program' }
     if (route === 'invitations') return this.#invitations()
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()))
@@ -100,6 +101,7 @@ export class MockAgent {
         type: 'accepted',
         index,
         trap,
+        cpuTimeMs: 1500,
         digest: digestOf(output),
         output: Buffer.from(output).toString('base64'),
       }

@@ -14,7 +14,7 @@ import { basename, join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { afterAll, expect, it, vi } from 'vitest'
-import { commonFiles, findInputs, inputEncoder } from '../src/commands/run/inputs.ts'
+import { findInputs } from '../src/commands/run/inputs.ts'
 import { printNote } from '../src/terminal/output.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
@@ -47,7 +47,6 @@ it('CMP-9 skips hidden files, and earlier results beside their inputs', async ()
 
 it('CMP-9 explains why there are no inputs', async () => {
   const empty = join(directory, 'empty')
-  await expect(findInputs({ each: [empty] })).rejects.toThrow(/is a folder: name it with --input-dir/)
   await expect(findInputs({ inputDir: [directory, empty] })).rejects.toThrow(/has no file in it/)
   await expect(findInputs({ each: [join(empty, '*.csv')] })).rejects.toThrow(/no file matches .*\*\.csv/)
 })
@@ -104,23 +103,4 @@ it.skipIf(process.platform === 'win32')('CMP-9 reads a named pipe once, and keep
   spawn('sh', ['-c', 'printf piped > "$0"', pipe])
   const [input] = await findInputs({ each: [pipe] })
   expect([input?.read(), input?.read()].map(String)).toEqual(['piped', 'piped'])
-})
-
-it('CMP-9 expands patterns in --files', async () => {
-  const files = await commonFiles({ files: [join(directory, '?.csv')] })
-  expect(files.map(({ path }) => path)).toEqual(['a.csv', 'b.csv'])
-})
-
-it.each([
-  ['{}', "--in=Main$$1$&$'.txt\0@@\0"],
-  ['@@', "--in={}\0Main$$1$&$'.txt\0"],
-])('CMP-9 replaces only the placeholder %s, with the unchanged name', async (placeholder, args) => {
-  const encode = await inputEncoder('program', {
-    program: 'p',
-    args: ['--in={}', '@@'],
-    placeholder,
-    files: [],
-  })
-  const input = encode({ path: "/in/Main$$1$&$'.txt", read: () => new Uint8Array() })
-  expect(Buffer.from(input).toString()).toContain(args)
 })

@@ -22,7 +22,7 @@ export async function expandInputs(
 ): Promise<string[]> {
   const files: string[] = []
   for (const name of names) {
-    for (const path of statOf(name) === undefined ? expandPattern(name) : [name]) {
+    for (const path of statOf(name) === undefined && name !== '/dev/stdin' ? expandPattern(name) : [name]) {
       // A broken link stays in the list: reading it reports that its data is missing.
       if (statOf(path)?.isDirectory() === true) onFolder(path)
       else files.push(path)

@@ -30,6 +30,11 @@ export interface Input {
   readonly content: Uint8Array | (() => AsyncIterable<Uint8Array>)
 }
 
+/** An input that is in memory. */
+export function inputOf(content: Uint8Array): Input {
+  return { digest: digestOf(content), length: content.byteLength, content }
+}
+
 /**
  * Reads all files, one at a time, before anything is sent.
  * @throws AskeeError `cli/usage` naming the file that cannot be an input, and why
@@ -82,7 +87,7 @@ export function assertInputSize(path: string, bytes: number): void {
 function readWhole(path: string): Input {
   const content = readFileSync(path)
   assertInputSize(path, content.byteLength)
-  return { digest: digestOf(content), length: content.byteLength, content }
+  return inputOf(content)
 }
 
 async function readStreaming(path: string): Promise<Input> {

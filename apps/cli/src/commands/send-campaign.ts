@@ -1,10 +1,11 @@
 import type { ControlClient, SubmitRequest } from '@askee/client'
 import { errorText } from '@askee/core'
-import type { ExecutionLimits } from '@askee/sandbox'
+import type { ExecutionLimits, SharedData } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
 import { count } from '../terminal/count.ts'
 import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
 import { printNote } from '../terminal/output.ts'
+import { withProgress } from '../terminal/progress-line.ts'
 import { assuranceOf, type CampaignOptions } from './campaign-options.ts'
 import { ALONG_BYTES, type Input, sendInputs } from './inputs.ts'
 import type { InvitedWork } from './invited-work.ts'
@@ -24,6 +25,8 @@ const BASELINE: Allowance = { memoryBytes: FIXED_ALLOWANCE.memoryBytes, timeMs: 
 export interface CampaignPlan {
   readonly task: PreparedTask
   readonly checker?: Uint8Array | undefined
+  /** The image of the files that all tasks share. */
+  readonly shared?: SharedData | undefined
   readonly work: InvitedWork
   readonly limits: ExecutionLimits
   /** Whether volunteers who allow less than `limits` get the tasks that fit. */
@@ -47,16 +50,26 @@ export function limitsFor(
   return { ...limits, memoryBytes: Math.min(limits.memoryBytes, declared) }
 }
 
-/** Uploads the module, the checker and the inputs, and submits the campaign. @returns its id */
+/** What {@link sendCampaign} needs of a plan. */
+export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
+  readonly task: Pick<PreparedTask, 'module'>
+}
+
+/** Uploads the module, the checker, the shared files and the inputs, and submits the campaign. @returns its id */
 export async function sendCampaign(
   client: ControlClient,
-  plan: CampaignPlan,
+  plan: CampaignDraft,
   inputs: readonly Input[],
 ): Promise<string> {
   const listed = await sendInputs(client, inputs)
   const module = await client.putBlock(plan.task.module)
   const check = plan.checker && (await client.putBlock(plan.checker))
-  const request = { ...requestOf(module, listed, plan), ...(check !== undefined && { check }) }
+  const shared = plan.shared && (await sendShared(client, plan.shared))
+  const request = {
+    ...requestOf(module, listed, plan),
+    ...(check !== undefined && { check }),
+    ...(shared && { shared }),
+  }
   try {
     return (await client.submit(request)).id
   } catch (error) {
@@ -64,6 +77,15 @@ export async function sendCampaign(
     if (!/body is too large/i.test(errorText(error))) throw error
     return (await client.submit({ ...request, inputs: await sendInputs(client, inputs, ALONG_BYTES) })).id
   }
+}
+
+function sendShared(client: ControlClient, image: SharedData): ReturnType<ControlClient['putShared']> {
+  const total = Math.ceil(image.size / MIB)
+  return withProgress((progress) =>
+    client.putShared(image, (bytes) =>
+      progress.update(() => `${Math.floor(bytes / MIB)} of ${total} MiB of shared files stored`),
+    ),
+  )
 }
 
 /** The request for a campaign. Optional fields are sent only when they are needed, because older agents refuse them. */

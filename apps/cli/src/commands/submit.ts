@@ -1,4 +1,3 @@
-import { digestOf } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
@@ -6,7 +5,7 @@ import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { type CampaignOptions, campaignOptions } from './campaign-options.ts'
 import { expandInputs } from './input-files.ts'
-import { type Input, readInputs } from './inputs.ts'
+import { type Input, inputOf, readInputs } from './inputs.ts'
 import { assertInvited, invitedWork } from './invited-work.ts'
 import { limitsOf } from './limits.ts'
 import { controlClient } from './options.ts'
@@ -22,8 +21,6 @@ import {
 } from './send-campaign.ts'
 import { readTask } from './task-module.ts'
 import { shortId } from './waiting.ts'
-
-const EMPTY_INPUT: Input = { digest: digestOf(new Uint8Array()), length: 0, content: new Uint8Array() }
 
 interface SubmitOptions extends CampaignOptions {
   input?: string[]
@@ -63,7 +60,8 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   const task = await readTask(file, { memoryBytes: given.memoryBytes, stack })
   const limits = limitsFor(task.admission, given)
   assertInvited(work, limits)
-  const inputs = options.input === undefined ? [EMPTY_INPUT] : await readNamedInputs(options.input)
+  const inputs =
+    options.input === undefined ? [inputOf(new Uint8Array())] : await readNamedInputs(options.input)
   const folder = options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir)
   const plan = { task, checker: await readChecker(options), work, limits, areCeilings: false, options }
 

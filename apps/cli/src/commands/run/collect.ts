@@ -1,12 +1,11 @@
 import { buffer } from 'node:stream/consumers'
-import type { ControlClient, ResultView } from '@askee/client'
+import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
+import { type AcceptedResult, collectCampaign, type Output } from '../collect-campaign.ts'
 import type { RunOptions } from './options.ts'
 import { type Ending, endingOf, failureOf, unlessAccepted, writeEnding } from './outputs.ts'
 import type { RunRecord } from './record.ts'
-
-type Accepted = ResultView & { type: 'accepted' }
 
 /** How runtimes report a failed allocation before they exit. */
 const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
@@ -44,29 +43,26 @@ export class Collector {
       const entry = this.#record.entries.get(name)
       return entry?.campaign === campaign && entry.failure === undefined ? entry : undefined
     }
-    for await (const result of client.results(campaign)) {
-      if (result.type !== 'accepted') continue
+    await collectCampaign(client, campaign, async (result, pieces) => {
       const name = names.get(result.index)
-      if (name === undefined || awaitedEntry(name) === undefined) continue
-      const ending = await this.#decode(client, campaign, result)
+      if (name === undefined || awaitedEntry(name) === undefined) return
+      const ending = await this.#decode(result, pieces)
       // Another command may have given the name to another task meanwhile.
       this.#record.refresh()
       const entry = awaitedEntry(name)
-      if (entry === undefined) continue
+      if (entry === undefined) return
+      const { cpuTimeMs } = result
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
-      if (failure === 'out-of-fuel') this.outOfFuelAfter ??= result.cpuTimeMs
+      if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
       const output = typeof ending === 'string' ? undefined : ending.output
       const written = output && { stdout: digestOf(output.stdout), hasFiles: output.files.length > 0 }
-      this.#record.save([[name, { ...entry, failure, written }]])
-    }
+      this.#record.save([[name, { ...entry, failure, cpuTimeMs, written }]])
+    })
   }
 
   /** @returns the ending, or why the output is malformed */
-  async #decode(client: ControlClient, campaign: string, result: Accepted): Promise<Ending | string> {
-    const output =
-      result.output === null
-        ? await buffer(await client.output(campaign, result.digest))
-        : Buffer.from(result.output, 'base64')
+  async #decode(result: AcceptedResult, pieces: Output): Promise<Ending | string> {
+    const output = await buffer(pieces)
     try {
       return await endingOf(this.#kind, { output, trap: result.trap })
     } catch (error) {

@@ -1,19 +1,26 @@
+import { basename } from 'node:path'
 import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { errorText } from '@askee/core'
-import { Command, InvalidArgumentError } from 'commander'
+import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
 import { asTyped } from '../../terminal/hints.ts'
 import { printable, printNote } from '../../terminal/output.ts'
 import { assuranceOf, campaignOptions } from '../campaign-options.ts'
 import { readModule } from '../files.ts'
+import { SMALL_BYTES } from '../inputs.ts'
 import { assertInvited, type InvitedWork, invitedWork } from '../invited-work.ts'
 import { type Allowance, FIXED_ALLOWANCE, FIXED_DEFAULTS, limitsOf, MAX_MEMORY_MB, MIB } from '../limits.ts'
 import { controlClient, executorOption, repeated } from '../options.ts'
 import { limitsFor, readChecker } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
-import { commonFiles, findInputs, type Invocation } from './inputs.ts'
+import { CommonFiles, INLINE_FILE_BYTES } from './common-files.ts'
+import { listTasks } from './dry-run.ts'
+import { Invocation, parseVariable } from './invocation.ts'
+import { findJobs, isParameterTheInput, type Job } from './jobs.ts'
 import { type RunPlan, runOnMesh } from './mesh.ts'
 import type { RunOptions } from './options.ts'
+import { parseSweep } from './sweep.ts'
+import { DEFAULT_PLACEHOLDER } from './template.ts'
 
 const HOUR_MS = 3_600_000
 /** What a new invitation asks for. */
@@ -31,19 +38,40 @@ export function runCommand(): Command {
     .argument('<program>', 'a program compiled for WASI, for example by clang, rustc or go')
     .argument(
       '[arguments...]',
-      'arguments for the program, after --; {} stands for the input file; without {} the input is standard input',
+      'arguments for the program, after --; {} stands for the input file, {NAME} for a parameter, and {.} {/} {//} {/.} {#} are as in GNU parallel; without {} the input is standard input',
     )
-    .option('--each <file...>', 'one task per file; quoted patterns like "data/*.csv" work too')
+    .option(
+      '--each <file...>',
+      'one task per file, or per folder; quoted patterns like "data/*.csv" work too',
+    )
     .option(
       '--input-dir <directory>',
       'one task for each file in it, except hidden ones; can be repeated',
       repeated,
     )
-    .option('--files <file...>', 'small files that every task finds in its folder: scripts, parameters')
-    .option('--output-dir <directory>', 'writes NAME.out for each input as its result is accepted')
-    .option('--placeholder <text>', 'the text in the arguments that stands for the input file', '{}')
+    .option('--params <file>', 'a CSV table: one task per row; a cell that names a file brings it along')
+    .option(
+      '--sweep <name=values>',
+      'one task per value, as in seed=1..1000 or rate=0.1,0.2; can be repeated',
+      parseSweep,
+    )
+    .option('--decimal-comma', 'pass a cell such as 0,5 as 0.5')
+    .option('--no-decimal-comma', 'pass such a cell as it is')
+    .option('--env <name=value>', 'set an environment variable; can be repeated', parseVariable)
+    .option('--files <file...>', 'files and folders that every task can read; sent to each volunteer once')
+    .option(
+      '--output-dir <directory>',
+      'writes NAME.out for each input as its result is accepted, and results.csv if there are parameters',
+    )
+    .option(
+      '--placeholder <text>',
+      'the text in the arguments that stands for the input file',
+      DEFAULT_PLACEHOLDER,
+    )
     .option('--ok-exit <list>', 'exit codes besides 0 that count as success, such as 10,20', exitCodes)
     .option('--local', 'run the first input here, in the same sandbox, and send nothing')
+    .addOption(new Option('--all', 'with --local: run every input'))
+    .option('--dry-run', 'list the commands of the tasks, and run none')
     .addOption(executorOption())
     .action(run)
   return campaignOptions(running, 'invitation')
@@ -62,20 +90,44 @@ async function run(program: string, args: readonly string[], options: RunOptions
   // Node replaces the bytes of other encodings, so the program would get another argument.
   const damaged = args.find((word) => word.includes('\u{fffd}'))
   if (damaged !== undefined) throw usageError(`the argument ${printable(damaged)} is not in UTF-8`)
+  if (options.all === true && options.local !== true) throw usageError('--all needs --local')
+  const { env = {}, outputDir } = options
   const module = await readModule(program)
-  const files = await findInputs(options)
-  const invocation = { program, args, placeholder, files: await commonFiles(options) }
+  const { jobs, parameters } = await findJobs(options, [...args, ...Object.values(env)])
+  const common = await CommonFiles.find({
+    names: options.files ?? [],
+    outputDir,
+    // The many tasks of a sweep are sent fastest while their inputs fit into the request.
+    inlineBytes: parameters.length > 0 ? SMALL_BYTES / 2 : INLINE_FILE_BYTES,
+  })
+  const invocation = new Invocation({
+    start: [basename(program, '.wasm')],
+    args,
+    env,
+    placeholder,
+    parameters,
+    isParameterTheInput: isParameterTheInput(options, parameters),
+    common,
+  })
+  invocation.reportMissingFiles(jobs[0] as Job)
+  const shared = await common.image()
+  if (options.dryRun === true) return listTasks(invocation, jobs)
+  const isPlain =
+    args.length === 0 &&
+    [options.files, options.env].every((one) => one === undefined) &&
+    parameters.length === 0
+  const source = { path: program, module, isPlain, isShared: shared !== undefined }
   if (options.local === true) {
-    const { runFirst } = await import('./local.ts')
-    return runFirst(await prepare(module, invocation, options, USUAL_ALLOWANCE), invocation, files)
+    const { runLocally } = await import('./local.ts')
+    return runLocally({ ...(await prepare(source, options, USUAL_ALLOWANCE)), shared }, invocation, jobs)
   }
   const client = controlClient(options)
   const work = await invitedWork(client, options)
   const checker = await readChecker(options)
   const runWith = async (given: RunOptions, defaults: Allowance, areCeilings: boolean): Promise<void> => {
-    const prepared = await prepare(module, invocation, given, defaults)
+    const prepared = await prepare(source, given, defaults)
     assertInvited(work, prepared.limits)
-    await runOnMesh(client, { ...prepared, work, checker, areCeilings }, invocation, files)
+    await runOnMesh(client, { ...prepared, program, shared, work, checker, areCeilings }, invocation, jobs)
   }
   try {
     await runWith(options, await allowanceOf(work), true)
@@ -101,10 +153,18 @@ async function allowanceOf({ invited, kind }: InvitedWork): Promise<Allowance> {
   return { memoryBytes, timeMs: Math.min(invited.timeMs, KIND_DEADLINES[kind]) }
 }
 
+/** The module of a run. */
+interface Source {
+  readonly path: string
+  readonly module: Uint8Array
+  /** Whether the tasks get nothing but standard input. */
+  readonly isPlain: boolean
+  readonly isShared: boolean
+}
+
 /** Turns the program into a task, and completes its limits. */
 async function prepare(
-  module: Uint8Array,
-  { program, args }: Invocation,
+  { path: program, module, isPlain, isShared }: Source,
   options: RunOptions,
   defaults: Allowance,
 ): Promise<Pick<RunPlan, 'task' | 'limits' | 'options'>> {
@@ -113,7 +173,7 @@ async function prepare(
     options.outputKb ?? (options.assurance === 'adaptive' ? FIXED_DEFAULTS.outputKb : undefined)
   const limits = limitsOf({ ...options, outputKb }, defaults)
   const isChecked = assuranceOf(options) === 'checked'
-  const form = { input: isChecked ? 'plain' : 'described', stack: 'deep' } as const
+  const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
   let prepared = await prepareModule(program, module, { ...form, memoryBytes: limits.memoryBytes })
   if (
     prepared.kind === 'task' &&
@@ -127,12 +187,12 @@ async function prepare(
   }
   // A checker sees only the standard input and output.
   const task = isChecked ? { ...prepared, kind: 'task' as const } : prepared
-  if (task.kind === 'task' && (args.length > 0 || options.files !== undefined)) {
+  if (task.kind === 'task' && !isPlain) {
     const why =
       prepared.kind === 'task'
         ? `${program} is not a WASI program`
         : 'only standard input and output are checked'
-    throw usageError(`${why}: leave out arguments and --files`)
+    throw usageError(`${why}: leave out arguments and --files, --env, --params and --sweep`)
   }
   if (task.kind === 'task' && options.okExit !== undefined)
     throw usageError('--ok-exit needs a WASI program and no checker: other tasks report no exit code')

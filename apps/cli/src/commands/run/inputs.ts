@@ -1,17 +1,16 @@
-import { createHash } from 'node:crypto'
 import { existsSync, fstatSync, readFileSync, realpathSync, type Stats } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
-import type { PreparedTask, ProgramFile } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
 import { printable, printNote } from '../../terminal/output.ts'
-import { cannotRead, readNamedFile } from '../files.ts'
+import { cannotRead } from '../files.ts'
 import { entriesOf, expandInputs, statOf } from '../input-files.ts'
 import { assertInputSize, sizeOf } from '../inputs.ts'
 import { SUFFIXES } from './outputs.ts'
 import { type Entry, RunRecord } from './record.ts'
+import { isResultsTable } from './results-table.ts'
 
-/** Absent on Windows. */
+/** Names the standard input on every system, although Windows has no such file. */
 const STANDARD_INPUT = '/dev/stdin'
 const RESULT_PATH = new RegExp(
   String.raw`(?:${SUFFIXES.map((suffix) => `\\${suffix}`).join('|')})(?:[/\\].*)?$`,
@@ -22,7 +21,9 @@ const RESULT_PATH = new RegExp(
 export interface InputFile {
   /** Absolute. Null for the single task of a run that names no inputs. */
   readonly path: string | null
-  /** May be called again: a pipe's content is kept. */
+  /** Whether the task gets a whole folder. */
+  readonly isFolder?: boolean
+  /** Empty for a folder. May be called again: a pipe's content is kept. */
   readonly read: () => Uint8Array
 }
 
@@ -33,34 +34,9 @@ export interface InputOptions {
   readonly outputDir?: string
 }
 
-/** How each task's program is started. */
-export interface Invocation {
-  /** Path of the program. */
-  readonly program: string
-  readonly args: readonly string[]
-  /** The text in the arguments that stands for the input's file name. */
-  readonly placeholder: string
-  /** Placed in the folder of each task, beside its input. */
-  readonly files: readonly ProgramFile[]
-}
-
-/** The files of `--files`, by their base names. */
-export async function commonFiles({ files = [] }: InputOptions): Promise<ProgramFile[]> {
-  const found = new Map<string, ProgramFile>()
-  for (const path of new Set((await expandInputs(files)).map((one) => resolve(one)))) {
-    const name = basename(path)
-    if (found.has(name)) throw sameName(name)
-    found.set(name, { path: name, bytes: await readNamedFile(path) })
-  }
-  return [...found.values()]
-}
-
-function sameName(name: string): Error {
-  return usageError(`two files of one task are called ${printable(name)}: rename one`)
-}
-
 /**
- * The inputs that the command line names, each once, sorted by path. Folders among them are reported and skipped.
+ * The inputs that the command line names, each once, sorted by path. If `--each` names only folders, each is an
+ * input; folders beside files are reported and skipped.
  * @throws AskeeError `cli/usage` for a name, pattern or folder that gives no input
  */
 export async function findInputs({ each, inputDir, outputDir }: InputOptions): Promise<InputFile[]> {
@@ -72,19 +48,28 @@ export async function findInputs({ each, inputDir, outputDir }: InputOptions): P
     each === undefined
       ? (inputDir ?? []).flatMap((directory) => filesIn(directory, onFolder))
       : await expandInputs(each, onFolder)
-  if (found.length === 0) {
-    throw usageError(
-      `${printable(folders[0] ?? '')} is a folder: name it with --input-dir, or its files with --each`,
-    )
-  }
-  const named = new Set(found.map((path) => resolve(path)))
+  const named = new Set(
+    (found.length > 0 ? found : folders).map((path) => (path === STANDARD_INPUT ? path : resolve(path))),
+  )
   const output = outputDir === undefined ? undefined : realFolder(outputDir)
   const isResult = resultTest(named, output)
-  reportFolders(folders.filter((path) => realFolder(path) !== output && !isResult(resolve(path))))
+  const others = folders.filter((path) => realFolder(path) !== output && !isResult(resolve(path)))
+  if (found.length === 0) return folderInputs(others)
+  reportFolders(others)
   return [...named]
-    .filter((path) => !isResult(path))
+    .filter((path) => !isResult(path) && !isResultsTable(path))
     .sort()
     .map((path) => ({ path, read: readerOf(path) }))
+}
+
+function folderInputs(folders: readonly string[]): InputFile[] {
+  const [first] = folders
+  if (first === undefined) throw usageError('--each names only the output folder')
+  if (folders.length === 1)
+    printNote(`the folder ${printable(first)} is one task; --input-dir makes one task for each of its files`)
+  return [...new Set(folders.map((path) => resolve(path)))]
+    .sort()
+    .map((path) => ({ path, isFolder: true, read: () => new Uint8Array() }))
 }
 
 /**
@@ -117,7 +102,7 @@ function reportFolders(folders: readonly string[]): void {
   if (folders.length === 0) return
   const names = folders.slice(0, 10).map(printable).join(', ') + (folders.length > 10 ? ' …' : '')
   printNote(
-    `warning: skipped ${count(folders.length, 'folder')}: ${names}. Only files are inputs; --each 'FOLDER/**/*.*' takes the files below a folder.`,
+    `warning: skipped ${count(folders.length, 'folder')}: ${names}. Folders are tasks only where --each names no file; --each 'FOLDER/**/*.*' takes the files below a folder.`,
   )
 }
 
@@ -141,7 +126,7 @@ function filesIn(directory: string, onFolder: (path: string) => void): string[] 
 function standardInput(): InputFile {
   let found: Stats | undefined
   try {
-    found = existsSync(STANDARD_INPUT) ? fstatSync(0) : undefined
+    found = fstatSync(0)
   } catch {
     // Standard input is closed.
   }
@@ -155,50 +140,19 @@ function standardInput(): InputFile {
 }
 
 /** Synchronous, because it is several times faster for many small files. */
-function readerOf(path: string): () => Uint8Array {
+export function readerOf(path: string): () => Uint8Array {
   let piped: Uint8Array | undefined
   return () => {
     if (piped !== undefined) return piped
-    const isPipe = sizeOf(path) === null || path === STANDARD_INPUT
+    const isPipe = path === STANDARD_INPUT || sizeOf(path) === null
     let bytes: Uint8Array
     try {
-      bytes = readFileSync(path)
+      bytes = readFileSync(path === STANDARD_INPUT ? 0 : path)
     } catch (error) {
       throw cannotRead(path, error)
     }
     assertInputSize(path, bytes.byteLength)
     if (isPipe) piped = bytes
     return bytes
-  }
-}
-
-/**
- * Returns the function that builds a task's input. The file is the standard input, or, if the arguments have the
- * placeholder, a file in the program's folder. A module that is not a WASI program gets the file's bytes.
- */
-export async function inputEncoder(
-  kind: PreparedTask['kind'],
-  { program, args, placeholder, files: common }: Invocation,
-): Promise<(input: InputFile) => Uint8Array> {
-  if (kind === 'task') return ({ read }) => read()
-  const { describeInput } = await import('@askee/wasi')
-  const isNamed = args.some((word) => word.includes(placeholder))
-  const commonNames = new Set(common.map(({ path }) => path))
-  return ({ path, read }) => {
-    const bytes = read()
-    if (isNamed && path === null && bytes.byteLength === 0) {
-      throw usageError(
-        `${placeholder} stands for an input: name them with --each or --input-dir. To pass it on as text, choose another --placeholder`,
-      )
-    }
-    const name = basename(path ?? STANDARD_INPUT)
-    if (isNamed && commonNames.has(name)) throw sameName(name)
-    return describeInput({
-      // `replaceAll` with a string would expand `$$` and `$&` in the name.
-      args: [basename(program, '.wasm'), ...args.map((word) => word.split(placeholder).join(name))],
-      files: isNamed ? [{ path: name, bytes }, ...common] : common,
-      ...(isNamed ? {} : { stdin: bytes }),
-      seed: createHash('sha256').update(bytes).digest(),
-    })
   }
 }

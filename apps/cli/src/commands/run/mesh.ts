@@ -5,7 +5,6 @@ import { EXIT } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
 import { printable, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { memoryAdvice, trapLines } from '../../terminal/traps.ts'
-import { expandInputs } from '../input-files.ts'
 import { assertStorage, INLINE_BYTES, SMALL_BYTES } from '../inputs.ts'
 import { reasonLines } from '../results.ts'
 import {
@@ -17,11 +16,13 @@ import {
 } from '../send-campaign.ts'
 import { waitReporting } from '../waiting.ts'
 import { Collector } from './collect.ts'
-import type { InputFile, Invocation } from './inputs.ts'
+import type { Invocation } from './invocation.ts'
+import type { Job } from './jobs.ts'
 import type { RunOptions } from './options.ts'
 import { changeOf, hasOutput, markFailed, markSucceeded, okExitLines, unlessAccepted } from './outputs.ts'
 import { type Entry, RunRecord } from './record.ts'
 import { throughRestarts } from './restarts.ts'
+import { writeResultsTable } from './results-table.ts'
 import {
   assertNoForeignFailed,
   hasOtherLimits,
@@ -32,6 +33,8 @@ import {
 } from './tasks.ts'
 
 export interface RunPlan extends CampaignPlan {
+  /** The path of the program or script. */
+  readonly program: string
   readonly options: RunOptions
 }
 
@@ -40,11 +43,11 @@ export async function runOnMesh(
   client: ControlClient,
   plan: RunPlan,
   invocation: Invocation,
-  files: readonly InputFile[],
+  jobs: readonly Job[],
 ): Promise<void> {
-  const { outputDir, check, files: common = [] } = plan.options
+  const { outputDir, check, okExit } = plan.options
   const record = new RunRecord(outputDir)
-  const tasks = await readTasks(files, invocation, plan, record, outputDir)
+  const tasks = await readTasks(jobs, invocation, plan, record, outputDir)
   const run = new MeshRun(client, plan, record, tasks)
   await run.resume()
   await run.send()
@@ -52,11 +55,15 @@ export async function runOnMesh(
   if (outputDir !== undefined) {
     touchResults(
       tasks.filter(({ name }) => !run.changed.has(name)),
-      [invocation.program, ...(await expandInputs(common)), ...(check ? [check] : [])],
+      [plan.program, ...invocation.common.files.map(({ source }) => source), ...(check ? [check] : [])],
       outputDir,
     )
   }
   await run.wait()
+  if (outputDir !== undefined) {
+    const rows = tasks.map((task) => ({ ...task, entry: run.entryOf(task) }))
+    writeResultsTable(outputDir, invocation.parameters, rows, okExit)
+  }
   run.conclude()
 }
 
@@ -89,7 +96,7 @@ class MeshRun {
     if (outputDir !== undefined) {
       this.#record.save(this.#tasks.flatMap((task) => this.#repaired(task, outputDir)))
       for (const task of this.#tasks) {
-        const { failure, written } = this.#entryOf(task) ?? {}
+        const { failure, written } = this.entryOf(task) ?? {}
         if (failure === undefined) assertNoForeignFailed(outputDir, task.name)
         const change = unlessAccepted(failure, okExit) === null && changeOf(outputDir, task.name, written)
         if (change) this.changed.set(task.name, change)
@@ -97,7 +104,7 @@ class MeshRun {
     }
     const states = new Map((await this.#client.campaigns()).map(({ id, state }) => [id, state]))
     for (const task of this.#tasks) {
-      const entry = this.#entryOf(task)
+      const entry = this.entryOf(task)
       if (entry === undefined || entry.failure !== undefined) continue
       const state = states.get(entry.campaign)
       if (state === undefined || (state === 'running' && hasOtherLimits(entry, this.#plan))) continue
@@ -110,7 +117,7 @@ class MeshRun {
       this.#awaited.delete(id)
     }
     this.#unsent = this.#tasks.filter((task) => {
-      const entry = this.#entryOf(task)
+      const entry = this.entryOf(task)
       if (entry?.failure === undefined)
         return this.#awaited.get(entry?.campaign ?? '')?.has(entry?.index ?? 0) !== true
       return unlessAccepted(entry.failure, okExit) !== null && hasOtherLimits(entry, this.#plan)
@@ -124,7 +131,7 @@ class MeshRun {
   /** The task's entry, if it must change to match the folder. */
   #repaired(task: RunTask, outputDir: string): [string, Entry][] {
     const { name, source, sourceDigest } = task
-    const entry = this.#entryOf(task)
+    const entry = this.entryOf(task)
     if (entry === undefined) return []
     const { failure, ...unfinished } = entry
     if (typeof failure === 'string') {
@@ -201,7 +208,7 @@ class MeshRun {
     }
     const ended = this.#tasks.map((task) => ({
       name: task.name,
-      failure: unlessAccepted(this.#entryOf(task)?.failure, options.okExit),
+      failure: unlessAccepted(this.entryOf(task)?.failure, options.okExit),
     }))
     const failed = ended.filter(({ failure }) => typeof failure === 'string')
     const undecided = ended.filter(({ failure }) => failure === undefined).length
@@ -235,7 +242,7 @@ class MeshRun {
   }
 
   /** Undefined if the result name has no entry, or that of another program, argument or input. */
-  #entryOf(task: RunTask): Entry | undefined {
+  entryOf(task: RunTask): Entry | undefined {
     const entry = this.#record.entries.get(task.name)
     return entry !== undefined && task.isTaskOf(entry) ? entry : undefined
   }

@@ -30,6 +30,8 @@ const entrySchema = z.object({
     .optional(),
   /** Set once the result is written: why the program failed, or null. `--ok-exit` does not change it. */
   failure: z.string().nullable().optional(),
+  /** The CPU time of the result, as a volunteer reported it. */
+  cpuTimeMs: z.number().optional(),
   /** What was written: the digest of the standard output, and whether the program created files. */
   written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
 })

@@ -10,8 +10,10 @@ import { statOf } from '../input-files.ts'
 import { changedError, INLINE_BYTES, type Input, SMALL_BYTES } from '../inputs.ts'
 import { FIXED_DEFAULTS, requestedOf } from '../limits.ts'
 import type { CampaignPlan } from '../send-campaign.ts'
+import { digestOfImage } from './common-files.ts'
 import { probeNameRules } from './file-system.ts'
-import { type InputFile, type Invocation, inputEncoder } from './inputs.ts'
+import { type Invocation, inputEncoder } from './invocation.ts'
+import type { Job } from './jobs.ts'
 import { foreignFailedPath, outputPaths, removeOutput } from './outputs.ts'
 import type { Entry, RunRecord } from './record.ts'
 import { commonFolder, nameResults } from './result-names.ts'
@@ -21,7 +23,7 @@ const UNNAMED = 'output'
 
 /** One task of a run. */
 export interface RunTask extends Input {
-  readonly path: string | null
+  readonly job: Job
   readonly name: string
   /** See {@link Entry}. */
   readonly source: string
@@ -34,41 +36,58 @@ export interface RunTask extends Input {
 
 /** Reads every input, and names its result. */
 export async function readTasks(
-  files: readonly InputFile[],
+  jobs: readonly Job[],
   invocation: Invocation,
-  plan: Pick<CampaignPlan, 'task' | 'checker' | 'options'>,
+  plan: Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'options'>,
   record: RunRecord,
   outputDir: string | undefined,
 ): Promise<RunTask[]> {
   const encode = await inputEncoder(plan.task.kind, invocation)
   const keysOf = keyMaker(plan)
+  const image = plan.shared && (await digestOfImage(plan.shared))
+  const hasHistory = record.entries.size > 0 && invocation.parameters.length === 0
+  const legacyFiles = hasHistory ? invocation.common.legacyInline() : undefined
   let kept = 0
   const tasks = await withProgress(async (progress) =>
-    files.map((file, i) => {
-      progress.update(() => `${i} of ${count(files.length, 'input')} read`)
-      const source = file.read()
-      const bytes = encode({ path: file.path, read: () => source })
+    jobs.map((job, i) => {
+      progress.update(() => `${i} of ${count(jobs.length, 'input')} read`)
+      const source = job.input.read()
+      const bytes = encode(job, source)
       const [digest, length] = [digestOf(bytes), bytes.byteLength]
       const readAgain = async function* (): AsyncGenerator<Uint8Array> {
-        const again = encode(file)
-        if (digestOf(again) !== digest) throw changedError(file.path ?? '')
+        const again = encode(job, job.input.read())
+        if (digestOf(again) !== digest)
+          throw changedError(job.input.path ?? `a file of the task ${job.label}`)
         yield again
       }
-      kept += length
+      if (length <= SMALL_BYTES) kept += length
       const content = length <= SMALL_BYTES && kept <= INLINE_BYTES ? bytes : readAgain
-      return { path: file.path, sourceDigest: digestOf(source), digest, length, content, ...keysOf(digest) }
+      const { key, isTaskOf } = keysOf(image === undefined ? digest : `${digest},${image}`)
+      let legacy: ReturnType<typeof keysOf> | undefined
+      const isLegacyTaskOf = (entry: Entry): boolean => {
+        if (legacyFiles === undefined) return false
+        legacy ??= keysOf(digestOf(encode(job, job.input.read(), legacyFiles)))
+        return legacy.isTaskOf(entry)
+      }
+      const isPlain = job.label === '' && job.input.isFolder !== true
+      return {
+        job,
+        sourceDigest: isPlain ? digestOf(source) : digest,
+        digest,
+        length,
+        content,
+        key,
+        isTaskOf: (entry: Entry) => isTaskOf(entry) || isLegacyTaskOf(entry),
+      }
     }),
   )
   if (outputDir === undefined) {
-    const common = commonFolder(files.flatMap(({ path }) => path ?? []))
-    return tasks.map((task) => ({
-      ...task,
-      source: '',
-      name: task.path === null ? UNNAMED : relative(common, task.path),
-    }))
+    const paths = jobs.map((job) => namingPathOf(job, resolve()))
+    const common = commonFolder(paths)
+    return tasks.map((task, i) => ({ ...task, source: '', name: relative(common, paths[i] ?? '') }))
   }
   const directory = realpathSync(outputDir)
-  const unnamed = tasks.map((task) => ({ ...task, path: task.path ?? join(directory, UNNAMED) }))
+  const unnamed = tasks.map((task) => ({ ...task, path: namingPathOf(task.job, directory) }))
   const names = nameResults(unnamed, directory, record.entries, probeNameRules(directory))
   const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
   for (const { name, insteadOf, owner } of renamed.slice(0, 10)) {
@@ -84,6 +103,12 @@ export async function readTasks(
     insteadOf: names[i]?.insteadOf,
     source: relative(directory, unnamed[i]?.path ?? ''),
   }))
+}
+
+/** The path that a result is named after: that of the input, if there is one, followed by the parameters. */
+function namingPathOf({ input, label }: Job, directory: string): string {
+  if (input.path === null) return join(directory, label || UNNAMED)
+  return label === '' ? input.path : `${input.path},${label}`
 }
 
 /**
@@ -206,11 +231,11 @@ function setAside(paths: readonly string[], outputDir: string): void {
  */
 export function touchResults(tasks: readonly RunTask[], shared: readonly string[], outputDir: string): void {
   const modified = (path: string | null): number => (path === null ? Infinity : (statOf(path)?.mtimeMs ?? 0))
-  const newestShared = Math.max(0, ...shared.map(modified))
+  const newestShared = shared.reduce((newest, path) => Math.max(newest, modified(path)), 0)
   const now = new Date(systemClock.now() + 1)
-  for (const { name, path } of tasks) {
+  for (const { name, job } of tasks) {
     const result = join(outputDir, `${name}.out`)
-    if (!existsSync(result) || modified(result) > Math.max(newestShared, modified(path))) continue
+    if (!existsSync(result) || modified(result) > Math.max(newestShared, modified(job.input.path))) continue
     const foreign = foreignFailedPath(outputDir, name)
     for (const one of outputPaths(outputDir, name)) if (one !== foreign) utimesSync(one, now, now)
   }

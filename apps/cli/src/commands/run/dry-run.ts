@@ -1,0 +1,31 @@
+import { relative } from 'node:path'
+import { shellQuote } from '@askee/core'
+import { count } from '../../terminal/count.ts'
+import { printable, printData, printNote } from '../../terminal/output.ts'
+import { MIB } from '../limits.ts'
+import type { Invocation } from './invocation.ts'
+import type { Job } from './jobs.ts'
+
+/** `askee run --dry-run`: prints the command of each task as a shell would take it, with the files that it brings. */
+export function listTasks(invocation: Invocation, jobs: readonly Job[]): void {
+  const quoted = (word: string): string => printable(shellQuote(word))
+  for (const job of jobs) {
+    const { args, env, isPiped, inputPaths, attached } = invocation.commandOf(job)
+    const source = job.input.path === null ? undefined : relative('.', job.input.path) || '.'
+    const files = [
+      ...(source !== undefined && inputPaths.length > 0 ? [source] : []),
+      ...[...attached.values()].map((path) => relative('.', path)),
+    ]
+    const words = [
+      ...Object.entries(env).map(([name, value]) => `${name}=${quoted(value)}`),
+      ...args.map(quoted),
+      ...(source !== undefined && isPiped ? ['<', quoted(source)] : []),
+      ...(files.length > 0 ? [' # with', ...files.map(quoted)] : []),
+    ]
+    printData(words.join(' '))
+  }
+  const { files, bytes } = invocation.common
+  const shared =
+    files.length === 0 ? '' : ` that share ${count(files.length, 'file')} (${(bytes / MIB).toFixed(1)} MiB)`
+  printNote(`${count(jobs.length, 'task')}${shared}; nothing was sent`)
+}

@@ -1,0 +1,180 @@
+import { createHash } from 'node:crypto'
+import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
+import type { PreparedTask, ProgramFile, ProgramInput } from '@askee/wasi'
+import { InvalidArgumentError } from 'commander'
+import { usageError } from '../../exit.ts'
+import { printable, printNote } from '../../terminal/output.ts'
+import { statOf } from '../input-files.ts'
+import { assertInputSize } from '../inputs.ts'
+import type { CommonFiles } from './common-files.ts'
+import { readerOf } from './inputs.ts'
+import type { Cell, Job } from './jobs.ts'
+import { filesAt, sameNameError, taskPathOf } from './task-paths.ts'
+import { type Field, fieldsOf, fillTemplate, parseTemplate, type Template } from './template.ts'
+
+/** How the program of every task is started, before the fields are filled. */
+export interface InvocationInit {
+  /** The first words of the command line, which have no fields: the program's name, and an interpreter's script. */
+  readonly start: readonly string[]
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  /** The text in the arguments that stands for the input's file name. */
+  readonly placeholder: string
+  readonly parameters: readonly string[]
+  readonly isParameterTheInput: boolean
+  readonly common: CommonFiles
+}
+
+/** The command of one task. */
+export interface TaskCommand {
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  /** Whether the input is the standard input. */
+  readonly isPiped: boolean
+  /** The paths at which the task finds its input. */
+  readonly inputPaths: readonly string[]
+  /** The files and folders that its cells name: the path on this machine, by the path in the task. */
+  readonly attached: ReadonlyMap<string, string>
+}
+
+/** Parses one `--env NAME=VALUE`. A name alone takes its value from this process, as in GNU parallel. */
+export function parseVariable(
+  text: string,
+  earlier: Readonly<Record<string, string>> = {},
+): Record<string, string> {
+  const [, name, value = process.env[name ?? '']] = /^([A-Za-z_][\w.]*)(?:=(.*))?$/s.exec(text) ?? []
+  if (name === undefined) throw new InvalidArgumentError('Expected NAME=VALUE, such as OMP_NUM_THREADS=1.')
+  if (value === undefined) throw new InvalidArgumentError(`${name} is not set here. Write ${name}=VALUE.`)
+  return { ...earlier, [name]: value }
+}
+
+/** Turns jobs into the commands and inputs of tasks. */
+export class Invocation {
+  readonly common: CommonFiles
+  readonly parameters: readonly string[]
+  readonly #init: InvocationInit
+  readonly #args: readonly Template[]
+  readonly #env: readonly (readonly [string, Template])[]
+  readonly #inputFields: readonly Field[]
+
+  /** @throws AskeeError `cli/usage` for a field that stands for nothing */
+  constructor(init: InvocationInit) {
+    const parse = (word: string): Template =>
+      parseTemplate(init.common.translate(word), init.placeholder, init.parameters).map((part) =>
+        typeof part !== 'string' && part.source === 'input' && init.isParameterTheInput
+          ? { ...part, source: 0 }
+          : part,
+      )
+    this.#init = init
+    this.common = init.common
+    this.parameters = init.parameters
+    this.#args = init.args.map(parse)
+    this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(value)])
+    this.#inputFields = fieldsOf([...this.#args, ...this.#env.map(([, value]) => value)]).filter(
+      ({ source }) => source === 'input',
+    )
+  }
+
+  /** @throws AskeeError `cli/usage` if the arguments do not fit the job's input */
+  commandOf({ input, cells, number }: Job): TaskCommand {
+    const { placeholder, start } = this.#init
+    const isNamed = this.#inputFields.some(({ modifier }) => modifier === '')
+    if (this.#inputFields.length > 0 && input.path === null && input.read().byteLength === 0) {
+      throw usageError(
+        `${placeholder} stands for an input: name them with --each or --input-dir. To pass it on as text, choose another --placeholder`,
+      )
+    }
+    // `{}` alone is the base name. Beside `{.}` or `{/}` it is the path, so that all mean what they do in GNU parallel.
+    const hasModifiers = this.#inputFields.some(({ modifier }) => modifier !== '')
+    const name =
+      input.path === null ? 'stdin' : (hasModifiers && taskPathOf(input.path)) || basename(input.path)
+    const attached = new Map<string, string>()
+    const values = {
+      input: name,
+      number,
+      parameters: cells.map((cell, i) => this.#attach(cell, i, attached)),
+    }
+    const args = [...start, ...this.#args.map((template) => fillTemplate(template, values))]
+    const env = Object.fromEntries(this.#env.map(([key, template]) => [key, fillTemplate(template, values)]))
+    const isMentioned = (path: string): boolean =>
+      (isNamed && path === name) || (hasModifiers && args.some((word) => word.endsWith(path)))
+    const inputPaths = [...new Set([name, posix.basename(name)])].filter(
+      (path) => isMentioned(path) && (path === name || !isNamed),
+    )
+    if (input.isFolder === true && inputPaths.length === 0) {
+      throw usageError(
+        `${printable(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
+      )
+    }
+    return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached }
+  }
+
+  /** Adds the file that a cell names to the task, unless all tasks have it. @returns the cell as the program sees it */
+  #attach({ text, file }: Cell, index: number, attached: Map<string, string>): string {
+    if (file === undefined) return text
+    const shared = this.common.pathOf(file)
+    if (shared !== undefined) return shared
+    const typed = posix.normalize(text.replaceAll(sep, '/')).replace(/\/$/, '')
+    const isInner = !isAbsolute(text) && !typed.startsWith('../')
+    const usual = isInner ? typed : taskPathOf(file)
+    const isTaken = (attached.get(usual) ?? file) !== file || this.common.has(usual)
+    const path = isTaken ? `${index + 1}/${usual}` : usual
+    attached.set(path, file)
+    return isInner && !isTaken ? text.replaceAll(sep, '/') : path
+  }
+
+  /**
+   * What the program of a task gets.
+   * @param bytes the content of the job's input
+   * @param common the files of `--files` that travel inside each task's input
+   */
+  programInput(
+    job: Job,
+    bytes: Uint8Array,
+    common: readonly ProgramFile[] = this.common.inline,
+  ): ProgramInput {
+    const { args, env, isPiped, inputPaths, attached } = this.commandOf(job)
+    const { path: source, isFolder } = job.input
+    const clash = inputPaths.find((path) => isFolder !== true && this.common.has(path))
+    if (clash !== undefined && this.common.pathOf(source ?? '') === undefined) throw sameNameError(clash)
+    const folders = isFolder === true ? inputPaths.map((path) => [path, source as string] as const) : []
+    const brought = [...folders, ...attached].flatMap(([path, from]) => [...filesAt(from, path)])
+    assertInputSize(
+      `the task ${job.label || relative('.', source ?? '')} (name files that all tasks need with --files)`,
+      brought.reduce((sum, { size }) => sum + size, bytes.byteLength),
+    )
+    const own = [
+      ...(isFolder === true ? [] : inputPaths.map((path) => ({ path, bytes }))),
+      ...brought.map(({ path, source: from }) => ({ path, bytes: readerOf(from)() })),
+    ]
+    const seed = createHash('sha256').update(bytes)
+    if (job.cells.length > 0) seed.update(JSON.stringify([job.cells.map(({ text }) => text), job.repeat]))
+    if (isFolder === true) for (const file of own) seed.update(file.bytes)
+    const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
+    return { args, env, files, ...(isPiped && { stdin: bytes }), seed: seed.digest() }
+  }
+
+  /** Warns about an argument that names a file of this machine which the task will not find. */
+  reportMissingFiles(job: Job): void {
+    const { args, inputPaths, attached } = this.commandOf(job)
+    const own = [...inputPaths, ...attached.keys()]
+    for (const word of args.slice(this.#init.start.length)) {
+      const path = posix.normalize(word.replace(/^--?[\w-]+=/, ''))
+      const isThere = this.common.has(path) || own.some((one) => `${path}/`.startsWith(`${one}/`))
+      if (isThere || statOf(resolve(path))?.isFile() !== true || path.startsWith('/dev/')) continue
+      printNote(
+        `warning: the tasks do not have the file ${printable(path)}. If the program reads it, add it with --files`,
+      )
+    }
+  }
+}
+
+/** Returns the function that encodes a task's input. A module that is not a WASI program gets the input's bytes. */
+export async function inputEncoder(
+  kind: PreparedTask['kind'],
+  invocation: Invocation,
+): Promise<(job: Job, bytes: Uint8Array, common?: readonly ProgramFile[]) => Uint8Array> {
+  if (kind === 'task') return (_, bytes) => bytes
+  const { encodeProgramInput } = await import('@askee/wasi')
+  return (job, bytes, common) => encodeProgramInput(invocation.programInput(job, bytes, common))
+}

@@ -1,0 +1,186 @@
+import { basename, dirname, resolve } from 'node:path'
+import { usageError } from '../../exit.ts'
+import { printable, printNote } from '../../terminal/output.ts'
+import { readNamedFile } from '../files.ts'
+import { statOf } from '../input-files.ts'
+import { findInputs, type InputFile, type InputOptions } from './inputs.ts'
+import { MAX_JOBS, type Sweep } from './sweep.ts'
+import { parseTable, type Table } from './table.ts'
+import { fieldsOf, namesIn, parseTemplate } from './template.ts'
+
+/** Has a separator or an extension, and is no number. */
+const LIKE_A_PATH = /^(?![-+]?[\d.,]+(?:e[-+]?\d+)?$).*(?:[/\\]|\.\w{1,8}$)/i
+const DECIMAL_COMMA = /^[-+]?\d*,\d+(?:e[-+]?\d+)?$/i
+
+export interface JobOptions extends InputOptions {
+  readonly params?: string
+  readonly sweep?: readonly Sweep[]
+  /** Undefined: numbers such as 0,5 are refused where they are ambiguous. */
+  readonly decimalComma?: boolean
+  readonly placeholder: string
+}
+
+/** The value of one parameter. */
+export interface Cell {
+  readonly text: string
+  /** The file or folder that the text names, as an absolute path. */
+  readonly file?: string | undefined
+}
+
+/** One row of the table, one value of a sweep, or a combination of them. */
+interface Choice {
+  readonly cells: readonly Cell[]
+  /** Tells it from all others, and names its result. Empty without parameters. */
+  readonly label: string
+  /** How many equal choices come before it. Each gets other random numbers. */
+  readonly repeat: number
+}
+
+/** What one task of a run is made from. */
+export interface Job extends Choice {
+  readonly input: InputFile
+  /** Its position in the run, from 1. */
+  readonly number: number
+}
+
+export interface JobList {
+  /** The names of the columns, then of the sweeps. */
+  readonly parameters: readonly string[]
+  readonly jobs: readonly Job[]
+}
+
+/**
+ * Every combination of an input, a row and the values of the sweeps; the last sweep varies fastest.
+ * @param words the arguments and variables, which say which parameters are used
+ * @throws AskeeError `cli/usage`
+ */
+export async function findJobs(options: JobOptions, words: readonly string[]): Promise<JobList> {
+  const { params, sweep: sweeps = [], placeholder } = options
+  const inputs = await findInputs(options)
+  const table =
+    params === undefined ? undefined : parseTable(await readNamedFile(params), params, namesIn(words))
+  const columns = table?.columns ?? []
+  const clash = sweeps.find(({ name }) => columns.includes(name))
+  if (clash !== undefined) throw usageError(`${clash.name} is both a column of the table and a --sweep`)
+  const parameters = [...columns, ...sweeps.map(({ name }) => name)]
+  const used = new Set(
+    fieldsOf(words.map((word) => parseTemplate(word, placeholder, parameters))).map(({ source }) => source),
+  )
+  if (used.has('input') && isParameterTheInput(options, parameters)) used.add(0)
+  const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
+  if (parameters.length > 0 && total > MAX_JOBS)
+    throw usageError(`that would be ${total} tasks; one run with parameters has at most ${MAX_JOBS}`)
+
+  const factors = sweeps.map(({ name, values }, i) => {
+    const isUsed = used.has(columns.length + i)
+    if (!isUsed) printNote(`warning: no argument has {${name}}, so it changes only the tasks' random numbers`)
+    const rows = values.map((text) => [{ text, file: isUsed ? fileNamed(text, ['.']) : undefined }])
+    return labelled(rows, ([cell]) => `${name}=${labelText(cell)}`)
+  })
+  if (table !== undefined) factors.unshift(choicesOf(table, options, used))
+  const choices = factors.reduce(product, [{ cells: [], label: '', repeat: 0 }])
+  const jobs = inputs.flatMap((input, i) =>
+    choices.map((choice, k) => ({ ...choice, input, number: i * choices.length + k + 1 })),
+  )
+  return { parameters, jobs }
+}
+
+/** With one parameter and no input files, `{}` stands for the parameter, as it does after `:::` in GNU parallel. */
+export function isParameterTheInput(
+  { each, inputDir }: InputOptions,
+  parameters: readonly string[],
+): boolean {
+  return parameters.length === 1 && each === undefined && inputDir === undefined
+}
+
+function product(outer: readonly Choice[], inner: readonly Choice[]): Choice[] {
+  return outer.flatMap((a) =>
+    inner.map((b) => ({
+      cells: [...a.cells, ...b.cells],
+      label: a.label === '' ? b.label : `${a.label},${b.label}`,
+      repeat: a.repeat * inner.length + b.repeat,
+    })),
+  )
+}
+
+function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>): Choice[] {
+  const { columns } = table
+  if (columns.every((_, i) => !used.has(i))) {
+    const example = `{${printable(columns[0] ?? '')}}`
+    printNote(
+      `warning: no argument names a column, as ${example} would; the tasks differ only in their random numbers`,
+    )
+  }
+  const byColumn = columns.map((_, i) =>
+    used.has(i) ? usedColumn(table, i, options) : table.rows.map(({ cells }) => ({ text: cells[i] ?? '' })),
+  )
+  const rows = table.rows.map((_, row) => byColumn.map((cells) => cells[row] as Cell))
+  // The fewest leading columns that tell the rows apart name the results, so that a new row renames no other.
+  const distinct = (width: number): number =>
+    new Set(rows.map((cells) => cells.slice(0, width).map(labelText).join('\0'))).size
+  const all = distinct(columns.length)
+  const width = columns.findIndex((_, i) => distinct(i + 1) === all) + 1
+  return labelled(rows, (cells) => {
+    const texts = cells.slice(0, width).map(labelText)
+    if (width === 1 && /^[\p{L}\p{N}]/u.test(texts[0] ?? '')) return texts[0] as string
+    return texts.map((text, i) => `${labelText({ text: columns[i] ?? '' })}=${text}`).join(',')
+  })
+}
+
+/** Finds the files that a column names, and refuses cells that the program would misread. */
+function usedColumn({ columns, rows, delimiter }: Table, index: number, options: JobOptions): Cell[] {
+  const { params = '', decimalComma } = options
+  const where = (row: number): string =>
+    `${printable(params)}, line ${rows[row]?.line}, column ${printable(columns[index] ?? '')}`
+  const texts = rows.map(({ cells }) => cells[index] ?? '')
+  const withComma = texts.findIndex((text) => DECIMAL_COMMA.test(text))
+  if (withComma >= 0 && decimalComma === undefined) {
+    const text = texts[withComma] ?? ''
+    const problem = `${where(withComma)}: ${text} may have a decimal comma. --decimal-comma passes ${text.replace(',', '.')} to the program, --no-decimal-comma passes the cell as it is`
+    // Where commas separate the cells, such a cell was quoted on purpose.
+    if (delimiter !== ',') throw usageError(problem)
+    printNote(`warning: ${problem}`)
+  }
+  const cells = texts.map((text) => ({
+    text: decimalComma === true && DECIMAL_COMMA.test(text) ? text.replace(',', '.') : text,
+    file: fileNamed(text, ['.', dirname(params)]),
+  }))
+  const missing = cells.findIndex(({ text, file }) => file === undefined && LIKE_A_PATH.test(text))
+  if (missing >= 0 && cells.some(({ text, file }) => file !== undefined && LIKE_A_PATH.test(text))) {
+    const name = printable(texts[missing] ?? '')
+    throw usageError(`${where(missing)}: there is no file ${name}, but other cells of the column name files`)
+  }
+  const empty = texts.indexOf('')
+  if (empty >= 0) printNote(`warning: ${where(empty)}: the cell is empty`)
+  return cells
+}
+
+/** The file or folder that a value names, looked up in each of `folders`. Values such as `.` and `/` are only text. */
+function fileNamed(text: string, folders: readonly string[]): string | undefined {
+  if (!/[^./\\]/.test(text)) return undefined
+  return folders
+    .map((folder) => resolve(folder, text))
+    .find((path) => {
+      const found = statOf(path)
+      return found?.isFile() === true || found?.isDirectory() === true
+    })
+}
+
+function labelText(cell: Cell | undefined): string {
+  const text = cell?.file === undefined ? (cell?.text ?? '') : basename(cell.file)
+  return text.replace(/[/\\\p{Cc}]/gu, '_')
+}
+
+/** Numbers the labels that are taken: `a`, `a~2`. */
+function labelled(rows: readonly Cell[][], labelOf: (cells: readonly Cell[]) => string): Choice[] {
+  const counts = new Map<string, number>()
+  return rows.map((cells) => {
+    const usual = labelOf(cells)
+    const repeat = counts.get(usual) ?? 0
+    let n = repeat
+    while (n > 0 && counts.has(`${usual}~${n + 1}`)) n++
+    const label = n === 0 ? usual : `${usual}~${n + 1}`
+    counts.set(label, 1).set(usual, n + 1)
+    return { cells, label, repeat }
+  })
+}

@@ -1,0 +1,84 @@
+import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, sep } from 'node:path'
+import { digestOf } from '@askee/core'
+import { printable, printNote } from '../../terminal/output.ts'
+import { unlessAccepted } from './outputs.ts'
+import type { Entry } from './record.ts'
+import { taskPathOf } from './task-paths.ts'
+
+const TABLE = /^results(?:-\d+)?\.csv$/
+/** Lists the digests of the tables that runs have written, so that no other file is ever replaced. */
+const WRITTEN = '.askee-tables'
+/** What a spreadsheet would evaluate: anything that starts like a formula and is not a number or a lone sign. */
+const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
+
+export interface TableRow {
+  readonly job: { readonly input: { readonly path: string | null }; readonly cells: readonly { readonly text: string }[] }
+  /** The name of its result. */
+  readonly name: string
+  /** Undefined if the task was not sent. */
+  readonly entry: Pick<Entry, 'failure' | 'cpuTimeMs'> | undefined
+}
+
+/** Whether the file is a `results.csv` as a run wrote it. */
+export function isResultsTable(path: string): boolean {
+  if (!TABLE.test(basename(path))) return false
+  try {
+    return readFileSync(join(dirname(path), WRITTEN), 'utf8').includes(digestOf(readFileSync(path)))
+  } catch {
+    return false
+  }
+}
+
+/** Writes `results.csv` for a run with parameters: one row for each task, in the order of the tasks. */
+export function writeResultsTable(
+  directory: string,
+  parameters: readonly string[],
+  rows: readonly TableRow[],
+  okExit: readonly number[] | undefined,
+): void {
+  if (parameters.length === 0) return
+  const hasInputs = rows.some(({ job }) => job.input.path !== null)
+  const own = (name: string): string => (parameters.includes(name) ? own(`askee_${name}`) : name)
+  const header = [
+    ...(hasInputs ? [own('input')] : []),
+    ...parameters,
+    ...['status', 'exit_code', 'cpu_seconds', 'output', 'error'].map(own),
+  ]
+  const lines = rows.map(({ job, name, entry }) => [
+    ...(hasInputs ? [taskPathOf(job.input.path ?? '')] : []),
+    ...job.cells.map(({ text }) => text),
+    ...outcomeCells(name.replaceAll(sep, '/'), entry, okExit),
+  ])
+  const text = [header, ...lines].map((cells) => `${cells.map(csvCell).join(',')}\n`).join('')
+  // Excel reads UTF-8 only after a byte order mark.
+  const bytes = Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
+  const usual = join(directory, 'results.csv')
+  let path = usual
+  for (let n = 2; existsSync(path) && !isResultsTable(path); n++) path = join(directory, `results-${n}.csv`)
+  if (path !== usual)
+    printNote(`warning: ${printable(usual)} is yours or was edited, so the table is ${printable(path)}`)
+  const part = join(directory, `.askee-${process.pid}.part`)
+  appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`)
+  writeFileSync(part, bytes)
+  renameSync(part, path)
+}
+
+function outcomeCells(
+  name: string,
+  entry: TableRow['entry'],
+  okExit: readonly number[] | undefined,
+): string[] {
+  if (entry?.failure === undefined) return ['no result', '', '', '', '']
+  const { failure, cpuTimeMs } = entry
+  const exitCode = failure === null ? '0' : (/^exit code (-?\d+)/.exec(failure)?.[1] ?? '')
+  const seconds = cpuTimeMs === undefined ? '' : (cpuTimeMs / 1000).toFixed(3)
+  return unlessAccepted(failure, okExit) === null
+    ? ['ok', exitCode, seconds, `${name}.out`, '']
+    : ['failed', exitCode, seconds, `${name}.failed/stdout`, failure ?? '']
+}
+
+function csvCell(cell: string): string {
+  const text = FORMULA.test(cell) ? `'${cell}` : cell
+  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+}

@@ -1,0 +1,151 @@
+import { isUtf8 } from 'node:buffer'
+import { CsvError, parse } from 'csv-parse/sync'
+import { usageError } from '../../exit.ts'
+import { count } from '../../terminal/count.ts'
+import { printable, printNote } from '../../terminal/output.ts'
+
+const DELIMITERS = [',', ';', '\t', '|']
+/** How many records decide on the delimiter and the header. */
+const SAMPLE_RECORDS = 100
+/** The first line by which Excel is told the delimiter. */
+const DELIMITER_LINE = /^"?sep=(.)"?(?=[\r\n])/i
+/** Magic bytes of xlsx and ods, and of xls. */
+const WORKBOOKS = ['504b0304', 'd0cf11e0']
+
+export interface Row {
+  /** The line of the file on which the row ends, from 1. */
+  readonly line: number
+  readonly cells: readonly string[]
+}
+
+/** A table with a header. Every row has one cell for each column; cells are trimmed text. */
+export interface Table {
+  readonly columns: readonly string[]
+  readonly rows: readonly Row[]
+  readonly delimiter: string
+}
+
+/** Equal for column names that differ only in case, Unicode form, spaces, underscores or hyphens. */
+export function foldColumn(name: string): string {
+  return name
+    .normalize('NFC')
+    .toLowerCase()
+    .replace(/[\s_-]+/g, '')
+}
+
+/**
+ * Reads a table as people and spreadsheets save it: with any common delimiter and encoding, empty rows and columns, and
+ * title lines above the header.
+ * @param name the file's name, for messages
+ * @param wanted column names that the caller expects. They tell the header from a title
+ * @throws AskeeError `cli/usage` with the line at fault
+ */
+export function parseTable(bytes: Uint8Array, name: string, wanted: readonly string[] = []): Table {
+  const refuse = (problem: string, line?: number): Error =>
+    usageError(`${printable(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
+  const decoded = decode(Buffer.from(bytes), name)
+  const text = decoded.replace(DELIMITER_LINE, '')
+  const names = new Set(wanted.map(foldColumn))
+  const delimiter = DELIMITER_LINE.exec(decoded)?.[1] ?? delimiterOf(text, names)
+  let records: Row[]
+  try {
+    records = recordsOf(text, delimiter)
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error
+    const line = text.slice(0, text.lastIndexOf('"')).split('\n').length
+    throw error.code === 'CSV_QUOTE_NOT_CLOSED'
+      ? refuse('a quotation mark is not closed', line)
+      : refuse(printable(error.message), Number(error.lines))
+  }
+  const start = headerIndex(records.slice(0, SAMPLE_RECORDS), names)
+  const [header, ...body] = records.slice(start)
+  if (header === undefined) throw refuse('the table is empty')
+  if (start > 0)
+    printNote(`${printable(name)}: the header is line ${header.line}; the lines above it are skipped`)
+  const isHeader = ({ cells }: Row): boolean => header.cells.every((cell, i) => cell === cells[i])
+  const rows = body.filter((row) => !isHeader(row))
+  if (rows.length === 0) throw refuse('the header has no rows below it', header.line)
+  const width = header.cells.findLastIndex((cell) => cell !== '') + 1
+  for (const { line, cells } of rows) {
+    if (cells.length >= width && cells.slice(header.cells.length).every((cell) => cell === '')) continue
+    const problem = `the row has ${count(cells.length, 'cell')}, but the header in line ${header.line} has ${width}`
+    throw refuse(problem, line)
+  }
+  const used = [...header.cells.keys()].filter((i) => header.cells[i] || rows.some(({ cells }) => cells[i]))
+  const columns = used.map((i, position) => header.cells[i] || `column${position + 1}`)
+  const repeated = columns.find((column, i) => columns.indexOf(column) < i)
+  if (repeated !== undefined) throw refuse(`two columns are called ${printable(repeated)}`, header.line)
+  return {
+    columns,
+    rows: rows.map(({ line, cells }) => ({ line, cells: used.map((i) => cells[i] ?? '') })),
+    delimiter,
+  }
+}
+
+function decode(bytes: Buffer, name: string): string {
+  if (WORKBOOKS.includes(bytes.toString('hex', 0, 4)))
+    throw usageError(`${printable(name)} is a workbook: save its sheet as "CSV UTF-8"`)
+  const start = bytes.toString('hex', 0, 2)
+  const utf16 = /^(fffe|..00)$/.test(start)
+    ? 'utf-16le'
+    : /^(feff|00..)$/.test(start)
+      ? 'utf-16be'
+      : undefined
+  const encoding = utf16 ?? (isUtf8(bytes) ? 'utf-8' : 'windows-1252')
+  if (encoding === 'windows-1252')
+    printNote(
+      `warning: ${printable(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
+    )
+  // The decoder drops the byte order mark. Old programs end a file with Ctrl-Z.
+  const text = new TextDecoder(encoding).decode(bytes)
+  if (text.includes('\0'))
+    throw usageError(`${printable(name)} is not a text file: save the table as "CSV UTF-8"`)
+  return text.endsWith('\x1a') ? text.slice(0, -1) : text
+}
+
+/** The records that are not empty. @param limit reads only a sample, and ignores its errors */
+function recordsOf(text: string, delimiter: string, limit?: number): Row[] {
+  const rows: Row[] = []
+  parse(text.replace(/\r\n?/g, '\n'), {
+    delimiter,
+    record_delimiter: '\n',
+    ltrim: delimiter !== '\t',
+    relax_column_count: true,
+    relax_quotes: true,
+    skip_empty_lines: true,
+    ...(limit !== undefined && { to_line: limit, skip_records_with_error: true }),
+    on_record: (record: string[], { lines }) => {
+      const cells = record.map((cell) => cell.trim())
+      if (cells.some((cell) => cell !== '')) rows.push({ line: lines, cells })
+      return null
+    },
+  })
+  return rows
+}
+
+/** The delimiter that finds the most wanted columns, or else splits the most rows as it splits the header. */
+function delimiterOf(text: string, wanted: ReadonlySet<string>): string {
+  const scored = DELIMITERS.map((delimiter) => {
+    const records = recordsOf(text, delimiter, SAMPLE_RECORDS)
+    const [header, ...rows] = records.slice(headerIndex(records, wanted))
+    const width = header?.cells.length ?? 0
+    const alike = width > 1 ? 1 + rows.filter(({ cells }) => cells.length === width).length : 0
+    return { delimiter, found: header ? matches(header, wanted) : 0, alike, width }
+  })
+  return (
+    scored.sort((a, b) => b.found - a.found || b.alike - a.alike || b.width - a.width)[0]?.delimiter ?? ','
+  )
+}
+
+/** The first record that has as many wanted names as any, and fills more than half as many cells as any such record. */
+function headerIndex(records: readonly Row[], wanted: ReadonlySet<string>): number {
+  const filled = ({ cells }: Row): number => cells.filter((cell) => cell !== '').length
+  const most = Math.max(0, ...records.map((row) => matches(row, wanted)))
+  const candidates = records.filter((row) => matches(row, wanted) === most)
+  const widest = Math.max(0, ...candidates.map(filled))
+  return Math.max(0, records.indexOf(candidates.find((row) => filled(row) * 2 > widest) as Row))
+}
+
+function matches({ cells }: Row, wanted: ReadonlySet<string>): number {
+  return new Set(cells.map(foldColumn).filter((cell) => wanted.has(cell))).size
+}

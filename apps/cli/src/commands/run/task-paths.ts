@@ -1,0 +1,53 @@
+import { realpathSync } from 'node:fs'
+import { basename, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { usageError } from '../../exit.ts'
+import { printable, printNote } from '../../terminal/output.ts'
+import { cannotRead } from '../files.ts'
+import { entriesOf, statOf } from '../input-files.ts'
+
+/** A file of this machine, and where a task finds it. */
+export interface MountedFile {
+  /** With `/` separators. */
+  readonly path: string
+  readonly source: string
+  readonly size: number
+}
+
+/**
+ * Where a task finds a file or folder of this machine: at its path below the current folder, or else under its base name.
+ * Volunteers so never learn the folders above.
+ */
+export function taskPathOf(source: string): string {
+  const path = relative('.', source)
+  const isOutside = isAbsolute(path) || path.split(sep)[0] === '..'
+  return isOutside ? basename(resolve(source)) : path.replaceAll(sep, '/')
+}
+
+/**
+ * The file itself, or the files below a folder in sorted order. Follows links, except those to a folder above.
+ * @param skips whether to leave out a file or folder below `source`
+ * @throws AskeeError `cli/usage` for what cannot be read
+ */
+export function* filesAt(
+  source: string,
+  path: string,
+  skips: (source: string) => boolean = () => false,
+  above: readonly string[] = [],
+): Generator<MountedFile> {
+  const found = statOf(source)
+  if (found === undefined) throw cannotRead(source, { code: 'ENOENT' })
+  if (found.isFile()) yield { path, source, size: found.size }
+  else if (!found.isDirectory()) printNote(`warning: skipped ${printable(source)}: it is not a regular file`)
+  if (!found.isDirectory()) return
+  const real = realpathSync(source)
+  if (above.includes(real))
+    return printNote(`warning: skipped ${printable(source)}: it links to a folder above it`)
+  for (const name of entriesOf(source).sort()) {
+    const child = join(source, name)
+    if (!skips(child)) yield* filesAt(child, path === '' ? name : `${path}/${name}`, skips, [...above, real])
+  }
+}
+
+export function sameNameError(path: string): Error {
+  return usageError(`two files of one task are called ${printable(path)}: rename one`)
+}

@@ -1,0 +1,98 @@
+import { posix } from 'node:path'
+import { usageError } from '../../exit.ts'
+import { printable } from '../../terminal/output.ts'
+import { foldColumn } from './table.ts'
+
+export const DEFAULT_PLACEHOLDER = '{}'
+/** `{name}` with an optional modifier. Doubled braces escape it. */
+const FIELD = /\{(\{[^{}]+\})\}|\{([^{}]*?)(\/\/|\/\.|\/|\.)?\}/g
+/** What is meant as a parameter, unlike `{"a": 1}`, `{print $1}` or `{2,3}`. */
+const NAME = /^\p{L}[\p{L}\p{N}_-]*$/u
+
+const withoutExtension = (path: string): string => path.replace(/\.[^/.]*$/, '')
+/** The replacement strings of GNU parallel. */
+const MODIFIERS = {
+  '': (path: string) => path,
+  '.': withoutExtension,
+  '/': (path: string) => posix.basename(path),
+  '//': (path: string) => posix.dirname(path),
+  '/.': (path: string) => withoutExtension(posix.basename(path)),
+} as const
+
+/** A place in an argument that is filled for each task. */
+export interface Field {
+  /** The input's name, the task's number, or the parameter with this index. */
+  readonly source: 'input' | 'number' | number
+  readonly modifier: keyof typeof MODIFIERS
+}
+
+/** An argument, or the value of a variable: text and fields. */
+export type Template = readonly (string | Field)[]
+
+/** What the fields of one task stand for. */
+export interface FieldValues {
+  readonly input: string
+  readonly number: number
+  readonly parameters: readonly string[]
+}
+
+/** The names in braces, which are probably columns. */
+export function namesIn(words: readonly string[]): string[] {
+  return words.flatMap((word) => [...word.matchAll(FIELD)].flatMap(([, , name]) => name || []))
+}
+
+/**
+ * Finds the fields of a word. With a placeholder of the user's, only it and the parameters are fields.
+ * @param parameters the names of the columns and sweeps
+ * @throws AskeeError `cli/usage` for a name that is no parameter, if there are any
+ */
+export function parseTemplate(word: string, placeholder: string, parameters: readonly string[]): Template {
+  const isDefault = placeholder === DEFAULT_PLACEHOLDER
+  const fieldOf = (name: string, modifier: Field['modifier']): Field | undefined => {
+    if (name === '') return isDefault ? { source: 'input', modifier } : undefined
+    // A column may be called `No.` or `#`.
+    const exact = parameters.indexOf(name + modifier)
+    if (exact >= 0) return { source: exact, modifier: '' }
+    if (name === '#' && isDefault) return { source: 'number', modifier }
+    const index = indexOfParameter(name, parameters)
+    if (index >= 0) return { source: index, modifier }
+    if (parameters.length === 0 || !NAME.test(name)) return undefined
+    throw usageError(
+      `{${name}} is no parameter; there are ${parameters.map((one) => `{${printable(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
+    )
+  }
+  const parts: (string | Field)[] = []
+  for (const [i, piece] of (isDefault ? [word] : word.split(placeholder)).entries()) {
+    if (i > 0) parts.push({ source: 'input', modifier: '' })
+    let at = 0
+    for (const found of piece.matchAll(FIELD)) {
+      const [whole, escaped, name = '', modifier = ''] = found
+      const field = escaped === undefined ? fieldOf(name, modifier as Field['modifier']) : undefined
+      const text = escaped !== undefined && parameters.length > 0 ? escaped : whole
+      parts.push(piece.slice(at, found.index), field ?? text)
+      at = found.index + whole.length
+    }
+    parts.push(piece.slice(at))
+  }
+  return parts
+}
+
+/** By its exact name, its name in another spelling, or its position from 1; -1 if there is none. */
+function indexOfParameter(name: string, parameters: readonly string[]): number {
+  if (parameters.includes(name)) return parameters.indexOf(name)
+  const [alike, ...others] = parameters.filter((one) => foldColumn(one) === foldColumn(name))
+  if (alike !== undefined && others.length === 0) return parameters.indexOf(alike)
+  return /^[1-9]\d*$/.test(name) && Number(name) <= parameters.length ? Number(name) - 1 : -1
+}
+
+export function fieldsOf(templates: readonly Template[]): Field[] {
+  return templates.flat().filter((part) => typeof part !== 'string')
+}
+
+export function fillTemplate(template: Template, { input, number, parameters }: FieldValues): string {
+  const fill = ({ source, modifier }: Field): string =>
+    MODIFIERS[modifier](
+      source === 'input' ? input : source === 'number' ? String(number) : (parameters[source] ?? ''),
+    )
+  return template.map((part) => (typeof part === 'string' ? part : fill(part))).join('')
+}

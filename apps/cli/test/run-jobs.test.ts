@@ -1,0 +1,160 @@
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { digestOf, utf8 } from '@askee/core'
+import { encodeProgramInput } from '@askee/wasi'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { runCommand } from '../src/commands/run/index.ts'
+import { printData } from '../src/terminal/output.ts'
+import { programOutput } from './mock-agent.ts'
+import { PROGRAM, researcher } from './run-command.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+  printData: vi.fn(),
+  printText: vi.fn(),
+}))
+
+/** A researcher whose folder is the current one. */
+async function inFolder(files: Record<string, string> = {}) {
+  const one = await researcher(files)
+  const before = process.cwd()
+  process.chdir(one.at('.'))
+  onTestFinished(() => process.chdir(before))
+  const run = (line: string) => one.call(runCommand(), ...line.split(' '))
+  const commands = async (line: string): Promise<string[]> => {
+    vi.mocked(printData).mockClear()
+    await run(`--dry-run ${line}`)
+    return vi.mocked(printData).mock.calls.flat()
+  }
+  /** The inputs of the last campaign. */
+  const inputs = (): Buffer[] =>
+    (one.agent.requests.at(-1)?.inputs ?? []).map((input) =>
+      Buffer.from((input as { base64: string }).base64, 'base64'),
+    )
+  return { ...one, run, commands, inputs }
+}
+
+describe('the commands of askee run', () => {
+  it('CMP-9 are the product of rows and sweeps, and --dry-run sends and writes nothing', async () => {
+    const { commands, agent, at } = await inFolder({ 't.csv': 'Sample Id,k\na,1\nb c,2\n' })
+    expect(
+      await commands('--params t.csv --sweep s=1..2 --env K={k} --output-dir out -- {sample_id} -s{s} {{k}}'),
+    ).toEqual(["K=1 p a -s1 '{k}'", "K=1 p a -s2 '{k}'", "K=2 p 'b c' -s1 '{k}'", "K=2 p 'b c' -s2 '{k}'"])
+    expect([agent.requests, existsSync(at('out'))]).toEqual([[], false])
+  })
+
+  it('CMP-9 fill the replacement strings of GNU parallel', async () => {
+    const { commands } = await inFolder({ 'd/a.tar.gz': '' })
+    expect(await commands('--each d/a.tar.gz -- {} {.} {/} {//} {/.} {#}')).toEqual([
+      'p d/a.tar.gz d/a.tar a.tar.gz d a.tar 1  # with d/a.tar.gz',
+    ])
+    expect(await commands('--each d/a.tar.gz -- {}')).toEqual(['p a.tar.gz  # with d/a.tar.gz'])
+    expect(await commands('--each d/a.tar.gz -- -o {/.}.txt')).toEqual(['p -o a.tar.txt < d/a.tar.gz'])
+    expect(await commands('--sweep n=4 -- {}')).toEqual(['p 4'])
+  })
+
+  it.each([
+    ['{}', "--in=Main$$1$&$'.txt\0@@\0{x}\0"],
+    ['@@', "--in={}\0Main$$1$&$'.txt\0{x}\0"],
+  ])('CMP-9 replace only the placeholder %s, with the unchanged name', async (placeholder, args) => {
+    const { run, inputs } = await inFolder({ "in/Main$$1$&$'.txt": '' })
+    await run(`--input-dir in --placeholder ${placeholder} -- --in={} @@ {x}`)
+    expect(String(inputs())).toContain(args)
+  })
+
+  it.each([
+    ['a,b\n1,2\n', '{c}', /\{c\} is no parameter; there are \{a\}, \{b\}/],
+    ['a;b\n1;0,5\n', '{b}', /line 2, column b: 0,5 may have a decimal comma/],
+    ['a\nx.fq\ny.fq\n', '{a}', /line 3, column a: there is no file y.fq/],
+  ])('CMP-9 are refused for the table %j with %s', async (table, word, message) => {
+    const { commands } = await inFolder({ 't.csv': table, 'x.fq': '' })
+    await expect(commands(`--params t.csv -- ${word}`)).rejects.toThrow(message)
+  })
+})
+
+describe('the files of a task', () => {
+  it('CMP-9 include those that its cells name, beside the table too', async () => {
+    const table = 'r1,r2,unused\nr/1.fq,2.fq,secret.txt\n'
+    const { run, inputs } = await inFolder({
+      's/t.csv': table,
+      'r/1.fq': 'ONE',
+      's/2.fq': 'TWO',
+      'secret.txt': 'SECRET',
+    })
+    await run('--params s/t.csv -- {r1} {r2}')
+    expect(String(inputs())).toMatch(/r\/1\.fq.2\.fq.*ONETWO$/s)
+  })
+
+  it('CMP-9 are a whole folder if --each names only folders', async () => {
+    const { run, inputs, results } = await inFolder({ 's/a/x': 'AX', 's/a/sub/y': 'AY', 's/b/x': 'BX' })
+    await run('--each s/* --output-dir out -- {}/x')
+    expect(inputs().map(String)).toEqual([
+      expect.stringMatching(/a\/x\0.*AYAX$/s),
+      expect.stringMatching(/BX$/),
+    ])
+    expect(Object.keys(results())).toEqual(['a.out', 'b.out'])
+    await expect(run('--each s/a')).rejects.toThrow(/cannot be standard input/)
+  })
+
+  it('CMP-11 travel once as shared data if they are large, and a change recomputes the results', async () => {
+    const { run, write, agent, inputs } = await inFolder({ a: '1', 'ref/db': 'x'.repeat(100_000) })
+    const line = '--each a --files ref --output-dir out'
+    await run(line)
+    await run(line)
+    expect(agent.requests).toMatchObject([{ shared: { bytes: expect.closeTo(100_000, -3) } }])
+    expect(inputs()[0]?.byteLength).toBeLessThan(100)
+    write('ref/db', 'y'.repeat(100_000))
+    await run(line)
+    expect(agent.requests).toHaveLength(2)
+  })
+
+  it('CMP-11 keep the results that earlier versions computed with --files', async () => {
+    const { run, write, agent } = await inFolder({ a: '1', 'scripts/q.py': 'Q', 'out/a.out': 'old' })
+    const seed = createHash('sha256').update('1').digest()
+    const files = [{ path: 'q.py', bytes: utf8('Q') }]
+    const input = digestOf(encodeProgramInput({ args: ['p', 'q.py'], stdin: utf8('1'), files, seed }))
+    const key = digestOf(utf8(`${digestOf(PROGRAM)},${input},1,any,strict`))
+    write('out/.askee-run.json', JSON.stringify({ a: { key, campaign: 'gone', index: 0, failure: null } }))
+    await run('--each a --files scripts/*.py --output-dir out -- q.py')
+    expect(agent.requests).toEqual([])
+  })
+})
+
+describe('a run with parameters', () => {
+  it('CMP-9 gives equal rows other random numbers, and sends only new rows again', async () => {
+    const { run, write, inputs, results } = await inFolder({ 't.csv': 'id,k\na,1\na,1\n' })
+    await run('--params t.csv --output-dir out -- {k}')
+    expect(new Set(inputs().map((input) => input.toString('hex', 4, 12))).size).toBe(2)
+    write('t.csv', 'id,k\nb,2\na,1\na,1\n')
+    await run('--params t.csv --output-dir out -- {k}')
+    expect([inputs().length, Object.keys(results())]).toEqual([
+      1,
+      ['a.out', 'a~2.out', 'b.out', 'results.csv'],
+    ])
+  })
+
+  it('CMP-9 joins cells and outcomes in results.csv, as text', async () => {
+    const { run, results, agent } = await inFolder({ 't.csv': 'id;status\n007;=1+1\n008;-2,5 "x"\n' })
+    const codes = [0, 3]
+    agent.answer = () => ({ output: programOutput('', codes.shift()) })
+    await run('--params t.csv --output-dir out -- {id}')
+    expect(results()['results.csv']?.split('\n')).toEqual([
+      'id,status,askee_status,exit_code,cpu_seconds,output,error',
+      "007,'=1+1,ok,0,1.500,007.out,",
+      `008,"'-2,5 ""x""",failed,3,1.500,008.failed/stdout,exit code 3`,
+      '',
+    ])
+  })
+
+  it("CMP-9 never replaces a results.csv of the user's", async () => {
+    const { run, results } = await inFolder({ 'out/results.csv': 'mine' })
+    await run('--sweep n=1 --output-dir out -- {n}')
+    await run('--sweep n=1 --output-dir out -- {n}')
+    expect(results()).toEqual({
+      'n=1.out': '',
+      'results.csv': 'mine',
+      'results-2.csv': expect.stringContaining('1,ok'),
+    })
+  })
+})
