@@ -6,7 +6,9 @@ import { integer } from './options.ts'
 
 export const MIB = 1_048_576
 export const MAX_MEMORY_MB = 4096
-export const MAX_OUTPUT_KB = 16_384
+export const MAX_OUTPUT_KB = 1_048_576
+/** The most that volunteers of earlier versions accept. */
+const DEFAULT_OUTPUT_KB = 16_384
 export const MAX_TIME: Milliseconds = 172_800_000
 /** Twenty times what a fast machine uses, so that the time limit is reached first. */
 const FUEL_PER_MS = 1_000_000_000n
@@ -69,7 +71,7 @@ export function limitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option
     ),
     limit(
       new Option('--output-kb <KiB>', 'output allowed per task').argParser(integer(0, MAX_OUTPUT_KB)),
-      `${MAX_OUTPUT_KB}; ${FIXED_DEFAULTS.outputKb} with --assurance adaptive`,
+      `${DEFAULT_OUTPUT_KB}; the maximum, ${MAX_OUTPUT_KB}, with shared files; ${FIXED_DEFAULTS.outputKb} with --assurance adaptive`,
     ),
     limit(
       new Option('--wall-seconds <seconds>', 'the same as --time, in seconds').argParser(
@@ -117,7 +119,7 @@ export function limitsOf(options: LimitOptions, defaults: Allowance = FIXED_ALLO
   return {
     fuel: BigInt(options.fuel ?? BigInt(timeMs) * FUEL_PER_MS) as Fuel,
     memoryBytes,
-    outputBytes: (options.outputKb ?? MAX_OUTPUT_KB) * 1024,
+    outputBytes: (options.outputKb ?? DEFAULT_OUTPUT_KB) * 1024,
     wallTime: timeMs,
   }
 }

@@ -36,7 +36,7 @@ const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
 export function newCommand(): Command {
   return new Command('new')
     .description('make a folder with a small example task, and say how to build and run it')
-    .addArgument(new Argument('<language>').choices(Object.keys(BUILDS)))
+    .addArgument(new Argument('<language>').choices([...Object.keys(BUILDS), 'python']))
     .argument('<directory>', 'a new or empty directory')
     .action(create)
 }
@@ -46,7 +46,7 @@ export function inside(directory: string, command: string): string {
   return `(cd ${shellQuote(directory)} && ${command})`
 }
 
-async function create(language: Language, directory: string): Promise<void> {
+async function create(language: Language | 'python', directory: string): Promise<void> {
   await mkdir(directory, { recursive: true })
   if ((await readdir(directory)).length > 0) throw usageError(`${directory} is not empty`)
   const template = join(TEMPLATES, language)
@@ -56,7 +56,8 @@ async function create(language: Language, directory: string): Promise<void> {
 }
 
 /** The commands that build and try the new task. */
-export function introduction(language: Language, directory: string): string {
+export function introduction(language: Language | 'python', directory: string): string {
+  if (language === 'python') return pythonIntroduction(directory)
   const [task, input] = ['task.wasm', INPUT].map((name) => shellQuote(join(directory, name)))
   const compiler = COMPILERS[language]
   return `${directory} has a task that reads numbers. Build it, and run it in the sandbox of this machine:
@@ -67,4 +68,15 @@ ${compiler === undefined ? '' : `\nIf the compiler is missing: ${compiler}\n`}
 Then on a mesh of seven nodes on this machine, two of which cheat:
 
   askee simulate --module ${task} --input ${input} --faulty 2`
+}
+
+function pythonIntroduction(directory: string): string {
+  const [task, input] = ['task.py', INPUT].map((name) => shellQuote(join(directory, name)))
+  return `${directory} has a script that reads numbers. Run it in the sandbox of this machine; the first run downloads Python with NumPy:
+
+  askee run ${task} --local --each ${input}
+
+Then on the machines of your volunteers:
+
+  askee run ${task} --each ${input}`
 }

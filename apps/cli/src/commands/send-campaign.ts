@@ -7,13 +7,15 @@ import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
 import { printNote } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
 import { assuranceOf, type CampaignOptions } from './campaign-options.ts'
-import { ALONG_BYTES, type Input, sendInputs } from './inputs.ts'
+import { ALONG_BYTES, type Input, inputOf, sendInputs } from './inputs.ts'
 import type { InvitedWork } from './invited-work.ts'
 import { type Allowance, FIXED_ALLOWANCE, MIB, requestedOf } from './limits.ts'
 import { readTask } from './task-module.ts'
 import { type Awaited, shortId } from './waiting.ts'
 
 export const MAX_TASKS = 100_000
+/** The largest module that agents of earlier versions take. */
+const SMALL_MODULE_BYTES = 16 * MIB
 const PAGE_BYTES = 65_536
 const HOUR_MS = 3_600_000
 /** Without a deadline option, a campaign ends after this long without progress. */
@@ -62,7 +64,7 @@ export async function sendCampaign(
   inputs: readonly Input[],
 ): Promise<string> {
   const listed = await sendInputs(client, inputs)
-  const module = await client.putBlock(plan.task.module)
+  const module = await sendModule(client, plan.task.module)
   const check = plan.checker && (await client.putBlock(plan.checker))
   const shared = plan.shared && (await sendShared(client, plan.shared))
   const request = {
@@ -79,7 +81,16 @@ export async function sendCampaign(
   }
 }
 
-function sendShared(client: ControlClient, image: SharedData): ReturnType<ControlClient['putShared']> {
+/** Stores a module in the agent. A large one, such as an interpreter, is sent only if the agent lacks it. @returns its digest */
+export async function sendModule(client: ControlClient, module: Uint8Array): Promise<string> {
+  if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
+  const input = inputOf(module)
+  if ((await client.blockSize(input.digest)) === null) await sendInputs(client, [input])
+  return input.digest
+}
+
+/** Stores the image of shared files in the agent, which keeps the chunks that it has. */
+export function sendShared(client: ControlClient, image: SharedData): ReturnType<ControlClient['putShared']> {
   const total = Math.ceil(image.size / MIB)
   return withProgress((progress) =>
     client.putShared(image, (bytes) =>

@@ -1,5 +1,6 @@
 import type { PreparedTask, PrepareOptions } from '@askee/wasi'
 import { printable, printNote } from '../terminal/output.ts'
+import { converted } from '../toolchain/converted.ts'
 import { readModule } from './files.ts'
 
 /**
@@ -20,7 +21,7 @@ export async function prepareModule(
   options: PrepareOptions,
 ): Promise<PreparedTask> {
   const { prepareTask } = await import('@askee/wasi')
-  const task = await prepareTask(module, options)
+  const task = await converted(module, options, 'as a task', () => prepareTask(module, options))
   for (const text of task.warnings) printNote(`warning: ${printable(path)}: ${text}`)
   return task
 }

@@ -13,12 +13,16 @@ import { filesAt, type MountedFile, sameNameError, taskPathOf } from './task-pat
 
 /** Files up to this size together travel inside each task's input, which volunteers of every version accept. */
 export const INLINE_FILE_BYTES = 64 * 1024
+/** Beyond this many named files, second names would crowd the task's folder and the image. */
+const MAX_BASE_NAMES = 10_000
 /** Version control folders hold history that nobody means to hand to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
 
 export interface CommonFilesInit {
   /** Files, folders and patterns. */
   readonly names: readonly string[]
+  /** A script and its modules. */
+  readonly code?: readonly MountedFile[]
   /** The library of an interpreter. It is always shared data. */
   readonly library?: readonly MountedFile[] | undefined
   /** Left out of folders, because each run changes it. */
@@ -51,7 +55,7 @@ export class CommonFiles {
   private constructor(named: readonly string[], folders: readonly string[], init: CommonFilesInit) {
     const output = init.outputDir && resolve(init.outputDir)
     const skips = (source: string): boolean => source === output || PRIVATE_FOLDERS.includes(basename(source))
-    const files: MountedFile[] = []
+    const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
     const piped: ProgramFile[] = []
     for (const typed of [...named, ...folders]) {
       const [source, path] = [resolve(typed), taskPathOf(typed)]
@@ -87,7 +91,7 @@ export class CommonFiles {
 
   /** A named file is also in the task's own folder, where earlier versions put it, unless its name is ambiguous. */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
-    if (this.bytes > MAX_INPUT_BYTES) return []
+    if (named.size > MAX_BASE_NAMES) return []
     const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))
     const byName = Map.groupBy(
       this.files.filter(({ source }) => named.has(source)),
@@ -101,11 +105,6 @@ export class CommonFiles {
   /** The size of the user's files. */
   get bytes(): number {
     return this.files.reduce((sum, { size }) => sum + size, 0)
-  }
-
-  /** Whether any file travels as shared data. */
-  get isShared(): boolean {
-    return this.#shared.length > 0
   }
 
   /** Whether a task has a file at this path. */
@@ -142,14 +141,24 @@ export class CommonFiles {
     const { MAX_SHARED_BYTES, MAX_SHARED_FILES, sharedDataOf } = await import('@askee/sandbox')
     if (files.length > MAX_SHARED_FILES)
       throw usageError(`--files names ${files.length} files; a campaign shares at most ${MAX_SHARED_FILES}`)
-    const { index, offsets, size } = (await import('@askee/wasi')).layoutImage(files)
+    const firsts = new Map(files.map(({ source }, i) => [source, i] as const).reverse())
+    const { index, offsets, size } = (await import('@askee/wasi')).layoutImage(
+      files.map((file, i) => {
+        const first = firsts.get(file.source) ?? i
+        return first < i ? { ...file, sameAs: first } : file
+      }),
+    )
     if (size > MAX_SHARED_BYTES) {
       const largest = files.reduce((a, b) => (b.size > a.size ? b : a))
       throw usageError(
         `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${printable(largest.source)}`,
       )
     }
-    const parts = files.map((file, i) => ({ offset: offsets[i] ?? 0, path: file.source, size: file.size }))
+    const parts = [...firsts].map(([path, i]) => ({
+      offset: offsets[i] ?? 0,
+      path,
+      size: files[i]?.size ?? 0,
+    }))
     return sharedDataOf(size, [{ offset: 0, bytes: index }, ...parts])
   }
 }

@@ -1,4 +1,3 @@
-import { basename } from 'node:path'
 import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { errorText } from '@askee/core'
 import { Command, InvalidArgumentError, Option } from 'commander'
@@ -9,7 +8,15 @@ import { assuranceOf, campaignOptions } from '../campaign-options.ts'
 import { readModule } from '../files.ts'
 import { SMALL_BYTES } from '../inputs.ts'
 import { assertInvited, type InvitedWork, invitedWork } from '../invited-work.ts'
-import { type Allowance, FIXED_ALLOWANCE, FIXED_DEFAULTS, limitsOf, MAX_MEMORY_MB, MIB } from '../limits.ts'
+import {
+  type Allowance,
+  FIXED_ALLOWANCE,
+  FIXED_DEFAULTS,
+  limitsOf,
+  MAX_MEMORY_MB,
+  MAX_OUTPUT_KB,
+  MIB,
+} from '../limits.ts'
 import { controlClient, executorOption, repeated } from '../options.ts'
 import { limitsFor, readChecker } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
@@ -19,6 +26,7 @@ import { Invocation, parseVariable } from './invocation.ts'
 import { findJobs, isParameterTheInput, type Job } from './jobs.ts'
 import { type RunPlan, runOnMesh } from './mesh.ts'
 import type { RunOptions } from './options.ts'
+import { findProgram } from './program.ts'
 import { parseSweep } from './sweep.ts'
 import { DEFAULT_PLACEHOLDER } from './template.ts'
 
@@ -34,8 +42,11 @@ const LEGACY_DEADLINE_MINUTES = 480
 /** `askee run`: runs an unmodified WASI program on the machines of volunteers. */
 export function runCommand(): Command {
   const running = new Command('run')
-    .description('run a program for WASI preview 1 on the machines of volunteers, once for each input')
-    .argument('<program>', 'a program compiled for WASI, for example by clang, rustc or go')
+    .description('run a program or a Python script on the machines of volunteers, once for each input')
+    .argument(
+      '<program>',
+      'a program compiled for WASI preview 1, for example by clang, rustc or go; or a .py script',
+    )
     .argument(
       '[arguments...]',
       'arguments for the program, after --; {} stands for the input file, {NAME} for a parameter, and {.} {/} {//} {/.} {#} are as in GNU parallel; without {} the input is standard input',
@@ -51,13 +62,13 @@ export function runCommand(): Command {
     )
     .option('--params <file>', 'a CSV table: one task per row; a cell that names a file brings it along')
     .option(
-      '--sweep <name=values>',
-      'one task per value, as in seed=1..1000 or rate=0.1,0.2; can be repeated',
+      '--sweep <list>',
+      'NAME=VALUES: one task per value, as in seed=1..1000 or rate=0.1,0.2; can be repeated',
       parseSweep,
     )
     .option('--decimal-comma', 'pass a cell such as 0,5 as 0.5')
     .option('--no-decimal-comma', 'pass such a cell as it is')
-    .option('--env <name=value>', 'set an environment variable; can be repeated', parseVariable)
+    .option('--env <setting>', 'NAME=VALUE: an environment variable; can be repeated', parseVariable)
     .option('--files <file...>', 'files and folders that every task can read; sent to each volunteer once')
     .option(
       '--output-dir <directory>',
@@ -67,6 +78,10 @@ export function runCommand(): Command {
       '--placeholder <text>',
       'the text in the arguments that stands for the input file',
       DEFAULT_PLACEHOLDER,
+    )
+    .option(
+      '--runtime <path>',
+      'the interpreter for a script, built for WASI: its module or its folder. Default for .py: Python with NumPy',
     )
     .option('--ok-exit <list>', 'exit codes besides 0 that count as success, such as 10,20', exitCodes)
     .option('--local', 'run the first input here, in the same sandbox, and send nothing')
@@ -92,18 +107,22 @@ async function run(program: string, args: readonly string[], options: RunOptions
   if (damaged !== undefined) throw usageError(`the argument ${printable(damaged)} is not in UTF-8`)
   if (options.all === true && options.local !== true) throw usageError('--all needs --local')
   const { env = {}, outputDir } = options
-  const module = await readModule(program)
   const { jobs, parameters } = await findJobs(options, [...args, ...Object.values(env)])
+  const started = await findProgram(program, options)
+  const module = await readModule(started.module)
   const common = await CommonFiles.find({
     names: options.files ?? [],
+    code: started.code,
+    library: started.library,
     outputDir,
     // The many tasks of a sweep are sent fastest while their inputs fit into the request.
     inlineBytes: parameters.length > 0 ? SMALL_BYTES / 2 : INLINE_FILE_BYTES,
   })
   const invocation = new Invocation({
-    start: [basename(program, '.wasm')],
+    start: started.args,
     args,
     env,
+    runtimeEnv: started.env,
     placeholder,
     parameters,
     isParameterTheInput: isParameterTheInput(options, parameters),
@@ -113,10 +132,16 @@ async function run(program: string, args: readonly string[], options: RunOptions
   const shared = await common.image()
   if (options.dryRun === true) return listTasks(invocation, jobs)
   const isPlain =
-    args.length === 0 &&
+    args.length + started.code.length === 0 &&
     [options.files, options.env].every((one) => one === undefined) &&
     parameters.length === 0
-  const source = { path: program, module, isPlain, isShared: shared !== undefined }
+  const source = {
+    path: started.module,
+    module,
+    isPlain,
+    isShared: shared !== undefined,
+    isInterpreter: started.code.length > 0,
+  }
   if (options.local === true) {
     const { runLocally } = await import('./local.ts')
     return runLocally({ ...(await prepare(source, options, USUAL_ALLOWANCE)), shared }, invocation, jobs)
@@ -160,17 +185,20 @@ interface Source {
   /** Whether the tasks get nothing but standard input. */
   readonly isPlain: boolean
   readonly isShared: boolean
+  readonly isInterpreter: boolean
 }
 
 /** Turns the program into a task, and completes its limits. */
 async function prepare(
-  { path: program, module, isPlain, isShared }: Source,
+  { path: program, module, isPlain, isShared, isInterpreter }: Source,
   options: RunOptions,
   defaults: Allowance,
 ): Promise<Pick<RunPlan, 'task' | 'limits' | 'options'>> {
   // Adaptive campaigns rely on a single volunteer only for outputs up to this size.
-  const outputKb =
-    options.outputKb ?? (options.assurance === 'adaptive' ? FIXED_DEFAULTS.outputKb : undefined)
+  // Volunteers that take shared data take large outputs too.
+  const usualKb =
+    options.assurance === 'adaptive' ? FIXED_DEFAULTS.outputKb : isShared ? MAX_OUTPUT_KB : undefined
+  const outputKb = options.outputKb ?? usualKb
   const limits = limitsOf({ ...options, outputKb }, defaults)
   const isChecked = assuranceOf(options) === 'checked'
   const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
@@ -196,7 +224,8 @@ async function prepare(
   }
   if (task.kind === 'task' && options.okExit !== undefined)
     throw usageError('--ok-exit needs a WASI program and no checker: other tasks report no exit code')
-  if (task.networkFunctions.length > 0) {
+  // Every interpreter imports them, whatever its script does.
+  if (task.networkFunctions.length > 0 && !isInterpreter) {
     printNote(
       `${program} can use a network (${task.networkFunctions.join(', ')}); as a task it has no network access`,
     )

@@ -18,6 +18,8 @@ export interface InvocationInit {
   readonly start: readonly string[]
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
+  /** Variables that an interpreter needs. Those of `env` override them. */
+  readonly runtimeEnv: Readonly<Record<string, string>>
   /** The text in the arguments that stands for the input's file name. */
   readonly placeholder: string
   readonly parameters: readonly string[]
@@ -151,7 +153,13 @@ export class Invocation {
     if (job.cells.length > 0) seed.update(JSON.stringify([job.cells.map(({ text }) => text), job.repeat]))
     if (isFolder === true) for (const file of own) seed.update(file.bytes)
     const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
-    return { args, env, files, ...(isPiped && { stdin: bytes }), seed: seed.digest() }
+    return {
+      args,
+      env: { ...this.#init.runtimeEnv, ...env },
+      files,
+      ...(isPiped && { stdin: bytes }),
+      seed: seed.digest(),
+    }
   }
 
   /** Warns about an argument that names a file of this machine which the task will not find. */

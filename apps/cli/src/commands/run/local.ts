@@ -6,6 +6,7 @@ import { cpuTimeText } from '../../terminal/duration.ts'
 import { printable, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { memoryAdvice, timeAdvice, trapLines } from '../../terminal/traps.ts'
+import { converted } from '../../toolchain/converted.ts'
 import { withExecutor } from '../local-executor.ts'
 import { lacksMemory } from './collect.ts'
 import { type Invocation, inputEncoder } from './invocation.ts'
@@ -37,7 +38,7 @@ export async function runLocally(
   const tasks: RunTask[] =
     outputDir === undefined ? [] : await readTasks(jobs, invocation, plan, record, outputDir)
   const encode = await inputEncoder(plan.task.kind, invocation)
-  const module = instrumented(plan)
+  const module = await instrumented(plan)
   const outcomes: { failure: string | null; cpuTimeMs: number }[] = []
   await withExecutor(policy, async (executor) => {
     for (const [i, job] of chosen.entries()) {
@@ -85,11 +86,11 @@ function report(
   process.exitCode ||= isSuccess ? EXIT.ok : ending.output.exitCode || EXIT.failure
 }
 
-function instrumented({ task, limits }: LocalPlan): Uint8Array {
-  const { bytes, withoutCheckpoints } = instrument(task.module, {
-    maxMemoryBytes: limits.memoryBytes,
-    checkpoints: true,
-  })
+async function instrumented({ task, limits }: LocalPlan): Promise<Uint8Array> {
+  const options = { maxMemoryBytes: limits.memoryBytes, checkpoints: true }
+  const { bytes, withoutCheckpoints } = await converted(task.module, options, 'for this machine', () =>
+    instrument(task.module, options),
+  )
   if (withoutCheckpoints !== undefined)
     printNote(
       `warning: this program cannot be checkpointed, so an interrupted task starts again: ${withoutCheckpoints}`,

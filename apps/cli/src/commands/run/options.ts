@@ -5,6 +5,8 @@ import type { JobOptions } from './jobs.ts'
 /** The parsed options of `askee run`. */
 export interface RunOptions extends CampaignOptions, JobOptions {
   readonly env?: Readonly<Record<string, string>>
+  /** The interpreter for a script. */
+  readonly runtime?: string
   readonly dryRun?: boolean
   /** Nonzero exit codes that count as success. */
   readonly okExit?: readonly number[]

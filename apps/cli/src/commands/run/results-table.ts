@@ -13,7 +13,10 @@ const WRITTEN = '.askee-tables'
 const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
 
 export interface TableRow {
-  readonly job: { readonly input: { readonly path: string | null }; readonly cells: readonly { readonly text: string }[] }
+  readonly job: {
+    readonly input: { readonly path: string | null }
+    readonly cells: readonly { readonly text: string }[]
+  }
   /** The name of its result. */
   readonly name: string
   /** Undefined if the task was not sent. */

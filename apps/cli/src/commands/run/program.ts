@@ -1,0 +1,38 @@
+import { basename, dirname, extname, posix, relative, resolve, sep } from 'node:path'
+import { scriptFiles } from '../../python/imports.ts'
+import { contentsOf, findRuntime, type Runtime } from '../../python/runtime.ts'
+import { readNamedFile } from '../files.ts'
+import type { RunOptions } from './options.ts'
+import { filesAt, type MountedFile, taskPathOf } from './task-paths.ts'
+
+/** What a run starts: a module of the user's, or an interpreter with the user's script. */
+export interface Program extends Runtime {
+  /** The script and its local modules. Empty for a module of the user's. */
+  readonly code: readonly MountedFile[]
+}
+
+/** @throws AskeeError `cli/usage`, `cli/download` */
+export async function findProgram(
+  path: string,
+  options: Pick<RunOptions, 'runtime' | 'files'>,
+): Promise<Program> {
+  const isPython = extname(path).toLowerCase() === '.py'
+  if (!isPython && options.runtime === undefined)
+    return { module: path, library: [], args: [basename(path, '.wasm')], env: {}, code: [] }
+  // A mistyped name must not start a download.
+  await readNamedFile(path)
+  const runtime = await findRuntime(options.runtime)
+  const { modules } = await contentsOf(runtime)
+  const named = (options.files ?? []).map((file) => basename(file, '.py'))
+  const files = isPython ? scriptFiles(path, modules && new Set([...modules, ...named])) : [path]
+  // Modules that `--files` names are in the task's folder, which need not be the script's.
+  const env = { ...runtime.env, ...(isPython && { PYTHONPATH: '.' }) }
+  const script = taskPathOf(path)
+  const code = files.flatMap((file) => [
+    ...filesAt(
+      resolve(file),
+      posix.join(posix.dirname(script), relative(dirname(path), file).replaceAll(sep, '/')),
+    ),
+  ])
+  return { ...runtime, args: [...runtime.args, script], env, code }
+}

@@ -1,0 +1,65 @@
+import { Command, Option } from 'commander'
+import { contentsOf, findRuntime, type Runtime } from '../python/runtime.ts'
+import { printData, printJson, printNote } from '../terminal/output.ts'
+import { formatTable } from '../terminal/table.ts'
+import { MAX_MEMORY_MB, MIB } from './limits.ts'
+import { controlClient, integer } from './options.ts'
+import { CommonFiles } from './run/common-files.ts'
+import { sendModule, sendShared } from './send-campaign.ts'
+import { readTask } from './task-module.ts'
+
+interface RuntimeOptions {
+  readonly runtime?: string
+  readonly json?: boolean
+  readonly store?: boolean
+  readonly files?: readonly string[]
+  readonly memoryMb: number
+  readonly data?: string
+  readonly control?: string
+}
+
+/** `askee runtime`: the Python that volunteers run. The Python package calls it with `--store`. */
+export function runtimeCommand(): Command {
+  return new Command('runtime')
+    .description('download the Python that volunteers run, and list its packages')
+    .option('--runtime <path>', 'another Python for WASI: its module or its folder')
+    .option('--json', 'print one object')
+    .addOption(
+      new Option('--store', 'store it in the agent, and print its digests for the control API').implies({
+        json: true,
+      }),
+    )
+    .option('--files <file...>', 'with --store: files and folders to share beside its library')
+    .option('--memory-mb <MiB>', 'with --store: memory allowed per task', integer(1, MAX_MEMORY_MB), 2048)
+    .option('--data <directory>', 'data directory of the agent')
+    .option('--control <socket>', 'control socket of the agent')
+    .action(show)
+}
+
+async function show(options: RuntimeOptions): Promise<void> {
+  const runtime = await findRuntime(options.runtime)
+  const contents = await contentsOf(runtime)
+  if (options.json === true) {
+    const stored = options.store === true && (await store(runtime, options))
+    return printJson({ path: runtime.module, args: runtime.args, env: runtime.env, ...contents, ...stored })
+  }
+  const columns = [
+    { title: 'package', align: 'left' },
+    { title: 'version', align: 'left' },
+  ] as const
+  printData(formatTable(columns, Object.entries(contents.packages)))
+  printNote(`These come with the standard library of ${runtime.module}`)
+}
+
+async function store(runtime: Runtime, options: RuntimeOptions): Promise<object> {
+  const client = controlClient(options)
+  const common = await CommonFiles.find({
+    names: options.files ?? [],
+    library: runtime.library,
+    inlineBytes: 0,
+  })
+  const image = await common.image()
+  const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
+  const task = await readTask(runtime.module, { ...form, memoryBytes: options.memoryMb * MIB })
+  return { module: await sendModule(client, task.module), shared: image && (await sendShared(client, image)) }
+}

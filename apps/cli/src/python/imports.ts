@@ -1,0 +1,81 @@
+import { readFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { cannotRead } from '../commands/files.ts'
+import { statOf } from '../commands/input-files.ts'
+import { filesAt } from '../commands/run/task-paths.ts'
+import { usageError } from '../exit.ts'
+import { printable, printNote } from '../terminal/output.ts'
+
+/** Comments and strings, in which the word `import` means nothing. */
+const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
+const IMPORT = /(?:^|;)([ \t]*)(?:from[ \t]+(\w+)[\w.]*[ \t]+import\b|import[ \t]+([^;\n]+))/gm
+
+interface Import {
+  /** The top-level module. */
+  readonly name: string
+  /** Whether it is inside a function, `if` or `try`, and so may never run. */
+  readonly isConditional: boolean
+}
+
+function importsOf(source: string): Import[] {
+  const code = source
+    .replace(/^\ufeff/, '')
+    .replace(NOT_CODE, '""')
+    .replace(/\\\r?\n/g, ' ')
+  return [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list]) =>
+    (from ?? list ?? '').split(',').flatMap((item) => {
+      const name = /^\s*(\w+)/.exec(item)?.[1]
+      return name === undefined ? [] : [{ name, isConditional: indent !== '' && !statement.startsWith(';') }]
+    }),
+  )
+}
+
+/**
+ * The script, and the Python files in its folder that it imports, directly or through others.
+ * @param available the top-level modules that a task has anyway; null if they are not known
+ * @throws AskeeError `cli/usage` for an import that would fail in every task
+ */
+export function scriptFiles(script: string, available: ReadonlySet<string> | null): string[] {
+  const folder = dirname(script)
+  const files = new Map([[script, true]])
+  const seen = new Set<string>()
+  for (const [file, isAlwaysRun] of files) {
+    for (const { name, isConditional } of importsOf(readSource(file))) {
+      const isRequired = isAlwaysRun && !isConditional
+      if (seen.has(name)) continue
+      const isAvailable = available === null || available.has(name) || name.startsWith('_')
+      const local = localModule(folder, name, isAvailable)
+      // Which modules of a package run is not known.
+      for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)
+      if (local.length > 0 || isAvailable) {
+        seen.add(name)
+        continue
+      }
+      const problem = `${printable(relative('.', file))} imports ${name}, which the Python runtime does not have`
+      if (isRequired) {
+        throw usageError(
+          `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${printable(folder)} --no-deps ${name}. Nothing was sent.`,
+        )
+      }
+      if (file === script) printNote(`warning: ${problem}`)
+    }
+  }
+  return [...files.keys()]
+}
+
+/** As in Python, a folder without `__init__.py` is a package only if there is no other module of its name. */
+function localModule(folder: string, name: string, isAvailable: boolean): string[] {
+  const path = join(folder, name)
+  const isPackage = statOf(join(path, '__init__.py')) !== undefined
+  if (!isPackage && statOf(`${path}.py`) !== undefined) return [`${path}.py`]
+  if (!isPackage && (isAvailable || statOf(path)?.isDirectory() !== true)) return []
+  return [...filesAt(path, name)].map(({ source }) => source).filter((source) => source.endsWith('.py'))
+}
+
+function readSource(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    throw cannotRead(path, error)
+  }
+}

@@ -1,0 +1,71 @@
+import { createHash } from 'node:crypto'
+import { globSync, statSync } from 'node:fs'
+import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { deserialize, serialize } from 'node:v8'
+import { VERSION } from '@askee/agent/version'
+import { digestOf, systemClock } from '@askee/core'
+import { printNote } from '../terminal/output.ts'
+import { cached, cacheFolder } from './cache.ts'
+
+/** Smaller modules are converted within a second or two. */
+const LARGE_MODULE_BYTES = 16 * 2 ** 20
+const PREFIX = 'converted-'
+/** Each takes as much disk space as its module. */
+const MAX_ENTRIES = 4
+
+/**
+ * Returns what `convert` makes of a module. For a large module, such as an interpreter, the result is stored in the user's
+ * cache.
+ * @param options everything else that the result depends on
+ * @param purpose completes "Preparing the program …"
+ */
+export async function converted<T>(
+  module: Uint8Array,
+  options: object,
+  purpose: string,
+  convert: () => T | Promise<T>,
+): Promise<T> {
+  if (module.byteLength < LARGE_MODULE_BYTES) return convert()
+  const key = createHash('sha256').update(JSON.stringify([digestOf(module), options, purpose, codeStamp()]))
+  let fresh: T | undefined
+  try {
+    const folder = await cached(PREFIX + key.digest('hex').slice(0, 32), async (scratch) => {
+      printNote(`Preparing the program ${purpose}. This takes up to a minute, and happens only once.`)
+      fresh = await convert()
+      await writeFile(join(scratch, 'result'), serialize(fresh))
+    })
+    const now = new Date(systemClock.now())
+    await utimes(folder, now, now)
+    if (fresh !== undefined) await evict()
+    return fresh ?? deserialize(await readFile(join(folder, 'result')))
+  } catch (error) {
+    // A full or read-only cache costs only time.
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
+    return fresh ?? convert()
+  }
+}
+
+/** Changes with the code that converts: with this bundle, or with the sources of a checkout. */
+function codeStamp(): unknown {
+  const here = fileURLToPath(import.meta.url)
+  const root = join(here, '../../../../..')
+  const sources = here.endsWith('.ts')
+    ? globSync('packages/{wasm,wasi}/{src,compiled}/**/*.*', { cwd: root })
+    : []
+  return [
+    VERSION,
+    here,
+    ...[here, ...sources.sort().map((path) => join(root, path))].map((path) => statSync(path).mtimeMs),
+  ]
+}
+
+/** Removes all but the entries that were used last. */
+async function evict(): Promise<void> {
+  const entries = (await readdir(cacheFolder()))
+    .filter((name) => name.startsWith(PREFIX) && !name.includes('.'))
+    .map((name) => join(cacheFolder(), name))
+    .sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)
+  for (const path of entries.slice(MAX_ENTRIES)) await rm(path, { recursive: true, force: true })
+}
