@@ -25,6 +25,7 @@ import { recoveryCommand } from './commands/recovery/index.ts'
 import { resultsCommand } from './commands/results.ts'
 import { rulesCommand } from './commands/rules.ts'
 import { runCommand } from './commands/run/index.ts'
+import { runtimeCommand } from './commands/runtime.ts'
 import { simulateCommand } from './commands/simulate.ts'
 import { statusCommand } from './commands/status.ts'
 import { submitCommand } from './commands/submit.ts'
@@ -65,6 +66,7 @@ export function createProgram(): Command {
       announceCommand(),
       newCommand(),
       runCommand(),
+      runtimeCommand(),
       submitCommand(),
       campaignsCommand(),
       resultsCommand(),
