@@ -183,12 +183,13 @@ describe('an HTTP proxy', () => {
 
   it('NET-1 carries the https requests of fetch', async () => {
     const proxy = await startProxy(403)
+    const target = proxy.at.replace('127.0.0.1', '127.0.0.2')
     const script = `import { applyProxyToFetch } from '@askee/network'
       applyProxyToFetch()
-      await fetch('https://127.0.0.2:1/').catch(() => {})`
+      await fetch('https://${target}/').catch(() => {})`
     const options = { cwd: import.meta.dirname, env: { HTTPS_PROXY: proxy.at } }
     await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], options)
-    expect(proxy.requests).toMatchObject([{ target: '127.0.0.2:1' }])
+    expect(proxy.requests).toMatchObject([{ target }])
   })
 
   it('NET-1 is read from the variables in either case', () => {
