@@ -49,7 +49,8 @@ export function pageHtml(link: string, installers: readonly Installer[]): string
 export function posterHtml(invitation: OwnInvitationView, url: string, code: string): string {
   const { name, purpose, expires } = invitation
   const asker = name === null ? 'A research project' : `<bdi>${escapeHtml(name)}</bdi>`
-  const isLong = purpose.length + (name?.length ?? 0) > 160
+  // The name is set larger than the purpose, so it takes more space.
+  const isLong = purpose.length + 2 * (name?.length ?? 0) > 240
   return document(
     'Poster: invitation to Askee',
     '<link rel="stylesheet" href="poster.css">',
