@@ -35,7 +35,7 @@ describe('modules in disputes', () => {
 
   it('CMP-8 refuses to replay a module that was converted from run to step', async () => {
     const gated = { fetch: async () => EMPTY_MODULE }
-    const modules = new ModuleCache(gated as never, { modules: 1, moduleBytes: MIB })
+    const modules = new ModuleCache({ gated, ledger: () => null } as never, { modules: 1, moduleBytes: MIB })
     const data = { signed: { manifest: { resources: RESOURCES } }, abort: new AbortController() }
     await expect(
       prepareReplay({ gated, modules } as never, {} as never, data as never, null),

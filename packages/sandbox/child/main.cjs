@@ -15,6 +15,7 @@ const PROGRESS_PERIOD_MS = 100
 const POLL_PERIOD_MS = 5
 const HOST_SHORTAGE = -2147483648
 const MAX_FAULT_TEXT = 1000
+const LAZY_VALIDATION_BYTES = 16 * 1024 * 1024
 /** Path at which the warden mounts the library that seals this process. */
 const SEAL = '/runner/seal.node'
 const IS_SANDBOXED = process.argv.includes('held')
@@ -47,6 +48,8 @@ function readLoad() {
   const load = pipes.read('load')
   // Growth beyond this fails, which the pass turns into a fault of this node.
   v8.setFlagsFromString(`--wasm-max-mem-pages=${load.readBigUInt64LE(8) / 65536n}`)
+  // Validating a language runtime takes a second. V8 then validates each function when it first compiles it.
+  if (load.length > LAZY_VALIDATION_BYTES) v8.setFlagsFromString('--wasm-lazy-validation')
   return {
     fuel: load.readBigUInt64LE(0),
     outputBytes: load.readUInt32LE(16),

@@ -1,6 +1,9 @@
 /** Version of the pass: part of every result digest. */
 export const PASS_VERSION = 1
 
+/** Changes whenever `instrument` writes other bytes, even with the same results, so that stored output is not reused. */
+export const CONVERSION_VERSION = 1
+
 /** Exported i64 global with the remaining fuel. If it is negative when execution ends, the trap is `out-of-fuel`. */
 export const FUEL_GLOBAL = 'askee_fuel'
 /** Resumable tasks: remaining fuel beyond the current slice (i64), to be added to `askee_fuel`. It is 0 between steps. */

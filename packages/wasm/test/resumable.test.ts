@@ -1,6 +1,7 @@
+import { digestOf } from '@askee/core'
 import { cases } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { instrument, STATE_WORDS_GLOBAL } from '../src/index.ts'
+import { CONVERSION_VERSION, instrument, STATE_WORDS_GLOBAL } from '../src/index.ts'
 import {
   type Code,
   call,
@@ -56,6 +57,16 @@ describe('a task with run, converted for checkpoints', () => {
     expect([...traps]).toEqual(
       expect.arrayContaining([null, 'out-of-fuel', 'stack-overflow', 'memory-out-of-bounds']),
     )
+  })
+
+  it('WSM-7 changes its version when its output changes', () => {
+    const converted = [0, 1, 2, 3].map(
+      (seed) => instrument(generateModule(seed), { checkpoints: true, compactFrom: 500 }).bytes,
+    )
+    expect([CONVERSION_VERSION, digestOf(Buffer.concat(converted)).slice(0, 16)]).toEqual([
+      1,
+      '63607e29440f48cc',
+    ])
   })
 
   it('WSM-7 reports the same fuel for a trap in a loop that has been resumed many times', () => {

@@ -1,5 +1,6 @@
 import {
   AskeeError,
+  BoundedMap,
   type Digest,
   digestOf,
   fromHex,
@@ -46,6 +47,9 @@ const MIN_BANDWIDTH = 125
 /** Nodes without the feature `long-tasks` offer no more memory than this. */
 const OLDER_NODE_MEMORY = 1024 ** 3
 
+/** Admitting a language runtime takes seconds, and every campaign in that language has the same one. */
+const admissions = new BoundedMap<string, Admission>(16)
+
 /**
  * Validates a task module.
  * @throws AskeeError `compute/spec`, or the admission error of a module that no node would run
@@ -59,7 +63,9 @@ export async function checkModule({
     throw new AskeeError('compute/spec', text)
   }
   const options = { abi: 'askee', maxMemoryBytes: resources.memoryBytes } as const
-  const { admission } = await instrumentInThread(module, options)
+  const key = `${digestOf(module)}/${resources.memoryBytes}`
+  const admission = admissions.get(key) ?? (await instrumentInThread(module, options)).admission
+  admissions.set(key, admission)
   // Current nodes would run it with the guard's memory and released ones with the campaign's, and get different results.
   const guarded = guardedMemoryBytes(module) ?? 0
   if (guarded > resources.memoryBytes) {

@@ -1,5 +1,6 @@
 import {
   type CampaignId,
+  type Digest,
   digestOf,
   type Fuel,
   type LeaseId,
@@ -11,6 +12,7 @@ import { type Database, type Migration, openDatabase, type Sealing } from '@aske
 
 /** Number of signed settlements to keep. Older ones remain only in the totals. */
 const KEPT_SETTLEMENTS = 10_000
+const KEPT_MODULES = 64
 
 const MIGRATIONS: readonly Migration[] = [
   {
@@ -52,6 +54,16 @@ const MIGRATIONS: readonly Migration[] = [
       ) STRICT;
     `,
   },
+  {
+    version: 4,
+    sql: `
+      -- where the blocks of large instrumented modules are
+      CREATE TABLE saved_modules (
+        key TEXT PRIMARY KEY,
+        record BLOB NOT NULL
+      ) STRICT;
+    `,
+  },
 ]
 
 /** An accepted settlement and the credit that it added. */
@@ -79,6 +91,9 @@ export interface Ledger {
   saveTask(lease: LeaseId, task: Uint8Array): void
   forgetTask(lease: LeaseId): void
   savedTasks(): { readonly lease: LeaseId; readonly task: Uint8Array }[]
+  /** Stores the record of an instrumented module. Only the newest records are kept. */
+  saveModule(key: Digest, record: Uint8Array): void
+  savedModule(key: Digest): Uint8Array | undefined
   close(): void
 }
 
@@ -109,7 +124,15 @@ function ledgerIn(database: Database): Ledger {
   )
   const save = database.prepare('INSERT OR REPLACE INTO saved_tasks (lease, task) VALUES (?, ?)')
   const forget = database.prepare('DELETE FROM saved_tasks WHERE lease = ?')
+  const findModule = database.prepare('SELECT record FROM saved_modules WHERE key = ?').pluck()
   return {
+    saveModule: database.transaction((key: Digest, record: Uint8Array) => {
+      database.prepare('INSERT OR REPLACE INTO saved_modules (key, record) VALUES (?, ?)').run(key, record)
+      database.exec(
+        `DELETE FROM saved_modules WHERE rowid <= (SELECT max(rowid) FROM saved_modules) - ${KEPT_MODULES}`,
+      )
+    }),
+    savedModule: (key) => findModule.get(key) as Uint8Array | undefined,
     credit() {
       const rows = database.prepare('SELECT requester, fuel FROM credit').all() as {
         requester: NodeId

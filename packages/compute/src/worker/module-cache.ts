@@ -1,21 +1,14 @@
-import { type Digest, digestOf, type Logger } from '@askee/core'
+import { digestOf, type Logger } from '@askee/core'
 import { instrumentInThread, surveyModule } from '@askee/wasm'
 import { Budget } from '../budget.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
+import { type InstrumentedModule, StoredModules, type StoredModulesComponents } from './stored-modules.ts'
 
-/** A module that passed admission, and its digest. */
-export interface InstrumentedModule {
-  readonly bytes: Uint8Array
-  readonly digest: Digest
-  /** The limit of its linear memory. */
-  readonly memoryBytes: number
-  /** The entry point of the original module. Instrumentation may have converted `run` to `step`. */
-  readonly entry: 'run' | 'step'
-}
-
+/** Instrumented modules of this size are kept on disk. */
+const LARGE_MODULE_BYTES = 32 * 1024 * 1024
 /** Number of modules instrumented concurrently. Each may need a thread and a lot of memory. */
 const CONCURRENT_PASSES = 1
 
@@ -25,18 +18,19 @@ const CONCURRENT_PASSES = 1
  */
 export class ModuleCache {
   readonly #gated: GatedWork
-  readonly #logger: Logger | undefined
+  readonly #logger: Logger
+  readonly #stored: StoredModules
   readonly #cache: LruCache<string, InstrumentedModule>
   readonly #passes = new Budget(CONCURRENT_PASSES)
 
   /** @param limits the maximum number and total size of cached modules */
   constructor(
-    gated: GatedWork,
+    components: StoredModulesComponents,
     limits: { readonly modules: number; readonly moduleBytes: number },
-    logger?: Logger,
   ) {
-    this.#logger = logger
-    this.#gated = gated
+    this.#logger = components.logger
+    this.#gated = components.gated
+    this.#stored = new StoredModules(components)
     this.#cache = new LruCache(
       { capacity: limits.modules, maxWeight: limits.moduleBytes },
       ({ bytes }) => bytes.byteLength,
@@ -52,7 +46,7 @@ export class ModuleCache {
     const { module, resources } = permit.manifest
     // Instrumentation lowers the declared memory to the campaign's limit, so the limit is part of the key.
     const key = `${permit.consent}/${module}/${resources.memoryBytes}`
-    return this.#cache.get(key, signal, (wanted) => this.#load(permit, wanted))
+    return this.#cache.get(key, signal, (wanted) => this.#load(permit, key, wanted))
   }
 
   /** Empties the cache. Tasks that are waiting for a module still get it. */
@@ -60,7 +54,15 @@ export class ModuleCache {
     this.#cache.clear()
   }
 
-  async #load(permit: Permit, signal: AbortSignal): Promise<InstrumentedModule> {
+  async #load(permit: Permit, key: string, signal: AbortSignal): Promise<InstrumentedModule> {
+    const stored = await this.#stored.load(permit, key)
+    if (stored !== undefined) return stored
+    const module = await this.#instrument(permit, signal)
+    if (module.bytes.byteLength >= LARGE_MODULE_BYTES) await this.#stored.save(permit, key, module)
+    return module
+  }
+
+  async #instrument(permit: Permit, signal: AbortSignal): Promise<InstrumentedModule> {
     const { module, resources } = permit.manifest
     const fetched = await this.#gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
     // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
@@ -70,7 +72,7 @@ export class ModuleCache {
     const pass = () => instrumentInThread(fetched, options, signal)
     const { bytes, withoutCheckpoints: reason } = await this.#passes.use(1, pass, signal)
     if (reason !== undefined)
-      this.#logger?.warn({ module, reason }, 'tasks of this module have no checkpoints')
+      this.#logger.warn({ module, reason }, 'tasks of this module have no checkpoints')
     const entry = surveyModule(fetched).exports.includes('run') ? 'run' : 'step'
     return { bytes, digest: digestOf(bytes), memoryBytes, entry }
   }

@@ -15,9 +15,9 @@ import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
-import type { InstrumentedModule } from './module-cache.ts'
 import type { SavedTasks, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
+import type { InstrumentedModule } from './stored-modules.ts'
 
 export interface TaskRunComponents extends CheckpointPolicy {
   readonly gated: GatedWork

@@ -102,7 +102,7 @@ class VolunteerWorker implements Worker {
     const exchange = new CheckpointExchange(parts)
     const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => this.#ledger })
     const consents = new ConsentAdmission(components.consents, requesterReputation, limits)
-    const modules = new ModuleCache(gated, init, components.logger)
+    const modules = new ModuleCache({ ...parts, ledger: () => this.#ledger }, init)
     const isPaused = (): boolean => this.#admitted !== 'all'
     this.#swarm = new ImageSwarm({ ...parts, isPaused })
     this.#images = new SharedImages({ ...parts, swarm: this.#swarm, isPaused })

@@ -1,0 +1,104 @@
+import { type Digest, decode, digestOf, encode, errorText, type Logger, utf8 } from '@askee/core'
+import { CONVERSION_VERSION } from '@askee/wasm'
+import { z } from 'zod'
+import {
+  type Chunk,
+  decodeIndex,
+  encodeIndex,
+  joinCheckpoint,
+  MAX_CHUNK_BYTES,
+  MAX_INDEX_BYTES,
+} from '../protocol/checkpoint-index.ts'
+import { blobField, digestField } from '../protocol/fields.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
+import type { Ledger } from './ledger.ts'
+
+/** A module that passed admission, and its digest. */
+export interface InstrumentedModule {
+  readonly bytes: Uint8Array
+  readonly digest: Digest
+  /** The limit of its linear memory. */
+  readonly memoryBytes: number
+  /** The entry point of the original module. Instrumentation may have converted `run` to `step`. */
+  readonly entry: 'run' | 'step'
+}
+
+export interface StoredModulesComponents {
+  readonly gated: GatedWork
+  readonly logger: Logger
+  readonly ledger: () => Ledger | null
+}
+
+const recordSchema = z.strictObject({
+  index: blobField(MAX_INDEX_BYTES),
+  digest: digestField,
+  memoryBytes: z.number().int().nonnegative(),
+  entry: z.enum(['run', 'step']),
+})
+
+/**
+ * Keeps large instrumented modules on disk, because a language runtime takes a minute to instrument. Their blocks belong to the
+ * consent: they count against its limit, and are evicted and erased like its other data.
+ */
+export class StoredModules {
+  readonly #components: StoredModulesComponents
+  /** Modules that a task or a waiting runner may still hold. Runners are reused only for the same copy. */
+  readonly #inUse = new Map<
+    string,
+    { readonly bytes: WeakRef<Uint8Array> } & Omit<InstrumentedModule, 'bytes'>
+  >()
+  readonly #collected = new FinalizationRegistry<string>((key) => {
+    if (this.#inUse.get(key)?.bytes.deref() === undefined) this.#inUse.delete(key)
+  })
+
+  constructor(components: StoredModulesComponents) {
+    this.#components = components
+  }
+
+  /** Undefined if the module was not saved, or a part of it is gone or damaged. */
+  async load(permit: Permit, key: string): Promise<InstrumentedModule | undefined> {
+    const { gated, ledger } = this.#components
+    const held = this.#inUse.get(key)
+    const bytes = held?.bytes.deref()
+    if (held !== undefined && bytes !== undefined) return { ...held, bytes }
+    try {
+      const record = ledger()?.savedModule(rowOf(key))
+      if (record === undefined) return undefined
+      const { index, ...rest } = decode(record, recordSchema, 2 * MAX_INDEX_BYTES)
+      const bytes = await joinCheckpoint(decodeIndex(index), ({ digest }) => gated.kept(permit, digest))
+      return this.#remember(key, { ...rest, bytes })
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Never rejects: without room on the disk, the module is instrumented again when it is next needed. */
+  async save(permit: Permit, key: string, module: InstrumentedModule): Promise<void> {
+    const { gated, ledger, logger } = this.#components
+    const { bytes, ...rest } = this.#remember(key, module)
+    const chunks: Chunk[] = []
+    const releases: (() => void)[] = []
+    try {
+      for (let at = 0; at < bytes.byteLength; at += MAX_CHUNK_BYTES) {
+        const chunk = bytes.subarray(at, at + MAX_CHUNK_BYTES)
+        releases.push(await gated.keep(permit, null, chunk))
+        chunks.push({ digest: digestOf(chunk), bytes: chunk.byteLength })
+      }
+      ledger()?.saveModule(rowOf(key), encode({ ...rest, index: encodeIndex(chunks) }))
+    } catch (error) {
+      logger.warn({ error: errorText(error) }, 'a prepared program could not be saved')
+    } finally {
+      for (const release of releases) release()
+    }
+  }
+
+  #remember(key: string, module: InstrumentedModule): InstrumentedModule {
+    this.#inUse.set(key, { ...module, bytes: new WeakRef(module.bytes) })
+    this.#collected.register(module.bytes, key)
+    return module
+  }
+}
+
+function rowOf(key: string): Digest {
+  return digestOf(utf8(`${CONVERSION_VERSION}/${key}`))
+}
