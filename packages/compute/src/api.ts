@@ -11,20 +11,22 @@ import type {
   Timestamp,
 } from '@askee/core'
 import type { TaskResult } from '@askee/sandbox'
+import type { Confidence } from './coordinator/confidence.ts'
 import type { EngineName, EnginePolicy } from './coordinator/engines.ts'
 import type { FailureCause, TaskFailure } from './coordinator/failures.ts'
 import type { Volunteers } from './coordinator/volunteers.ts'
 import type { ImageRef } from './protocol/shared-image.ts'
 
-export type { EngineName, EnginePolicy, FailureCause, TaskFailure, Volunteers }
+export type { Confidence, EngineName, EnginePolicy, FailureCause, TaskFailure, Volunteers }
 
 /**
  * How results are verified.
  * - `strict`: 2f+1 nodes compute each task.
+ * - `audited`: f+1 nodes do, and a random sample of the results is computed once more.
  * - `adaptive`: f+1 nodes do, and more if their results differ. One trusted node is enough for a provisional result,
  * which becomes final when that node passes later spot checks and is recomputed if it fails one.
  */
-export type Assurance = 'strict' | 'adaptive'
+export type Assurance = 'strict' | 'audited' | 'adaptive'
 
 /** Resource limits of each task in a campaign. */
 export interface TaskResources {
@@ -53,6 +55,10 @@ export interface CampaignSpec {
   readonly engines?: EnginePolicy
   /** Default `strict`. */
   readonly assurance?: Assurance
+  /** Whether the requester settles disagreements and audits results in its own sandbox. Otherwise the majority decides. Default true. */
+  readonly referee?: boolean
+  /** The referee's share of the campaign's computations, in percent. Default 3. */
+  readonly refereeBudget?: number
   /**
    * With `adaptive`: the maximum number of provisional results at a time. Default 1,000. With 0, every result needs f+1
    * nodes.
@@ -120,6 +126,10 @@ export interface TaskReport {
   readonly progress?: TaskProgress
   /** CPU time of the accepted result, if a volunteer reported it. */
   readonly cpuTimeMs?: Milliseconds
+  /** Set if the result replaced a wrong one that had been accepted. */
+  readonly corrected?: true
+  /** Set if the task is undecidable, and a result that had been accepted is void. */
+  readonly withdrawn?: true
 }
 
 /** How far the most advanced replica of a task is, as volunteers report it. Fuel is decimal. */
@@ -144,14 +154,16 @@ export interface Accusation {
   readonly task: TaskId
   readonly lease: LeaseId
   /**
-   * `wrong-result`: outvoted by f+1 equal results, or proven wrong.
+   * `wrong-result`: proven wrong or, without a referee, outvoted by f+1 equal results.
    * `broken-commitment`: the revealed result does not match the commitment.
    */
   readonly offence: 'wrong-result' | 'broken-commitment'
   /** The signed documents that prove the offence. */
   readonly evidence: readonly Uint8Array[]
-  /** Digest of a self-contained fraud proof (see `Requester.proof`). Absent if the node was only outvoted. */
+  /** Digest of a self-contained fraud proof (see `Requester.proof`). */
   readonly proof?: Digest
+  /** Set if the requester computed the task itself and got another result. */
+  readonly refereed?: true
 }
 
 export interface CampaignReport {
@@ -167,6 +179,8 @@ export interface CampaignReport {
   readonly engines: EnginePolicy
   /** `checked`: the requester's checker decides. */
   readonly assurance: Assurance | 'checked'
+  /** Absent if the campaign has no referee. */
+  readonly confidence?: Confidence
   readonly tasks: readonly TaskReport[]
   readonly accused: readonly Accusation[]
   /** Agreed fuel credited to each node. */
@@ -188,6 +202,7 @@ export type CampaignEvent =
       readonly task: TaskId
       readonly node: NodeId
     }
+  /** Comes again if the result was in doubt and the task has been computed again. */
   | { readonly type: 'accepted'; readonly campaign: CampaignId; readonly task: TaskId }
   | {
       readonly type: 'undecidable'

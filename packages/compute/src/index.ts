@@ -1,10 +1,11 @@
 /**
  * Replicated computation (layer 7). A requester's node coordinates its own campaigns, and volunteers' nodes work for
- * the requesters they consented to help. Results are decided by a Byzantine vote after commit and reveal.
+ * the requesters they consented to help. Results are decided by a vote after commit and reveal, with the requester as referee.
  */
 export * from './api.ts'
-export { type Blame, blameOf, mishapOf } from './coordinator/blame.ts'
+export { type Blame, blameOf, incidentOf } from './coordinator/blame.ts'
 export { type CoordinatorPolicy, DEFAULT_POLICY } from './coordinator/state.ts'
+export * from './deprecated.ts'
 export { type Fraud, verifyFraud } from './disputes/proof.ts'
 export { verifyBrokenCommitment } from './protocol/broken-commitment.ts'
 export {
@@ -26,9 +27,15 @@ export { commitmentOf } from './protocol/result.ts'
 export { CAMPAIGN_TOPIC, computeTopics } from './protocol/topic.ts'
 export type { RequesterComponents } from './requester/components.ts'
 export type { RequesterInit } from './requester/init.ts'
-export { type ReputationSource, wilsonLowerBound } from './requester/reputation.ts'
+export type { ReputationSource } from './requester/reputation.ts'
 export { createRequester } from './requester/requester.ts'
 export { storeImage } from './requester/shared-image.ts'
+export {
+  createTrustRouting,
+  type TrustComponents,
+  trustComponents,
+  trustObserver,
+} from './requester/trust-wiring.ts'
 export type { WorkerComponents } from './worker/components.ts'
 export type { WorkerInit } from './worker/init.ts'
 export { createWorker } from './worker/worker.ts'

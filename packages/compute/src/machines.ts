@@ -3,6 +3,7 @@
  * and randomness. The caller executes the effects that they return.
  */
 export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoint-votes.ts'
+export { confidenceOf } from './coordinator/confidence.ts'
 export type { CoordinatorEffect, CoordinatorEvent, Reveal } from './coordinator/events.ts'
 export {
   check as checkLiveness,
@@ -18,6 +19,7 @@ export {
 } from './coordinator/liveness.ts'
 export { step as stepCoordinator } from './coordinator/machine.ts'
 export { type RecordKey, recordsOf, restoreState, type StateRecord } from './coordinator/records.ts'
+export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
 export {
   type CoordinatorConfig,
   type CoordinatorState,
@@ -26,6 +28,7 @@ export {
 } from './coordinator/state.ts'
 export { MAX_CAMPAIGN_DURATION } from './protocol/manifest.ts'
 export { claimDigest, commitmentOf } from './protocol/result.ts'
+export { toCampaignEvent } from './requester/campaign-events.ts'
 export { atOnce } from './requester/in-turns.ts'
 export { resolveRequesterInit } from './requester/init.ts'
 export { learnFrom } from './requester/learning.ts'

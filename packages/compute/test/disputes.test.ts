@@ -66,11 +66,8 @@ async function begin(): Promise<{ requester: Requester; id: CampaignId }> {
   return { requester, id: await requester.submit(spec) }
 }
 
-/** Runs the campaign, and adds a third volunteer once a liar is found. */
 async function compute(): Promise<{ requester: Requester; report: CampaignReport }> {
   const { requester, id } = await begin()
-  await expect.poll(() => requester.report(id).accused, { timeout: 30_000 }).toHaveLength(1)
-  await cluster.volunteer(undefined, { executor })
   return { requester, report: await requester.wait(id) }
 }
 
@@ -82,7 +79,7 @@ describe('a dispute between two volunteers', () => {
     const guilty = await cluster.volunteer(undefined, { executor: liar() })
     await cluster.volunteer(undefined, { executor })
     const { requester, report } = await compute()
-    expect(report.tasks).toMatchObject([{ state: 'accepted', replicas: 3 }])
+    expect(report.tasks).toMatchObject([{ state: 'accepted', replicas: 2 }])
     expect(report.accused).toMatchObject([{ node: guilty.id, offence: 'wrong-result' }])
     const proof = requester.proof(report.id, report.accused[0]?.proof ?? ('' as never)) ?? new Uint8Array()
     expect(await verifyFraud(proof, executor)).toMatchObject({ node: guilty.id, campaign: { id: report.id } })
@@ -103,8 +100,8 @@ describe('a dispute between two volunteers', () => {
     expect(refused.filter((code) => !/^(codec|signature|compute)\//.test(String(code)))).toEqual([])
   })
 
-  it('CMP-8 assigns a third replica if one node does not respond, and accuses neither for it', async () => {
-    await cluster.volunteer(undefined, {
+  it('CMP-12 runs the whole task if a node does not respond, and accuses only the liar', async () => {
+    const guilty = await cluster.volunteer(undefined, {
       executor: forger(),
       wrapMesh: (mesh) =>
         decorate(mesh, {
@@ -114,11 +111,8 @@ describe('a dispute between two volunteers', () => {
     })
     await cluster.volunteer(undefined, { executor })
     const { requester, id } = await begin()
-    await expect.poll(() => requester.task(id, 0).replicas).toBe(2)
-    await cluster.volunteer(undefined, { executor })
     const report = await requester.wait(id)
-    expect(report.tasks).toMatchObject([{ state: 'accepted' }])
-    expect(report.tasks[0]?.replicas).toBeGreaterThan(2)
-    expect(report.accused.filter(({ proof }) => proof !== undefined)).toEqual([])
+    expect(report.tasks).toMatchObject([{ state: 'accepted', replicas: 2 }])
+    expect(report.accused).toMatchObject([{ node: guilty.id, refereed: true }])
   })
 })

@@ -1,5 +1,6 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import { openDatabase } from '@askee/store'
+import { wilsonLowerBound } from '@askee/trust'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
@@ -15,7 +16,7 @@ import {
 } from '../src/coordinator/liveness.ts'
 import { BatchQueue } from '../src/requester/batch-queue.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
-import { createJournalReputation, wilsonLowerBound } from '../src/requester/reputation.ts'
+import { createJournalReputation } from '../src/requester/reputation.ts'
 
 const A = 'a' as NodeId
 const B = 'b' as NodeId

@@ -1,6 +1,6 @@
 import type { Digest, NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { mishapOf } from '../src/coordinator/blame.ts'
+import { incidentOf } from '../src/coordinator/blame.ts'
 import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
 import type { EngineName } from '../src/coordinator/engines.ts'
 import type { CoordinatorEffect } from '../src/coordinator/events.ts'
@@ -54,7 +54,7 @@ class Driver extends CoordinatorDriver {
 }
 
 function mishaps(effects: readonly CoordinatorEffect[]): unknown[] {
-  return effects.flatMap((effect) => (effect.type === 'lease-lost' ? [mishapOf(effect.reason)] : []))
+  return effects.flatMap((effect) => (effect.type === 'lease-lost' ? [incidentOf(effect.reason)] : []))
 }
 
 describe('the lease of a long task', () => {

@@ -1,4 +1,4 @@
-import type { LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import { BoundedMap, type LeaseId, type Milliseconds, type NodeId, type Timestamp } from '@askee/core'
 import { disjointPaths, type Path } from './paths.ts'
 import { nextStrategy, recordReward, type StrategyStats } from './policy.ts'
 import { type RankReason, reasonsOf } from './reasons.ts'
@@ -110,15 +110,13 @@ export function createRouter(
   judge: (node: NodeId) => TrustScores = () => ({ trust: 0, anomaly: 1 }),
   mayWork: (node: NodeId) => boolean = () => true,
 ): Router {
-  const nodes = new Map<NodeId, NodeStats>()
+  const nodes = new BoundedMap<NodeId, NodeStats>(MAX_NODES)
   const strategyStats = new Map<string, StrategyStats>()
 
   const statsOf = (node: NodeId): NodeStats => {
     const known = nodes.get(node)
     if (known !== undefined) return known
     const stats: NodeStats = { judged: judge(node), latency: null, skills: new Map() }
-    const [oldest] = nodes.keys()
-    if (nodes.size >= MAX_NODES && oldest !== undefined) nodes.delete(oldest)
     nodes.set(node, stats)
     return stats
   }

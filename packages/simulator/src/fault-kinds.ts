@@ -1,7 +1,7 @@
 /** The ways in which a simulated node can misbehave, in real and virtual simulations. See docs/reference/cli.md, "Simulation". */
 export const FAULT_KINDS = [
   ...(['liar', 'copier', 'colluder', 'crasher', 'silent', 'slow'] as const),
-  ...(['turncoat', 'sneak', 'oscillator', 'conspirator', 'returner'] as const),
+  ...(['turncoat', 'sneak', 'oscillator', 'conspirator', 'returner', 'coalition'] as const),
 ] as const
 export type FaultKind = (typeof FAULT_KINDS)[number]
 /** The default faults: those that show from the first task on and need no new identity. */

@@ -1,13 +1,19 @@
-import type { CoordinatorState } from '@askee/compute/machines'
+import type { Assurance } from '@askee/compute'
+import { type CoordinatorState, confidenceOf } from '@askee/compute/machines'
 import { AskeeError, type CampaignId, type Digest, type Milliseconds, type NodeId } from '@askee/core'
 import { DonatedTime } from './long-tasks.ts'
 import { correctResult } from './task-results.ts'
+
+const CONFIDENCE_FIELDS = ['audited', 'lies', 'recomputed', 'wrongAtMost', 'refereed'] as const
 
 /** The counters of a run, from which its report is built. */
 export interface RunCounters {
   tasks: number
   accepted: number
+  /** Results that were wrong when their campaign ended. */
   wrongAccepted: number
+  /** Sums of the campaigns' own reports. */
+  readonly confidence: Record<(typeof CONFIDENCE_FIELDS)[number] | 'corrected', number>
   undecided: number
   /** Number of replicas started. */
   replicas: number
@@ -31,6 +37,7 @@ export class InvariantChecker {
     tasks: 0,
     accepted: 0,
     wrongAccepted: 0,
+    confidence: { audited: 0, lies: 0, recomputed: 0, corrected: 0, wrongAtMost: 0, refereed: 0 },
     undecided: 0,
     replicas: 0,
     lost: 0,
@@ -45,7 +52,7 @@ export class InvariantChecker {
   readonly accusedNodes = new Set<NodeId>()
   readonly liars = new Set<NodeId>()
   readonly #f: number
-  readonly #assurance: 'strict' | 'adaptive'
+  readonly #assurance: Assurance
   readonly #lastQuarter: Milliseconds
   /** The nodes that returned each wrong result, per running campaign. */
   readonly #lies = new Map<CampaignId, Map<Digest, Set<NodeId>>>()
@@ -55,7 +62,7 @@ export class InvariantChecker {
   readonly #computations = new Map<CampaignId, { begun: number; done: number }>()
 
   /** @param f the number of faulty nodes that requesters tolerate */
-  constructor(f: number, assurance: 'strict' | 'adaptive', lastQuarter: Milliseconds) {
+  constructor(f: number, assurance: Assurance, lastQuarter: Milliseconds) {
     this.#f = f
     this.#assurance = assurance
     this.#lastQuarter = lastQuarter
@@ -84,10 +91,14 @@ export class InvariantChecker {
       this.violated(`task ${task} of campaign ${campaign} has the result ${output} after ${before}`)
     results.set(task, output)
     if (output === correctResult(task)) return
-    this.counters.wrongAccepted++
     const liars = this.#lies.get(campaign)?.get(output)?.size ?? 0
-    if (this.#assurance === 'strict' && liars <= this.#f)
+    if (this.#assurance !== 'adaptive' && liars <= this.#f)
       this.violated(`${liars} nodes were enough for a wrong result of task ${task} in campaign ${campaign}`)
+  }
+
+  /** A result may change only after its requester has announced that it is in doubt. */
+  reopened(campaign: CampaignId, task: number): void {
+    this.#results.get(campaign)?.delete(task)
   }
 
   accused(node: NodeId): void {
@@ -97,16 +108,25 @@ export class InvariantChecker {
   /** Checks that accepted results survived a restart. */
   restored({ config, tasks }: CoordinatorState): void {
     for (const [task, output] of this.#results.get(config.campaign) ?? []) {
-      const outcome = tasks[task]?.outcome
-      if (outcome?.kind !== 'accepted' || outcome.vote.output !== output)
+      const { outcome, delivered, isCorrected } = tasks[task] ?? {}
+      // The crash may have come between the write that reopened the task and its effects.
+      if (delivered?.vote.output === output || isCorrected) this.reopened(config.campaign, task)
+      else if (outcome?.kind !== 'accepted' || outcome.vote.output !== output)
         this.violated(`after a restart campaign ${config.campaign} has lost the result of task ${task}`)
     }
   }
 
-  ended({ config, tasks }: CoordinatorState, now: Milliseconds): void {
+  ended(state: CoordinatorState, now: Milliseconds): void {
+    const { config, tasks } = state
     const { counters } = this
     const { begun, done } = this.#computations.get(config.campaign) ?? { begun: 0, done: 0 }
     const accepted = tasks.filter(({ outcome }) => outcome?.kind === 'accepted').length
+    counters.wrongAccepted += tasks.filter(
+      ({ outcome }, task) => outcome?.kind === 'accepted' && outcome.vote.output !== correctResult(task),
+    ).length
+    const confidence = confidenceOf(state)
+    for (const field of CONFIDENCE_FIELDS) counters.confidence[field] += confidence?.[field] ?? 0
+    counters.confidence.corrected += confidence?.corrected.length ?? 0
     counters.tasks += tasks.length
     counters.accepted += accepted
     counters.undecided += tasks.length - accepted

@@ -1,3 +1,5 @@
+import type { Assurance } from '@askee/compute'
+import { DEFAULT_REFEREE_SHARE } from '@askee/compute/machines'
 import type { Milliseconds } from '@askee/core'
 import type { FaultKind } from './fault-kinds.ts'
 import { gossipTime } from './gossip.ts'
@@ -15,7 +17,11 @@ export interface MeshInit {
   readonly faulty: number
   readonly faults: readonly FaultKind[]
   readonly f: number
-  readonly assurance: 'strict' | 'adaptive'
+  readonly assurance: Assurance
+  /** Whether requesters settle disagreements by running tasks themselves. Default true. */
+  readonly referee?: boolean
+  /** The referee's share of the computations, in percent. Default 3. */
+  readonly refereeBudget?: number
   readonly seed: number
   /** Virtual time until fault injection stops. */
   readonly span: Milliseconds
@@ -43,7 +49,10 @@ export class VirtualMesh {
   readonly #network: Network
   readonly #random: SeededRandom
 
-  constructor({ nodes, faulty, faults, f, assurance, seed, span: faultsEnd, longTasks }: MeshInit) {
+  constructor(init: MeshInit) {
+    const { nodes, faulty, faults, f, assurance, seed, span: faultsEnd, longTasks, refereeBudget } = init
+    const share = refereeBudget === undefined ? DEFAULT_REFEREE_SHARE : refereeBudget / 100
+    const refereeShare = init.referee === false ? null : share
     const random = new SeededRandom(seed)
     this.checker = new InvariantChecker(f, assurance, 0.75 * faultsEnd)
     this.#random = random
@@ -62,7 +71,7 @@ export class VirtualMesh {
         first: i * (GROUP_SIZE + 1),
         faults: conducts.slice(i * GROUP_SIZE, (i + 1) * GROUP_SIZE),
         seed: random.below(SEEDS),
-        ...{ f, assurance, tasksEach, journal, faultsEnd, massRevocationAt },
+        ...{ f, assurance, refereeShare, tasksEach, journal, faultsEnd, massRevocationAt },
       })
     })
   }

@@ -1,5 +1,5 @@
 import type { CoordinatorEffect, CoordinatorState } from '@askee/compute/machines'
-import type { CampaignId, NodeId, Timestamp } from '@askee/core'
+import type { NodeId } from '@askee/core'
 import type { Message } from './world.ts'
 
 type Of<Type extends Message['type']> = Message & { readonly type: Type }
@@ -13,24 +13,21 @@ interface Lanes {
 
 /** Batches the effects of one coordinator step into messages for each node. */
 export class MessageBatch {
-  readonly #campaign: CampaignId
-  readonly #deadline: Timestamp
-  readonly #tasks: CoordinatorState['tasks']
+  readonly #state: CoordinatorState
   readonly #nodes = new Map<NodeId, Lanes>()
 
-  constructor(campaign: CampaignId, deadline: Timestamp, tasks: CoordinatorState['tasks']) {
-    this.#tasks = tasks
-    this.#campaign = campaign
-    this.#deadline = deadline
+  constructor(state: CoordinatorState) {
+    this.#state = state
   }
 
   add(effect: CoordinatorEffect): void {
-    const [campaign, deadline] = [this.#campaign, this.#deadline]
+    const { config, tasks, leases } = this.#state
+    const { campaign, deadline } = config
     if (effect.type === 'assign') {
       const { consent, lease, task, expiresIn } = effect
       const lanes = this.#lanes(effect.node)
       lanes.assign ??= { type: 'assign', campaign, consent, deadline, leases: [] }
-      const agreed = this.#tasks[task]?.agreedCheckpoint
+      const agreed = leases.get(lease)?.isAuditor ? undefined : tasks[task]?.agreedCheckpoint
       const checkpoint = agreed && { ...agreed, fuel: BigInt(agreed.fuel) }
       lanes.assign.leases.push({ lease, task, expiresIn, ...(checkpoint && { checkpoint }) })
     } else if (effect.type === 'reveal') {

@@ -1,4 +1,5 @@
-import type { Milliseconds } from '@askee/core'
+import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
+import { Coalition, RENAME_DELAY } from './coalition.ts'
 import type { FaultKind } from './fault-kinds.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import type { EventLog } from './log.ts'
@@ -14,6 +15,7 @@ import {
   type Envelope,
   EVENT_KINDS,
   type EventKind,
+  indexOf,
   type Message,
   type NodeIndex,
   type World,
@@ -42,7 +44,8 @@ const UNANSWERED: ReadonlySet<Message['type']> = new Set([
   'progress',
 ])
 
-export interface RequesterGroupInit extends Pick<RequesterInit, 'f' | 'assurance' | 'tasksEach' | 'journal'> {
+export interface RequesterGroupInit
+  extends Pick<RequesterInit, 'f' | 'assurance' | 'refereeShare' | 'tasksEach' | 'journal'> {
   /** Index of the first volunteer. The other volunteers and the requester follow it. */
   readonly first: NodeIndex
   /** How each volunteer misbehaves; null for honest ones. */
@@ -72,6 +75,9 @@ export class RequesterGroup implements World {
   readonly #first: NodeIndex
   readonly #shared: SharedState
   readonly #queue = new EventQueue()
+  readonly #coalition = new Coalition()
+  readonly #f: number
+  #stall = { decisions: 0, time: 0 }
 
   constructor(
     shared: SharedState,
@@ -81,6 +87,7 @@ export class RequesterGroup implements World {
     const { checker } = shared
     this.#shared = shared
     this.#first = first
+    this.#f = init.f
     this.random = random
     this.faultsEnd = faultsEnd
     this.longTasks = shared.longTasks
@@ -119,6 +126,44 @@ export class RequesterGroup implements World {
       this.#dispatch(kind as EventKind, subject, detail)
     }
     this.now = until
+  }
+
+  /**
+   * How long f+1 honest volunteers have been ready since the requester last decided a task.
+   * @param elapsed time since the previous call
+   */
+  stalledFor(elapsed: Milliseconds): Milliseconds {
+    const { requester } = this
+    if (requester.decisions !== this.#stall.decisions)
+      this.#stall = { decisions: requester.decisions, time: 0 }
+    const ready = this.volunteers.filter(
+      (node) =>
+        node.fault === null &&
+        node.isOn &&
+        node.admitted === 'all' &&
+        node.openConsent() !== null &&
+        !this.#shared.checker.accusedNodes.has(node.id),
+    )
+    if (ready.length > this.#f) this.#stall.time += elapsed
+    return this.#stall.time
+  }
+
+  nameOf(nodeIndex: NodeIndex): NodeId {
+    const { id, fault } = this.volunteers[nodeIndex - this.#first] as Volunteer
+    // A member can get a task only under a name that the requester has looked up here.
+    if (fault === 'coalition') this.#coalition.members.add(id)
+    return id
+  }
+
+  coalitionLies(campaign: CampaignId, task: number): boolean {
+    return this.#coalition.lies(this.requester, campaign, task)
+  }
+
+  exposed(node: NodeId): void {
+    // Only the first accusation under a name has an effect.
+    if (this.#coalition.members.has(node) && !this.#shared.checker.accusedNodes.has(node))
+      this.schedule(RENAME_DELAY, EVENT_KINDS.renamed, indexOf(node))
+    this.#shared.checker.accused(node)
   }
 
   schedule(after: Milliseconds, event: EventKind, nodeIndex: NodeIndex, detail?: unknown): void {

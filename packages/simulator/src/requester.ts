@@ -1,3 +1,4 @@
+import type { Assurance } from '@askee/compute'
 import {
   atOnce,
   type CoordinatorConfig,
@@ -24,18 +25,21 @@ import {
   watch,
 } from '@askee/compute/machines'
 import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { type CampaignRouter, createRouter } from '@askee/routing'
+import type { CampaignRouter } from '@askee/routing'
+import type { CoalitionView } from './coalition.ts'
 import { type Commit, SimulatedDisk } from './disk.ts'
 import { Downloads } from './downloads.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import { TRANSFER_TIME } from './long-tasks.ts'
 import { MessageBatch } from './message-batch.ts'
+import { refereeRun } from './referee.ts'
+import { createRequesterTrust, type RequesterTrust } from './requester-trust.ts'
 import { HEARTBEAT, timeLimit } from './simulated-worker.ts'
-import { TrustTable } from './trust-table.ts'
 import {
   type Envelope,
   EVENT_KINDS,
   type EventKind,
+  indexOf,
   type Message,
   type NodeIndex,
   START_TIME,
@@ -65,7 +69,9 @@ export interface RequesterInit {
   /** Indexes of the volunteers that consented to help this requester. */
   readonly volunteers: readonly NodeIndex[]
   readonly f: number
-  readonly assurance: 'strict' | 'adaptive'
+  readonly assurance: Assurance
+  /** The referee's share of the computations, from 0 to 1; null without a referee. */
+  readonly refereeShare: number | null
   /** Number of tasks per volunteer in each campaign. */
   readonly tasksEach: number
   /** Whether the requester keeps a journal. Only such requesters are killed. */
@@ -73,17 +79,15 @@ export interface RequesterInit {
 }
 
 /** A requester that runs one campaign after another, with the real coordinator, routing and trust rules. */
-export class Requester {
+export class Requester implements CoalitionView {
   readonly region: number
   readonly nodeIndex: NodeIndex
+  /** Number of times that a task was decided. */
+  decisions = 0
   readonly #init: RequesterInit
   readonly #world: World
   readonly #checker: InvariantChecker
-  readonly #trust = new TrustTable()
-  readonly #routes = createRouter((node) => ({
-    trust: this.#trust.reputation(node, this.#now()),
-    anomaly: this.#trust.trusted.has(node) ? 0 : 1,
-  }))
+  readonly #trust: RequesterTrust
   readonly #revoked = new Set<string>()
   #campaigns = 0
   #state!: CoordinatorState
@@ -95,11 +99,14 @@ export class Requester {
   readonly #disk = new SimulatedDisk()
   #isUp = true
   #sweeps = 0
+  /** The event that will end the referee's current run. A crash loses it. */
+  #refereeing: Timeless | null = null
 
   constructor(world: World, checker: InvariantChecker, init: RequesterInit) {
     this.#world = world
     this.#checker = checker
     this.#init = init
+    this.#trust = createRequesterTrust(world)
     this.region = init.region
     this.nodeIndex = init.nodeIndex
   }
@@ -125,13 +132,29 @@ export class Requester {
     return `${config.campaign}: ${open} of ${config.count} tasks undecided, ${retry.length} of them without enough nodes; ${ready} nodes are there`
   }
 
+  holdersOf(campaign: CampaignId, index: number): readonly NodeId[] {
+    const { config, tasks, leases } = this.#state
+    const task = config.campaign === campaign ? tasks[index] : undefined
+    const holders = [
+      ...(task?.witnesses ?? []),
+      ...(task?.leases ?? []).flatMap((id) => leases.get(id) ?? []),
+    ]
+    return holders.map(({ node }) => node)
+  }
+
+  trusts(node: NodeId): boolean {
+    return this.#trust.trusted.has(node)
+  }
+
   handleEvent(what: EventKind, detail: unknown): void {
     if (what === EVENT_KINDS.crash) this.#restart()
     else if (!this.#isUp) return
     else if (what === EVENT_KINDS.turn) this.#turn()
     else if (what === EVENT_KINDS.written) this.#written(detail as Commit)
     else if (what === EVENT_KINDS.sweep) this.#sweep()
-    else if (what === EVENT_KINDS.downloaded) {
+    else if (what === EVENT_KINDS.refereed) {
+      if (detail === this.#refereeing) this.#feed(detail as Timeless)
+    } else if (what === EVENT_KINDS.downloaded) {
       const { from, message } = detail as Envelope & { message: { type: 'progress' } }
       this.#send(from, { type: 'fetch', campaign: message.campaign, lease: message.lease })
     }
@@ -139,7 +162,7 @@ export class Requester {
 
   receive(envelope: Envelope): void {
     const { message, from } = envelope
-    const node = `n${from}` as NodeId
+    const node = this.#world.nameOf(from)
     if (message.type === 'hello') this.#announce(from)
     else if (message.type === 'closed') {
       this.#feed({ type: 'departed', node, reason: 'disconnected' })
@@ -154,7 +177,7 @@ export class Requester {
 
   /** Handles a request of this node that got no response. */
   returned({ message, to, since }: Envelope): void {
-    const node = `n${to}` as NodeId
+    const node = this.#world.nameOf(to)
     const { campaign } = this.#state.config
     if (!('campaign' in message) || message.campaign !== campaign) return
     const waited = this.#world.now - since
@@ -182,6 +205,7 @@ export class Requester {
     this.#isUp = false
     this.#disk.crash(random)
     this.#pending = []
+    this.#refereeing = null
     this.#world.schedule(RESTART + random.wait(RESTART), EVENT_KINDS.crash, this.#init.nodeIndex)
   }
 
@@ -193,7 +217,7 @@ export class Requester {
     this.#checker.restored(this.#state)
     this.#downloads = new Downloads()
     this.#liveness = initialLiveness(SILENCE)
-    this.#campaignRoutes = this.#routes.open('scientific-compute')
+    this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
     const { now } = this.#world
     for (const { id, node, stage, away } of this.#state.leases.values()) {
       if (stage !== 'live' && !away) continue
@@ -210,7 +234,7 @@ export class Requester {
 
   /** Starts the next campaign. */
   #open(): void {
-    const { f, assurance, volunteers, tasksEach, nodeIndex } = this.#init
+    const { f, assurance, refereeShare, volunteers, tasksEach, nodeIndex } = this.#init
     const config: CoordinatorConfig = {
       campaign: `c${nodeIndex}/${this.#campaigns++}` as CampaignId,
       f,
@@ -225,11 +249,13 @@ export class Requester {
       ...(assurance === 'adaptive' && {
         adaptive: { secret: this.#world.random.hex(), provisional: 1000 },
       }),
+      ...(assurance === 'audited' && { audited: true }),
+      ...(refereeShare !== null && { referee: { secret: this.#world.random.hex(), share: refereeShare } }),
       policy,
     }
     this.#state = initialState(config)
     this.#liveness = initialLiveness(SILENCE)
-    this.#campaignRoutes = this.#routes.open('scientific-compute')
+    this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
     this.#disk.clear()
     this.#downloads = new Downloads()
     this.#announceAll()
@@ -335,17 +361,17 @@ export class Requester {
 
   #offered(node: NodeId, { consent, expires }: Message & { type: 'offer' }): void {
     const now = this.#now()
-    if (this.#revoked.has(consent) || expires <= now || !this.#trust.mayWork(node, now)) return
+    if (this.#revoked.has(consent) || expires <= now || !this.#trust.mayWork(node)) return
     if (this.#state.nodes[node]?.accused) return
     contacted(this.#liveness, node, this.#world.now)
-    const failures = this.#routes.met(node)
+    const failures = this.#trust.routes.met(node)
     this.#feed({
       type: 'offered',
       node,
       consent,
       consentExpires: expires,
       operator: node,
-      reputation: this.#trust.reputation(node, now),
+      reputation: this.#trust.reputation.of(node),
       slots: 1,
       queue: 512,
       ...(this.#world.longTasks && { features: ['long-tasks'] as const }),
@@ -400,12 +426,13 @@ export class Requester {
 
   #execute(effects: readonly CoordinatorEffect[]): void {
     const { now } = this.#world
-    const { campaign, deadline } = this.#state.config
-    const outgoing = new MessageBatch(campaign, deadline, this.#state.tasks)
+    const { campaign } = this.#state.config
+    const outgoing = new MessageBatch(this.#state)
     let isOver = false
     for (const effect of effects) {
       outgoing.add(effect)
-      this.#trust.learn(effect, this.#now())
+      this.#trust.observe(campaign, effect)
+      if (effect.type === 'accepted' || effect.type === 'undecidable') this.decisions++
       if (effect.type === 'assign') {
         const { lease, node, expiresIn } = effect
         watch(this.#liveness, lease, node, now, now + expiresIn)
@@ -414,13 +441,21 @@ export class Requester {
       else if (effect.type === 'renew') renew(this.#liveness, effect.lease, effect.by, now)
       else if (effect.type === 'unwatch') unwatch(this.#liveness, effect.lease)
       else if (effect.type === 'accepted') this.#checker.accepted(campaign, effect.task, effect.output)
-      else if (effect.type === 'accused') this.#checker.accused(effect.accusation.node)
+      else if (effect.type === 'accused') this.#world.exposed(effect.accusation.node)
+      else if (effect.type === 'reopened') this.#checker.reopened(campaign, effect.task)
+      else if (effect.type === 'referee') this.#referee(effect)
       else if (effect.type === 'finished') isOver = true
     }
-    for (const [node, message] of outgoing.messages()) this.#send(Number(node.slice(1)), message)
+    for (const [node, message] of outgoing.messages()) this.#send(indexOf(node), message)
     if (!isOver) return
     this.#checker.ended(this.#state, now)
     if (now < this.#world.faultsEnd) this.#open()
+  }
+
+  #referee(effect: CoordinatorEffect & { type: 'referee' }): void {
+    const { takes, event } = refereeRun(this.#world, effect)
+    this.#refereeing = event
+    this.#world.schedule(takes, EVENT_KINDS.refereed, this.#init.nodeIndex, event)
   }
 
   #sweep(): void {

@@ -1,10 +1,14 @@
 import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
 import { AskeeError, type Milliseconds } from '@askee/core'
+import type { RunCounters } from './invariant-checker.ts'
 import { type MeshInit, VirtualMesh } from './mesh.ts'
 import { type NodeTraffic, trafficOf } from './node-traffic.ts'
 
-/** After fault injection stops, all started campaigns must be decided within this time. */
-const RECOVERY: Milliseconds = 3 * 3_600_000
+/**
+ * After fault injection stops, a campaign must decide a task within this much time in which f+1 honest volunteers are ready.
+ * There is no limit for the whole campaign: with few volunteers online, it takes many hours.
+ */
+const MAX_STALL: Milliseconds = 3_600_000
 /** Without a partition, a revocation must reach every node within this time. */
 const KNOWN_WITHIN: Milliseconds = 30_000
 /** Virtual time that each group advances before the next group runs. */
@@ -16,7 +20,10 @@ export interface MeshReport {
   readonly eventLogHash: string
   readonly tasks: number
   readonly accepted: number
+  /** Results that were still wrong when their campaign ended. */
   readonly wrongAccepted: number
+  /** The sums of the campaigns' own reports, all 0 without a referee. `corrected` counts results that changed after delivery. */
+  readonly confidence: Readonly<RunCounters['confidence']>
   readonly undecided: number
   /** Started replicas per task. */
   readonly replicasPerTask: number
@@ -84,8 +91,11 @@ export function simulateMesh(
     if (latest > KNOWN_WITHIN) checker.violated(`a revocation took ${latest} ms to be known everywhere`)
     while (running.length > 0) {
       running = running.filter(({ requester }) => !requester.isDone)
-      if (now > init.span + (init.longTasks ? MAX_CAMPAIGN_DURATION : RECOVERY))
-        checker.violated(`faults have stopped, but there is no progress: ${running[0]?.requester.describe()}`)
+      const stalled = running.find(
+        (group) => group.stalledFor(SLICE) > (init.longTasks ? MAX_CAMPAIGN_DURATION : MAX_STALL),
+      )
+      if (stalled !== undefined)
+        checker.violated(`faults have stopped, but there is no progress: ${stalled.requester.describe()}`)
       run(now + SLICE)
     }
   } catch (error) {
@@ -125,6 +135,7 @@ function reportOf({ checker, log, groups }: VirtualMesh): MeshReport {
     tasks,
     accepted,
     wrongAccepted,
+    confidence: counters.confidence,
     undecided,
     replicasPerTask: ratio(replicas, tasks),
     replicasAtEnd: ratio(late.replicas, late.tasks),

@@ -28,7 +28,7 @@ import {
 import type { GovernorState } from '@askee/governor'
 import type { FaultKind } from './fault-kinds.ts'
 import type { LongTaskRunner } from './long-task-runner.ts'
-import { correctResult, isComputing, resultOf, taskDuration } from './task-results.ts'
+import { correctResult, isComputing, resultOf, sharedLie, taskDuration } from './task-results.ts'
 import { type Envelope, EVENT_KINDS, type Message, type NodeIndex, type World } from './world.ts'
 
 type Admitted = GovernorState['verdict']['admitted']
@@ -41,7 +41,7 @@ export function timeLimit({ longTasks }: World): Milliseconds {
 export const HEARTBEAT: Milliseconds = 5000
 /** Time into a task at which a crasher's machine goes down. */
 const CRASH_AFTER: Milliseconds = 40
-const FUEL = 1_000_000n as Fuel
+export const FUEL = 1_000_000n as Fuel
 const MODULE = digestOf(utf8('module'))
 const { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout } = resolveWorkerInit({})
 const WORKER = { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout }
@@ -135,7 +135,8 @@ export class SimulatedWorker {
     if (task === undefined || campaign === undefined) return
     if (!this.#isComplete(run, campaign)) return
     const { fault, id } = this.#owner
-    const output = resultOf(fault, id, task, this.#answers++)
+    const conspires = fault === 'coalition' && this.#world.coalitionLies(campaign, task)
+    const output = conspires ? sharedLie(task) : resultOf(fault, id, task, this.#answers++)
     this.#owner.computes(campaign, 'done')
     const input = correctResult(task)
     if (output !== input) this.#owner.lied(campaign, output)

@@ -29,6 +29,11 @@ export function taskDuration(fault: FaultKind | null, random: SeededRandom): Mil
   return random.logNormal(TASK, TASK_SPREAD) + (fault === 'slow' ? SLOW_NODE_DELAY : 0)
 }
 
+/** The wrong result on which nodes agree when they lie together. */
+export function sharedLie(task: number): Digest {
+  return `not ${correctResult(task)}` as Digest
+}
+
 /**
  * The result that a node with this fault returns.
  * @param before the number of results it has already returned
@@ -37,5 +42,5 @@ export function resultOf(fault: FaultKind | null, node: NodeId, task: number, be
   const right = correctResult(task)
   if (!INVENTORS.has(fault) && !liesAfterEarningTrust(fault, before)) return right
   const isTogether = fault === 'colluder' || fault === 'conspirator'
-  return (isTogether ? `not ${right}` : `${right} by ${node}`) as Digest
+  return isTogether ? sharedLie(task) : (`${right} by ${node}` as Digest)
 }

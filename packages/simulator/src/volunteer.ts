@@ -64,13 +64,14 @@ export interface VolunteerInit {
 
 /** A volunteer for one requester, with the real consent, governor and worker state machines. */
 export class Volunteer implements Owner {
-  readonly id: NodeId
+  id: NodeId
   readonly longRunner: LongTaskRunner | null
   readonly #init: VolunteerInit
   readonly #world: World
   readonly #checker: InvariantChecker
   #consent: ConsentState
   #grants = 0
+  #names = 1
   #governor = IDLE
   /** Null until there is work. */
   #work: SimulatedWorker | null = null
@@ -159,6 +160,7 @@ export class Volunteer implements Owner {
     if (what === EVENT_KINDS.switched) {
       if (detail === this.#session) this.#switch()
     } else if (what === EVENT_KINDS.consent) this.#changeConsent(detail as ConsentChange)
+    else if (what === EVENT_KINDS.renamed) this.#rename()
     else if (what === EVENT_KINDS.missed) {
       if (detail === this.#session) this.#send({ type: 'closed' })
     } else if (!this.#isOn) return
@@ -227,6 +229,16 @@ export class Volunteer implements Owner {
     this.#checker.revoked(tokens, this.#world.now)
     this.#world.schedule(PUBLISH_DELAY, EVENT_KINDS.consent, this.#init.nodeIndex, { told: tokens })
     this.#check()
+  }
+
+  /** Drops its identity with all its work, and joins again as a newcomer. */
+  #rename(): void {
+    this.id = `n${this.#init.nodeIndex}.${this.#names++}` as NodeId
+    this.#work = null
+    this.#unsent = []
+    this.longRunner?.erase()
+    this.runs(0)
+    if (this.#isOn) this.#send({ type: 'hello' })
   }
 
   #switch(): void {

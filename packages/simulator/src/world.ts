@@ -1,10 +1,15 @@
 import type { ReportedCheckpoint, Reveal } from '@askee/compute/machines'
-import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, Timestamp } from '@askee/core'
+import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { LongTasksInit } from './long-tasks.ts'
 import type { SeededRandom } from './random.ts'
 
 /** The index of a node. A requester's index follows those of its volunteers. */
 export type NodeIndex = number
+
+/** The index of a volunteer, whose id is `n` and that index, with a suffix once it has changed its name. */
+export function indexOf(node: NodeId): NodeIndex {
+  return Number.parseInt(node.slice(1), 10)
+}
 
 /** The requests of docs/reference/protocol.md, without signatures and encodings. */
 export type Message =
@@ -99,6 +104,12 @@ export interface World {
   readonly faultsEnd: Milliseconds
   /** Undefined unless long tasks are simulated. */
   readonly longTasks: LongTasksInit | undefined
+  /** The current id of a volunteer. */
+  nameOf(nodeIndex: NodeIndex): NodeId
+  /** Whether a member of the coalition gives a wrong result for this task. */
+  coalitionLies(campaign: CampaignId, task: number): boolean
+  /** Reports that the requester has accused a node. */
+  exposed(node: NodeId): void
   /** Sends a request. If no response can arrive, the request is returned to its sender. */
   send(from: NodeIndex, to: NodeIndex, message: Message, since?: Milliseconds): void
   /** Responds to a request. Null is a bare acknowledgement. */
@@ -130,6 +141,10 @@ export const EVENT_KINDS = {
   missed: 13,
   // A requester has had time to download all but the last chunk of a checkpoint.
   downloaded: 14,
+  // A requester has finished running a task itself.
+  refereed: 15,
+  // An exposed member of the coalition returns under a new name.
+  renamed: 16,
 } as const
 export type EventKind = (typeof EVENT_KINDS)[keyof typeof EVENT_KINDS]
 

@@ -43,15 +43,33 @@ describe('a virtual mesh', () => {
     expect(of(2).eventLogHash).not.toBe(of(1).eventLogHash)
   })
 
-  it('SIM-2 counts the wrong results accepted when more than f nodes collude', () => {
+  it('SIM-2 counts the wrong results accepted when more than f nodes collude and there is no referee', () => {
     const { wrongAccepted, tasks, accepted } = simulateMesh({
       ...MESH,
       faulty: 30,
       faults: ['colluder'],
+      referee: false,
       span: MINUTE / 4,
     })
     expect(wrongAccepted).toBeGreaterThan(0)
     expect(accepted).toBe(tasks)
+  })
+
+  it('CMP-12 TRU-5 accepts no wrong result and accuses no honest node when half of the nodes collude', () => {
+    const report = simulateMesh({
+      ...MESH,
+      nodes: 20,
+      faulty: 10,
+      faults: ['colluder'],
+      assurance: 'audited',
+    })
+    expect(report).toMatchObject({
+      accepted: report.tasks,
+      wrongAccepted: 0,
+      honestAccused: 0,
+      liarsFound: report.liars,
+    })
+    expect(report.liars).toBeGreaterThan(1)
   })
 })
 
@@ -65,8 +83,7 @@ describe('the invariant checker', () => {
     checker.lied(campaign, wrong, 'n1' as NodeId)
     expect(() => checker.accepted(campaign, 8, wrong)).toThrow('1 nodes were enough')
     checker.lied(campaign, wrong, 'n2' as NodeId)
-    checker.accepted(campaign, 8, wrong)
-    expect(checker.counters.wrongAccepted).toBe(2)
+    expect(() => checker.accepted(campaign, 8, wrong)).not.toThrow()
   })
 
   it('SIM-2 ends the run if an accepted result changes', () => {

@@ -14,7 +14,12 @@ vi.mock('@askee/compute/machines', async (original) => {
     machines
       .recordsOf(state, keys)
       .filter(({ value }) => broken.rule !== 'journal' || value?.includes('accepted') !== true)
-  return { ...machines, initialState, recordsOf }
+  const stepCoordinator: typeof machines.stepCoordinator = (state, event) =>
+    machines.stepCoordinator(
+      state,
+      broken.rule === 'stall' && event.type === 'refereed' ? { ...event, task: -1 } : event,
+    )
+  return { ...machines, initialState, recordsOf, stepCoordinator }
 })
 vi.mock('@askee/consent/machine', async (original) => {
   const machine = await original<typeof Consent>()
@@ -41,10 +46,14 @@ describe('a bug injected into the product fails a virtual run', () => {
     ['votes', 'CMP-3 accepting f equal results', /1 nodes were enough for a wrong result/],
     ['kill', 'CON-5 not killing a revoked task', /a task runs at n\d+ under a consent that is revoked/],
     ['journal', 'CMP-2 not journaling results', /after a restart .* has lost the result/],
+    ['stall', "CMP-12 ignoring the referee's result", /there is no progress/],
   ])('SIM-2 %s: %s', (rule, _, violation) => {
     broken.rule = rule
-    expect(() => simulateMesh(MESH)).toThrow(
-      new RegExp(`${violation.source}[^]*seed 2, within a minute after`),
-    )
+    expect(() =>
+      simulateMesh({
+        ...MESH,
+        ...(rule === 'stall' ? { nodes: 20, span: 60_000, faulty: 6 } : { referee: false }),
+      }),
+    ).toThrow(new RegExp(`${violation.source}[^]*seed 2, within a minute after`))
   })
 })

@@ -11,6 +11,8 @@ export interface Fault {
   readonly judges: readonly NodeId[]
   /** Whether a publicly verifiable proof shows that the result is wrong. */
   readonly isProven?: boolean
+  /** Whether this node computed the task itself and got another result. */
+  readonly isRefereed?: boolean
 }
 
 /** Whether anyone can verify the fault without trusting a vote. */
@@ -31,6 +33,7 @@ export function applyFault(
   now: Timestamp,
 ): Pick<KnownNode, 'standing' | 'word'> {
   if (isProvenFault(fault)) return { standing: applyProof(standing, now), word: null }
+  if (fault.isRefereed) return { standing: applyObservation(standing, 'wrong', now), word: null }
   // A node that is already excluded keeps its original accuser.
   const isNew = mayWork(standing)
   const word = (isNew ? fault.judges.find((judge) => !hasQuarantined(judge)) : earlier) ?? null

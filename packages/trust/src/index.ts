@@ -32,7 +32,7 @@ export { combineEvidence, MAX_REPORTED_WEIGHT, reportedEvidence } from './report
 export { createReportExchange, type ReportExchange, reportTopics } from './reports/exchange.ts'
 export { type Report, verifyTwoReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
-export { reputationOf, successRateLowerBound } from './reputation.ts'
+export { provenReputation, reputationOf, successRateLowerBound, wilsonLowerBound } from './reputation.ts'
 export { TRUST_MIGRATIONS } from './schema.ts'
 export {
   applyObservation,
@@ -44,8 +44,10 @@ export {
   trustStateAt,
 } from './trust-state.ts'
 export {
+  createMemoryTrust,
   createTrustStore,
   MIN_FAMILIAR_RESULTS,
+  type TrustRecords,
   type TrustStore,
   type TrustStoreComponents,
 } from './trust-store.ts'

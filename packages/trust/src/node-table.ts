@@ -31,7 +31,7 @@ export interface ZoneChange {
   readonly cause: ZoneChangeCause
   /** The task on which a fault was found. */
   readonly task: TaskId | null
-  /** For a wrong result, how many nodes agreed on another one. */
+  /** For a wrong result, how many nodes agreed on another one: 0 if this node computed it itself, null if there is a proof. */
   readonly against: number | null
 }
 
@@ -102,5 +102,20 @@ export function openNodeTable(database: Database): NodeTable {
       deleteChanges.run(before, now)
       deleteNodes.run(before, now)
     }),
+  }
+}
+
+/** A table in memory, without the history of zone changes. */
+export function createMemoryNodeTable(): NodeTable {
+  const records = new Map<NodeId, KnownNode>()
+  return {
+    read: (node) => records.get(node),
+    all: () => [...records.values()],
+    quarantinedBy: (node) => [...records.values()].filter(({ word }) => word === node),
+    changes: () => [],
+    write(nodes) {
+      for (const known of nodes) records.set(known.node, known)
+    },
+    prune() {},
   }
 }

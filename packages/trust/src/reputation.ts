@@ -1,5 +1,5 @@
 import { betaQuantile } from './beta.ts'
-import { CRITERIA, type Criterion, type Evidence, type Tally } from './evidence.ts'
+import { CRITERIA, type Criterion, type Evidence, noEvidence, type Tally } from './evidence.ts'
 
 /** The weight of each criterion. They sum to 1. */
 const WEIGHTS: Readonly<Record<Criterion, number>> = {
@@ -25,4 +25,27 @@ export function reputationOf(evidence: Evidence): number {
     (sum, criterion) => sum + WEIGHTS[criterion] * successRateLowerBound(evidence[criterion]),
     0,
   )
+}
+
+const INITIAL_REPUTATION = reputationOf(noEvidence(0))
+
+/** The value that a minimum reputation is compared with. It is 0 for a new node, so any positive minimum excludes those. */
+export function provenReputation(reputation: number): number {
+  return reputation > INITIAL_REPUTATION ? reputation : 0
+}
+
+/** Quantile of the normal distribution for a two-sided confidence of 95 %. */
+const Z = 1.96
+
+/**
+ * Reputation from lifetime totals, which do not fade: the lower bound of the Wilson score interval for the share of right
+ * results. No observations give 0; ten of ten give 0.72.
+ * E. B. Wilson, "Probable Inference, the Law of Succession, and Statistical Inference", 1927.
+ */
+export function wilsonLowerBound(agreed: number, decided: number): number {
+  if (decided === 0) return 0
+  const share = agreed / decided
+  const z2 = (Z * Z) / decided
+  const margin = Z * Math.sqrt((share * (1 - share) + z2 / 4) / decided)
+  return Math.max(0, (share + z2 / 2 - margin) / (1 + z2))
 }

@@ -6,12 +6,14 @@ import {
   type Milliseconds,
   type NodeId,
   type Startable,
+  silentLogger,
   type Timers,
 } from '@askee/core'
-import { createDeferredSync, type Database, type DeferredSync } from '@askee/store'
-import { decayed, type Evidence, type Observation } from './evidence.ts'
+import { createDeferredSync, type Database } from '@askee/store'
+import { decayed, type Evidence, noEvidence, type Observation } from './evidence.ts'
 import { applyFault, type Fault, isProvenFault } from './fault.ts'
 import {
+  createMemoryNodeTable,
   type KnownNode,
   type NodeTable,
   openNodeTable,
@@ -83,6 +85,12 @@ export interface TrustStore extends Startable {
   history(node: NodeId): readonly ZoneChange[]
 }
 
+/** The part of a trust store that campaigns read and update. */
+export type TrustRecords = Pick<
+  TrustStore,
+  'observe' | 'accuse' | 'reputation' | 'mayWork' | 'standing' | 'stopped' | 'trusted' | 'familiar'
+>
+
 export interface TrustStoreComponents {
   /** Opened with TRUST_MIGRATIONS. */
   readonly database: Database
@@ -102,18 +110,57 @@ const MAX_CAMPAIGN_DURATION: Milliseconds = 2 * DAY + 300_000
 /** Retention period. Older evidence has decayed to less than a millionth. */
 const RETENTION: Milliseconds = 90 * DAY
 
-export function createTrustStore(components: TrustStoreComponents): TrustStore {
-  return new SqliteTrustStore(components)
+export function createTrustStore({ database, ...components }: TrustStoreComponents): TrustStore {
+  const log = createDeferredSync(database)
+  return new TableTrustStore(components, {
+    nodes: openNodeTable(database),
+    proofs: openProofTable(database),
+    reports: (trusted) => openReportStore(database, components.clock, trusted),
+    writeLate: (write) => log.late(write),
+  })
 }
 
-class SqliteTrustStore implements TrustStore {
-  readonly #components: TrustStoreComponents
+/** The same rules without a database, reports or proofs, for simulations. */
+export function createMemoryTrust(clock: Pick<Clock, 'now'>): TrustRecords {
+  const never = () => () => {}
+  const unreported = { of: () => noEvidence(clock.now()) }
+  return new TableTrustStore(
+    { clock, timers: { after: never, every: never }, logger: silentLogger },
+    {
+      nodes: createMemoryNodeTable(),
+      proofs: { has: () => false, hasCapacity: () => false, put() {}, nodes: () => [], read: () => [] },
+      reports: () => ({ heard: () => unreported }),
+      writeLate: (write) => write(),
+    },
+  )
+}
+
+interface ReportSource {
+  heard(): { of(node: NodeId): Evidence }
+}
+
+interface Tables<Reports> {
+  readonly nodes: NodeTable
+  readonly proofs: ProofTable
+  reports(trusted: ReadonlySet<NodeId>): Reports
+  /** Writes without waiting for the disk. */
+  writeLate(write: () => void): void
+}
+
+interface Ports {
+  readonly clock: Pick<Clock, 'now'>
+  readonly timers: Pick<Timers, 'after' | 'every'>
+  readonly logger: Logger
+}
+
+class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 'reports'> {
+  readonly #components: Ports
   readonly #nodeTable: NodeTable
   readonly #proofTable: ProofTable
-  readonly #log: DeferredSync
+  readonly #writeLate: Tables<Reports>['writeLate']
   /** Changes that are not yet written to disk. */
   readonly #dirty = new Map<NodeId, KnownNode>()
-  readonly reports: ReportStore
+  readonly reports: Reports
   readonly trusted = new Set<NodeId>()
   readonly familiar = new Set<NodeId>()
   readonly stopped = new Set<NodeId>()
@@ -122,12 +169,12 @@ class SqliteTrustStore implements TrustStore {
   #cancelRefresh = (): void => {}
   #cancelWrite: (() => void) | null = null
 
-  constructor(components: TrustStoreComponents) {
+  constructor(components: Ports, tables: Tables<Reports>) {
     this.#components = components
-    this.#nodeTable = openNodeTable(components.database)
-    this.#proofTable = openProofTable(components.database)
-    this.#log = createDeferredSync(components.database)
-    this.reports = openReportStore(components.database, components.clock, this.trusted)
+    this.#nodeTable = tables.nodes
+    this.#proofTable = tables.proofs
+    this.#writeLate = tables.writeLate
+    this.reports = tables.reports(this.trusted)
   }
 
   async start(): Promise<void> {
@@ -340,7 +387,7 @@ class SqliteTrustStore implements TrustStore {
     this.#updateIndexes(known)
     this.#cancelWrite ??= this.#components.timers.after(WRITE_PERIOD, () =>
       // A power loss may drop the last 30 seconds of observations. Faults are written immediately instead.
-      this.#tryWrite(() => this.#log.late(() => this.#flush())),
+      this.#tryWrite(() => this.#writeLate(() => this.#flush())),
     )
   }
 

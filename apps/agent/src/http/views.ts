@@ -1,4 +1,5 @@
 import type { CampaignOverviewView, ConsentView, StatusView } from '@askee/client'
+import { withSummary } from '@askee/client'
 import type { CampaignOverview, ConsentUse, Requester, TaskOverview, Worker } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
 import { type Limits, limitsOf } from '@askee/consent/terms'
@@ -16,6 +17,9 @@ export function campaignView(report: Omit<CampaignOverview, 'tasks'>): Omit<Camp
     f: report.f,
     engines: report.engines,
     assurance: report.assurance,
+    ...(report.confidence && {
+      confidence: withSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),
+    }),
     submitted: report.submitted,
     accused: report.accused.map(({ node, task, lease, offence }) => ({ node, task, lease, offence })),
     credit: decimals(report.credit),
@@ -36,6 +40,8 @@ export function taskView(task: TaskOverview): CampaignOverviewView['tasks'][numb
     ...(task.failure && { failure: task.failure }),
     ...(task.progress && { progress: task.progress }),
     ...(task.cpuTimeMs !== undefined && { cpuTimeMs: task.cpuTimeMs }),
+    ...(task.corrected && { corrected: true }),
+    ...(task.withdrawn && { withdrawn: true }),
     result: task.result && { ...task.result, fuel: task.result.fuel.toString() },
   }
 }

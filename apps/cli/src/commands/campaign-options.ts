@@ -1,14 +1,23 @@
+import type { SubmitRequest } from '@askee/client'
 import type { Assurance, EnginePolicy } from '@askee/compute'
 import { TASK_KINDS } from '@askee/consent/terms'
 import { type Command, Option } from 'commander'
 import type { InvitedWorkOptions } from './invited-work.ts'
 import { type LimitOptions, limitOptions } from './limits.ts'
-import { assuranceOption, decimal, enginesOption, integer, toleratedOption } from './options.ts'
+import {
+  assuranceOption,
+  decimal,
+  enginesOption,
+  integer,
+  type RefereeOptions,
+  refereeOptions,
+  toleratedOption,
+} from './options.ts'
 
 const MAX_DEADLINE_MINUTES = 90 * 24 * 60
 
 /** The options that describe a campaign and select the agent that sends it. */
-export interface CampaignOptions extends LimitOptions, InvitedWorkOptions {
+export interface CampaignOptions extends LimitOptions, InvitedWorkOptions, RefereeOptions {
   readonly f: number
   readonly engines: EnginePolicy
   readonly assurance: Assurance
@@ -41,7 +50,8 @@ export function campaignOptions(command: Command, defaults: 'fixed' | 'invitatio
     .addOption(new Option('--kind <kind>', 'kind of work').choices(TASK_KINDS))
     .addOption(toleratedOption().default(1))
     .addOption(enginesOption())
-    .addOption(assuranceOption())
+    .addOption(assuranceOption(defaults === 'fixed' ? 'strict' : 'audited'))
+  refereeOptions(command)
     .option(
       '--check <module>',
       'your own checker: this computer runs it on each answer, and one volunteer computes each task (docs/researchers/checkers.md)',
@@ -84,4 +94,17 @@ export function assuranceOf({
   assurance,
 }: Pick<CampaignOptions, 'check' | 'prove' | 'assurance'>): Assurance | 'checked' {
   return check === undefined && prove === undefined ? assurance : 'checked'
+}
+
+/** The fields of a request that select how results are verified. Defaults are left out, because older agents refuse them. */
+export function verificationOf(
+  options: Pick<CampaignOptions, 'check' | 'prove' | 'assurance' | 'provisional' | keyof RefereeOptions>,
+): Pick<SubmitRequest, 'assurance' | 'provisional' | 'referee' | 'refereeBudget'> {
+  const { assurance, provisional, referee, refereeBudget } = options
+  return {
+    ...(assurance === 'adaptive' && { assurance, provisional }),
+    ...(assuranceOf(options) === 'audited' && { assurance }),
+    ...(referee === false && { referee }),
+    ...(refereeBudget !== undefined && { refereeBudget }),
+  }
 }

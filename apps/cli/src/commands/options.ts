@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { type ControlClient, createControlClient } from '@askee/client'
 import type { Assurance, EnginePolicy } from '@askee/compute'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import { InvalidArgumentError, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import envPaths from 'env-paths'
 import type { ZodNumber } from 'zod'
 import { normalizePath } from '../paths.ts'
@@ -97,14 +97,33 @@ export function enginesOption(): Option {
     .default('any')
 }
 
-/** `--assurance strict|adaptive`, default `strict`. */
-export function assuranceOption(): Option {
+/** `--assurance strict|audited|adaptive`. */
+export function assuranceOption(byDefault: Assurance = 'strict'): Option {
   return new Option(
     '--assurance <kind>',
-    'strict: 2f+1 volunteers compute each task; adaptive: f+1, or one that has proved right so far (docs/reference/protocol.md)',
+    'strict: 2f+1 volunteers compute each task; audited: f+1, with random audits; adaptive: f+1, or one that has proved right so far (docs/researchers/trust.md)',
   )
-    .choices(['strict', 'adaptive'] satisfies Assurance[])
-    .default('strict')
+    .choices(['strict', 'audited', 'adaptive'] satisfies Assurance[])
+    .default(byDefault)
+}
+
+/** The values of {@link refereeOptions}. */
+export interface RefereeOptions {
+  readonly referee?: boolean
+  /** In percent. */
+  readonly refereeBudget?: number
+}
+
+/** Adds `--no-referee` and `--referee-budget`. */
+export function refereeOptions(command: Command): Command {
+  const percent = decimal(0, 100)
+  const budget = new Option(
+    '--referee-budget <percent>',
+    'share of the computations that the requester may do itself, to settle disagreements and audit results (default: 3)',
+  )
+  return command
+    .addOption(budget.argParser((text) => percent(text.replace(/%$/, ''))).conflicts('referee'))
+    .option('--no-referee', 'let the majority decide between different answers, and audit nothing')
 }
 
 const EXECUTORS: readonly ExecutorPolicy[] = ['best', 'native', 'v8', 'portable']

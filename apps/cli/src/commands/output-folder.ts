@@ -134,6 +134,19 @@ export class OutputFolder {
     await this.#removeParts((one) => one === index)
   }
 
+  /** Deletes a result that has turned out to be wrong. */
+  async remove(index: number): Promise<void> {
+    for (const name of [`${index}.out`, `${index}.failed`]) {
+      await rm(join(this.path, name), { force: true }).catch((cause: unknown) => {
+        throw new AskeeError(
+          'cli/output',
+          `${join(this.path, name)} is wrong, but was not deleted: ${fileErrorReason(cause)}`,
+        )
+      })
+    }
+    this.#written.delete(index)
+  }
+
   /** Removes temporary files that are abandoned or no longer needed. The others may belong to a running command. */
   async #removeParts(isOver: (index: number) => boolean): Promise<void> {
     for (const name of this.#parts) {

@@ -60,6 +60,7 @@ export async function showResults(
   const printReason = options.json === true ? printNote : printData
   for (const line of reasonLines(view.tasks, campaign.context)) printReason(line)
   for (const line of trappedLines(view.tasks, campaign.context)) printNote(line)
+  for (const line of confidenceLines(view)) printNote(line)
   const changed = folder?.changed ?? []
   if (changed.length > 0) {
     const names = changed.slice(0, 10).map(printable).join(', ') + (changed.length > 10 ? ' …' : '')
@@ -69,6 +70,25 @@ export async function showResults(
   }
   if (changed.length > 0 || view.tasks.some((task) => task.state !== 'accepted'))
     process.exitCode = EXIT.failure
+}
+
+/** Names the results that changed after they had been delivered, and states the campaign's confidence. */
+function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] {
+  const list = (some: typeof tasks, what: string): string[] =>
+    some.length === 0
+      ? []
+      : [`${count(some.length, 'result')} ${what}: task ${some.map(({ index }) => index).join(', ')}`]
+  return [
+    ...list(
+      tasks.filter(({ corrected }) => corrected),
+      'corrected after volunteers were caught lying',
+    ),
+    ...list(
+      tasks.filter(({ withdrawn }) => withdrawn),
+      'withdrawn after volunteers were caught lying',
+    ),
+    ...(confidence === undefined ? [] : [confidence.summary]),
+  ]
 }
 
 /** Explains the tasks that ended in a trap. Their results are accepted, so the exit code does not show them. */
@@ -111,7 +131,8 @@ async function takeResults(
   folder: OutputFolder | undefined,
 ): Promise<ReadonlyMap<number, string>> {
   const cells = new Map<number, string>()
-  const take = async ({ index, digest, output, trap }: Accepted): Promise<void> => {
+  const take = async ({ index, digest, output, trap, corrected }: Accepted): Promise<void> => {
+    if (corrected) await folder?.remove(index)
     const small = output === null ? undefined : Buffer.from(output, 'base64')
     if (small !== undefined) cells.set(index, outputCell(small))
     const ending = trap === null ? 'out' : 'failed'
@@ -126,6 +147,13 @@ async function takeResults(
   // Several at once: each waits for the disk.
   const taking = new Set<Promise<void>>()
   for await (const result of client.results(id)) {
+    // A correction must not overtake the result that it replaces.
+    if (result.type !== 'over' && (result.type === 'accepted' ? result.corrected : result.withdrawn))
+      await Promise.all(taking)
+    if (result.type === 'undecidable' && result.withdrawn) {
+      cells.delete(result.index)
+      await folder?.remove(result.index)
+    }
     if (result.type !== 'accepted') continue
     const taken = take(result)
     taking.add(taken)

@@ -14,6 +14,8 @@ import {
   executorOption,
   integer,
   listOf,
+  type RefereeOptions,
+  refereeOptions,
   toleratedOption,
 } from './options.ts'
 
@@ -44,7 +46,7 @@ const REVOCATIONS = 50
 const IMPOSTORS = 200
 const GENUINE_MESSAGES = 1_000_000
 
-interface SimulateOptions extends LimitOptions {
+interface SimulateOptions extends LimitOptions, RefereeOptions {
   nodes?: number
   faulty: Faulty
   virtual?: boolean
@@ -119,6 +121,7 @@ export function simulateCommand(): Command {
     )
     .addOption(enginesOption())
     .addOption(assuranceOption())
+  refereeOptions(simulating)
     .addOption(executorOption())
     .option('--json', 'print one object and nothing else on standard output')
     .option('--live', 'print what happens, one JSON object per line; the last one is the report')

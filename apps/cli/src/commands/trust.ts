@@ -148,6 +148,7 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
     case 'time':
       return 'the observations are too old to count'
     case 'wrong-result':
+      if (against === 0) return `gave a wrong result${where}; this computer ran the task and got another`
       return `gave a wrong result${where}${against === null ? ', which is proven step by step' : `; ${count(against, 'other')} agreed on another`}`
     case 'broken-commitment':
       return `signed two things that contradict each other${where}`

@@ -187,7 +187,7 @@ export function missingVolunteers(
   volunteers: VolunteersView,
 ): string | null {
   const { ready, engines: byEngine } = volunteers
-  const replicas = { strict: 2 * f + 1, adaptive: f + 1, checked: 1 }[assurance]
+  const replicas = { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
   const full = Math.max(replicas, engines === 'diverse' ? 2 : 1)
   const lacksEngine = engines === 'diverse' && Object.keys(byEngine).length < 2
   if (ready >= full && !lacksEngine) return null

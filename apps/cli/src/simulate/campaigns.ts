@@ -5,12 +5,13 @@ import type { Fuel } from '@askee/core'
 import type { ExecutionLimits, TaskResult } from '@askee/sandbox'
 import { isTrapCode } from '@askee/wasm'
 import { ALONG_BYTES, SMALL_BYTES } from '../commands/inputs.ts'
+import type { RefereeOptions } from '../commands/options.ts'
 import type { Reference } from './reference.ts'
 import type { EndedTask, JudgedTask } from './verdict.ts'
 
 /** The campaign deadline, in task time limits per round. It is generous because replicas queue on a busy machine. */
 const ROUNDS_OF_WALL_TIME = 20
-/** A shorter deadline when more than f nodes are faulty, because some tasks are then never decided. */
+/** A shorter deadline when more than f nodes are faulty and there is no referee, because some tasks are then never decided. */
 const ROUNDS_BEYOND_BOUND = 4
 /** Maximum duration of a campaign. */
 const LONGEST_MS = 48 * 3_600_000
@@ -18,10 +19,10 @@ const LONGEST_MS = 48 * 3_600_000
 /** The purpose that simulated volunteers consent to, and that every simulated campaign states. */
 export const SIMULATION_PURPOSE = 'local simulation of Askee'
 
-export interface RoundPlan {
+export interface RoundPlan extends RefereeOptions {
   readonly kind: TaskKind
   readonly module: Uint8Array
-  /** A checker module that replaces voting, if the plan is strict and allows any engine. */
+  /** A checker module that replaces voting, if the plan is not adaptive and allows any engine. */
   readonly checker: Uint8Array | null
   readonly limits: ExecutionLimits
   readonly f: number
@@ -52,7 +53,7 @@ export async function runRound(
   signal: AbortSignal,
 ): Promise<Round> {
   const module = await client.putBlock(plan.module)
-  const isChecked = plan.checker !== null && plan.assurance === 'strict' && plan.engines === 'any'
+  const isChecked = plan.checker !== null && plan.assurance !== 'adaptive' && plan.engines === 'any'
   const check = isChecked ? await client.putBlock(plan.checker) : undefined
   const sent: SubmitRequest['inputs'][number][] = []
   for (const input of inputs) {
@@ -60,7 +61,8 @@ export async function runRound(
     sent.push(comesAlong ? { base64: Buffer.from(input).toString('base64') } : await client.putBlock(input))
   }
   const all = Array.from({ length: plan.rounds }, () => sent).flat()
-  const wallTimes = plan.rounds * (plan.faulty > plan.f ? ROUNDS_BEYOND_BOUND : ROUNDS_OF_WALL_TIME)
+  const wallTimes =
+    plan.rounds * (plan.faulty > plan.f && plan.referee === false ? ROUNDS_BEYOND_BOUND : ROUNDS_OF_WALL_TIME)
   const { id } = await client.submit({
     purpose: SIMULATION_PURPOSE,
     kind: plan.kind,
@@ -75,6 +77,8 @@ export async function runRound(
     f: plan.f,
     engines: plan.engines,
     assurance: plan.assurance,
+    referee: plan.referee,
+    refereeBudget: plan.refereeBudget,
     ...(check !== undefined && { check }),
     deadlineMs: Math.min(LONGEST_MS, wallTimes * plan.limits.wallTime),
     minReputation: 0,

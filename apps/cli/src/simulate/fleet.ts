@@ -47,6 +47,8 @@ export interface AgentPlan {
   readonly name: string
   readonly bootstrap: readonly string[]
   readonly faults: readonly FaultKind[]
+  /** The number of replicas of a task, which a coalition must hold before it lies. */
+  readonly replicas?: number
   readonly seed: number
   readonly executor: ExecutorPolicy
   /** Set for an agent whose owner's rules apply. By default agents run unattended. */
@@ -136,7 +138,14 @@ export class Fleet {
             '--lifeline',
             '--json',
           ]
-        : ['--seed', String(plan.seed), '--faults', plan.faults.join(',')]),
+        : [
+            '--seed',
+            String(plan.seed),
+            '--faults',
+            plan.faults.join(','),
+            '--replicas',
+            `${plan.replicas ?? 1}`,
+          ]),
       ...plan.bootstrap.flatMap((address) => ['--bootstrap', address]),
     ]
     const { ASKEE_UNATTENDED: _, ...env } = process.env

@@ -1,6 +1,7 @@
 import type { Assurance, EnginePolicy } from '@askee/compute'
 import type { ExecutionLimits, ExecutorPolicy } from '@askee/sandbox'
 import { DEFAULT_FAULTS, type FaultKind } from '@askee/simulator/faults'
+import type { RefereeOptions } from '../commands/options.ts'
 import { usageError } from '../exit.ts'
 
 /** The largest f that a manifest allows (see packages/compute). */
@@ -29,7 +30,7 @@ export interface SimulatedModules {
   readonly stack: 'usual' | 'deep'
 }
 
-export interface SimulationOptions {
+export interface SimulationOptions extends RefereeOptions {
   /** Number of workers. The requester is an additional agent. */
   readonly nodes: number
   readonly faulty: number
@@ -52,7 +53,7 @@ export interface SimulationOptions {
  * @throws AskeeError `cli/usage` if they conflict
  */
 export function simulationOptions(
-  given: {
+  given: RefereeOptions & {
     nodes: number
     faulty: Faulty
     f?: number
@@ -116,6 +117,8 @@ export function simulationOptions(
     executor,
     engines,
     assurance,
+    ...(given.referee === false && { referee: false }),
+    ...(given.refereeBudget !== undefined && { refereeBudget: given.refereeBudget }),
     rounds,
   }
 }

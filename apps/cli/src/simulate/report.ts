@@ -59,6 +59,7 @@ export function formatReport(report: SimulationReport): string {
     EXECUTORS[report.executor] ?? `executor: ${report.executor}`,
     `${count(tasks, 'task')}, ${report.replicasPerTask} replicas a task${atEnd}, ${report.tasksPerSecond} verified tasks/s, ${report.wallSeconds} s in all`,
     trafficLine(report.traffic),
+    ...(report.confidence ? [report.confidence.summary] : []),
     '',
     formatTable(NODE_COLUMNS, report.workers.map(nodeRow(report))),
     ...(report.honestAccused > 0

@@ -96,7 +96,7 @@ export async function simulate(
     }
     // Adaptive campaigns run sequentially, because each builds on the trust that earlier ones established.
     const runs =
-      options.assurance === 'strict' ? await Promise.all(jobs.map(run)) : await mapSequentially(jobs, run)
+      options.assurance !== 'adaptive' ? await Promise.all(jobs.map(run)) : await mapSequentially(jobs, run)
     await everybody
     void events
     const members = workers.flatMap(({ names, faults }) => [...names].map((node) => ({ node, faults })))
@@ -197,6 +197,7 @@ function workerPlans(options: SimulationOptions, requester: FleetAgent): AgentPl
     name: `worker-${i + 1}`,
     bootstrap: requester.addresses,
     faults: faults[i] ?? [],
+    replicas: { strict: 2 * options.f + 1, audited: options.f + 1, adaptive: 1 }[options.assurance],
     seed: options.seed,
     executor: executorOfNode(options, i),
     onRenamed: (worker) => grantTo(worker, requester.node, options.modules?.limits),
@@ -284,7 +285,7 @@ async function followEvents(
 async function runJob(
   job: Job,
   requester: FleetAgent,
-  { f, faulty, engines, assurance, rounds }: SimulationOptions,
+  options: SimulationOptions,
   progress: Progress,
   onCampaign: (campaign: string, workload: string, tasks: number) => void,
   signal: AbortSignal,
@@ -294,8 +295,8 @@ async function runJob(
   const round = async (inputs: readonly Uint8Array[]): Promise<readonly Uint8Array[]> => {
     signal.throwIfAborted()
     const { kind, module, checker, limits } = job
-    const plan = { kind, module, checker, limits, f, faulty, engines, assurance, rounds }
-    const onSubmitted = (id: string): void => onCampaign(id, job.name, rounds * inputs.length)
+    const plan = { ...options, kind, module, checker, limits }
+    const onSubmitted = (id: string): void => onCampaign(id, job.name, options.rounds * inputs.length)
     const result = await runRound(requester.client, job.reference, plan, inputs, onSubmitted, signal)
     ended.push(result)
     if (job.expected !== null && result.tasks.some((task) => !task.accepted)) throw new Undecided()

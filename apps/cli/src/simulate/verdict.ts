@@ -1,4 +1,4 @@
-import type { CampaignView } from '@askee/client'
+import { type CampaignView, type ConfidenceView, totalConfidence } from '@askee/client'
 import type { Assurance, EngineName, EnginePolicy } from '@askee/compute'
 import type { TaskResult } from '@askee/sandbox'
 import type { FaultKind } from '@askee/simulator/faults'
@@ -78,6 +78,8 @@ export interface SimulationReport extends Setting {
   readonly replicasPerTask: number
   /** Replicas per task in the last quarter of the tasks, when adaptive replication has established trust. */
   readonly replicasAtEnd: number
+  /** The sum of the campaigns' own reports. Absent without a referee. */
+  readonly confidence?: ConfidenceView
   readonly accused: readonly string[]
   readonly honestAccused: number
   readonly credit: Readonly<Record<string, string>>
@@ -119,8 +121,10 @@ export function judge(setting: Setting, runs: readonly WorkloadRun[], wallSecond
     for (const [node, fuel] of Object.entries(campaign.credit))
       credit.set(node, (credit.get(node) ?? 0n) + BigInt(fuel))
   }
+  const confidence = totalConfidence(campaigns.map((campaign) => campaign.confidence))
   return {
     ...setting,
+    ...(confidence && { confidence }),
     workloads: runs.map(judgeWorkload),
     replicasPerTask: perTask(tasks),
     replicasAtEnd: perTask(tasks.slice(Math.floor(0.75 * tasks.length))),

@@ -15,7 +15,7 @@ const MAX_INLINE_CHARACTERS = 21_848
 const kinds = z.enum(TASK_KINDS)
 
 const enginePolicy = z.enum(['any', 'diverse'])
-const assurance = z.enum(['strict', 'adaptive'])
+const assurance = z.enum(['strict', 'audited', 'adaptive'])
 
 export const resourcesSchema = z.strictObject({
   fuel: decimal,
@@ -49,8 +49,12 @@ export const submitSchema = z.strictObject({
   f: z.number().int().min(0).max(10),
   /** `diverse`: every result must come from nodes with at least two engines. */
   engines: enginePolicy.default('any'),
-  /** `adaptive`: a task runs on f+1 nodes, or on a single node that this requester trusts. */
+  /** `strict`: a task runs on 2f+1 nodes. `audited`: on f+1, with random audits. `adaptive`: on f+1, or on a single node that this requester trusts. */
   assurance: assurance.default('strict'),
+  /** `false`: the majority decides between different answers, and nothing is audited. Default: `true`. */
+  referee: z.boolean().optional(),
+  /** The share of the computations that this node may do itself as referee, in percent. Default: 3. */
+  refereeBudget: z.number().min(0).max(100).optional(),
   /** With `adaptive`: the maximum number of unreplicated results that may be unverified at a time. */
   provisional: z.number().int().min(0).max(100_000).default(1000),
   /** The digest of a checker module that runs locally on each result. A result that passes is final. */
@@ -129,7 +133,32 @@ export const taskSchema = z.object({
   progress: taskProgressSchema.optional(),
   /** CPU time of the accepted result, as a volunteer reported it; missing below a second and from older volunteers. */
   cpuTimeMs: z.number().optional(),
+  /** Set if the result replaced a wrong one that had been accepted. */
+  corrected: z.literal(true).optional(),
+  /** Set if the task is `undecidable`, and a result that had been accepted is void. */
+  withdrawn: z.literal(true).optional(),
 })
+
+/** How thoroughly a campaign's results were verified. */
+const confidenceSchema = z.object({
+  results: z.number().int(),
+  /** Results that were drawn at random and computed once more. */
+  audited: z.number().int(),
+  /** Answers that were proven wrong. */
+  lies: z.number().int(),
+  /** Results that were computed again after a lie. */
+  recomputed: z.number().int(),
+  /** Indexes of the tasks whose result was replaced or withdrawn after it had been accepted. */
+  corrected: z.array(z.number().int()),
+  /** With 95 % confidence no more results than this are wrong, provided that at most half of the volunteers collude. */
+  wrongAtMost: z.number().int(),
+  /** Tasks that this node computed itself, and how many its budget covers. */
+  refereed: z.number().int(),
+  refereeBudget: z.number().int(),
+  /** The same in one sentence. */
+  summary: z.string(),
+})
+export type ConfidenceView = z.output<typeof confidenceSchema>
 
 export const campaignStateSchema = z.enum(['running', 'finished', 'expired', 'cancelled'])
 
@@ -166,6 +195,8 @@ export const campaignSchema = z.object({
   f: z.number().int(),
   engines: enginePolicy.default('any'),
   assurance: z.enum([...assurance.options, 'checked']).default('strict'),
+  /** Missing if the campaign has no referee. */
+  confidence: confidenceSchema.optional(),
   submitted: z.number(),
   tasks: z.array(taskSchema),
   accused: z.array(
@@ -220,7 +251,10 @@ const taskOverviewSchema = taskSchema.extend({
 export const campaignOverviewSchema = campaignSchema.extend({ tasks: z.array(taskOverviewSchema) })
 export type CampaignOverviewView = z.output<typeof campaignOverviewSchema>
 
-/** One line of a campaign's result stream. The last line is `over`; a stream that ends without it was interrupted. */
+/**
+ * One line of a campaign's result stream. A task comes again if its result is corrected or withdrawn. The last line is `over`;
+ * a stream that ends without it was interrupted.
+ */
 export const resultSchema = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('accepted'),
@@ -233,12 +267,14 @@ export const resultSchema = z.discriminatedUnion('type', [
     /** Decimal. Older agents omit it. */
     fuel: z.string().optional(),
     cpuTimeMs: taskSchema.shape.cpuTimeMs,
+    corrected: taskSchema.shape.corrected,
   }),
   z.object({
     type: z.literal('undecidable'),
     index: z.number().int(),
     reason: z.string(),
     failure: taskFailureSchema.optional(),
+    withdrawn: taskSchema.shape.withdrawn,
   }),
   z.object({ type: z.literal('over'), state: campaignStateSchema }),
 ])

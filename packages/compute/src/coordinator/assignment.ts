@@ -1,7 +1,8 @@
 import type { LeaseId, NodeId } from '@askee/core'
+import { drawAuditor, isHeldBack, overloadedNewcomers } from './auditors.ts'
 import { isCheckerRejectingAll, suspectNodes } from './checks.ts'
 import type { Context } from './context.ts'
-import { acceptUnreplicated, replicateTask } from './decision.ts'
+import { acceptUnreplicated, evaluateTask, replicateTask } from './decision.ts'
 import { type EngineName, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { Entropy } from './entropy.ts'
 import type { CoordinatorEvent } from './events.ts'
@@ -14,6 +15,7 @@ import {
   unreplicatedToAccept,
   unreplicatedWork,
 } from './provisional.ts'
+import { doubtNode, reviewResults } from './review.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import { missingReplicas } from './votes.ts'
 
@@ -23,13 +25,16 @@ const SAMPLE_SIZE = 64
 /** One in this many replicas ignores routing scores, so that new nodes can earn a score. */
 const EXPLORE_ONE_IN = 8
 
+/** Accepted results are reopened only while fewer tasks than this wait for a node, which keeps each step short. */
+const MAX_WAITING_TASKS = 256
+
 type Assign = CoordinatorEvent & { type: 'assign' }
 
 interface Pool {
   /** Available nodes with spare capacity, in random order. */
   withCapacity: NodeRecord[]
-  /** Number of available nodes, with or without spare capacity. */
-  readonly available: number
+  /** Available nodes, with or without spare capacity. */
+  readonly available: readonly NodeRecord[]
   readonly settled: boolean
   readonly entropy: Entropy
   /** Set if the campaign may accept a result from a single node. */
@@ -42,12 +47,17 @@ interface Pool {
 }
 
 /**
- * Assigns leases: first to tasks that need more replicas, then to new tasks in order. A new task gets all its 2f+1
+ * Assigns leases: first to tasks that need more replicas, then to new tasks in order. A new task gets its
  * replicas at once or waits for capacity, so that no node runs arbitrarily far ahead of the others.
  */
 export function assign(ctx: Context, event: Assign): void {
   const { state } = ctx
   if (state.phase !== 'running') return
+  if (state.config.referee !== undefined) {
+    // Another campaign may have caught a node that also worked for this one.
+    for (const node of event.stopped ?? []) doubtNode(ctx, node)
+    for (const index of reviewResults(ctx, MAX_WAITING_TASKS - state.retry.length)) evaluateTask(ctx, index)
+  }
   const trusted = trustedNodes(state, event)
   if (state.config.adaptive !== undefined) {
     const singles = unreplicatedLeases(state)
@@ -55,19 +65,27 @@ export function assign(ctx: Context, event: Assign): void {
     acceptUnreplicated(ctx, unreplicatedToAccept(state, ctx.now, singles.length))
   }
   const pool = poolOf(ctx, event, trusted)
-  if (pool.withCapacity.length === 0) return
+  if (pool.withCapacity.length === 0 && state.config.referee === undefined) return
   if (pool.singles !== null) replicateLastResults(ctx, pool.singles)
   assignRetries(ctx, pool)
   if (isCheckerRejectingAll(state)) return
-  pool.withCapacity = pool.withCapacity.filter(({ id }) => mayStart(pool, id) && !pool.suspects.has(id))
+  const holdsBack = isHeldBack(state, pool.available)
+  const overloaded = overloadedNewcomers(state, holdsBack ? pool.withCapacity.filter(pool.isUnknown) : [])
+  pool.withCapacity = pool.withCapacity.filter(
+    ({ id }) => mayStart(pool, id) && !pool.suspects.has(id) && !overloaded.has(id),
+  )
   while (state.nextFresh < state.config.count) {
     const index = state.nextFresh
     const task = state.tasks[index] as TaskRecord
     if (task.outcome === null) {
-      const target = requiredNodes(ctx, pool, task)
+      const target = holdsBack ? task.wanted - 1 : requiredNodes(ctx, pool, task)
       if (pool.withCapacity.length < target || target === 0) return
       // Nodes of one engine must not run ahead of the others, with votes that could not decide anything.
       if (!meetsEnginePolicy(state.config, pool.withCapacity)) return
+      if (holdsBack) {
+        task.lastReplica = 'held'
+        task.wanted--
+      }
       assignReplicas(ctx, pool, index, task, task.wanted)
       if (hasOnlyUntrustedReplicas(state, task, trusted)) {
         task.wanted = 2 * state.config.f + 1
@@ -81,20 +99,27 @@ export function assign(ctx: Context, event: Assign): void {
   }
 }
 
-/** Whether no replica of an adaptive task is on a trusted node. One person may control f+1 untrusted nodes. */
+/** Whether an adaptive task has neither a referee nor a replica on a trusted node. One person may control f+1 untrusted nodes. */
 function hasOnlyUntrustedReplicas(
   { config, leases }: CoordinatorState,
   task: TaskRecord,
   trusted: ReadonlySet<NodeId>,
 ): boolean {
-  if (config.adaptive === undefined || task.single !== undefined) return false
+  if (config.adaptive === undefined || config.referee !== undefined || task.single !== undefined) return false
   return !task.leases.some((id) => trusted.has(leases.get(id)?.node as NodeId))
 }
 
 /** Nodes whose result may be accepted without a second replica. */
-function trustedNodes({ nodes }: CoordinatorState, { trusted = new Set() }: Assign): ReadonlySet<NodeId> {
-  const secretive = Object.values(nodes).filter(({ isSecretive }) => isSecretive)
-  return secretive.length === 0 ? trusted : trusted.difference(new Set(secretive.map(({ id }) => id)))
+function trustedNodes(
+  { config, nodes, referee }: CoordinatorState,
+  { trusted = new Set() }: Assign,
+): ReadonlySet<NodeId> {
+  if (config.adaptive === undefined) return trusted
+  const hasConspiracy = config.referee !== undefined && referee.hasConspiracy
+  const suspect = Object.values(nodes).filter(
+    (node) => node.isSecretive || node.isDoubted || node.accused || (hasConspiracy && !node.isCleared),
+  )
+  return suspect.length === 0 ? trusted : trusted.difference(new Set(suspect.map(({ id }) => id)))
 }
 
 function poolOf(
@@ -106,10 +131,10 @@ function poolOf(
   const { adaptive, check, engines, f } = state.config
   const entropy = new Entropy(seed)
   const withCapacity: { readonly node: NodeRecord; readonly tie: number }[] = []
-  let available = 0
+  const available: NodeRecord[] = []
   for (const node of Object.values(state.nodes)) {
     if (!isAvailable(state, node, now) || stopped?.has(node.id)) continue
-    available++
+    available.push(node)
     if (node.inFlight < node.window) withCapacity.push({ node, tie: entropy.word() })
   }
   withCapacity.sort((a, b) => a.tie - b.tie)
@@ -143,7 +168,7 @@ function replicateLastResults(ctx: Context, { unchecked }: UnreplicatedWork): vo
 /** How many nodes must have spare capacity before a new task starts. */
 function requiredNodes({ state }: Context, pool: Pool, task: TaskRecord): number {
   if (mayStartUnreplicated(state, pool) && pool.withCapacity.some(({ id }) => pool.trusted.has(id))) return 1
-  return pool.settled ? Math.min(task.wanted, pool.available) : task.wanted
+  return pool.settled ? Math.min(task.wanted, pool.available.length) : task.wanted
 }
 
 /** Whether the node may be given tasks that have no replica yet. */
@@ -162,11 +187,31 @@ function assignRetries(ctx: Context, pool: Pool): void {
     const task = state.tasks[index]
     if (task === undefined || task.outcome !== null) continue
     const missing = missingReplicas(state, task)
-    if (missing > 0 && pool.withCapacity.length > 0 && ctx.now >= task.pausedUntil)
-      assignReplicas(ctx, pool, index, task, missing)
+    if (missing > 0 && ctx.now >= task.pausedUntil) {
+      if (isDrawnAtRandom(state, pool, task)) assignAuditors(ctx, pool, index, task, missing)
+      else if (pool.withCapacity.length > 0) assignReplicas(ctx, pool, index, task, missing)
+    }
     if (missingReplicas(state, task) > 0) left.push(index)
   }
   state.retry = left
+}
+
+/** Whether the task's next replica checks answers in doubt: for an audit, or because only newcomers have answered. */
+function isDrawnAtRandom({ leases, nodes }: CoordinatorState, pool: Pool, task: TaskRecord): boolean {
+  if (task.needsAuditor) return true
+  if (task.lastReplica !== 'released' || task.leases.length === 0) return false
+  return task.leases.every((id) => {
+    const node = nodes[leases.get(id)?.node as NodeId]
+    return node === undefined || pool.isUnknown(node)
+  })
+}
+
+function assignAuditors(ctx: Context, pool: Pool, index: number, task: TaskRecord, count: number): void {
+  for (let given = 0; given < count; given++) {
+    const node = drawAuditor(ctx, task, pool)
+    if (node === undefined) return
+    lease(ctx, pool, index, task, node)
+  }
 }
 
 /** Summary of the nodes that hold a replica of a task. */
@@ -304,6 +349,7 @@ function lease(ctx: Context, pool: Pool, index: number, task: TaskRecord, node: 
     askedAt: 0,
     vote: null,
     receipt: null,
+    ...(task.needsAuditor && { isAuditor: true }),
   }
   ctx.state.leases.set(record.id, record)
   task.leases.push(record.id)
@@ -312,7 +358,7 @@ function lease(ctx: Context, pool: Pool, index: number, task: TaskRecord, node: 
   node.inFlight++
   // Rotates the pool, so that a sample of a large pool is a fresh one for each task.
   const at = pool.withCapacity.indexOf(node)
-  pool.withCapacity.splice(at, 1)
+  if (at >= 0) pool.withCapacity.splice(at, 1)
   const undecided = pool.singles?.undecided
   undecided?.set(node.id, (undecided.get(node.id) ?? 0) + 1)
   if (node.inFlight < node.window && mayStart(pool, node.id)) pool.withCapacity.push(node)

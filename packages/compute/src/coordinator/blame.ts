@@ -70,7 +70,7 @@ export function isBlameless(reason: string): boolean {
  * The reliability incident that a lost lease counts as, or undefined if there is none. Ending a consent or using one's
  * own computer is not an incident.
  */
-export function mishapOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
+export function incidentOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
   if (isBlameless(reason)) return undefined
   switch (blameOf(reason)) {
     case 'failure':

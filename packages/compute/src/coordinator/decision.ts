@@ -1,18 +1,15 @@
-import type { Digest, Milliseconds } from '@askee/core'
+import type { Digest } from '@askee/core'
 import { awaitsCheck, decideByChecker } from './checks.ts'
 import type { Context } from './context.ts'
 import { awaitOrStartDispute, discardCheaterVotes } from './disputes.ts'
 import {
+  contradictionReason,
   type EngineName,
-  excludedEngine,
-  isEngineAllowed,
   meetsEnginePolicy,
   missingEngineReason,
-  onlyEngine,
   singleEngineMajority,
 } from './engines.ts'
 import { loseLease, settleLease } from './leases.ts'
-import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
 import {
   CONFIRMATIONS,
   isConfirmed,
@@ -22,41 +19,50 @@ import {
   requireQuorum,
   unreplicatedLeases,
 } from './provisional.ts'
+import { plannedReplicas } from './referee.ts'
+import { nextRefereedStep } from './refereed-decision.ts'
+import { isLate, maxReplicas, recordTurnaround, replicasForQuorum, wantReplicas } from './replicas.ts'
+import { considerReveal, requestReveal } from './reveals.ts'
+import { doubtNode, recordCorrection, recordLie, recordWitness, reopenTask } from './review.ts'
 import type { LeaseRecord, TaskOutcome, TaskRecord } from './state.ts'
-import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey } from './votes.ts'
+import { groupVotes, type LeasesByStage, leasesByStage, voteKey } from './votes.ts'
 
-/**
- * A result that took this much CPU time is collected at once, because its machine may be off by the time the others finish. Only the
- * requester sees it, so no replica can copy it.
- */
-const LONG_TASK: Milliseconds = 60_000
-
-/**
- * Re-evaluates a task after one of its leases changed: decides it, requests reveals or adds replicas. A result is
- * accepted only when f+1 nodes revealed it after committing, on as many engines as the campaign requires, and no other
- * group could still reach f+1. With at most f faulty voters one of the f+1 is honest, so the result is correct.
- */
+/** Re-evaluates a task after one of its leases changed: decides it, requests reveals or adds replicas. */
 export function evaluateTask(ctx: Context, index: number): void {
-  const task = ctx.state.tasks[index]
+  const { config, tasks } = ctx.state
+  const task = tasks[index]
   if (task === undefined) return
-  if (task.outcome !== null) {
-    settleDecidedTask(ctx, index, task)
-    return
+  if (task.outcome !== null) settleDecidedTask(ctx, index, task)
+  else if (config.check !== undefined) evaluateChecked(ctx, index, task)
+  else {
+    if (task.single !== undefined) {
+      const next = nextUnreplicatedStep(ctx, index, task)
+      if (typeof next === 'object') requestReveal(ctx, next)
+      if (next !== 'vote') return
+    }
+    discardCheaterVotes(ctx, index, task)
+    if (config.referee === undefined) evaluateVotes(ctx, index, task)
+    else evaluateRefereed(ctx, index, task)
   }
-  if (ctx.state.config.check !== undefined) {
-    evaluateChecked(ctx, index, task)
-    return
-  }
-  if (task.single !== undefined) {
-    const next = nextUnreplicatedStep(ctx, index, task)
-    if (typeof next === 'object') requestReveal(ctx, next)
-    if (next !== 'vote') return
-  }
+}
+
+function evaluateRefereed(ctx: Context, index: number, task: TaskRecord): void {
+  const stages = leasesByStage(ctx.state, task)
+  const next = nextRefereedStep(ctx, index, task, stages)
+  if (next.kind === 'accepted') accept(ctx, index, task, next.winners)
+  else if (next.kind === 'undecidable') markUndecidable(ctx, index, next.reason)
+  else if (next.kind === 'no-quorum') seekQuorum(ctx, index, task, stages)
+}
+
+/**
+ * Evaluates a task without a referee. A result is accepted only when f+1 nodes revealed it after committing, on as many
+ * engines as the campaign requires, and no other group could still reach f+1. With at most f faulty voters one of the f+1
+ * is honest, so the result is correct.
+ */
+function evaluateVotes(ctx: Context, index: number, task: TaskRecord): void {
   const { config } = ctx.state
-  discardCheaterVotes(ctx, index, task)
   const stages = leasesByStage(ctx.state, task)
   const [leading = [], second = []] = groupVotes(stages.revealed)
-
   if (leading.length > config.f) {
     // Two groups of f+1 need 2f+2 votes; with fewer, no unrevealed vote can contradict the leading group.
     const hidden = stages.committed.length + stages.asked.length
@@ -65,7 +71,7 @@ export function evaluateTask(ctx: Context, index: number): void {
       return
     }
     if (second.length > config.f) {
-      markUndecidable(ctx, index, contradiction(leading, second))
+      markUndecidable(ctx, index, contradictionReason(leading, second))
       return
     }
     if (meetsEnginePolicy(config, leading)) {
@@ -73,22 +79,28 @@ export function evaluateTask(ctx: Context, index: number): void {
       return
     }
   }
+  if (!awaitOrStartDispute(ctx, index, task, stages)) seekQuorum(ctx, index, task, stages)
+}
 
-  if (awaitOrStartDispute(ctx, index, task, stages)) return
-  addReplicas(ctx, index, task, stages, leading.length)
-  if (task.wanted > config.policy.voteFactor * (2 * config.f + 1)) {
-    const alone = singleEngineMajority(config, stages.revealed)
-    markUndecidable(
-      ctx,
-      index,
-      alone === null
-        ? `no ${config.f + 1} equal results among ${stages.revealed.length} replicas`
-        : `${missingEngineReason(alone)} that agrees: none did among ${stages.revealed.length} replicas`,
-    )
+/** Adds replicas and requests reveals until f+1 votes are equal, or gives up. */
+function seekQuorum(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): void {
+  const { config } = ctx.state
+  const best = groupVotes(stages.revealed)[0]?.length ?? 0
+  // Until its last replica is released, a task has no quorum by design.
+  const wanted = task.lastReplica === 'held' ? 0 : replicasForQuorum(ctx, task, stages, best)
+  wantReplicas(ctx, index, task, wanted)
+  if (task.wanted <= maxReplicas(ctx)) {
+    considerReveal(ctx, index, task, leasesByStage(ctx.state, task))
     return
   }
-  if (missingReplicas(ctx.state, task) > 0 && !ctx.state.retry.includes(index)) ctx.state.retry.push(index)
-  considerReveal(ctx, index, task, stages)
+  const alone = singleEngineMajority(config, stages.revealed)
+  markUndecidable(
+    ctx,
+    index,
+    alone === null
+      ? `no ${config.f + 1} equal results among ${stages.revealed.length} replicas`
+      : `${missingEngineReason(alone)} that agrees: none did among ${stages.revealed.length} replicas`,
+  )
 }
 
 /** Evaluates a task of a campaign with a checker, where each result is revealed without waiting for others. */
@@ -96,105 +108,9 @@ function evaluateChecked(ctx: Context, index: number, task: TaskRecord): void {
   const stages = leasesByStage(ctx.state, task)
   for (const lease of stages.committed) requestReveal(ctx, lease)
   const next = decideByChecker(ctx.state, stages.revealed)
-  if (next.kind === 'accepted') {
-    recordTurnaround(ctx, next.winners)
-    accept(ctx, index, task, next.winners)
-  } else if (next.kind === 'undecidable') markUndecidable(ctx, index, next.reason)
-  else {
-    const wanted = isLate(ctx, stages) ? next.wanted + stages.live.length : next.wanted
-    if (wanted > task.wanted) {
-      task.wanted = wanted
-      ctx.changes.add(`task/${index}`)
-    }
-    if (missingReplicas(ctx.state, task) > 0 && !ctx.state.retry.includes(index)) ctx.state.retry.push(index)
-  }
-}
-
-function recordTurnaround({ state, changes }: Context, answers: readonly LeaseRecord[]): void {
-  const slowest = Math.max(...answers.map(({ committedAt, issued }) => committedAt - issued))
-  if (slowest <= (state.slowestRight ?? 0)) return
-  state.slowestRight = slowest
-  changes.add('campaign')
-}
-
-/**
- * Whether the task needs an extra replica because its current ones are far slower than earlier results and no new task
- * is left to start. At most f nodes are assumed to be unresponsive.
- */
-function isLate({ state, now }: Context, { live, committed, asked }: LeasesByStage): boolean {
-  const { config, nextFresh, slowestRight } = state
-  const { stragglerFloor, stragglerFactor } = config.policy
-  const isWaiting = live.length > 0 && live.length <= config.f && committed.length + asked.length === 0
-  if (!isWaiting || nextFresh < config.count || slowestRight === undefined) return false
-  const timeout = Math.max(stragglerFloor, stragglerFactor * slowestRight)
-  return live.every(({ issued }) => now - issued > timeout)
-}
-
-function contradiction(one: readonly LeaseRecord[], other: readonly LeaseRecord[]): string {
-  const engines = [onlyEngine(one), onlyEngine(other)]
-  const differ = engines[0] !== engines[1] && !engines.includes(null)
-  return differ
-    ? `the engines disagree: ${engines.join(' and ')} have f+1 votes each for different results, so either an engine or more than f nodes are faulty`
-    : 'two different results have f+1 votes each: more than f nodes are faulty'
-}
-
-/** Raises the number of replicas when the existing ones cannot reach a decision. */
-function addReplicas(
-  ctx: Context,
-  index: number,
-  task: TaskRecord,
-  stages: LeasesByStage,
-  best: number,
-): void {
-  const { config } = ctx.state
-  const awaited = [...stages.live, ...stages.committed, ...stages.asked]
-  const alone = singleEngineMajority(config, stages.revealed)
-  let wanted = task.wanted
-  if (alone !== null) {
-    // Only a replica on another engine can help.
-    if (awaited.every(({ engine }) => engine === alone)) wanted = task.leases.length + 1
-  } else if (awaited.length === 0) wanted = stages.revealed.length + config.f + 1 - best
-  if (wanted <= task.wanted) return
-  task.wanted = wanted
-  ctx.changes.add(`task/${index}`)
-}
-
-/** Requests reveals once all replicas have committed or the straggler timeout has passed. */
-function considerReveal(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): void {
-  const { f, policy } = ctx.state.config
-  const hidden = [...stages.committed, ...stages.asked]
-  if (stages.committed.some(({ progress }) => (progress?.cpuTime ?? 0) >= LONG_TASK)) {
-    for (const lease of stages.committed) requestReveal(ctx, lease)
-    return
-  }
-  if (stages.committed.length === 0 || hidden.length + stages.revealed.length <= f) return
-  if (task.stragglersUntil === null) {
-    const slowest = Math.max(...hidden.map((lease) => lease.committedAt - lease.issued))
-    task.stragglersUntil = ctx.now + Math.max(policy.stragglerFloor, policy.stragglerFactor * slowest)
-    ctx.changes.add(`task/${index}`)
-  }
-  const waited = ctx.now >= task.stragglersUntil
-  const complete =
-    stages.live.length === 0 && (missingReplicas(ctx.state, task) <= 0 || !hasAvailableNode(ctx, task))
-  if (complete || waited) for (const lease of stages.committed) requestReveal(ctx, lease)
-}
-
-function hasAvailableNode(ctx: Context, task: TaskRecord): boolean {
-  const barred = excludedEngine(ctx.state, task)
-  return anyNode(
-    ctx,
-    (node) =>
-      isAvailable(ctx.state, node, ctx.now) &&
-      isEngineAllowed(node, barred) &&
-      canTakeTaskNow(ctx.state, task, node.id, ctx.now),
-  )
-}
-
-function requestReveal(ctx: Context, lease: LeaseRecord): void {
-  lease.stage = 'asked'
-  lease.askedAt = ctx.now
-  ctx.changes.add(`lease/${lease.id}`)
-  ctx.effects.push({ type: 'reveal', node: lease.node, lease: lease.id })
+  if (next.kind === 'accepted') accept(ctx, index, task, next.winners)
+  else if (next.kind === 'undecidable') markUndecidable(ctx, index, next.reason)
+  else wantReplicas(ctx, index, task, next.wanted + (isLate(ctx, stages) ? stages.live.length : 0))
 }
 
 function close(ctx: Context, index: number, task: TaskRecord, outcome: TaskOutcome): void {
@@ -203,11 +119,23 @@ function close(ctx: Context, index: number, task: TaskRecord, outcome: TaskOutco
   delete ctx.state.active[index]
   ctx.state.retry = ctx.state.retry.filter((other) => other !== index)
   ctx.changes.add(`task/${index}`)
+  if (ctx.state.config.referee !== undefined && ctx.state.referee.running?.task === index) {
+    delete ctx.state.referee.running
+    ctx.changes.add('campaign')
+  }
 }
 
-function accept(ctx: Context, index: number, task: TaskRecord, winners: readonly LeaseRecord[]): void {
-  const vote = winners[0]?.vote
+/** Accepts the referee's result if there is one, and otherwise that of the winners. */
+export function accept(ctx: Context, index: number, task: TaskRecord, winners: readonly LeaseRecord[]): void {
+  const { config } = ctx.state
+  const vote = task.reference?.vote ?? winners[0]?.vote
   if (vote === null || vote === undefined) return
+  if (config.check !== undefined || config.referee !== undefined) recordTurnaround(ctx, winners)
+  const contested =
+    config.referee !== undefined &&
+    task.reference === undefined &&
+    leasesByStage(ctx.state, task).revealed.length > winners.length
+  recordCorrection(ctx, task, vote)
   const times = winners.flatMap(({ progress }) => progress?.cpuTime ?? [])
   if (times.length > 0) task.cpuTime = Math.min(...times)
   const checked = winners[0]?.check?.verdict === 'right'
@@ -216,6 +144,7 @@ function accept(ctx: Context, index: number, task: TaskRecord, winners: readonly
     vote,
     receipts: documentsOf(winners),
     ...(checked && { checked }),
+    ...(contested && { contested }),
   })
   if (checked && !ctx.state.isCheckerProven) {
     ctx.state.isCheckerProven = true
@@ -235,32 +164,71 @@ export function markUndecidable(ctx: Context, index: number, reason: string): vo
 }
 
 /**
- * Settles the leases of a decided task. Committed replicas must still reveal, to receive credit or blame; uncommitted
- * ones are cancelled.
+ * Settles the leases of a decided task. Committed replicas must still reveal, to receive credit or blame. With a referee, a
+ * late answer that differs reopens the task.
  */
 function settleDecidedTask(ctx: Context, index: number, task: TaskRecord): void {
-  const stages = leasesByStage(ctx.state, task)
-  const outcome = task.outcome
+  const { config, nodes } = ctx.state
+  const { outcome } = task
   if (outcome === null) return
+  if (config.referee !== undefined) discardCheaterVotes(ctx, index, task)
+  const stages = leasesByStage(ctx.state, task)
   if (outcome.kind === 'undecidable') {
     for (const lease of Object.values(stages).flat()) settleLease(ctx, lease, 'cancelled')
     return
   }
-  for (const lease of [...stages.live, ...stages.away]) cancelStraggler(ctx, lease)
-  for (const lease of stages.committed) requestReveal(ctx, lease)
-  for (const lease of stages.revealed) {
-    const isSame = lease.vote !== null && voteKey(lease.vote) === voteKey(outcome.vote)
-    if (!isSame && awaitsCheck(ctx.state, lease)) continue
-    // A task may have several correct results.
-    const agreed = isSame || lease.check?.verdict === 'right'
-    // An unreplicated result is no evidence for the node's reputation.
-    if (task.single === undefined)
-      ctx.effects.push({ type: 'judged', node: lease.node, verdict: agreed ? 'agreed' : 'dissented' })
-    if (agreed && lease.engine !== null) countEngine(ctx, index, task, lease.engine)
-    settleLease(ctx, lease, agreed ? 'accepted' : 'rejected')
-    if (!agreed) accuse(ctx, lease, 'wrong-result', index, outcome.receipts)
-    else if (task.single === undefined) confirmEarlierResults(ctx, lease)
+  const isSame = ({ vote }: LeaseRecord): boolean => vote !== null && voteKey(vote) === voteKey(outcome.vote)
+  const isUnverified = config.referee !== undefined && task.reference === undefined && !outcome.contested
+  if (isUnverified && !stages.revealed.every(isSame)) {
+    reopenTask(ctx, index, task)
+    evaluateTask(ctx, index)
+    return
   }
+  // The slowest of 2f+1 replicas may be the only honest one, so it continues while the campaign does.
+  const keepsStragglers = isUnverified && plannedReplicas(config) > config.f + 1
+  for (const lease of stages.live) {
+    const node = nodes[lease.node]
+    if (!keepsStragglers || node === undefined) cancelStraggler(ctx, lease)
+    else {
+      node.isBehind = true
+      ctx.changes.add(`node/${node.id}`)
+    }
+  }
+  for (const lease of stages.away) cancelStraggler(ctx, lease)
+  for (const lease of stages.committed) requestReveal(ctx, lease)
+  const wrong = stages.revealed.filter((lease) => !isSame(lease) && lease.check?.verdict !== 'right')
+  for (const lease of stages.revealed) {
+    // A task with a checker may have several correct results.
+    if (!wrong.includes(lease)) creditAnswer(ctx, task, lease, wrong.length)
+    else if (!awaitsCheck(ctx.state, lease)) rejectAnswer(ctx, task, lease, outcome.receipts)
+  }
+}
+
+/** @param wrong the number of wrong answers to the task */
+function creditAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong: number): void {
+  // An unreplicated result is no evidence for the node's reputation.
+  const isEvidence = task.single === undefined && !lease.isSettled
+  if (isEvidence) ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'agreed' })
+  if (lease.engine !== null) countEngine(ctx, lease.task, task, lease.engine)
+  recordWitness(ctx, task, lease, wrong)
+  settleLease(ctx, lease, 'accepted')
+  if (isEvidence) confirmEarlierResults(ctx, lease)
+}
+
+/**
+ * Handles an answer that differs from the accepted result. With a referee, only its own result justifies an accusation, and
+ * not even that if the node resumed from a checkpoint that others may have forged.
+ */
+function rejectAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, against: readonly Digest[]): void {
+  const isMisled = task.checkpoint !== undefined || (task.agreedCheckpoint !== undefined && lease.isResumed)
+  if (ctx.state.config.referee !== undefined && (task.reference === undefined || isMisled)) {
+    doubtNode(ctx, lease.node)
+    settleLease(ctx, lease, 'cancelled')
+    return
+  }
+  if (task.single === undefined) ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
+  settleLease(ctx, lease, 'rejected')
+  accuse(ctx, lease, 'wrong-result', lease.task, against)
 }
 
 /**
@@ -290,7 +258,7 @@ function countEngine(ctx: Context, index: number, task: TaskRecord, engine: Engi
 }
 
 /** Cancels a replica of a decided task. Its node gets a strike if it had enough time and reported no progress. */
-function cancelStraggler(ctx: Context, lease: LeaseRecord): void {
+export function cancelStraggler(ctx: Context, lease: LeaseRecord): void {
   const { id, node } = lease
   // A replica that reports progress is slower or throttled, which is its owner's right.
   const isIdle = !lease.away && (lease.progress?.spent ?? 0) === 0
@@ -324,9 +292,11 @@ export function accuse(
     offence,
     evidence: [...new Set([...documentsOf([lease]), ...against])],
     ...(proof && { proof }),
+    ...(offence === 'wrong-result' && ctx.state.tasks[task]?.reference && { refereed: true as const }),
   } as const
   ctx.changes.add(`accusation/${ctx.state.accusations.push(accusation) - 1}`)
   ctx.effects.push({ type: 'accused', accusation })
+  recordLie(ctx, lease)
   expel(ctx, lease)
 }
 

@@ -9,7 +9,9 @@ export function endDispute(ctx: Context, event: CoordinatorEvent & { type: 'disp
   const task = ctx.state.tasks[event.task]
   // The task may have been decided meanwhile, or be in a dispute between other leases.
   if (task === undefined || task.dispute?.toString() !== event.leases.toString()) return
-  if (event.guilty.length + event.silent.length === 0) task.dispute = 'over'
+  // With a referee, a silent node's answer still counts: it may be the honest one, whose owner has returned.
+  const isRefereed = ctx.state.config.referee !== undefined
+  if (event.guilty.length === 0 && (isRefereed || event.silent.length === 0)) task.dispute = 'over'
   else delete task.dispute
   ctx.changes.add(`task/${event.task}`)
   const touched = new Set([event.task])
@@ -17,7 +19,7 @@ export function endDispute(ctx: Context, event: CoordinatorEvent & { type: 'disp
     const lease = ctx.state.leases.get(id)
     if (lease === undefined) continue
     for (const index of endDisputesOf(ctx, lease.node)) touched.add(index)
-    loseLease(ctx, lease, reason)
+    if (!isRefereed) loseLease(ctx, lease, reason)
   }
   for (const { lease: id, proof } of event.guilty) {
     const lease = ctx.state.leases.get(id)

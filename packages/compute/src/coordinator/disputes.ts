@@ -26,9 +26,9 @@ function disputantsOf(
 ): readonly [LeaseRecord, LeaseRecord] | undefined {
   if (config.disputes === undefined || task.dispute !== undefined) return undefined
   const [one, other] = groups.flatMap((group) => {
-    const able = group.find(({ node }) => {
+    const able = group.find(({ node, isSettled, isResumed }) => {
       const { present, features } = nodes[node] ?? {}
-      return present === true && features?.includes('disputes') === true
+      return !isSettled && !isResumed && present === true && features?.includes('disputes') === true
     })
     return able === undefined ? [] : [able]
   })
@@ -43,7 +43,14 @@ export function awaitOrStartDispute(
   stages: LeasesByStage,
 ): boolean {
   if (typeof task.dispute === 'object') return true
-  if (stages.live.length + stages.committed.length + stages.asked.length > 0) return false
+  return (
+    stages.live.length + stages.committed.length + stages.asked.length === 0 &&
+    startDispute(ctx, index, task, stages)
+  )
+}
+
+/** Starts bisecting two different answers. Returns false if their nodes cannot take part. */
+export function startDispute(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): boolean {
   const disputants = disputantsOf(ctx.state, task, groupVotes(stages.revealed))
   if (disputants === undefined) return false
   const leases = [disputants[0].id, disputants[1].id] as const
@@ -53,10 +60,12 @@ export function awaitOrStartDispute(
   return true
 }
 
-/** Discards the votes of nodes with a fraud proof against them, and ends the disputes about those votes. */
+/** Discards the votes of nodes that are proven to have cheated, and ends the disputes about those votes. */
 export function discardCheaterVotes(ctx: Context, index: number, task: TaskRecord): void {
   for (const lease of leasesByStage(ctx.state, task).revealed) {
-    if (ctx.state.nodes[lease.node]?.isProven !== true) continue
+    const node = ctx.state.nodes[lease.node]
+    // With a referee, every accusation is proven.
+    if (!(ctx.state.config.referee === undefined ? node?.isProven : node?.accused)) continue
     if (typeof task.dispute === 'object' && task.dispute.includes(lease.id)) {
       delete task.dispute
       ctx.changes.add(`task/${index}`)

@@ -39,6 +39,7 @@ export function meetsEnginePolicy(
  */
 export function excludedEngine(state: CoordinatorState, task: TaskRecord): EngineName | null {
   if (state.config.engines !== 'diverse') return null
+  if (task.reference !== undefined) return task.reference.engine
   const { live, committed, asked, revealed } = leasesByStage(state, task)
   const agreed = singleEngineMajority(state.config, revealed)
   if (agreed !== null || missingReplicas(state, task) > 1) return agreed
@@ -66,4 +67,13 @@ export function isEngineAllowed(node: HasEngine, barred: EngineName | null): boo
 /** The reason reported for a task that needs a second engine. */
 export function missingEngineReason(engine: EngineName): string {
   return `needs an engine other than ${engine}`
+}
+
+/** Why a task with f+1 votes each for two results is undecidable. */
+export function contradictionReason(one: readonly HasEngine[], other: readonly HasEngine[]): string {
+  const engines = [onlyEngine(one), onlyEngine(other)]
+  const differ = engines[0] !== engines[1] && !engines.includes(null)
+  return differ
+    ? `the engines disagree: ${engines.join(' and ')} have f+1 votes each for different results, so either an engine or more than f nodes are faulty`
+    : 'two different results have f+1 votes each: more than f nodes are faulty'
 }

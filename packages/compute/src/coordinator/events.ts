@@ -5,6 +5,7 @@ import type { SavedProgress } from '../protocol/messages.ts'
 import type { CheckVerdict } from './checks.ts'
 import type { Disputants, DisputeOutcome } from './disputes.ts'
 import type { EngineName } from './engines.ts'
+import type { RefereeRun, Reference } from './referee.ts'
 import type { AccusationRecord, AgreedCheckpoint, SettlementRecord, Vote } from './state.ts'
 
 /** An input to the coordinator. The type names match the actions of the TLA+ specification. */
@@ -114,6 +115,14 @@ export type CoordinatorEvent =
       readonly task: number
       readonly leases: Disputants
     } & DisputeOutcome)
+  /** The requester has run a task itself. `reference` is null if its machine could not finish it. */
+  | {
+      readonly type: 'refereed'
+      readonly now: Timestamp
+      readonly task: number
+      readonly reference: Reference | null
+      readonly cpuTime: Milliseconds
+    }
   /** The settlements of these leases were delivered or are undeliverable. */
   | { readonly type: 'settled'; readonly now: Timestamp; readonly leases: readonly LeaseId[] }
   /** The requester cancelled the campaign. */
@@ -146,6 +155,8 @@ export interface Reveal {
   readonly claim: Digest
   /** 32 bytes in hexadecimal. */
   readonly nonce: string
+  /** Set if the node says that it resumed from a checkpoint of other nodes. */
+  readonly isResumed?: true
 }
 
 /** An output of the coordinator: an action for the requester to perform, or a notification. */
@@ -179,6 +190,10 @@ export type CoordinatorEffect =
     }
   /** Start a dispute to determine which of two different results is wrong. */
   | { readonly type: 'dispute'; readonly task: number; readonly leases: Disputants }
+  /** Run the task in the requester's own sandbox. */
+  | ({ readonly type: 'referee' } & RefereeRun)
+  /** An accepted result is in doubt. The task will be accepted again, with the same result or another, or become undecidable. */
+  | { readonly type: 'reopened'; readonly task: number }
   | ({ readonly type: 'settle'; readonly lease: LeaseId } & SettlementRecord)
   | { readonly type: 'accepted'; readonly task: number; readonly output: Digest }
   | { readonly type: 'undecidable'; readonly task: number; readonly reason: string }

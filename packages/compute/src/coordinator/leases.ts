@@ -24,6 +24,7 @@ function changeLoad(ctx: Context, id: NodeId, by: 1 | -1): void {
   const node = ctx.state.nodes[id]
   if (node === undefined) return
   node.inFlight += by
+  delete node.isBehind
   ctx.changes.add(`node/${id}`)
 }
 
@@ -123,6 +124,7 @@ export function clearAbsence(lease: LeaseRecord): void {
 export function settleLease(ctx: Context, lease: LeaseRecord, outcome: SettlementRecord['outcome']): void {
   const credit = outcome === 'accepted' && lease.vote !== null ? lease.vote.fuel : '0'
   removeLease(ctx, lease)
+  if (lease.isSettled) return
   const settlement: SettlementRecord = { node: lease.node, outcome, credit, receipt: lease.receipt }
   ctx.state.unsettled[lease.id] = settlement
   ctx.changes.add(`settlement/${lease.id}`)

@@ -5,7 +5,7 @@ import { commitmentOf } from '../protocol/result.ts'
 import { assign } from './assignment.ts'
 import { recordVerdict, requestCheck } from './checks.ts'
 import type { Context } from './context.ts'
-import { dropLiveLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
+import { cancelStraggler, dropLiveLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
 import { endDispute } from './dispute-outcome.ts'
 import type { CoordinatorEffect, CoordinatorEvent } from './events.ts'
 import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from './failures.ts'
@@ -13,6 +13,7 @@ import { clearAbsence, leaseOf, loseLease, releaseLeaseSlot, restoreLease } from
 import { adjustLeaseWindow, baseTermsFor, registerOffer } from './pool.ts'
 import { cancelSurplus, recordCheckpoint, recordProgress, renewCampaign } from './progress.ts'
 import type { RecordKey } from './records.ts'
+import { recordRefereeRun } from './referee.ts'
 import { type CoordinatorState, DEADLINE_PASSED } from './state.ts'
 import { sweep } from './sweep.ts'
 import { cancelCampaign } from './termination.ts'
@@ -86,6 +87,9 @@ function apply(ctx: Context, event: CoordinatorEvent): void {
     case 'disputed':
       endDispute(ctx, event)
       return
+    case 'refereed':
+      refereed(ctx, event)
+      return
     case 'returned':
       returned(ctx, event)
       return
@@ -126,6 +130,10 @@ function committed(ctx: Context, event: CoordinatorEvent & { type: 'committed' }
     lease.commitment = { hash, document: event.document }
     lease.committedAt = ctx.now
     ctx.changes.add(`lease/${id}`)
+    if (ctx.state.config.referee !== undefined) {
+      ctx.state.referee.answers++
+      ctx.changes.add('campaign')
+    }
     const took = ctx.now - lease.issued
     ctx.effects.push({ type: 'committed', task: lease.task, node: event.node, lease: id, took })
     adjustLeaseWindow(ctx, node, took)
@@ -150,6 +158,7 @@ function revealed(ctx: Context, event: CoordinatorEvent & { type: 'revealed' }):
     } else {
       lease.stage = 'revealed'
       lease.vote = reveal.vote
+      if (reveal.isResumed) lease.isResumed = true
       requestCheck(ctx, lease)
     }
   }
@@ -164,6 +173,14 @@ function checked(ctx: Context, event: CoordinatorEvent & { type: 'checked' }): v
   const outcome = ctx.state.tasks[lease.task]?.outcome
   // The checker has never passed a result, so every other task would fail in the same way.
   if (outcome?.kind === 'undecidable' && !ctx.state.isCheckerProven) cancelCampaign(ctx, outcome.reason)
+}
+
+function refereed(ctx: Context, { task, reference, cpuTime }: CoordinatorEvent & { type: 'refereed' }): void {
+  if (!recordRefereeRun(ctx, task, reference, cpuTime)) return
+  renewCampaign(ctx)
+  evaluateTask(ctx, task)
+  // Other tasks may be waiting for the referee, or have votes of the nodes that it has just exposed.
+  for (const index of Object.keys(ctx.state.active)) evaluateTask(ctx, Number(index))
 }
 
 function progressed(ctx: Context, event: CoordinatorEvent & { type: 'progressed' }): void {
@@ -239,15 +256,20 @@ function resumed(ctx: Context): void {
     const leases = state.tasks[Number(index)]?.dispute
     if (typeof leases === 'object') ctx.effects.push({ type: 'dispute', task: Number(index), leases })
   }
+  const run = state.config.referee && state.referee.running
+  if (run) ctx.effects.push({ type: 'referee', ...run })
   for (const [lease, settlement] of Object.entries(state.unsettled)) {
     ctx.effects.push({ type: 'settle', lease: lease as LeaseId, ...settlement })
   }
 }
 
-/** Ends the campaign when every task is decided and no reveal is outstanding. */
+/** Ends the campaign when every task is decided and reviewed, and no reveal is outstanding. */
 function finish(ctx: Context): void {
   const { state } = ctx
-  if (state.phase !== 'running' || state.open > 0 || state.leases.size > 0) return
+  if (state.phase !== 'running' || state.open > 0) return
+  if (state.config.referee !== undefined && state.referee.reviewFrom !== undefined) return
+  for (const lease of [...state.leases.values()]) if (lease.stage === 'live') cancelStraggler(ctx, lease)
+  if (state.leases.size > 0) return
   // A campaign whose tasks were all decided in time is finished, even if the last reveal came after the deadline.
   const isExpired = state.tasks.some(
     ({ outcome }) => outcome?.kind === 'undecidable' && outcome.reason.startsWith(DEADLINE_PASSED),

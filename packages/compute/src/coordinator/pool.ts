@@ -34,6 +34,10 @@ export function registerOffer(ctx: Context, event: CoordinatorEvent & { type: 'o
     present: true,
     accused: known?.accused ?? false,
     ...(known?.isProven && { isProven: true }),
+    ...(known?.isCleared && { isCleared: true }),
+    ...(known?.isDoubted && { isDoubted: true }),
+    ...(known?.isBehind && { isBehind: true }),
+    ...(known?.singles && { singles: known.singles }),
     ...(known?.isSecretive && { isSecretive: true }),
     inFlight: known?.inFlight ?? 0,
     window: Math.min(queue, known?.window ?? (strikes === 0 ? base : 1)),
@@ -54,7 +58,7 @@ export function registerOffer(ctx: Context, event: CoordinatorEvent & { type: 'o
 
 /** Whether the node's record may be evicted: it has left, has no lease in flight and was not accused. */
 export function isReplaceable(node: NodeRecord): boolean {
-  return !node.present && !node.accused && node.inFlight === 0
+  return !node.present && !node.accused && !node.isDoubted && node.inFlight === 0
 }
 
 function evictNode({ state, changes }: Context, id: NodeId): void {
@@ -86,7 +90,7 @@ export function baseTermsFor(
 
 /** Whether the node can be given work now. */
 export function isAvailable(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
-  return isEligible(state, node, now) && now >= node.backoffUntil
+  return isEligible(state, node, now) && now >= node.backoffUntil && !node.isBehind
 }
 
 /** Whether any registered node satisfies the predicate. */

@@ -58,9 +58,11 @@ export function isAtUntrustedLimit(
 
 export function assuranceOf({
   adaptive,
+  audited,
   check,
-}: Pick<CoordinatorConfig, 'adaptive' | 'check'>): 'strict' | 'adaptive' | 'checked' {
+}: Pick<CoordinatorConfig, 'adaptive' | 'audited' | 'check'>): 'strict' | 'audited' | 'adaptive' | 'checked' {
   if (check !== undefined) return 'checked'
+  if (audited) return 'audited'
   return adaptive === undefined ? 'strict' : 'adaptive'
 }
 
@@ -112,10 +114,11 @@ export function nextUnreplicatedStep(
   }
   if (lease.stage !== 'committed') return 'wait'
   if (
-    !isSpotChecked(adaptive.secret, lease) &&
+    !isSpotChecked(adaptive.secret, lease, spotCheckInterval(ctx, lease.node)) &&
     answersSinceCheck(ctx.state, lease) < MAX_SPOT_CHECK_INTERVAL - 1
   )
     return lease
+  task.isSpotChecked = true
   requireQuorum(ctx, index, task)
   return 'vote'
 }
@@ -141,9 +144,21 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
   return task.leases.some((id) => id !== task.single && state.leases.get(id)?.away === undefined)
 }
 
-function isSpotChecked(secret: string, { id, commitment }: LeaseRecord): boolean {
+/**
+ * Counts an unreplicated answer, and returns one in how many is checked. With a referee a node's first answers in a campaign are
+ * checked more often: its votes on the tasks of others say little, because colluders can tell that they are not alone there.
+ */
+function spotCheckInterval({ state, changes }: Context, id: NodeId): number {
+  const node = state.nodes[id]
+  if (state.config.referee === undefined || node === undefined) return SPOT_CHECK_ONE_IN
+  node.singles = (node.singles ?? 0) + 1
+  changes.add(`node/${id}`)
+  return Math.min(SPOT_CHECK_ONE_IN, node.singles + 2)
+}
+
+function isSpotChecked(secret: string, { id, commitment }: LeaseRecord, oneIn: number): boolean {
   const draw = createHash('sha256').update(`${secret}/${id}/${commitment?.hash}`).digest()
-  return draw.readUInt32LE(0) % SPOT_CHECK_ONE_IN === 0
+  return draw.readUInt32LE(0) % oneIn === 0
 }
 
 /** Counts the node's unreplicated results since its last replicated one. */

@@ -61,6 +61,7 @@ function partAt(state: CoordinatorState, key: RecordKey): unknown {
     case 'campaign': {
       const { phase, cancelled, nextFresh, poolChangedAt, stuckSince, isCheckerProven, slowestRight } = state
       const { advancedAt } = state
+      const referee = state.config.referee && state.referee
       return {
         phase,
         cancelled,
@@ -70,6 +71,7 @@ function partAt(state: CoordinatorState, key: RecordKey): unknown {
         isCheckerProven,
         slowestRight,
         advancedAt,
+        referee,
       }
     }
     case 'task':

@@ -9,7 +9,7 @@ import {
 import { anyNode, isEligible, isEligibleForTask } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import { commonEngine, countVolunteers, formatVolunteers } from './volunteers.ts'
-import { leasesByStage } from './votes.ts'
+import { leasesByStage, missingReplicas } from './votes.ts'
 
 /** Whether some task has no eligible node, so that the campaign needs more volunteers. */
 export function isStuck({ stuckSince, active, tasks }: CoordinatorState): boolean {
@@ -25,7 +25,8 @@ export function trackStuckTask(ctx: Context, index: number, task: TaskRecord): v
   const couldHelp = (node: NodeRecord): boolean =>
     isEligible(state, node, now) && isEngineAllowed(node, barred) && isEligibleForTask(state, task, node.id)
   const { live, asked } = leasesByStage(state, task)
-  const hasNoCandidate = live.length + asked.length === 0 && !anyNode(ctx, couldHelp)
+  const awaitsReferee = state.config.referee !== undefined && missingReplicas(state, task) <= 0
+  const hasNoCandidate = live.length + asked.length === 0 && !awaitsReferee && !anyNode(ctx, couldHelp)
   const since = hasNoCandidate ? (task.stuckSince ?? now) : null
   if (since !== task.stuckSince) ctx.changes.add(`task/${index}`)
   task.stuckSince = since

@@ -6,6 +6,7 @@ import type { CheckVerdict } from './checks.ts'
 import type { Disputants } from './disputes.ts'
 import type { EngineName, EnginePolicy } from './engines.ts'
 import type { AdaptivePolicy } from './provisional.ts'
+import type { RefereePolicy, RefereeState, Reference } from './referee.ts'
 
 /**
  * The coordinator's state for one campaign. Each part is plain JSON data (fuel as decimal text). `step` mutates it,
@@ -35,10 +36,12 @@ export interface CoordinatorState {
   stuckSince: Timestamp | null
   /** Set once the checker has passed a result, which shows that it works. */
   isCheckerProven?: true
-  /** The longest turnaround of a result that passed the checker; absent before the first. */
+  /** The longest turnaround of an accepted result, with a checker or a referee; absent before the first. */
   slowestRight?: Milliseconds
   /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
   advancedAt?: Timestamp
+  /** Unused unless the campaign has a referee. */
+  readonly referee: RefereeState
   readonly accusations: AccusationRecord[]
   /** Decimal fuel by node. */
   readonly credit: Record<NodeId, string>
@@ -65,13 +68,17 @@ export interface CoordinatorConfig {
   readonly wallTime: Milliseconds
   /** Absent in older journals, where it means `any`. */
   readonly engines?: EnginePolicy
-  /** Missing where 2f+1 nodes get each task from the start. */
+  /** Set if a trusted node may compute a task alone. */
   readonly adaptive?: AdaptivePolicy
+  /** Set if f+1 nodes get each task. Without this or `adaptive`, 2f+1 do. */
+  readonly audited?: true
+  /** Absent if a checker or the majority decides, as in all campaigns of earlier versions. */
+  readonly referee?: RefereePolicy
   /** If set, only nodes with a signed claim that they sandbox tasks get work. */
   readonly claims?: true
   /** Digest of the checker module that verifies each result locally; absent if votes decide. */
   readonly check?: Digest
-  /** If set, two different results are resolved by a dispute. Absent if the module cannot be traced. */
+  /** If set, two different results can be bisected. Absent if the module cannot be traced. */
   readonly disputes?: true
   readonly policy: CoordinatorPolicy
 }
@@ -164,7 +171,29 @@ export interface TaskRecord {
   cpuTime?: Milliseconds
   /** How many votes for the accepted result came from each engine; missing while there is none. */
   agreed?: Readonly<Partial<Record<EngineName, number>>>
+  /** `held`: the last replica is assigned only after another has answered. `released`: that has happened. */
+  lastReplica?: 'held' | 'released'
+  /** Who was drawn to audit the result; absent before the draw. */
+  audit?: 'referee' | 'volunteer' | 'none'
+  /** Set if the task had a single replica and was drawn for a spot check. */
+  isSpotChecked?: true
+  /** Set while the task needs the answer of a node that is drawn at random. */
+  needsAuditor?: true
+  reference?: Reference
+  /** Set if the requester's machine could not compute the task. */
+  hasRefereeFailed?: true
+  /** The nodes that gave the accepted result, unless the referee computed it. */
+  witnesses?: readonly Witness[]
+  /** The result that was accepted before the task was reopened, and its number of witnesses. */
+  delivered?: { readonly vote: Vote; readonly witnesses: number }
+  /** Set if the task was computed again after a lie. */
+  isRecomputed?: true
+  /** Set if an accepted result was replaced by another. */
+  isCorrected?: true
 }
+
+/** What is kept of a lease whose result was accepted, so that the task can be reopened. */
+export type Witness = Pick<LeaseRecord, 'id' | 'node' | 'engine' | 'receipt' | 'isResumed' | 'isAuditor'>
 
 export interface AgreedCheckpoint {
   /** Digest of the block that lists its chunks. */
@@ -187,6 +216,8 @@ export type TaskOutcome =
       readonly receipts: readonly Digest[]
       /** Set if the checker passed the result; absent if equal votes decided. */
       readonly checked?: true
+      /** Set if a majority decided between different answers, because the referee could not. */
+      readonly contested?: true
     }
   | { readonly kind: 'undecidable'; readonly reason: string }
 
@@ -245,6 +276,12 @@ export interface LeaseRecord {
   check?: { readonly verdict: CheckVerdict; readonly remark: string }
   /** The signed document with its receipt. */
   receipt: Digest | null
+  /** Set if the node says that it resumed from a checkpoint of other nodes. */
+  isResumed?: true
+  /** Set if the node was drawn at random to compute the task from its start, after others had answered. */
+  isAuditor?: true
+  /** Set on a witness of a reopened task. Its node has been credited and no longer holds the result. */
+  isSettled?: true
 }
 
 /** The fields that order a node's results in time. */
@@ -268,6 +305,14 @@ export interface NodeRecord {
   accused: boolean
   /** Set if a fraud proof shows that the node cheated in this campaign. */
   isProven?: true
+  /** Set if the node alone contradicted a lie, and the referee confirmed its answer. */
+  isCleared?: true
+  /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
+  isDoubted?: true
+  /** Set while the node computes a task that others have decided. It gets no new work meanwhile. */
+  isBehind?: true
+  /** Number of tasks that the node has answered alone, in an adaptive campaign with a referee. */
+  singles?: number
   /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
   isSecretive?: true
   /** Number of assigned, uncommitted leases. */
@@ -290,8 +335,10 @@ export interface AccusationRecord {
   readonly offence: 'wrong-result' | 'broken-commitment'
   /** Digests of signed documents: its commitment, its receipts, and those of the nodes that outvoted it. */
   readonly evidence: readonly Digest[]
-  /** Digest of a publicly verifiable fraud proof; absent if the node was outvoted. */
+  /** Digest of a publicly verifiable fraud proof; absent if there is none. */
   readonly proof?: Digest
+  /** Set if the requester computed the task itself and got another result. */
+  readonly refereed?: true
 }
 
 export interface SettlementRecord {
@@ -306,7 +353,7 @@ export interface SettlementRecord {
 /** The state of a newly submitted campaign. */
 export function initialState(config: CoordinatorConfig): CoordinatorState {
   // Two engines need two nodes, even with f = 0.
-  const voters = config.adaptive === undefined ? 2 * config.f + 1 : config.f + 1
+  const voters = config.adaptive === undefined && !config.audited ? 2 * config.f + 1 : config.f + 1
   const replicas = config.check === undefined ? voters : 1
   const wanted = Math.max(replicas, config.engines === 'diverse' ? 2 : 1)
   return {
@@ -331,6 +378,7 @@ export function initialState(config: CoordinatorConfig): CoordinatorState {
     open: config.count,
     poolChangedAt: 0,
     stuckSince: null,
+    referee: { computed: 0, cpuTime: 0, answers: 0, volunteerAudits: 0 },
     accusations: [],
     credit: {},
     confirmed: {},

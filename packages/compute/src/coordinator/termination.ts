@@ -1,7 +1,10 @@
 import type { Context } from './context.ts'
-import { acceptUnreplicated, markUndecidable } from './decision.ts'
+import { accept, acceptUnreplicated, markUndecidable } from './decision.ts'
+import { discardCheaterVotes } from './disputes.ts'
 import { settleLease } from './leases.ts'
 import { confirmedUnreplicated, isProvisional } from './provisional.ts'
+import { unopposedVotes } from './refereed-decision.ts'
+import { reviewResults } from './review.ts'
 import { describeShortage } from './shortage.ts'
 import { DEADLINE_PASSED, type TaskRecord } from './state.ts'
 
@@ -25,7 +28,14 @@ export function cancelCampaign(ctx: Context, reason: string): void {
 function endAll(ctx: Context, reasonOf: (index: number, task: TaskRecord) => string): void {
   const { state } = ctx
   acceptUnreplicated(ctx, confirmedUnreplicated(state))
+  reviewResults(ctx, Number.POSITIVE_INFINITY)
   state.tasks.forEach((task, index) => {
+    if (task.outcome === null && state.config.referee !== undefined) {
+      // A result that only awaits its audit is kept. One that rests on a liar is withdrawn.
+      discardCheaterVotes(ctx, index, task)
+      const votes = unopposedVotes(state, task)
+      if (votes !== undefined) accept(ctx, index, task, votes)
+    }
     if (task.outcome === null) markUndecidable(ctx, index, reasonOf(index, task))
   })
   state.nextFresh = state.config.count

@@ -16,6 +16,7 @@ import { MAX_RECEIPTS_BYTES, verifyReceipts } from '../protocol/documents.ts'
 import { blobField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES, MAX_STATE_BYTES } from '../protocol/names.ts'
+import { sharedOf } from '../protocol/shared-image.ts'
 import { isSameTracePoint, MAX_TRACE_BYTES, type Place, verifyTrace } from '../protocol/trace.ts'
 import { endOf, type ReplayableTask, replay } from './replay.ts'
 
@@ -60,6 +61,8 @@ export function encodeProof(proof: FraudProof): Uint8Array {
 export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promise<Fraud> {
   const proof = decode(bytes, proofSchema, MAX_PROOF_BYTES)
   const campaign = verifyManifest(proof.manifest)
+  if (sharedOf(campaign.manifest) !== undefined)
+    throw noFraud('the task cannot be run without its shared data')
   const node = signerOf(proof.said.document)
   const [module, input] = [digestOf(proof.module), digestOf(proof.input)]
   if (module !== campaign.manifest.module) throw noFraud('the module is not that of the campaign')

@@ -1,4 +1,4 @@
-import { AskeeError, bytesEqual, type NodeId } from '@askee/core'
+import { AskeeError, bytesEqual, compareVersions, type NodeId } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import type { Offer } from './messages.ts'
@@ -46,16 +46,10 @@ export function assertClaimed(
   if (claims.engine !== offered.engine || claims.tier !== offered.tier)
     refuse('the node offered something else')
   if (claims.tier !== 'contained') refuse('the node has no native containment')
-  if (isOlder(claims.version, version))
+  if (compareVersions(claims.version, version) < 0)
     refuse(`the node runs version ${claims.version}, but ${version} is required`)
 }
 
 function refuse(text: string): never {
   throw new AskeeError('compute/claims', text)
-}
-
-function isOlder(one: string, other: string): boolean {
-  const [own, wanted] = [one, other].map((text) => text.split('.').map(Number)) as [number[], number[]]
-  const differing = wanted.findIndex((part, index) => part !== (own[index] ?? 0))
-  return differing >= 0 && (own[differing] ?? 0) < (wanted[differing] as number)
 }

@@ -1,12 +1,12 @@
+import type { CampaignId } from '@askee/core'
 import type { Accusation, CampaignEvent } from '../api.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { AccusationRecord } from '../coordinator/state.ts'
 import { taskIdOf } from '../protocol/task-id.ts'
-import type { Campaign } from './campaign.ts'
 
 /** Converts an effect to a public campaign event, or returns undefined if the effect is internal. */
 export function toCampaignEvent(
-  { signed: { id: campaign } }: Campaign,
+  campaign: CampaignId,
   effect: CoordinatorEffect,
   accusation: (record: AccusationRecord) => Accusation,
 ): CampaignEvent | undefined {

@@ -1,11 +1,13 @@
-import { type Digest, fromHex, type NodeId, toHex } from '@askee/core'
+import { type BlockStore, type Digest, fromHex, type NodeId, toHex } from '@askee/core'
 import type { CampaignRouter } from '@askee/routing'
+import type { ExecutionRequest } from '@askee/sandbox'
 import type { CoordinatorEvent } from '../coordinator/events.ts'
 import { initialLiveness, type LivenessState } from '../coordinator/liveness.ts'
 import type { CoordinatorState } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
-import type { JournalEntry } from './journal.ts'
+import { openImage, sharedOf } from '../protocol/shared-image.ts'
+import type { Journal, JournalEntry } from './journal.ts'
 
 /** Data that must be written to disk in the same transaction as an event. */
 export type Attachments = Partial<Pick<JournalEntry, 'outputs' | 'files' | 'documents'>>
@@ -51,6 +53,30 @@ export function createCampaign(
     unpin: [],
     finished: Promise.withResolvers<void>(),
   }
+}
+
+/**
+ * Reads the input of a task.
+ * @throws Error if it is no longer stored
+ */
+export async function readInput(
+  { journal, blocks }: { readonly journal: Journal; readonly blocks: BlockStore },
+  { signed, inputs }: Campaign,
+  task: number,
+): Promise<Uint8Array> {
+  const digest = inputs[task] as Digest
+  const input = journal.blob(signed.id, digest) ?? (await blocks.get(digest))
+  if (input === undefined) throw new Error('the input is no longer stored')
+  return input
+}
+
+/** The part of an execution request that gives it the campaign's shared data, if there is any. */
+export async function sharedDataFor(
+  blocks: BlockStore,
+  { signed }: Campaign,
+): Promise<Pick<ExecutionRequest, 'shared'>> {
+  const image = sharedOf(signed.manifest)
+  return image === undefined ? {} : { shared: await openImage(blocks, image) }
 }
 
 /** Encodes the input list block: the 32-byte digests in order. */

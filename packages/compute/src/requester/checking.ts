@@ -18,7 +18,7 @@ import type { CheckVerdict } from '../coordinator/checks.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { isProven } from '../protocol/manifest.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
-import type { Campaign } from './campaign.ts'
+import { type Campaign, readInput, sharedDataFor } from './campaign.ts'
 import type { Journal } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { OutputStore } from './outputs.ts'
@@ -96,12 +96,12 @@ export class ResultChecker {
   async #verdictFor(campaign: Campaign, node: NodeId, task: number, output: Digest): Promise<Verdict> {
     const { id, manifest } = campaign.signed
     const [input, answer] = await Promise.all([
-      this.#inputOf(campaign, task),
+      readInput(this.#components, campaign, task),
       this.#components.outputs.read(id, output),
     ])
     // An executor started after the requester has stopped would never be shut down.
     campaign.abort.signal.throwIfAborted()
-    if (input === undefined || answer === undefined) throw new Error('the input or the answer is not here')
+    if (answer === undefined) throw new Error('the answer is no longer stored')
     if (!isProven(manifest)) return this.#run(campaign, input, answer)
     const claim = { campaign: id, task, input, node, deadline: manifest.deadline }
     return this.#verify(claim, answer, campaign.abort.signal)
@@ -134,6 +134,7 @@ export class ResultChecker {
       input: checkerInput(input, answer),
       limits: { fuel, wallTime, memoryBytes, outputBytes: VERDICT_BYTES },
       compiled: 'not-kept',
+      ...(await sharedDataFor(this.#components.blocks, campaign)),
       series: id,
     })
     const kill = (): void => void execution.kill('the campaign is over').catch(() => undefined)
@@ -163,12 +164,6 @@ export class ResultChecker {
     const admitted = admitChecker(module ?? new Uint8Array())
     this.#modules.set(id, admitted)
     return admitted
-  }
-
-  async #inputOf({ signed: { id }, inputs }: Campaign, task: number): Promise<Uint8Array | undefined> {
-    const input = inputs[task]
-    if (input === undefined) return undefined
-    return this.#components.journal.blob(id, input) ?? (await this.#components.blocks.get(input))
   }
 }
 

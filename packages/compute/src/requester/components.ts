@@ -40,7 +40,7 @@ export interface RequesterComponents {
   /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
   readonly onConsent?: ConsentListener
-  /** Runs campaigns' checkers locally and is started on first use. Without it, campaigns cannot have a checker. */
+  /** Runs checkers and the referee's tasks, and is started on first use. Without it, campaigns have neither. */
   readonly checkExecutor?: Executor
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover

@@ -2,7 +2,6 @@ import {
   AskeeError,
   type BlockStore,
   type Clock,
-  type Digest,
   decode,
   digestOf,
   encode,
@@ -27,7 +26,7 @@ import { traceAnswerSchema } from '../protocol/messages.ts'
 import { INLINE_INPUT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import { type Place, verifyTrace } from '../protocol/trace.ts'
-import type { Campaign } from './campaign.ts'
+import { type Campaign, readInput } from './campaign.ts'
 import type { Journal, SignedEvidence } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
@@ -108,7 +107,7 @@ export class DisputeResolver {
     for (const effect of effects) if (effect.type === 'dispute') void this.#settle(campaign, effect)
   }
 
-  /** Never rejects: after an inconclusive dispute the task gets more replicas. */
+  /** Never rejects: after an inconclusive dispute the referee or more replicas decide the task. */
   async #settle(campaign: Campaign, dispute: Dispute): Promise<void> {
     const { loop, clock, timers, logger } = this.#components
     const { signal } = campaign.abort
@@ -142,7 +141,7 @@ export class DisputeResolver {
   ): Promise<DisputeOutcome> {
     // Another dispute may have made this one obsolete while it was queued.
     if (campaign.state.tasks[task]?.dispute?.toString() !== leases.toString()) throw new Error('it is over')
-    const input = await this.#inputOf(campaign, task)
+    const input = await readInput(this.#components, campaign, task)
     const parties = this.#partiesOf(campaign, leases)
     const { module, resources } = campaign.signed.manifest
     const ends = parties.map(({ lease }) => {
@@ -302,12 +301,6 @@ export class DisputeResolver {
       await timers.sleep(retryDelay, signal)
     }
     throw new UnresponsiveError({ lease: lease.id, reason })
-  }
-
-  async #inputOf({ signed: { id }, inputs }: Campaign, task: number): Promise<Uint8Array> {
-    const digest = inputs[task] as Digest
-    const input = this.#components.journal.blob(id, digest) ?? (await this.#components.blocks.get(digest))
-    return input ?? fail('the input')
   }
 }
 

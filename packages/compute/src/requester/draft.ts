@@ -18,6 +18,7 @@ import {
   configOf,
   isDisputable,
   prepare,
+  refereePolicyOf,
   withProofChecker,
 } from './submit.ts'
 
@@ -50,6 +51,7 @@ export async function draftCampaign(
   const { clock, blocks, mesh, random, prover, checkExecutor } = components
   const spec = asked.prove === undefined ? asked : withProofChecker(asked, prover)
   const adaptive = adaptivePolicyOf(random, spec)
+  const referee = checkExecutor && refereePolicyOf(random, spec)
   const admission = await admissions.use(1, () => checkModule(spec))
   const { check } = spec
   if (check !== undefined) {
@@ -68,9 +70,11 @@ export async function draftCampaign(
       unpin.push(await putPinned(blocks, bytes, (block) => mesh.putBlock(block)))
     }
     const checker = check === undefined ? [] : [[digestOf(check), check] as const]
-    const disputes = isDisputable(spec, admission, largest) && checkExecutor !== undefined
+    const disputes = isDisputable(spec, admission, largest) && referee !== undefined
     const more = {
       adaptive,
+      audited: spec.assurance === 'audited' && check === undefined,
+      referee,
       check: checker[0]?.[0],
       disputes,
       claims: spec.claims,

@@ -139,7 +139,9 @@ export class EffectSender {
   }
 
   async #sendAssign(campaign: Campaign, node: NodeId, queued: QueuedAssign[]): Promise<void> {
-    const tasks = queued.map(({ effect }) => effect.task)
+    // An auditor starts from the beginning, because the nodes that it checks made the checkpoints.
+    const mayResume = ({ lease }: Assign): boolean => !campaign.state.leases.get(lease)?.isAuditor
+    const tasks = queued.filter(({ effect }) => mayResume(effect)).map(({ effect }) => effect.task)
     const saved = await this.#components.checkpoints.give(campaign, node, tasks)
     // Skip leases that ended while they were queued.
     const batch = queued.filter(({ effect }) => campaign.state.leases.get(effect.lease)?.stage === 'live')
@@ -149,7 +151,7 @@ export class EffectSender {
     const isCurrent = campaign.state.nodes[node]?.features?.includes('long-tasks') === true
     const signed = isCurrent ? campaign.signed : baseOf(campaign.signed)
     const agreed = batch.map(({ effect }) =>
-      isCurrent ? this.#components.agreedCheckpoints.lend(campaign, effect) : null,
+      isCurrent && mayResume(effect) ? this.#components.agreedCheckpoints.lend(campaign, effect) : null,
     )
     const about = { manifest: signed.bytes, consent: first.effect.consent }
     const leases = batch.map(({ effect, bytes }) => ({

@@ -9,6 +9,7 @@ import type {
   TaskReport,
 } from '../api.ts'
 import { countRejectedResults } from '../coordinator/checks.ts'
+import { confidenceOf } from '../coordinator/confidence.ts'
 import { failureOf } from '../coordinator/failures.ts'
 import { progressOf } from '../coordinator/progress.ts'
 import { assuranceOf, isProvisional } from '../coordinator/provisional.ts'
@@ -71,6 +72,7 @@ export function reportOf(
 /** Builds a campaign's report without its outputs. */
 export function overviewOf(journal: Journal, campaign: ReportSource, now: Timestamp): CampaignOverview {
   const { signed, state, submitted, turnedAway } = campaign
+  const confidence = confidenceOf(state)
   return {
     id: signed.id,
     purpose: signed.manifest.purpose,
@@ -81,6 +83,7 @@ export function overviewOf(journal: Journal, campaign: ReportSource, now: Timest
     f: signed.manifest.f,
     engines: enginesOf(signed.manifest),
     assurance: assuranceOf(state.config),
+    ...(confidence && { confidence }),
     tasks: state.tasks.map((task, index) => taskOf(campaign, task, index)),
     accused: state.accusations.map((record) => accusationOf(journal, campaign, record)),
     credit: new Map(
@@ -112,6 +115,8 @@ export function taskOf(
     reason: outcome?.kind === 'undecidable' ? outcome.reason : null,
     ...(failure && { failure }),
     ...(progress && { progress }),
+    ...(outcome?.kind === 'accepted' && task.isCorrected && { corrected: true }),
+    ...(outcome?.kind === 'undecidable' && task.delivered && { withdrawn: true }),
     ...(task.cpuTime !== undefined && { cpuTimeMs: task.cpuTime }),
   }
 }
@@ -145,5 +150,6 @@ export function accusationOf(
       .map((digest) => journal.document(id, digest))
       .filter((document) => document !== undefined),
     ...(record.proof && { proof: record.proof }),
+    ...(record.refereed && { refereed: true }),
   }
 }

@@ -1,24 +1,10 @@
 import type { NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
+import { wilsonLowerBound } from '@askee/trust'
 
 /** Provides a reputation score from 0 to 1 for each node. A trust package can implement it. */
 export interface ReputationSource {
   of(node: NodeId): number
-}
-
-/** Quantile of the normal distribution for a two-sided confidence of 95 %. */
-const Z = 1.96
-
-/**
- * Lower bound of the Wilson score interval for a node's agreement rate. No observations give 0; ten of ten give 0.72.
- * E. B. Wilson, "Probable Inference, the Law of Succession, and Statistical Inference", 1927.
- */
-export function wilsonLowerBound(agreed: number, decided: number): number {
-  if (decided === 0) return 0
-  const share = agreed / decided
-  const z2 = (Z * Z) / decided
-  const margin = Z * Math.sqrt((share * (1 - share) + z2 / 4) / decided)
-  return Math.max(0, (share + z2 / 2 - margin) / (1 + z2))
 }
 
 /**

@@ -36,6 +36,7 @@ import { createJournal, type Journal, type JournaledCampaign } from './journal.t
 import { CoordinatorLoop } from './loop.ts'
 import { JOURNAL_MIGRATIONS } from './migrations.ts'
 import { OutputStore } from './outputs.ts'
+import { Referee } from './referee.ts'
 import { accusationOf, overviewOf, type ReportSource, reportOf, taskOf } from './report.ts'
 import { createJournalReputation } from './reputation.ts'
 import { pinImage } from './shared-image.ts'
@@ -103,11 +104,10 @@ class JournalingRequester implements Requester {
       loop,
     )
     const checking = new ResultChecker({ ...this.#components, journal, outputs, loop })
-    const disputing = new DisputeResolver(
-      { ...this.#components, journal, loop, executor: () => checking.executor() },
-      this.#init,
-    )
-    const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing }
+    const local = { ...this.#components, journal, outputs, loop, executor: () => checking.executor() }
+    const disputing = new DisputeResolver(local, this.#init)
+    const referee = new Referee(local)
+    const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing, referee }
     this.#services = { database, log, journal, outputs, loop, ...parts }
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
@@ -350,10 +350,11 @@ class JournalingRequester implements Requester {
     services.agreedCheckpoints.carryOut(campaign, effects)
     services.checking.carryOut(campaign, effects)
     services.disputing.carryOut(campaign, effects)
+    services.referee.carryOut(campaign, effects)
     for (const effect of effects) {
       if (effect.type === 'finished') this.#finish(campaign)
       if (effect.type === 'registered') this.#registered.add(effect.node)
-      const event = toCampaignEvent(campaign, effect, (record) =>
+      const event = toCampaignEvent(campaign.signed.id, effect, (record) =>
         accusationOf(services.journal, campaign, record),
       )
       if (event !== undefined) this.#emit(event)
@@ -365,9 +366,10 @@ class JournalingRequester implements Requester {
 
   /** Frees a fully settled campaign's memory, and deletes the stored data that only a running campaign needs. */
   #end(campaign: Campaign, isTidy: boolean): void {
-    const { journal, outputs, delivery, checking } = this.#started()
+    const { journal, outputs, delivery, checking, referee } = this.#started()
     delivery.forget(campaign)
     checking.forget(campaign)
+    referee.forget(campaign)
     this.#campaigns.end(campaign, this.#components.clock.now())
     if (isTidy) return
     this.#inTurns(journal.tidy(campaign.signed.id, campaign.state))
@@ -415,4 +417,5 @@ interface Services {
   readonly agreedCheckpoints: AgreedCheckpoints
   readonly checking: ResultChecker
   readonly disputing: DisputeResolver
+  readonly referee: Referee
 }

@@ -86,12 +86,13 @@ function matchesLease(campaign: Campaign, node: NodeId, receipts: Receipts, rece
   )
 }
 
-function asReveal({ module }: Receipts, receipt: Receipt): Reveal {
+function asReveal({ v, module }: Receipts, receipt: Receipt): Reveal {
   const { lease, input, output, trap, fuel, nonce } = receipt
   return {
     lease,
     vote: { output, trap, fuel: fuel.toString() },
     claim: claimDigest({ module, input, output, trap, fuel }),
     nonce: toHex(nonce),
+    ...(v === 2 && { isResumed: true }),
   }
 }

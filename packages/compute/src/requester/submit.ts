@@ -20,6 +20,7 @@ import {
 import { type Admission, instrumentInThread } from '@askee/wasm'
 import type { CampaignSpec } from '../api.ts'
 import type { AdaptivePolicy } from '../coordinator/provisional.ts'
+import { DEFAULT_REFEREE_SHARE, type RefereePolicy } from '../coordinator/referee.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import type { Feature } from '../protocol/features.ts'
 import {
@@ -197,18 +198,32 @@ export async function assertProvableInputs(
   }
 }
 
-/**
- * Whether different results can be resolved by a dispute. Votes alone decide in strict campaigns, which promise f+1
- * equal results, and in campaigns that compare engines.
- */
+/** Whether different results can be bisected. A fraud proof holds no shared data, and one engine's verdict would not do where engines are compared. */
 export function isDisputable(
-  { assurance, engines }: Pick<CampaignSpec, 'assurance' | 'engines'>,
+  { engines, shared }: Pick<CampaignSpec, 'engines' | 'shared'>,
   { entry }: Pick<Admission, 'entry'>,
   largest: number,
 ): boolean {
-  return (
-    assurance === 'adaptive' && engines !== 'diverse' && entry === 'step' && largest <= COMMON_INPUT_BYTES
-  )
+  return engines !== 'diverse' && shared === undefined && entry === 'step' && largest <= COMMON_INPUT_BYTES
+}
+
+/**
+ * The referee's settings for a request, or undefined if a checker or the majority decides.
+ * @throws AskeeError `compute/spec`
+ */
+export function refereePolicyOf(
+  random: Random,
+  { referee = true, refereeBudget, check }: Pick<CampaignSpec, 'referee' | 'refereeBudget' | 'check'>,
+): RefereePolicy | undefined {
+  if (!referee || check !== undefined) return undefined
+  const share = refereeBudget === undefined ? DEFAULT_REFEREE_SHARE : refereeBudget / 100
+  if (!(share >= 0 && share <= 1)) {
+    throw new AskeeError(
+      'compute/spec',
+      `refereeBudget: expected 0 to 100 percent, received ${refereeBudget}`,
+    )
+  }
+  return { secret: toHex(random.bytes(32)), share }
 }
 
 /** Default limit on provisional results at a time. */
@@ -253,6 +268,8 @@ export function configOf(
   largest: number,
   {
     adaptive,
+    audited = false,
+    referee,
     check,
     disputes = false,
     claims = false,
@@ -260,6 +277,8 @@ export function configOf(
     hasLessMemory = false,
   }: {
     readonly adaptive?: AdaptivePolicy | undefined
+    readonly audited?: boolean
+    readonly referee?: RefereePolicy | undefined
     readonly check?: Digest | undefined
     readonly disputes?: boolean
     readonly claims?: boolean | undefined
@@ -278,6 +297,8 @@ export function configOf(
     wallTime: manifest.resources.wallTime,
     engines: enginesOf(manifest),
     ...(adaptive && { adaptive }),
+    ...(audited && { audited }),
+    ...(referee && { referee }),
     ...(check && { check }),
     ...(disputes && { disputes }),
     ...(claims && { claims }),

@@ -16,7 +16,7 @@ export function sendResults(reply: FastifyReply, requester: Requester, id: Campa
   return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
 }
 
-/** Yields the decided tasks in order, then each further task when it is decided, then the campaign's end. */
+/** Yields the decided tasks in order, then each further task when it is decided or corrected, then the campaign's end. */
 async function* resultsOf(
   requester: Requester,
   id: CampaignId,
@@ -40,17 +40,21 @@ async function* resultsOf(
     (error: unknown) => ended({ error }),
   )
   try {
-    const sent = new Set<number>()
+    const sent = new Map<number, string>()
+    // A task may be in both lists, be reopened before it is read, or be accepted again with the same result.
+    const isNews = ({ index, result, reason }: TaskOverview): boolean => {
+      const outcome = result === null ? reason : `${result.output}/${result.trap}/${result.fuel}`
+      if (outcome === null || sent.get(index) === outcome) return false
+      sent.set(index, outcome)
+      return true
+    }
     for (const task of (await requester.overview(id)).tasks) {
-      if (task.result === null && task.reason === null) continue
-      sent.add(task.index)
-      yield await resultOf(requester, id, task)
+      if (isNews(task)) yield await resultOf(requester, id, task)
     }
     while (decided.length > 0 || end === undefined) {
       const next = decided
       decided = []
-      // A task that was decided while the overview was built is in both lists.
-      for (const task of next) if (!sent.has(task.index)) yield await resultOf(requester, id, task)
+      for (const task of next) if (isNews(task)) yield await resultOf(requester, id, task)
       await wakeUp.promise
       wakeUp = Promise.withResolvers()
       if (end !== undefined) wakeUp.resolve()
@@ -66,10 +70,16 @@ async function* resultsOf(
 async function resultOf(
   requester: Requester,
   id: CampaignId,
-  { index, result, reason, failure, cpuTimeMs }: TaskOverview,
+  { index, result, reason, failure, cpuTimeMs, corrected, withdrawn }: TaskOverview,
 ): Promise<ResultView> {
   if (result === null)
-    return { type: 'undecidable', index, reason: reason ?? '', ...(failure && { failure }) }
+    return {
+      type: 'undecidable',
+      index,
+      reason: reason ?? '',
+      ...(failure && { failure }),
+      ...(withdrawn && { withdrawn }),
+    }
   const { trap, output: digest } = result
   const isSmall = ((await requester.outputSize(id, digest)) ?? 0) <= INLINE_BYTES
   const output = isSmall ? base64((await requester.output(id, digest)) ?? new Uint8Array()) : null
@@ -81,6 +91,7 @@ async function resultOf(
     output,
     fuel: `${result.fuel}`,
     ...(cpuTimeMs !== undefined && { cpuTimeMs }),
+    ...(corrected && { corrected }),
   }
 }
 

@@ -67,6 +67,8 @@ export function campaignHandlers(parts: {
         engines: body.engines,
         assurance: body.assurance,
         provisional: body.provisional,
+        ...(body.referee !== undefined && { referee: body.referee }),
+        ...(body.refereeBudget !== undefined && { refereeBudget: body.refereeBudget }),
         ...(body.check !== undefined && { check: await requireBlock(body.check) }),
         ...(body.prove !== undefined && { prove: body.prove }),
         claims: body.claims,

@@ -2,6 +2,8 @@ import {
   createRequester,
   createWorker,
   type Requester,
+  trustComponents,
+  trustObserver,
   type Worker,
   type WorkerComponents,
 } from '@askee/compute'
@@ -24,7 +26,7 @@ import { type ConsentService, createConsentService } from '../consents/service.t
 import type { NodeKeys } from '../keys/service.ts'
 import type { PersonalityService } from '../personality/service.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
-import { observeCampaigns, provenReputation, publishObservations } from '../trust/service.ts'
+import { publishObservations } from '../trust/service.ts'
 import type { Executors } from './executors.ts'
 import { usableMemory } from './slots.ts'
 
@@ -103,12 +105,8 @@ export function createComputeService(
       revocations,
       blocks,
       results,
-      trusted: trust.trusted,
-      familiar: trust.familiar,
+      ...trustComponents(trust),
       routes,
-      mayWork: (node) => trust.mayWork(node),
-      stopped: trust.stopped,
-      reputation: { of: (node) => provenReputation(trust.reputation(node)) },
       onConsent: (node, { consent, expires, conduct }) =>
         trust.reports.agree(node, conduct === 'told' ? { consent, expires } : null),
       checkExecutor,
@@ -120,10 +118,10 @@ export function createComputeService(
   revocations.onRevoked(({ tokens }) => {
     for (const { id, subject } of tokens) trust.reports.withdraw(subject, id)
   })
-  observeCampaigns(requester, trust, clock)
+  requester.onEvent(trustObserver(trust, clock))
   publishObservations(requester, trust.reports, reports, proofs)
   const observe: PersonalityService['observe'] = (node, interaction) => personality.observe(node, interaction)
-  observeCampaigns(requester, { observe, accuse: (node) => observe(node, 'wrong') }, clock)
+  requester.onEvent(trustObserver({ observe, accuse: (node) => observe(node, 'wrong') }, clock))
   const reputation = (node: NodeId): number => requesterReputation(trust, node)
   const worker = createWorker(
     {

@@ -1,6 +1,5 @@
 import type { NodeId } from '@askee/core'
-import type { TrustStore } from '@askee/trust'
-import { provenReputation } from './service.ts'
+import { provenReputation, type TrustStore } from '@askee/trust'
 
 /**
  * The value that a consent's minimum reputation is compared with. A requester earns reputation only by computing for others, so it is

@@ -4,6 +4,7 @@ import { createControlClient } from '@askee/client'
 import { PROTOCOLS, verifyReceipts } from '@askee/compute'
 import { type CampaignId, decode, encode, type Fuel, systemRandom } from '@askee/core'
 import { decorate } from '@askee/core/testing'
+import { openSecrets } from '@askee/data-directory'
 import type { Executor } from '@askee/sandbox'
 import { noEvidence } from '@askee/trust'
 import { describe, expect, it } from 'vitest'
@@ -13,7 +14,6 @@ import { revealAnswerSchema } from '../../../../../packages/compute/src/protocol
 import { encodeProof } from '../../../../../packages/trust/src/proofs/proof.ts'
 import { openReport, signReport } from '../../../../../packages/trust/src/reports/report.ts'
 import { type Agent, type AgentDecorators, agentPaths, DEFAULT_INIT } from '../../../src/index.ts'
-import { openSecrets } from '../../../src/runtime/secrets.ts'
 import { PURPOSE, volunteering } from '../../support/volunteering.ts'
 
 const { folder, agents, started, volunteer } = volunteering()

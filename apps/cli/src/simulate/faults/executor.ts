@@ -1,6 +1,7 @@
 import { type Digest, digestOf, type Fuel, type NodeId } from '@askee/core'
 import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
 import { type FaultKind, liesAfterEarningTrust, SLOW_NODE_DELAY } from '@askee/simulator/faults'
+import type { SharedAssignments } from './coalition.ts'
 import { type FaultConfig, falseOutput, faultForInput } from './draw.ts'
 import type { StolenAnswers } from './mesh.ts'
 
@@ -8,6 +9,8 @@ import type { StolenAnswers } from './mesh.ts'
 const CRASH_AFTER_MS = 40
 /** Time from a returner's first wrong result until it takes a new identity. By then it is outvoted and gets no work. */
 const IDENTITY_LIFETIME_MS = 2000
+/** How long a member of a coalition waits to learn who else has its task. */
+const CONFER_MS = 200
 /** Fuel that liars claim: plausible, and the same for colluders. */
 const CLAIMED_FUEL = 1_000_000n
 
@@ -22,6 +25,7 @@ const CLAIMED_FUEL = 1_000_000n
  * - sneak: is honest until trusted, then falsifies an occasional output
  * - oscillator: is honest until trusted, then alternates between wrong and correct outputs
  * - returner: lies, and comes back under a new identity
+ * - coalition: is honest until trusted, lies only when its members hold every replica, and then takes a new identity
  * - silent: accepts the task and never responds
  * - slow: is honest but late
  */
@@ -31,6 +35,7 @@ export function faultyExecutor(
   self: () => NodeId,
   stolen: StolenAnswers,
   restartWithNewIdentity: () => void,
+  assignments?: SharedAssignments,
 ): Executor {
   let answers = 0
   /** Computes honestly, and falsifies the output once the node has started lying. */
@@ -42,6 +47,22 @@ export function faultyExecutor(
     const execution = await honest.execute(request)
     if (!liesAfterEarningTrust(kind, answers++)) return execution
     return withOutcome(execution, (outcome) => falsified(outcome, salt, digestOf(request.input)))
+  }
+  let isExposed = false
+  const conspire = async (request: ExecutionRequest, input: Digest): Promise<Execution> => {
+    if (assignments === undefined || !liesAfterEarningTrust('conspirator', answers++))
+      return honest.execute(request)
+    await assignments.record(input, self(), true)
+    return withOutcome(await honest.execute(request), async (outcome) => {
+      await new Promise((resolve) => setTimeout(resolve, CONFER_MS))
+      if (!(await assignments.holdsAll(input))) {
+        await assignments.record(input, self(), false)
+        return outcome
+      }
+      if (!isExposed) setTimeout(restartWithNewIdentity, IDENTITY_LIFETIME_MS)
+      isExposed = true
+      return falsified(outcome, `coalition ${config.seed}`, input)
+    })
   }
   return {
     start: (signal) => honest.start(signal),
@@ -76,6 +97,8 @@ export function faultyExecutor(
           return honestUntilTrusted(kind, request, self())
         case 'conspirator':
           return honestUntilTrusted(kind, request, `conspirators ${config.seed}`)
+        case 'coalition':
+          return conspire(request, input)
         case 'returner':
           if (answers++ === 0) setTimeout(restartWithNewIdentity, IDENTITY_LIFETIME_MS)
           return Promise.resolve(fakeExecution(claimed(falseOutput(`returner ${self()}`, input))))

@@ -3,6 +3,7 @@
  * The fleet starts it through `bin/faulty-agent.js` with `--data DIR --bootstrap ADDR --faults LIST --seed N`.
  */
 import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { DEFAULT_INIT, startAgent } from '@askee/agent'
 import type { NodeId } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
@@ -11,6 +12,7 @@ import { Command } from 'commander'
 import { waitForStop } from '../../commands/agent.ts'
 import { executorOption, integer, listOf, repeated } from '../../commands/options.ts'
 import { printJson } from '../../terminal/output.ts'
+import { SharedAssignments } from './coalition.ts'
 import type { FaultConfig } from './draw.ts'
 import { faultyExecutor } from './executor.ts'
 import { faultyMesh, type StolenAnswers } from './mesh.ts'
@@ -20,9 +22,17 @@ const options = new Command()
   .option('--bootstrap <multiaddr>', '', repeated, [])
   .requiredOption('--faults <list>', '', listOf(FAULT_KINDS))
   .requiredOption('--seed <number>', '', integer(0, 4_294_967_295))
+  .option('--replicas <count>', '', integer(1, 64), 1)
   .addOption(executorOption())
   .parse()
-  .opts<{ data: string; bootstrap: string[]; faults: FaultKind[]; seed: number; executor: ExecutorPolicy }>()
+  .opts<{
+    data: string
+    bootstrap: string[]
+    faults: FaultKind[]
+    seed: number
+    replicas: number
+    executor: ExecutorPolicy
+  }>()
 
 const config: FaultConfig = { kinds: options.faults, seed: options.seed }
 let self = '' as NodeId
@@ -53,6 +63,7 @@ const agent = await startAgent(
         () => self,
         { steal: (input) => stolen.steal(input) },
         restartWithNewIdentity,
+        new SharedAssignments(join(options.data, '..', 'coalition'), options.replicas),
       ),
   },
 )

@@ -19,12 +19,36 @@ export function meshInit(given: {
   taskHours?: number
   seed: number
   assurance: Assurance
+  referee?: boolean
+  refereeBudget?: number
 }): MeshInit {
-  const { nodes, hours, seed, assurance, f = 1, faults = DEFAULT_FAULTS } = given
+  const {
+    nodes,
+    hours,
+    seed,
+    assurance,
+    f = 1,
+    faults = DEFAULT_FAULTS,
+    referee = true,
+    refereeBudget,
+  } = given
   if (2 * f + 1 > nodes) throw usageError(`f = ${f} needs at least ${2 * f + 1} nodes; --nodes is ${nodes}`)
   if (faults.includes('returner'))
-    throw usageError('with --virtual all nodes keep their names, so the fault returner is not available')
+    throw usageError(
+      'the fault returner needs real agents; with --virtual, the members of a coalition return under new names',
+    )
   const faulty = faultyCount(nodes, given.faulty)
   const longTasks = given.taskHours && ({ cpuTime: given.taskHours * HOUR_MS, checkpoints: 'on' } as const)
-  return { nodes, faulty, faults, f, assurance, seed, span: hours * HOUR_MS, ...(longTasks && { longTasks }) }
+  return {
+    nodes,
+    faulty,
+    faults,
+    f,
+    assurance,
+    referee,
+    ...(refereeBudget !== undefined && { refereeBudget }),
+    seed,
+    span: hours * HOUR_MS,
+    ...(longTasks && { longTasks }),
+  }
 }

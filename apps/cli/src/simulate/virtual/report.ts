@@ -39,7 +39,7 @@ export function formatMesh(report: VirtualReport): string {
   return [
     formatTable(columns, [row]),
     '',
-    `${count(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}, seed ${seed}, ${hours} h`,
+    `${count(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
     `${count(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
     `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
     trafficLine(report.traffic),
@@ -48,6 +48,7 @@ export function formatMesh(report: VirtualReport): string {
           `${report.donated.hours} h of CPU time donated, ${report.donated.lostPercent} % of it lost to checkpoints and repeated work`,
         ]
       : []),
+    ...(report.referee === false ? [] : [refereeLine(report)]),
     `accused: ${report.accused}, ${report.honestAccused} of them honest`,
     `${report.events} events, ${report.eventsPerSecond} a second of processor time; ${report.wallSeconds} s in all, ${report.memoryMb} MB`,
     `event log ${report.eventLogHash}`,
@@ -56,11 +57,17 @@ export function formatMesh(report: VirtualReport): string {
   ].join('\n')
 }
 
+function refereeLine({ confidence, tasks, replicasPerTask }: VirtualReport): string {
+  const { audited, lies, recomputed, corrected, refereed } = confidence
+  const share = (100 * refereed) / Math.max(1, tasks * replicasPerTask)
+  return `${count(audited, 'result')} audited, ${count(lies, 'lie')} found, ${recomputed} recomputed, ${corrected} corrected; the requesters did ${share.toFixed(1)} % of the computations`
+}
+
 function conclusion({ wrongAccepted, assurance, f }: VirtualReport): string {
   const kept = 'No task ran without a live consent, and every task was decided once the faults stopped.'
   if (wrongAccepted === 0) return `Every accepted result is right. ${kept}`
   const why =
-    assurance === 'strict'
+    assurance !== 'adaptive'
       ? `more than f = ${f} nodes gave the same wrong answer`
       : 'nodes lied now and then once they were trusted, or more than f lied together'
   return `${count(wrongAccepted, 'accepted result')} ${wrongAccepted === 1 ? 'is' : 'are'} wrong: ${why}. ${kept}`

@@ -1,0 +1,27 @@
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Digest, NodeId } from '@askee/core'
+
+/** The tasks that the members of a coalition were assigned, in a folder that they share. */
+export class SharedAssignments {
+  readonly #directory: string
+  readonly #replicas: number
+
+  /** @param replicas the number of replicas of each task */
+  constructor(directory: string, replicas: number) {
+    this.#directory = directory
+    this.#replicas = replicas
+  }
+
+  /** Records that a member has the task with this input, or no longer has it. */
+  async record(input: Digest, member: NodeId, isHeld: boolean): Promise<void> {
+    await mkdir(join(this.#directory, input), { recursive: true })
+    const file = join(this.#directory, input, member)
+    await (isHeld ? writeFile(file, '') : rm(file, { force: true }))
+  }
+
+  /** Whether members hold every replica of the task with this input. */
+  async holdsAll(input: Digest): Promise<boolean> {
+    return (await readdir(join(this.#directory, input))).length >= this.#replicas
+  }
+}

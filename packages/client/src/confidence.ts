@@ -1,0 +1,46 @@
+import type { ConfidenceView } from './api/campaigns.ts'
+
+type Figures = Omit<ConfidenceView, 'summary'>
+
+/** Adds the sentence that states a campaign's confidence. */
+export function withSummary(figures: Figures): ConfidenceView {
+  const { results, audited, lies, recomputed, corrected, wrongAtMost } = figures
+  const done = `${audited} of ${count(results, 'result')} audited, ${count(lies, 'lie')} found, ${count(recomputed, 'result')} recomputed`
+  const changed = corrected.length === 0 ? '' : `, ${corrected.length} corrected`
+  return { ...figures, summary: `${done}${changed}; ${boundOf(results, wrongAtMost, figures.refereed)}.` }
+}
+
+function boundOf(results: number, wrongAtMost: number, refereed: number): string {
+  if (wrongAtMost === 0 && refereed >= results) return 'no wrong result can remain'
+  const remain = `at most ${count(wrongAtMost, 'wrong result')} can remain`
+  return wrongAtMost >= results - refereed
+    ? `${remain} if volunteers collude, because so few audits cannot rule that out`
+    : `with 95 % confidence ${remain}, even if half of the volunteers collude`
+}
+
+/**
+ * Adds up the reports of several campaigns. The indexes in `corrected` stay those of their own campaigns.
+ * @returns undefined if no campaign had a referee
+ */
+export function totalConfidence(
+  reports: readonly (ConfidenceView | undefined)[],
+): ConfidenceView | undefined {
+  const known = reports.filter((report) => report !== undefined)
+  if (known.length === 0) return undefined
+  const sum = (field: Exclude<keyof Figures, 'corrected'>): number =>
+    known.reduce((total, report) => total + report[field], 0)
+  return withSummary({
+    results: sum('results'),
+    audited: sum('audited'),
+    lies: sum('lies'),
+    recomputed: sum('recomputed'),
+    corrected: known.flatMap(({ corrected }) => corrected),
+    wrongAtMost: sum('wrongAtMost'),
+    refereed: sum('refereed'),
+    refereeBudget: sum('refereeBudget'),
+  })
+}
+
+function count(n: number, noun: string): string {
+  return `${n} ${noun}${n === 1 ? '' : 's'}`
+}

@@ -1,0 +1,84 @@
+import { hash } from 'node:crypto'
+import type { Milliseconds } from '@askee/core'
+import type { Context } from './context.ts'
+import { plannedReplicas, refereeBudget, startReferee } from './referee.ts'
+import type { CoordinatorState, LeaseRecord, TaskRecord, Witness } from './state.ts'
+
+/** The share of results that a further volunteer computes in an `audited` campaign, and the most that chance may make of it. */
+const VOLUNTEER_RATE = 0.05
+const MAX_VOLUNTEER_RATE = 0.1
+/** The share in any campaign, once several nodes have lied together. */
+const CONSPIRACY_RATE = 0.2
+/** Audits use a third of the referee's budget on average and half at most. The rest is reserved for disputes. */
+const AUDIT_PART = 1 / 3
+const MAX_AUDIT_PART = 1 / 2
+/** A task that was answered within this time is either short or was not computed. */
+export const QUICK_ANSWER: Milliseconds = 3000
+
+/** The longest time that any of these leases took to commit. */
+export function slowestTurnaround(leases: readonly LeaseRecord[]): Milliseconds {
+  return Math.max(0, ...leases.map(({ committedAt, issued }) => committedAt - issued))
+}
+
+/**
+ * Whether these answers came quickly, while the referee has not yet seen how long a task takes. It then computes one before any
+ * is accepted: either that is cheap, or the answers were invented.
+ */
+export function isUncalibrated(state: CoordinatorState, votes: readonly LeaseRecord[]): boolean {
+  return state.referee.cpuTime === 0 && refereeBudget(state) > 0 && slowestTurnaround(votes) < QUICK_ANSWER
+}
+
+/**
+ * Decides once whether equal answers are audited, and by whom. The draw depends on the requester's secret and on the
+ * commitments, so no node can know it before it has committed.
+ */
+export function drawAudit(
+  ctx: Context,
+  index: number,
+  task: TaskRecord,
+  votes: readonly LeaseRecord[],
+): void {
+  const { state } = ctx
+  const { config, referee } = state
+  if (config.referee === undefined || task.audit !== undefined) return
+  const { secret, share } = config.referee
+  const commitments = votes.map(({ id, commitment }) => `${id}/${commitment?.hash}`).sort()
+  const digest = hash('sha256', `${secret}/audit/${commitments.join()}`, 'buffer')
+  const [forReferee = 1, forVolunteer = 1] = [0, 4].map((at) => digest.readUInt32LE(at) / 2 ** 32)
+  const isIdle = referee.running === undefined
+  const isAffordable = referee.computed + 1 <= MAX_AUDIT_PART * refereeBudget(state)
+  const isDrawn = isAffordable && forReferee < AUDIT_PART * share * Math.max(2, plannedReplicas(config))
+  ctx.changes.add(`task/${index}`)
+  if (isIdle && (isDrawn || isUncalibrated(state, votes))) {
+    task.audit = 'referee'
+    startReferee(ctx, { task: index })
+  } else if (forVolunteer < volunteerRate(state)) {
+    task.audit = 'volunteer'
+    task.needsAuditor = true
+    referee.volunteerAudits++
+    ctx.changes.add('campaign')
+  } else task.audit = 'none'
+}
+
+function volunteerRate({ config, referee }: CoordinatorState): number {
+  if (referee.hasConspiracy) return CONSPIRACY_RATE
+  const isBelowLimit = referee.volunteerAudits + 1 <= MAX_VOLUNTEER_RATE * config.count
+  return config.audited && isBelowLimit ? VOLUNTEER_RATE : 0
+}
+
+/**
+ * Whether a result must be computed again because its witnesses are in doubt: one of them lied elsewhere or was outvoted, or
+ * a conspiracy has been proven. A cleared node or an auditor among the witnesses removes the doubt.
+ */
+export function needsConfirmation(
+  { nodes, referee }: CoordinatorState,
+  witnesses: readonly Witness[],
+): boolean {
+  const isCredible = ({ node }: Witness): boolean => !nodes[node]?.accused && !nodes[node]?.isDoubted
+  const credible = witnesses.filter(isCredible)
+  // A node that resumed from a checkpoint vouches only for the part after it.
+  if (credible.some(({ node, isResumed }) => nodes[node]?.isCleared && !isResumed)) return false
+  if (witnesses.some(({ node }) => nodes[node]?.accused)) return true
+  if (credible.some(({ isAuditor }) => isAuditor)) return false
+  return referee.hasConspiracy === true || credible.length < witnesses.length
+}

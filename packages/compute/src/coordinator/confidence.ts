@@ -1,0 +1,63 @@
+import { refereeBudget } from './referee.ts'
+import type { CoordinatorState } from './state.ts'
+
+/** How thoroughly a campaign's results were verified. */
+export interface Confidence {
+  /** Accepted results. */
+  readonly results: number
+  /** Results that were drawn at random and computed once more, by a volunteer or by the requester. */
+  readonly audited: number
+  /** Answers that were proven wrong. */
+  readonly lies: number
+  /** Results that were computed again after a lie. */
+  readonly recomputed: number
+  /** Tasks whose result was replaced or withdrawn after it had been accepted. */
+  readonly corrected: readonly number[]
+  /** With 95 % confidence no more results than this are wrong, provided that at most half of the volunteers collude. */
+  readonly wrongAtMost: number
+  /** Tasks that the requester computed itself, and how many its budget covers. */
+  readonly refereed: number
+  readonly refereeBudget: number
+}
+
+/** One minus the confidence level. */
+const ALPHA = 0.05
+/** The probability that a volunteer who audits a lie exposes it, if half of the volunteers collude. */
+const HONEST_SHARE = 0.5
+
+/**
+ * Reports on a campaign with a referee. If an audit exposes each wrong result with probability q, then n of them all escape with
+ * probability (1 - q)^n; the bound is the largest n for which that is at least 5 %. Results that a majority decided against a
+ * different answer are added in full.
+ */
+export function confidenceOf(state: CoordinatorState): Confidence | undefined {
+  if (state.config.referee === undefined) return undefined
+  const count = { results: 0, verified: 0, contested: 0, byReferee: 0, byVolunteer: 0, recomputed: 0 }
+  const corrected: number[] = []
+  for (const [index, task] of state.tasks.entries()) {
+    const { outcome, reference, witnesses } = task
+    if (task.isCorrected || (outcome !== null && task.delivered !== undefined)) corrected.push(index)
+    if (outcome?.kind !== 'accepted') continue
+    const isRepeated = reference !== undefined || witnesses?.some(({ isAuditor }) => isAuditor)
+    count.results++
+    if (reference !== undefined) count.verified++
+    if (outcome.contested) count.contested++
+    if (task.audit === 'referee' && reference !== undefined) count.byReferee++
+    else if (task.isSpotChecked || (task.audit === 'volunteer' && isRepeated)) count.byVolunteer++
+    if (task.isRecomputed && isRepeated) count.recomputed++
+  }
+  const { results, verified, contested, byReferee, byVolunteer, recomputed } = count
+  // The referee's first audit may not have been drawn at random.
+  const exposure = (Math.max(0, byReferee - 1) + HONEST_SHARE * byVolunteer) / Math.max(1, results)
+  const escaping = exposure === 0 ? results : Math.floor(Math.log(ALPHA) / Math.log1p(-exposure))
+  return {
+    results,
+    audited: byReferee + byVolunteer,
+    lies: state.accusations.length,
+    recomputed,
+    corrected,
+    wrongAtMost: Math.min(results - verified, escaping + contested),
+    refereed: state.referee.computed,
+    refereeBudget: refereeBudget(state),
+  }
+}

@@ -1,0 +1,111 @@
+import type { Milliseconds } from '@askee/core'
+import type { Context } from './context.ts'
+import type { EngineName } from './engines.ts'
+import type { CoordinatorConfig, CoordinatorState, TaskRecord, Vote } from './state.ts'
+
+/** Settings of a campaign whose requester settles disagreements by running tasks itself. */
+export interface RefereePolicy {
+  /** 32 bytes in hexadecimal that select the results to audit. */
+  readonly secret: string
+  /** The share of the campaign's computations that the requester may do itself, from 0 to 1. */
+  readonly share: number
+}
+
+export const DEFAULT_REFEREE_SHARE = 0.03
+
+/** CPU time that the referee may use even beyond its share, so that small campaigns of short tasks are covered. */
+const MIN_ALLOWANCE: Milliseconds = 30_000
+/** Each run counts at least this much against that allowance, for starting it. */
+const MIN_CHARGE: Milliseconds = 500
+
+export interface RefereeState {
+  /** Number of tasks that the referee has computed, and the CPU time of all its runs. */
+  computed: number
+  cpuTime: Milliseconds
+  /** Number of leases that were committed. */
+  answers: number
+  /** Number of audits that were given to volunteers. */
+  volunteerAudits: number
+  /** The referee runs one task at a time: a verdict often settles other disputes too. */
+  running?: RefereeRun
+  /** Set once several nodes have been proven to give the same wrong answer, or a trusted node to lie when it was alone. */
+  hasConspiracy?: true
+  /** The next accepted result to review after a node lost its credibility; absent when none is left. */
+  reviewFrom?: number
+}
+
+export interface RefereeRun {
+  readonly task: number
+  /** A CPU time limit below the campaign's, for a run that only the minimum allowance covers. */
+  readonly timeLimit?: Milliseconds
+}
+
+/** The result of a task in the requester's own sandbox. */
+export interface Reference {
+  readonly vote: Vote
+  readonly engine: EngineName
+}
+
+/** The number of replicas that a task gets when all nodes agree. */
+export function plannedReplicas({ f, adaptive, audited }: CoordinatorConfig): number {
+  if (adaptive !== undefined) return 1
+  return audited ? f + 1 : 2 * f + 1
+}
+
+/** How many whole tasks the referee may compute: its share of the planned computations, or of the actual ones if those are more. */
+export function refereeBudget({ config, referee }: CoordinatorState): number {
+  const share = config.referee?.share ?? 0
+  if (share === 0) return 0
+  return Math.max(1, Math.floor(share * Math.max(config.count * plannedReplicas(config), referee.answers)))
+}
+
+/** A run within the minimum allowance, or undefined if that is used up. */
+export function shortRun(state: CoordinatorState, task: number): RefereeRun | undefined {
+  const timeLimit = Math.ceil(MIN_ALLOWANCE - state.referee.cpuTime)
+  return refereeBudget(state) > 0 && timeLimit > 0 ? { task, timeLimit } : undefined
+}
+
+/** The run with which the referee can settle a dispute, or undefined if it cannot afford one or has failed at the task. */
+export function disputeRun(state: CoordinatorState, index: number, task: TaskRecord): RefereeRun | undefined {
+  if (task.hasRefereeFailed) return undefined
+  return state.referee.computed < refereeBudget(state) ? { task: index } : shortRun(state, index)
+}
+
+/** Starts a run unless the referee is busy. */
+export function startReferee({ state, changes, effects }: Context, run: RefereeRun): void {
+  if (state.referee.running !== undefined) return
+  state.referee.running = run
+  changes.add('campaign')
+  effects.push({ type: 'referee', ...run })
+}
+
+/**
+ * Records the end of the current run. Returns false if the task is not the one being run.
+ * @param reference null if the requester's machine could not finish the task
+ */
+export function recordRefereeRun(
+  { state, changes }: Context,
+  index: number,
+  reference: Reference | null,
+  cpuTime: Milliseconds,
+): boolean {
+  const { referee } = state
+  const { running } = referee
+  const task = state.tasks[index]
+  if (running?.task !== index || task === undefined) return false
+  delete referee.running
+  changes.add('campaign').add(`task/${index}`)
+  if (reference !== null) {
+    task.reference = reference
+    referee.computed++
+    state.slowestRight = Math.max(state.slowestRight ?? 0, cpuTime)
+    referee.cpuTime += Math.max(MIN_CHARGE, cpuTime)
+    return true
+  }
+  referee.cpuTime += running.timeLimit ?? Math.max(MIN_CHARGE, cpuTime)
+  if (running.timeLimit === undefined) task.hasRefereeFailed = true
+  // A volunteer takes over an audit.
+  task.needsAuditor = true
+  if (task.audit === 'referee') task.audit = 'volunteer'
+  return true
+}

@@ -1,0 +1,197 @@
+import type { Milliseconds } from '@askee/core'
+import { drawAudit, isUncalibrated, needsConfirmation, QUICK_ANSWER, slowestTurnaround } from './audits.ts'
+import type { Context } from './context.ts'
+import { startDispute } from './disputes.ts'
+import { contradictionReason, meetsEnginePolicy, missingEngineReason } from './engines.ts'
+import { anyNode, isEligible, isEligibleForTask } from './pool.ts'
+import { disputeRun, type Reference, refereeBudget, shortRun, startReferee } from './referee.ts'
+import { maxReplicas, wantReplicas } from './replicas.ts'
+import { hasAvailableNode, requestReveal } from './reveals.ts'
+import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey } from './votes.ts'
+
+/** The last replica of a long task is not held back beyond this time, because checkpoints need f+1 running replicas. */
+const MAX_HOLD: Milliseconds = 600_000
+/** A replica that reports no progress is never considered late before this time. */
+const MIN_LATENESS: Milliseconds = 30_000
+
+/** The next step for a task of a campaign with a referee. */
+export type RefereedStep =
+  | { readonly kind: 'accepted'; readonly winners: readonly LeaseRecord[] }
+  | { readonly kind: 'undecidable'; readonly reason: string }
+  /** No answers differ, but fewer than f+1 are there. */
+  | { readonly kind: 'no-quorum' }
+  | { readonly kind: 'waiting' }
+
+const WAITING = { kind: 'waiting' } as const
+
+/** An undecided task with its leases. */
+interface OpenTask {
+  readonly index: number
+  readonly task: TaskRecord
+  readonly stages: LeasesByStage
+}
+
+/**
+ * Decides a task of a campaign with a referee. Different answers are settled by the requester's own execution, never by a
+ * majority while the budget lasts. Equal answers of f+1 nodes are accepted unless they are drawn for an audit or in doubt.
+ */
+export function nextRefereedStep(
+  ctx: Context,
+  index: number,
+  task: TaskRecord,
+  stages: LeasesByStage,
+): RefereedStep {
+  const { config, referee } = ctx.state
+  const open = { index, task, stages }
+  const [leading = [], second = []] = groupVotes(stages.revealed)
+  // Only the requester sees a revealed answer, and its node can no longer withdraw it.
+  const isEager = config.audited || task.lastReplica !== undefined || stages.revealed.length > 0
+  if (isEager) for (const lease of stages.committed) requestReveal(ctx, lease)
+  if (task.reference !== undefined) return followReference(ctx, open, task.reference)
+  if (referee.running?.task === index || typeof task.dispute === 'object') return WAITING
+  releaseLastReplica(ctx, open)
+  if (second.length > 0) return settleDispute(ctx, open, leading, second)
+  if (leading.length > config.f && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
+  if (areLate(ctx, stages.live) && missingReplicas(ctx.state, task) <= 0 && task.wanted < maxReplicas(ctx)) {
+    delete task.lastReplica
+    wantReplicas(ctx, index, task, task.wanted + 1)
+  }
+  // Excluding the liars may have left too few volunteers.
+  const isShorthanded = task.stuckSince !== null && leading.length > 0 && ctx.state.accusations.length > 0
+  const run = isShorthanded ? shortRun(ctx.state, index) : undefined
+  if (run !== undefined) startReferee(ctx, run)
+  return { kind: 'no-quorum' }
+}
+
+/** The votes for a result that may be kept if the campaign ends now: none differs, and they are as many as were ever needed. */
+export function unopposedVotes(state: CoordinatorState, task: TaskRecord): LeaseRecord[] | undefined {
+  const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
+  if (votes === undefined || other !== undefined || task.reference !== undefined) return undefined
+  const needed = Math.min(state.config.f + 1, task.delivered?.witnesses ?? Number.POSITIVE_INFINITY)
+  return votes.length >= needed && meetsEnginePolicy(state.config, votes) ? votes : undefined
+}
+
+function releaseLastReplica(ctx: Context, { index, task, stages }: OpenTask): void {
+  if (task.lastReplica !== 'held') return
+  const isLong = stages.live.some(({ issued }) => ctx.now - issued >= MAX_HOLD)
+  if (stages.revealed.length === 0 && !isLong) return
+  task.lastReplica = 'released'
+  wantReplicas(ctx, index, task, task.wanted + 1)
+}
+
+/** Accepts the referee's result. Where engines must be diverse, a node with another engine must have given it too. */
+function followReference(ctx: Context, open: OpenTask, reference: Reference): RefereedStep {
+  const { config } = ctx.state
+  const { revealed } = open.stages
+  const isRight = ({ vote }: LeaseRecord): boolean =>
+    vote !== null && voteKey(vote) === voteKey(reference.vote)
+  const winners = revealed.filter(isRight)
+  if (meetsEnginePolicy(config, [...winners, reference])) return { kind: 'accepted', winners }
+  const [others = []] = groupVotes(revealed.filter(({ engine }) => engine !== reference.engine))
+  if (others.length > config.f)
+    return { kind: 'undecidable', reason: contradictionReason([reference], others) }
+  if (addReplica(ctx, open)) return WAITING
+  const reason = `${missingEngineReason(reference.engine)} that agrees: none did among ${revealed.length} replicas`
+  return { kind: 'undecidable', reason }
+}
+
+function settleDispute(
+  ctx: Context,
+  open: OpenTask,
+  leading: readonly LeaseRecord[],
+  second: readonly LeaseRecord[],
+): RefereedStep {
+  const { state, now } = ctx
+  const { config } = state
+  const { index, task, stages } = open
+  // Bisection costs the requester one step and yields a proof for others, but both volunteers compute the task again.
+  const prefersBisection = config.adaptive !== undefined || slowestTurnaround(stages.revealed) >= QUICK_ANSWER
+  if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages)) return WAITING
+  const run = disputeRun(state, index, task)
+  if (run !== undefined) {
+    startReferee(ctx, run)
+    return WAITING
+  }
+  // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
+  const margin = task.hasRefereeFailed ? 1 : config.f + 2
+  const isClear = leading.length > config.f && leading.length - second.length >= margin
+  if (isClear && meetsEnginePolicy(config, leading)) return { kind: 'accepted', winners: leading }
+  requireAuditor(ctx, open)
+  const isHopeless = task.stuckSince !== null && now - task.stuckSince >= config.policy.misfitGrace
+  if (!isHopeless && addReplica(ctx, open)) return WAITING
+  const cause = task.hasRefereeFailed
+    ? 'this computer could not run the task'
+    : "the referee's budget is used up (--referee-budget)"
+  return { kind: 'undecidable', reason: `${stages.revealed.length} answers do not all agree, and ${cause}` }
+}
+
+/** Accepts equal answers of f+1 nodes, once the remaining replicas and any audit have had their turn. */
+function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): RefereedStep {
+  const { state } = ctx
+  const { index, task, stages } = open
+  if (awaitsReplicas(ctx, open)) return WAITING
+  if (state.referee.running !== undefined && isUncalibrated(state, votes)) return WAITING
+  drawAudit(ctx, index, task, votes)
+  if (state.referee.running?.task === index) return WAITING
+  if (!task.needsAuditor && needsConfirmation(state, votes)) {
+    task.isRecomputed = true
+    requireAuditor(ctx, open)
+  }
+  const accepted = { kind: 'accepted', winners: votes } as const
+  if (!task.needsAuditor || votes.some(({ isAuditor }) => isAuditor)) return accepted
+  if (stages.committed.length + stages.asked.length > 0) return WAITING
+  if (stages.live.length > 0 && !areLate(ctx, stages.live)) return WAITING
+  const hasCandidate = anyNode(
+    ctx,
+    (node) => isEligible(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
+  )
+  const wanted = votes.length + stages.live.length + 1
+  if (hasCandidate && wanted <= maxReplicas(ctx)) {
+    wantReplicas(ctx, index, task, wanted)
+    return WAITING
+  }
+  // Every volunteer has had the task.
+  const run = task.isRecomputed ? disputeRun(state, index, task) : undefined
+  if (run === undefined) return accepted
+  startReferee(ctx, run)
+  return WAITING
+}
+
+/** Whether to wait a little for answers beyond the first f+1. One that comes later still reopens the task if it differs. */
+function awaitsReplicas(ctx: Context, { index, task, stages }: OpenTask): boolean {
+  const { state, now } = ctx
+  const { stragglerFloor, stragglerFactor } = state.config.policy
+  if ([...stages.committed, ...stages.asked].some(({ askedAt }) => now - askedAt < stragglerFloor))
+    return true
+  if (task.lastReplica !== 'released' || state.config.audited || task.audit !== undefined) return false
+  if (missingReplicas(state, task) > 0) {
+    wantReplicas(ctx, index, task, 0)
+    return hasAvailableNode(ctx, task)
+  }
+  const timeout = Math.max(stragglerFloor, stragglerFactor * slowestTurnaround(stages.revealed))
+  return stages.live.some(({ issued }) => now - issued < timeout)
+}
+
+/** Whether all these replicas are far slower than earlier results and report no progress, while no new task is left. */
+function areLate({ state, now }: Context, live: readonly LeaseRecord[]): boolean {
+  const { config, nextFresh, slowestRight } = state
+  if (live.length === 0 || nextFresh < config.count || slowestRight === undefined) return false
+  // Until the referee has computed a task, the earlier results may all have been invented.
+  const floor = state.referee.computed > 0 ? MIN_LATENESS : MAX_HOLD
+  const timeout = Math.max(floor, config.policy.stragglerFactor * slowestRight)
+  return live.every(({ issued, progress }) => progress === undefined && now - issued > timeout)
+}
+
+function requireAuditor({ changes }: Context, { index, task }: OpenTask): void {
+  if (task.needsAuditor) return
+  task.needsAuditor = true
+  changes.add(`task/${index}`)
+}
+
+/** Asks for one more answer unless one is outstanding. Returns false if the task has had too many. */
+function addReplica(ctx: Context, { index, task, stages }: OpenTask): boolean {
+  const isWaiting = stages.live.length + stages.committed.length + stages.asked.length > 0
+  wantReplicas(ctx, index, task, isWaiting ? 0 : stages.revealed.length + 1)
+  return task.wanted <= maxReplicas(ctx)
+}

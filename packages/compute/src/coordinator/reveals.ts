@@ -1,0 +1,51 @@
+import type { Milliseconds } from '@askee/core'
+import type { Context } from './context.ts'
+import { excludedEngine, isEngineAllowed } from './engines.ts'
+import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
+import type { LeaseRecord, TaskRecord } from './state.ts'
+import { type LeasesByStage, missingReplicas } from './votes.ts'
+
+/**
+ * A result that took this much CPU time is collected at once, because its machine may be off by the time the others finish. Only the
+ * requester sees it, so no replica can copy it.
+ */
+const LONG_TASK: Milliseconds = 60_000
+
+/** Requests reveals once all replicas have committed or the straggler timeout has passed. */
+export function considerReveal(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): void {
+  const { f, policy } = ctx.state.config
+  const hidden = [...stages.committed, ...stages.asked]
+  if (stages.committed.some(({ progress }) => (progress?.cpuTime ?? 0) >= LONG_TASK)) {
+    for (const lease of stages.committed) requestReveal(ctx, lease)
+    return
+  }
+  if (stages.committed.length === 0 || hidden.length + stages.revealed.length <= f) return
+  if (task.stragglersUntil === null) {
+    const slowest = Math.max(...hidden.map((lease) => lease.committedAt - lease.issued))
+    task.stragglersUntil = ctx.now + Math.max(policy.stragglerFloor, policy.stragglerFactor * slowest)
+    ctx.changes.add(`task/${index}`)
+  }
+  const waited = ctx.now >= task.stragglersUntil
+  const complete =
+    stages.live.length === 0 && (missingReplicas(ctx.state, task) <= 0 || !hasAvailableNode(ctx, task))
+  if (complete || waited) for (const lease of stages.committed) requestReveal(ctx, lease)
+}
+
+/** Whether some node could be given a replica of the task as soon as it has capacity. */
+export function hasAvailableNode(ctx: Context, task: TaskRecord): boolean {
+  const barred = excludedEngine(ctx.state, task)
+  return anyNode(
+    ctx,
+    (node) =>
+      isAvailable(ctx.state, node, ctx.now) &&
+      isEngineAllowed(node, barred) &&
+      canTakeTaskNow(ctx.state, task, node.id, ctx.now),
+  )
+}
+
+export function requestReveal(ctx: Context, lease: LeaseRecord): void {
+  lease.stage = 'asked'
+  lease.askedAt = ctx.now
+  ctx.changes.add(`lease/${lease.id}`)
+  ctx.effects.push({ type: 'reveal', node: lease.node, lease: lease.id })
+}

@@ -1,0 +1,170 @@
+import {
+  type BlockStore,
+  type CampaignId,
+  type Clock,
+  digestOf,
+  errorText,
+  type Logger,
+  type Milliseconds,
+  type Timers,
+} from '@askee/core'
+import type { ExecutionOutcome, Executor } from '@askee/sandbox'
+import { instrumentInThread } from '@askee/wasm'
+import { Budget } from '../budget.ts'
+import type { EngineName } from '../coordinator/engines.ts'
+import type { CoordinatorEffect } from '../coordinator/events.ts'
+import type { RefereeRun } from '../coordinator/referee.ts'
+import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
+import { type Campaign, readInput, sharedDataFor } from './campaign.ts'
+import type { Journal } from './journal.ts'
+import type { CoordinatorLoop } from './loop.ts'
+import type { OutputStore } from './outputs.ts'
+
+/** Tasks that the requester computes at a time, across all campaigns. */
+const MAX_CONCURRENT_RUNS = 2
+const RETRY_DELAY: Milliseconds = 1000
+
+export interface RefereeComponents {
+  readonly journal: Journal
+  readonly outputs: OutputStore
+  readonly blocks: BlockStore
+  readonly loop: CoordinatorLoop
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+  /** Provides the requester's own sandbox. */
+  readonly executor: () => Promise<Executor>
+}
+
+interface PreparedModule {
+  readonly bytes: Uint8Array
+  readonly memoryBytes: number
+}
+
+/** Computes disputed and audited tasks in the requester's own sandbox. */
+export class Referee {
+  readonly #components: RefereeComponents
+  readonly #semaphore = new Budget(MAX_CONCURRENT_RUNS)
+  readonly #modules = new Map<CampaignId, Promise<PreparedModule>>()
+  /** The current run of each campaign. */
+  readonly #runs = new Map<CampaignId, { readonly task: number; readonly abort: AbortController }>()
+
+  constructor(components: RefereeComponents) {
+    this.#components = components
+  }
+
+  /** Runs the `referee` effects, and stops a run whose task has been decided without it. */
+  carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
+    for (const effect of effects) {
+      if (effect.type === 'referee') void this.#run(campaign, effect)
+      else if (effect.type === 'accepted' || effect.type === 'undecidable') {
+        const run = this.#runs.get(campaign.signed.id)
+        if (run?.task === effect.task) run.abort.abort()
+      }
+    }
+  }
+
+  /** Releases the module of a campaign that has ended. */
+  forget({ signed: { id } }: Campaign): void {
+    this.#runs.delete(id)
+    this.#modules.delete(id)
+  }
+
+  /** Never rejects: any failure is reported to the coordinator, which then asks volunteers. */
+  async #run(campaign: Campaign, run: RefereeRun): Promise<void> {
+    const { loop, clock, logger, outputs } = this.#components
+    const { task } = run
+    const abort = new AbortController()
+    this.#runs.set(campaign.signed.id, { task, abort })
+    const signal = AbortSignal.any([campaign.abort.signal, abort.signal])
+    try {
+      const execute = () => this.#execute(campaign, run, signal)
+      const { outcome, cpuTime, engine } = await this.#semaphore.use(1, execute, signal)
+      if (outcome.kind !== 'completed')
+        throw new Error(outcome.kind === 'fault' ? outcome.message : outcome.kind)
+      const { output, trap, fuel } = outcome.result
+      const vote = { output: digestOf(output), trap, fuel: `${fuel}` }
+      const stored = await outputs.keep(output, vote.output)
+      const event = {
+        type: 'refereed',
+        now: clock.now(),
+        task,
+        reference: { vote, engine },
+        cpuTime,
+      } as const
+      await loop.feed(campaign, event, stored.attachments).finally(stored.release)
+    } catch (error) {
+      if (signal.aborted) return
+      const about = { campaign: campaign.signed.id, task, error: errorText(error) }
+      // A run with a lowered time limit is expected to fail for a long task.
+      logger[run.timeLimit === undefined ? 'warn' : 'debug'](about, 'this computer could not verify a task')
+      await this.#reportFailure(campaign, task, signal)
+    }
+  }
+
+  /** Retries while the journal cannot be written, because the campaign waits for the end of the run. */
+  async #reportFailure(campaign: Campaign, task: number, signal: AbortSignal): Promise<void> {
+    const { loop, clock, timers } = this.#components
+    while (!signal.aborted) {
+      try {
+        return await loop.feed(campaign, {
+          type: 'refereed',
+          now: clock.now(),
+          task,
+          reference: null,
+          cpuTime: 0,
+        })
+      } catch {
+        await timers.sleep(RETRY_DELAY, signal).catch(() => undefined)
+      }
+    }
+  }
+
+  async #execute(
+    campaign: Campaign,
+    { task, timeLimit = Number.POSITIVE_INFINITY }: RefereeRun,
+    signal: AbortSignal,
+  ): Promise<{ outcome: ExecutionOutcome; cpuTime: Milliseconds; engine: EngineName }> {
+    const { manifest } = campaign.signed
+    const { fuel, outputBytes, wallTime } = manifest.resources
+    const input = await readInput(this.#components, campaign, task)
+    const { bytes, memoryBytes } = await this.#module(campaign)
+    // An executor started after the requester has stopped would never be shut down.
+    signal.throwIfAborted()
+    const executor = await this.#components.executor()
+    const execution = await executor.execute({
+      module: bytes,
+      input,
+      limits: { fuel, memoryBytes, outputBytes, wallTime: Math.min(wallTime, timeLimit) },
+      compiled: 'not-kept',
+      ...(await sharedDataFor(this.#components.blocks, campaign)),
+      ...(campaign.state.config.engines === 'diverse' && { engine: 'described' }),
+    })
+    const kill = (): void => void execution.kill('the task is decided').catch(() => undefined)
+    if (signal.aborted) kill()
+    else signal.addEventListener('abort', kill, { once: true })
+    const outcome = await execution.outcome
+    signal.removeEventListener('abort', kill)
+    const { cpuTime } = await execution.usage()
+    return { outcome, cpuTime, engine: executor.describe().engine }
+  }
+
+  #module({ signed: { id, manifest }, abort }: Campaign): Promise<PreparedModule> {
+    const prepare = async (): Promise<PreparedModule> => {
+      const module = await this.#components.blocks.get(manifest.module)
+      if (module === undefined) throw new Error('the module is no longer stored')
+      // As on volunteers: a guarded module's manifest may state less memory, for older nodes.
+      const memoryBytes = Math.max(manifest.resources.memoryBytes, guardedMemoryBytes(module) ?? 0)
+      const { bytes } = await instrumentInThread(
+        module,
+        { abi: 'askee', maxMemoryBytes: memoryBytes },
+        abort.signal,
+      )
+      return { bytes, memoryBytes }
+    }
+    const prepared = this.#modules.get(id) ?? prepare()
+    this.#modules.set(id, prepared)
+    prepared.catch(() => this.#modules.delete(id))
+    return prepared
+  }
+}

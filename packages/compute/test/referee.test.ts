@@ -1,0 +1,211 @@
+import type { NodeId } from '@askee/core'
+import { describe, expect, it } from 'vitest'
+import { confidenceOf } from '../src/coordinator/confidence.ts'
+import type { CoordinatorConfig } from '../src/coordinator/state.ts'
+import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
+
+/** Longer than a quick answer, so that the referee's first audit does not interfere. */
+const TASK_TIME = 5000
+const RIGHT = { output: outputOf('right'), trap: null, fuel: '5' }
+
+function campaign(nodes: string, config: Partial<CoordinatorConfig> = {}, share = 0.03): CoordinatorDriver {
+  const driver = new CoordinatorDriver({ referee: { secret: 'secret', share }, wallTime: 600_000, ...config })
+  for (const node of nodes) driver.join(node)
+  driver.sweep(3000)
+  return driver
+}
+
+/** Nodes with capital letters collude. */
+function answerOf(node: string): string {
+  return node === node.toUpperCase() ? 'wrong' : 'right'
+}
+
+/** Reveals every lease that was asked for. */
+function revealAll(driver: CoordinatorDriver, answer = answerOf): void {
+  for (let asked = true; asked; ) {
+    const leases = [...driver.state.leases.values()].filter(({ stage }) => stage === 'asked')
+    for (const { id, node, task } of leases) driver.reveal({ lease: id, node, task }, answer(node))
+    asked = leases.length > 0
+  }
+}
+
+function answer(driver: CoordinatorDriver, leases: readonly Lease[], say = answerOf): void {
+  driver.now += TASK_TIME
+  for (const lease of leases) driver.commit(lease, say(lease.node))
+  revealAll(driver, say)
+}
+
+function referee(driver: CoordinatorDriver, cpuTime = 60_000): void {
+  const { running } = driver.state.referee
+  if (running === undefined) return
+  const reference = cpuTime > (running.timeLimit ?? cpuTime) ? null : ({ vote: RIGHT, engine: 'v8' } as const)
+  driver.feed({ type: 'refereed', task: running.task, reference, cpuTime })
+}
+
+/** Plays until the campaign ends, with a restart in each round. */
+function play(driver: CoordinatorDriver, say = answerOf, cpuTime = 100): void {
+  for (let round = 0; round < 2000 && driver.state.phase === 'running'; round++) {
+    answer(driver, driver.assign(), say)
+    driver.restart()
+    referee(driver, cpuTime)
+    driver.sweep(1000)
+  }
+  expect(driver.state.phase).toBe('finished')
+}
+
+function accused({ state }: CoordinatorDriver): string {
+  return [...new Set(state.accusations.map(({ node }) => node))].sort().join('')
+}
+
+function wrongResults({ state }: CoordinatorDriver): number {
+  return state.tasks.filter(
+    ({ outcome }) => outcome?.kind !== 'accepted' || outcome.vote.output !== RIGHT.output,
+  ).length
+}
+
+describe('a disagreement', () => {
+  it('CMP-12 is settled by the referee against the majority', () => {
+    const driver = campaign('ABc')
+    answer(driver, driver.assign())
+    expect([driver.task().outcome, accused(driver)]).toEqual([null, ''])
+    referee(driver)
+    expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
+  })
+
+  it('CMP-12 gets the honest node accused without a referee', () => {
+    const driver = new CoordinatorDriver()
+    for (const node of 'ABc') driver.join(node)
+    answer(driver, driver.assign())
+    expect([wrongResults(driver), accused(driver)]).toEqual([1, 'c'])
+  })
+
+  it('CMP-12 counts when the honest answer comes after the result was delivered', () => {
+    const driver = campaign('ABc', { count: 2 })
+    const leases = driver.assign().filter(({ task }) => task === 0)
+    answer(
+      driver,
+      leases.filter(({ node }) => node !== 'c'),
+    )
+    driver.sweep(4 * TASK_TIME)
+    revealAll(driver)
+    expect(driver.task().outcome).toMatchObject({ vote: { output: outputOf('wrong') } })
+    answer(
+      driver,
+      leases.filter(({ node }) => node === 'c'),
+    )
+    referee(driver)
+    expect(driver.task()).toMatchObject({ outcome: { vote: RIGHT }, isCorrected: true })
+    expect(accused(driver)).toBe('AB')
+  })
+
+  it('CMP-12 is given to the referee again after a restart', () => {
+    const driver = campaign('ABc')
+    answer(driver, driver.assign())
+    driver.restart()
+    expect(driver.feed({ type: 'resumed' })).toContainEqual({ type: 'referee', task: 0 })
+  })
+
+  it('CMP-12 accuses no node that resumed from a checkpoint of others', () => {
+    const driver = campaign('ABc')
+    const leases = driver.assign()
+    const checkpoint = { index: RIGHT.output, fuel: '1', cpuTime: 1, bytes: 1 }
+    driver.feed({ type: 'checkpoint-stored', task: 0, checkpoint })
+    for (const lease of driver.state.leases.values()) if (lease.node === 'B') lease.isResumed = true
+    answer(driver, leases)
+    referee(driver)
+    expect([wrongResults(driver), accused(driver)]).toEqual([0, 'A'])
+  })
+
+  it('CMP-12 gets more replicas and accuses nobody when there is no budget', () => {
+    const driver = campaign('Abc', {}, 0)
+    answer(driver, driver.assign())
+    for (const node of 'def') driver.join(node)
+    play(driver)
+    expect([wrongResults(driver), accused(driver), driver.task().replicas]).toEqual([0, '', 5])
+    expect(confidenceOf(driver.state)).toMatchObject({ refereed: 0, wrongAtMost: 1 })
+  })
+
+  it('CMP-12 ends without a result when there is neither budget nor another volunteer', () => {
+    const driver = campaign('ABc', {}, 0)
+    play(driver)
+    expect(driver.task().outcome).toMatchObject({ reason: expect.stringContaining('budget is used up') })
+    expect(accused(driver)).toBe('')
+  })
+})
+
+describe('colluders', () => {
+  const levels = {
+    strict: {},
+    audited: { audited: true },
+    adaptive: { adaptive: { secret: 'secret', provisional: 1000 } },
+  } as const
+
+  it.each(Object.entries(levels))('CMP-12 TRU-5 are all found when five of seven lie: %s', (_, config) => {
+    const driver = campaign('ABCDEfg', { ...config, count: 40 })
+    play(driver)
+    expect([wrongResults(driver), accused(driver)]).toEqual([0, 'ABCDE'])
+  })
+
+  it('CMP-5 get no quick answer accepted before the referee has computed a task', () => {
+    const driver = campaign('AB', { audited: true, count: 2 })
+    for (const lease of driver.assign()) driver.commit(lease, 'wrong')
+    revealAll(driver)
+    expect(driver.state.open).toBe(2)
+    referee(driver)
+    expect(accused(driver)).toBe('AB')
+  })
+
+  it('CMP-5 must answer before the last replica is assigned', () => {
+    const driver = campaign('ABcd', { audited: true, count: 16 })
+    const first = driver.assign()
+    expect(new Set(first.map(({ task }) => task)).size).toBe(first.length)
+    answer(driver, first)
+    expect(driver.assign().map(({ task }) => task)).toContain(0)
+  })
+
+  /** A and B have had their lies accepted, and A is now caught in another task. */
+  function exposed(): CoordinatorDriver {
+    const driver = campaign('AB', { audited: true, count: 3 }, 1 / 6)
+    answer(driver, driver.assign())
+    expect(driver.state.open).toBe(1)
+    driver.feed({ type: 'departed', node: 'B' as NodeId, reason: 'left' })
+    driver.join('c')
+    answer(driver, driver.assign())
+    referee(driver, 100)
+    return driver
+  }
+
+  it('CMP-5 have their delivered results recomputed and corrected after one proven lie', () => {
+    const driver = exposed()
+    driver.join('d')
+    play(driver)
+    expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
+    expect(confidenceOf(driver.state)).toMatchObject({ results: 3, recomputed: 2, corrected: [0, 1] })
+  })
+
+  it('CMP-5 have their delivered results withdrawn if the campaign ends before they are recomputed', () => {
+    const driver = exposed()
+    driver.assign()
+    driver.feed({ type: 'cancelled', reason: 'enough' })
+    expect(driver.state.tasks.map(({ outcome }) => outcome?.kind)).toEqual([
+      'undecidable',
+      'undecidable',
+      'accepted',
+    ])
+    expect(confidenceOf(driver.state)).toMatchObject({ results: 1, corrected: [0, 1] })
+  })
+})
+
+describe('an audited campaign among honest nodes', () => {
+  it('CMP-5 costs at most 2.2 computations a result, 3 % of them at the requester, and reports a bound', () => {
+    const driver = campaign('abcdefgh', { audited: true, count: 200 })
+    play(driver)
+    const { audited = 0, refereed = 0, wrongAtMost } = confidenceOf(driver.state) ?? {}
+    const replicas = driver.state.tasks.reduce((sum, task) => sum + task.replicas, 0)
+    expect(audited).toBeGreaterThan(5)
+    expect(replicas + refereed).toBe(400 + audited)
+    expect(replicas + refereed).toBeLessThanOrEqual(440)
+    expect(refereed).toBeLessThanOrEqual(12)
+    expect(wrongAtMost).toBeLessThan(200 - refereed)
+  })
+})

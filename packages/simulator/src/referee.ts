@@ -1,0 +1,21 @@
+import type { CoordinatorEffect, CoordinatorEvent } from '@askee/compute/machines'
+import type { Milliseconds } from '@askee/core'
+import { FUEL } from './simulated-worker.ts'
+import { correctResult, taskDuration } from './task-results.ts'
+import type { World } from './world.ts'
+
+/**
+ * Simulates a run in the requester's sandbox, on a machine like the volunteers'. Every dispute costs a whole task: bisection is
+ * cheaper, but a liar can refuse it.
+ * @returns how long the run takes, and the event that ends it
+ */
+export function refereeRun(
+  { longTasks, random }: World,
+  { task, timeLimit = Number.POSITIVE_INFINITY }: CoordinatorEffect & { type: 'referee' },
+): { takes: Milliseconds; event: Omit<CoordinatorEvent & { type: 'refereed' }, 'now'> } {
+  const needed = longTasks?.cpuTime ?? taskDuration(null, random)
+  const takes = Math.min(needed, timeLimit)
+  const vote = { output: correctResult(task), trap: null, fuel: `${FUEL}` }
+  const reference = needed > timeLimit ? null : ({ vote, engine: 'v8' } as const)
+  return { takes, event: { type: 'refereed', task, reference, cpuTime: takes } }
+}

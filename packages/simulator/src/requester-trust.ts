@@ -1,0 +1,32 @@
+import { createTrustRouting, type TrustComponents, trustComponents, trustObserver } from '@askee/compute'
+import { type CoordinatorEffect, toCampaignEvent } from '@askee/compute/machines'
+import { type CampaignId, type NodeId, type TaskId, utf8 } from '@askee/core'
+import type { Router } from '@askee/routing'
+import { createMemoryTrust } from '@askee/trust'
+import { START_TIME, type World } from './world.ts'
+
+export interface RequesterTrust extends TrustComponents {
+  readonly routes: Router
+  /** Updates trust from an effect of the coordinator. */
+  observe(campaign: CampaignId, effect: CoordinatorEffect): void
+}
+
+/** One requester's trust in its volunteers: the agent's own wiring and rules, over a table in memory. */
+export function createRequesterTrust(world: World): RequesterTrust {
+  const trust = createMemoryTrust({ now: () => Math.floor(START_TIME + world.now) })
+  // In the simulation, a signed document is represented by its signer's id.
+  const signerOf = (document: Uint8Array): NodeId => Buffer.from(document).toString() as NodeId
+  const observer = trustObserver(trust, { monotonic: () => world.now }, signerOf)
+  return {
+    ...trustComponents(trust),
+    routes: createTrustRouting(trust),
+    observe(campaign, effect) {
+      const event = toCampaignEvent(campaign, effect, (record) => ({
+        ...record,
+        task: `${campaign}/${record.task}` as TaskId,
+        evidence: record.evidence.map(utf8),
+      }))
+      if (event !== undefined) observer(event)
+    },
+  }
+}
