@@ -65,7 +65,18 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-3 control: beyond the fault bound, wrong results pass or tasks stay undecided',
+    'CMP-12 finds five colluders of seven with f = 1, and accepts none of their results',
+    async () => {
+      const colluding = ['--nodes', '7', '--faulty', '5', '--f', '1', '--faults', 'colluder']
+      const { code, report } = await simulate(...colluding, '--workload', 'primes')
+      expectSound(report)
+      expect([code, report.accused.length]).toEqual([0, 5])
+    },
+    PATIENCE,
+  )
+
+  it(
+    'CMP-3 control: beyond the fault bound and without a referee, wrong results pass or tasks stay undecided',
     async () => {
       const { code, report } = await simulate(
         '--nodes',
@@ -76,6 +87,7 @@ describe('askee simulate with faults', () => {
         '1',
         '--faults',
         'colluder',
+        '--no-referee',
         '--workload',
         'primes',
       )

@@ -50,7 +50,7 @@ describe('trust in volunteers', () => {
     const shown = await trust('show', liar.node.slice(-6))
     expect(shown.stdout).toMatch(/^zone +quarantined since .* UTC: gets no new work until .* UTC$/m)
     expect(shown.stdout).toMatch(
-      /^why +gave a wrong result: input \d+ of campaign [0-9a-f]{12} "end-to-end test"; 2 others agreed on another$/m,
+      /^why +gave a wrong result: input \d+ of campaign [0-9a-f]{12} "end-to-end test"; this computer ran the task and got another$/m,
     )
     expect((await trust('history', liar.node)).stdout).toContain('for the first time')
     expect((await trust('show', 'nobody')).code).toBe(6)
@@ -70,7 +70,9 @@ describe('trust in volunteers', () => {
         await page.click(row)
         await page.waitForSelector('[data-screen=volunteer] h1')
         expect(await page.textContent('main h1')).toBe('This computer gave a wrong result.')
-        expect(await page.textContent('.say p')).toContain('2 others agreed on another result.')
+        expect(await page.textContent('.say p')).toContain(
+          'Your computer ran the task and got another result.',
+        )
         await picture(page, 'volunteer')
         expect(await hindrances(page)).toEqual([])
         expect(complaints).toEqual([])

@@ -124,14 +124,20 @@ export function clearAbsence(lease: LeaseRecord): void {
 export function settleLease(ctx: Context, lease: LeaseRecord, outcome: SettlementRecord['outcome']): void {
   const credit = outcome === 'accepted' && lease.vote !== null ? lease.vote.fuel : '0'
   removeLease(ctx, lease)
-  if (lease.isSettled) return
+  if (lease.isSettled) {
+    const isForfeit = outcome === 'rejected' || ctx.state.nodes[lease.node]?.accused
+    if (isForfeit) addCredit(ctx, lease.node, -BigInt(lease.vote?.fuel ?? 0))
+    return
+  }
   const settlement: SettlementRecord = { node: lease.node, outcome, credit, receipt: lease.receipt }
   ctx.state.unsettled[lease.id] = settlement
   ctx.changes.add(`settlement/${lease.id}`)
-  if (credit !== '0') {
-    const before = BigInt(ctx.state.credit[lease.node] ?? '0')
-    ctx.state.credit[lease.node] = (before + BigInt(credit)).toString()
-    ctx.changes.add(`credit/${lease.node}`)
-  }
+  addCredit(ctx, lease.node, BigInt(credit))
   ctx.effects.push({ type: 'settle', lease: lease.id, ...settlement })
+}
+
+function addCredit({ state, changes }: Context, node: NodeId, fuel: bigint): void {
+  if (fuel === 0n) return
+  state.credit[node] = (BigInt(state.credit[node] ?? '0') + fuel).toString()
+  changes.add(`credit/${node}`)
 }

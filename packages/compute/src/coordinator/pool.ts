@@ -37,7 +37,7 @@ export function registerOffer(ctx: Context, event: CoordinatorEvent & { type: 'o
     ...(known?.isCleared && { isCleared: true }),
     ...(known?.isDoubted && { isDoubted: true }),
     ...(known?.isBehind && { isBehind: true }),
-    ...(known?.singles && { singles: known.singles }),
+    ...(known?.singles !== undefined && { singles: known.singles }),
     ...(known?.isSecretive && { isSecretive: true }),
     inFlight: known?.inFlight ?? 0,
     window: Math.min(queue, known?.window ?? (strikes === 0 ? base : 1)),

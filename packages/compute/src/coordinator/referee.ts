@@ -28,7 +28,7 @@ export interface RefereeState {
   volunteerAudits: number
   /** The referee runs one task at a time: a verdict often settles other disputes too. */
   running?: RefereeRun
-  /** Set once several nodes have been proven to give the same wrong answer, or a trusted node to lie when it was alone. */
+  /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
   hasConspiracy?: true
   /** The next accepted result to review after a node lost its credibility; absent when none is left. */
   reviewFrom?: number

@@ -41,9 +41,17 @@ export function recordLie(ctx: Context, { id, node, task: index, vote }: LeaseRe
     (other) =>
       other.id !== id && vote !== null && other.vote !== null && voteKey(other.vote) === voteKey(vote),
   )
-  // A node that lies after it has earned trust acts with intent, and its identity is probably not its only one.
-  if (isShared || (task.isSpotChecked && state.nodes[node]?.singles)) recordConspiracy(ctx)
-  if (!state.nodes[node]?.accused) scheduleReview(ctx)
+  const liar = state.nodes[node]
+  const hadTrust = liar?.singles !== undefined
+  const others = Object.values(state.nodes).filter((other) => other !== liar && other.singles !== undefined)
+  // One trusted node may have faulty hardware. Two are probably not the only ones.
+  if (isShared || (hadTrust && others.some(({ accused }) => accused))) recordConspiracy(ctx)
+  if (liar?.accused) return
+  scheduleReview(ctx)
+  for (const other of hadTrust ? others : []) {
+    other.singles = 0
+    ctx.changes.add(`node/${other.id}`)
+  }
 }
 
 /** Marks a node that may have lied, and schedules a review of its results. */

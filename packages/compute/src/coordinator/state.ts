@@ -311,7 +311,7 @@ export interface NodeRecord {
   isDoubted?: true
   /** Set while the node computes a task that others have decided. It gets no new work meanwhile. */
   isBehind?: true
-  /** Number of tasks that the node has answered alone, in an adaptive campaign with a referee. */
+  /** Number of tasks that the node has answered alone since a trusted node was last caught. Only with a referee. */
   singles?: number
   /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
   isSecretive?: true
