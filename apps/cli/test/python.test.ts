@@ -35,6 +35,15 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     expect(agent.requests[1]).toMatchObject(fromRun)
   })
 
+  it.each([
+    ['decodes answers as data only', 'test_answers'],
+    ['sends a function with what it uses', 'test_shipping'],
+  ])('WSM-8 %s', { timeout: 120_000 }, async (_, file) => {
+    const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
+    const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
+    expect(stderr).toMatch(/Ran [1-9]\d* tests.*OK/s)
+  })
+
   it('CMP-4 names the limit or the mistake, and the value to try', async () => {
     const { at, agent } = await researcher()
     agent.answer = () => ({ output: new Uint8Array(), trap: 'out-of-fuel' })

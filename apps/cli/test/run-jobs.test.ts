@@ -66,6 +66,7 @@ describe('the commands of askee run', () => {
   it.each([
     ['a,b\n1,2\n', '{c}', /\{c\} is no parameter; there are \{a\}, \{b\}/],
     ['a;b\n1;0,5\n', '{b}', /line 2, column b: 0,5 may have a decimal comma/],
+    ['a\n"1,250.5"\n', '{a}', /line 2, column a: a program would misread 1,250.5/],
     ['a\nx.fq\ny.fq\n', '{a}', /line 3, column a: there is no file y.fq/],
   ])('CMP-9 are refused for the table %j with %s', async (table, word, message) => {
     const { commands } = await inFolder({ 't.csv': table, 'x.fq': '' })

@@ -10,7 +10,7 @@ import { printNote } from '../terminal/output.ts'
 import { cached, cacheFolder } from './cache.ts'
 
 /** Smaller modules are converted within a second or two. */
-const LARGE_MODULE_BYTES = 16 * 2 ** 20
+export const LARGE_MODULE_BYTES = 16 * 2 ** 20
 const PREFIX = 'converted-'
 /** Each takes as much disk space as its module. */
 const MAX_ENTRIES = 4

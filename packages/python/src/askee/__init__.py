@@ -1,7 +1,9 @@
-"""Runs a program on the computers of volunteers, once for each input, and returns the agreed results."""
+"""Runs a Python function or a program on the computers of volunteers, once for each input, and returns the agreed results."""
 
+from ._calls import Results
 from ._campaign import Campaign, Result
-from ._errors import AskeeError, TaskFailed
+from ._errors import AskeeError, RemoteError, TaskFailed
+from ._executor import Executor
 from ._map import map
 
-__all__ = ["AskeeError", "Campaign", "Result", "TaskFailed", "map"]
+__all__ = ["AskeeError", "Campaign", "Executor", "RemoteError", "Result", "Results", "TaskFailed", "map"]

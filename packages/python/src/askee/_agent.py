@@ -1,14 +1,19 @@
-"""The agent's control API: HTTP over a unix socket that only its user can open."""
+"""The agent's control API: HTTP over a unix socket, or a named pipe on Windows, that only its user can open."""
 
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import http.client
+import io
 import json
+import ntpath
 import os
+import re
 import socket
 import stat
 import sys
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -60,14 +65,49 @@ class _UnixConnection(http.client.HTTPConnection):
         self._path = path
 
     def connect(self) -> None:
+        if sys.platform == "win32":
+            self.sock = _Pipe(pipe_name(str(self._path)))
+            return
         self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         self.sock.connect(str(self._path))
 
 
+class _Pipe:
+    """A named pipe, with the methods of a socket that `http.client` uses."""
+
+    def __init__(self, name: str) -> None:
+        for attempts_left in reversed(range(100)):
+            try:
+                self._file = io.FileIO(name, "r+")
+                return
+            except OSError as error:
+                # A pipe that is busy with another client gives no specific error.
+                if isinstance(error, (FileNotFoundError, PermissionError)) or attempts_left == 0:
+                    raise
+                time.sleep(0.05)
+
+    def sendall(self, content: bytes) -> None:
+        rest = memoryview(content)
+        while rest:
+            rest = rest[self._file.write(rest) :]
+
+    def makefile(self, mode: str) -> io.BufferedReader[Any]:
+        """The response may outlive the connection, so it has a descriptor of its own."""
+        return io.BufferedReader(io.FileIO(os.dup(self._file.fileno()), "r"))
+
+    def close(self) -> None:
+        self._file.close()
+
+
+def pipe_name(path: str) -> str:
+    """The pipe that stands for a control socket on Windows, as in packages/client/src/control-address.ts."""
+    if re.match(r"[\\/]{2}[.?][\\/]pipe[\\/]", path, re.IGNORECASE):
+        return path
+    return rf"\\.\pipe\askee-{hashlib.sha256(ntpath.abspath(path).lower().encode()).hexdigest()[:32]}"
+
+
 def control_socket(data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None) -> Path:
     """The agent's socket, found as `askee` does with --data and --control."""
-    if not hasattr(socket, "AF_UNIX") or sys.platform == "win32":
-        raise AskeeError("client/unreachable", "Python reaches the agent on Linux and macOS only")
     if control is not None:
         return local_path(control)
     return (local_path(data) if data is not None else _default_data()) / "control.sock"
@@ -79,6 +119,8 @@ def local_path(path: os.PathLike[str] | str) -> Path:
 
 
 def _default_data() -> Path:
+    if sys.platform == "win32":
+        return Path(os.environ.get("LOCALAPPDATA") or Path.home() / "AppData" / "Local", "askee", "Data")
     if sys.platform == "darwin":
         return Path.home() / "Library" / "Application Support" / "askee"
     shared = os.environ.get("XDG_DATA_HOME")
@@ -87,7 +129,7 @@ def _default_data() -> Path:
 
 def _assert_own(path: Path) -> None:
     """Refuses another user's socket: that user would learn what is computed."""
-    if os.geteuid() == 0:
+    if sys.platform == "win32" or os.geteuid() == 0:
         return
     try:
         entry = path.lstat()

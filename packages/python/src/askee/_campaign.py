@@ -4,6 +4,7 @@ import base64
 import logging
 import threading
 import time
+import weakref
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -13,6 +14,7 @@ from ._errors import AskeeError, TaskFailed
 from ._inputs import Input
 from ._limits import Limits, duration_text
 from ._program import Ending, read_output
+from ._progress import Progress
 
 _LOG = logging.getLogger("askee")
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
@@ -27,20 +29,40 @@ class Result:
     #: The position of the input, from 0.
     index: int
     #: The input as it was passed to `map`.
-    input: Input = field(repr=False)
+    input: Any = field(repr=False)
     #: What the program wrote, even if it failed.
     stdout: bytes = b""
     stderr: bytes = b""
-    #: The files that it created, by path.
+    #: The files that it created, by path. The calls of one batch share them.
     files: Mapping[str, bytes] = field(default_factory=dict, repr=False)
     #: Why the run failed; None if it succeeded.
     error: str | None = None
+    #: A function's return value, as the only element.
+    _value: tuple[Any, ...] = field(default=(), repr=False, compare=False)
+    _exception: TaskFailed | None = field(default=None, repr=False, compare=False)
+    #: Whether the task itself failed, rather than the campaign ended before it had a result.
+    _is_own_failure: bool = field(default=True, repr=False, compare=False)
+
+    def __repr__(self) -> str:
+        if self._value:
+            return f"Result(index={self.index}, value={self._value[0]!r})"
+        return f"Result(index={self.index}, stdout={self.stdout!r}, stderr={self.stderr!r}, error={self.error!r})"
+
+    @property
+    def value(self) -> Any:
+        """What the function returned; for a program, its `output`. :raises TaskFailed: when it failed"""
+        return self._value[0] if self._value else self.output
+
+    def _correct(self, right: Result) -> None:
+        """Changes a result that the caller already holds."""
+        _LOG.warning("corrected result %d: the earlier one came from volunteers that were caught lying", self.index)
+        vars(self).update(vars(right))
 
     @property
     def output(self) -> bytes:
         """What the program wrote to standard output. :raises TaskFailed: when it failed"""
         if self.error is not None:
-            raise TaskFailed("task/failed", f"input {self.index}: {self.error}")
+            raise self._exception or TaskFailed("task/failed", f"input {self.index}: {self.error}")
         return self.stdout
 
     @property
@@ -64,8 +86,19 @@ class Campaign(Iterator[Result]):
         self._agent = agent
         self._inputs = inputs
         self._is_program = is_program
+        #: Counts the results that the iterator gives, and is redrawn while it waits.
+        self.progress: Progress | None = None
         self._given: set[int] = set()
+        self._held: weakref.WeakValueDictionary[int, Result] = weakref.WeakValueDictionary()
+        self._corrected: set[tuple[int, str | None]] = set()
+        self._is_over = False
         self._results: Iterator[Result] | None = None
+
+    @property
+    def confidence(self) -> dict[str, Any] | None:
+        """How far the results were verified so far; `summary` says it in a sentence. None with an older agent."""
+        found: dict[str, Any] | None = self._agent.ask("GET", f"/v1/campaigns/{self.id}/overview").get("confidence")
+        return found
 
     def __len__(self) -> int:
         """The number of inputs."""
@@ -75,14 +108,33 @@ class Campaign(Iterator[Result]):
         return f"<askee campaign {self.id[:12]}: {len(self._given)} of {len(self)} results given>"
 
     def __next__(self) -> Result:
+        try:
+            while True:
+                given = len(self._given)
+                result = self.next_update()
+                if result is None:
+                    raise StopIteration
+                if len(self._given) > given:
+                    self._held[result.index] = result
+                    if self.progress is not None:
+                        self.progress.update(done=1)
+                    return result
+                self._held.get(result.index, result)._correct(result)
+        finally:
+            if self.progress is not None:
+                self.progress.clear()
+
+    def next_update(self) -> Result | None:
+        """Waits for the next result, which may correct an earlier one; None once the campaign has ended."""
         if self._results is None:
             self._results = self._follow()
         try:
-            result = next(self._results)
+            result = next(self._results, None)
         except BaseException:
             self._results = None
             raise
-        self._given.add(result.index)
+        if result is not None:
+            self._given.add(result.index)
         return result
 
     def cancel(self, reason: str = "cancelled in Python") -> None:
@@ -90,16 +142,22 @@ class Campaign(Iterator[Result]):
         self._agent.ask("POST", f"/v1/campaigns/{self.id}/cancel", {"reason": reason, "outputs": "omitted"})
 
     def _follow(self) -> Iterator[Result]:
-        if len(self._given) == len(self):
+        if self._is_over:
             return
         done = threading.Event()
         threading.Thread(target=self._report, args=(done,), daemon=True).start()
         try:
             for line in self._agent.lines(f"/v1/campaigns/{self.id}/results"):
                 if line["type"] == "over":
+                    self._is_over = True
                     return
-                if line["index"] not in self._given:
-                    yield self._result(line)
+                version = line["index"], line.get("digest")
+                is_correction = (line.get("corrected") or line.get("withdrawn")) and version not in self._corrected
+                if line["index"] not in self._given or is_correction:
+                    result = self._result(line)
+                    if is_correction:
+                        self._corrected.add(version)
+                    yield result
         finally:
             done.set()
         raise AskeeError(
@@ -111,7 +169,7 @@ class Campaign(Iterator[Result]):
         given = self._inputs[index]
         if line["type"] == "undecidable":
             advice = f". {self._limits.advice(line['failure']['cause'])}" if "failure" in line else ""
-            return Result(index, given, error=f"no result: {line['reason']}{advice}")
+            return Result(index, given, error=f"no result: {line['reason']}{advice}", _is_own_failure="failure" in line)
         inline = line["output"]
         output = (
             base64.b64decode(inline)
@@ -131,7 +189,14 @@ class Campaign(Iterator[Result]):
         """Logs progress, failures and missing volunteers until `done` is set."""
         started = time.monotonic()
         logged: set[str] = set()
-        while not done.wait(min(max(_MIN_REPORT_SECONDS, (time.monotonic() - started) / 4), _MAX_REPORT_SECONDS)):
+        due = started + _MIN_REPORT_SECONDS
+        while not done.wait(1):
+            if self.progress is not None:
+                self.progress.update()
+            now = time.monotonic()
+            if now < due:
+                continue
+            due = now + min(max(_MIN_REPORT_SECONDS, (now - started) / 4), _MAX_REPORT_SECONDS)
             try:
                 campaigns = self._agent.ask("GET", "/v1/campaigns")
             except AskeeError:
@@ -142,6 +207,8 @@ class Campaign(Iterator[Result]):
                 for text in self._status_lines(one):
                     if text not in logged:
                         logged.add(text)
+                        if self.progress is not None:
+                            self.progress.clear()
                         _LOG.warning("%s", text)
 
     def _status_lines(self, campaign: dict[str, Any]) -> Iterator[str]:
@@ -155,6 +222,8 @@ class Campaign(Iterator[Result]):
             yield f"{agreed}; {self._needed} are needed.{paused} Still waiting"
             if "progress" not in campaign:
                 return
+        if self.progress is not None and self.progress.is_shown:
+            return
         text = f"{campaign['accepted'] + campaign['undecided']} of {campaign['tasks']} tasks decided"
         if "progress" in campaign:
             text += f", longest task at {duration_text(campaign['progress']['cpuTimeMs'] / 1000)} of CPU time"

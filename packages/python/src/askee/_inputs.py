@@ -56,7 +56,7 @@ def read_input(given: Input) -> bytes:
     if isinstance(given, str):
         if "\n" not in given and len(given) < 1024 and os.path.isfile(given):
             text = f"the input is the text {given!r}. For the file of that name write pathlib.Path({given!r})"
-            warnings.warn(text, stacklevel=6)
+            warnings.warn(text, stacklevel=7)
         return given.encode()
     return read_file(given)
 

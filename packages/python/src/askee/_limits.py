@@ -15,7 +15,9 @@ Duration = Union[str, float, datetime.timedelta]
 
 MIB = 1024 * 1024
 MAX_MEMORY_MB = 4096
-MAX_OUTPUT_KB = 16_384
+MAX_OUTPUT_KB = 1024 * 1024
+#: The most that volunteers of earlier versions accept.
+DEFAULT_OUTPUT_KB = 16_384
 MAX_SECONDS = 48 * 3600
 #: Twenty times what a fast machine uses, so that the time limit is reached first.
 FUEL_PER_SECOND = 10**12

@@ -24,7 +24,9 @@ class Ending:
     exit_code: int | None = None
 
 
-def describe_input(args: Sequence[str], stdin: bytes, files: Mapping[str, bytes], seed: bytes) -> bytes:
+def describe_input(
+    args: Sequence[str], stdin: bytes, files: Mapping[str, bytes], seed: bytes, env: Mapping[str, str] | None = None
+) -> bytes:
     """
     :param args: the program's own name first
     :param files: by their names in the program's folder
@@ -35,10 +37,12 @@ def describe_input(args: Sequence[str], stdin: bytes, files: Mapping[str, bytes]
         raise AskeeError("wasi/input", "expected arguments without a zero character")
     names = [_raw(name) for name in files]
     words_at = _HEAD.size + len(files) * _ENTRY.size
-    names_at = words_at + len(words)
+    variables = b"".join(_raw(f"{name}={value}\0") for name, value in (env or {}).items())
+    variables_at = words_at + len(words)
+    names_at = variables_at + len(variables)
     stdin_at = names_at + sum(map(len, names))
     head = _HEAD.pack(
-        stdin_at, seed, len(args), words_at, len(words), 0, names_at, 0, stdin_at, len(stdin), len(files)
+        stdin_at, seed, len(args), words_at, len(words), len(env or {}), variables_at, len(variables), stdin_at, len(stdin), len(files)
     )
     entries = []
     name_at, content_at = names_at, stdin_at + len(stdin)
@@ -46,7 +50,7 @@ def describe_input(args: Sequence[str], stdin: bytes, files: Mapping[str, bytes]
         entries.append(_ENTRY.pack(0, name_at, len(name), _FILE_ENTRY, content_at, len(content)))
         name_at += len(name)
         content_at += len(content)
-    return b"".join((head, *entries, words, *names, stdin, *files.values()))
+    return b"".join((head, *entries, words, variables, *names, stdin, *files.values()))
 
 
 def _raw(text: str) -> bytes:

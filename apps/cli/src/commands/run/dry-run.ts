@@ -18,7 +18,7 @@ export function listTasks(invocation: Invocation, jobs: readonly Job[]): void {
     ]
     const words = [
       ...Object.entries(env).map(([name, value]) => `${name}=${quoted(value)}`),
-      ...args.map(quoted),
+      ...[invocation.name, ...args].map(quoted),
       ...(source !== undefined && isPiped ? ['<', quoted(source)] : []),
       ...(files.length > 0 ? [' # with', ...files.map(quoted)] : []),
     ]

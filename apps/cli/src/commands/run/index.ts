@@ -119,10 +119,9 @@ async function run(program: string, args: readonly string[], options: RunOptions
     inlineBytes: parameters.length > 0 ? SMALL_BYTES / 2 : INLINE_FILE_BYTES,
   })
   const invocation = new Invocation({
-    start: started.args,
+    program: started,
     args,
     env,
-    runtimeEnv: started.env,
     placeholder,
     parameters,
     isParameterTheInput: isParameterTheInput(options, parameters),

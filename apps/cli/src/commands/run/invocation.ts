@@ -9,17 +9,15 @@ import { assertInputSize } from '../inputs.ts'
 import type { CommonFiles } from './common-files.ts'
 import { readerOf } from './inputs.ts'
 import type { Cell, Job } from './jobs.ts'
+import type { Program } from './program.ts'
 import { filesAt, sameNameError, taskPathOf } from './task-paths.ts'
 import { type Field, fieldsOf, fillTemplate, parseTemplate, type Template } from './template.ts'
 
 /** How the program of every task is started, before the fields are filled. */
 export interface InvocationInit {
-  /** The first words of the command line, which have no fields: the program's name, and an interpreter's script. */
-  readonly start: readonly string[]
+  readonly program: Pick<Program, 'args' | 'env' | 'script'>
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
-  /** Variables that an interpreter needs. Those of `env` override them. */
-  readonly runtimeEnv: Readonly<Record<string, string>>
   /** The text in the arguments that stands for the input's file name. */
   readonly placeholder: string
   readonly parameters: readonly string[]
@@ -29,6 +27,7 @@ export interface InvocationInit {
 
 /** The command of one task. */
 export interface TaskCommand {
+  /** Those after the program or script. */
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
   /** Whether the input is the standard input. */
@@ -52,6 +51,8 @@ export function parseVariable(
 
 /** Turns jobs into the commands and inputs of tasks. */
 export class Invocation {
+  /** The script, or else the program's name. */
+  readonly name: string
   readonly common: CommonFiles
   readonly parameters: readonly string[]
   readonly #init: InvocationInit
@@ -68,6 +69,7 @@ export class Invocation {
           : part,
       )
     this.#init = init
+    this.name = init.program.script ?? init.program.args[0] ?? ''
     this.common = init.common
     this.parameters = init.parameters
     this.#args = init.args.map(parse)
@@ -79,7 +81,7 @@ export class Invocation {
 
   /** @throws AskeeError `cli/usage` if the arguments do not fit the job's input */
   commandOf({ input, cells, number }: Job): TaskCommand {
-    const { placeholder, start } = this.#init
+    const { placeholder } = this.#init
     const isNamed = this.#inputFields.some(({ modifier }) => modifier === '')
     if (this.#inputFields.length > 0 && input.path === null && input.read().byteLength === 0) {
       throw usageError(
@@ -96,7 +98,7 @@ export class Invocation {
       number,
       parameters: cells.map((cell, i) => this.#attach(cell, i, attached)),
     }
-    const args = [...start, ...this.#args.map((template) => fillTemplate(template, values))]
+    const args = this.#args.map((template) => fillTemplate(template, values))
     const env = Object.fromEntries(this.#env.map(([key, template]) => [key, fillTemplate(template, values)]))
     const isMentioned = (path: string): boolean =>
       (isNamed && path === name) || (hasModifiers && args.some((word) => word.endsWith(path)))
@@ -153,9 +155,10 @@ export class Invocation {
     if (job.cells.length > 0) seed.update(JSON.stringify([job.cells.map(({ text }) => text), job.repeat]))
     if (isFolder === true) for (const file of own) seed.update(file.bytes)
     const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
+    const { program } = this.#init
     return {
-      args,
-      env: { ...this.#init.runtimeEnv, ...env },
+      args: [...program.args, ...(program.script === undefined ? [] : [program.script]), ...args],
+      env: { ...program.env, ...env },
       files,
       ...(isPiped && { stdin: bytes }),
       seed: seed.digest(),
@@ -166,7 +169,7 @@ export class Invocation {
   reportMissingFiles(job: Job): void {
     const { args, inputPaths, attached } = this.commandOf(job)
     const own = [...inputPaths, ...attached.keys()]
-    for (const word of args.slice(this.#init.start.length)) {
+    for (const word of args) {
       const path = posix.normalize(word.replace(/^--?[\w-]+=/, ''))
       const isThere = this.common.has(path) || own.some((one) => `${path}/`.startsWith(`${one}/`))
       if (isThere || statOf(resolve(path))?.isFile() !== true || path.startsWith('/dev/')) continue

@@ -11,6 +11,8 @@ import { fieldsOf, namesIn, parseTemplate } from './template.ts'
 /** Has a separator or an extension, and is no number. */
 const LIKE_A_PATH = /^(?![-+]?[\d.,]+(?:e[-+]?\d+)?$).*(?:[/\\]|\.\w{1,8}$)/i
 const DECIMAL_COMMA = /^[-+]?\d*,\d+(?:e[-+]?\d+)?$/i
+/** Numbers with separators of thousands and a fraction, such as 1,250.5 or 1 250,5, and the errors of spreadsheets. */
+const FORMATTED = /^(?:[-+]?\d{1,3}(?:(?:[,'\s]\d{3})+\.|(?:[.'\s]\d{3})+,)\d+|#(?:DIV\/0!|N\/A|NAME\?|NUM!|REF!|VALUE!))$/
 
 export interface JobOptions extends InputOptions {
   readonly params?: string
@@ -140,6 +142,12 @@ function usedColumn({ columns, rows, delimiter }: Table, index: number, options:
     // Where commas separate the cells, such a cell was quoted on purpose.
     if (delimiter !== ',') throw usageError(problem)
     printNote(`warning: ${problem}`)
+  }
+  const formatted = texts.findIndex((text) => FORMATTED.test(text))
+  if (formatted >= 0 && decimalComma !== false) {
+    throw usageError(
+      `${where(formatted)}: a program would misread ${printable(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
+    )
   }
   const cells = texts.map((text) => ({
     text: decimalComma === true && DECIMAL_COMMA.test(text) ? text.replace(',', '.') : text,

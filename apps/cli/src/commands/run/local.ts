@@ -6,7 +6,7 @@ import { cpuTimeText } from '../../terminal/duration.ts'
 import { printable, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { memoryAdvice, timeAdvice, trapLines } from '../../terminal/traps.ts'
-import { converted } from '../../toolchain/converted.ts'
+import { converted, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
 import { withExecutor } from '../local-executor.ts'
 import { lacksMemory } from './collect.ts'
 import { type Invocation, inputEncoder } from './invocation.ts'
@@ -87,7 +87,9 @@ function report(
 }
 
 async function instrumented({ task, limits }: LocalPlan): Promise<Uint8Array> {
-  const options = { maxMemoryBytes: limits.memoryBytes, checkpoints: true }
+  // Checkpoints change no result. Adding them only serves the warning below, and takes long for an interpreter.
+  const checkpoints = task.module.byteLength < LARGE_MODULE_BYTES
+  const options = { maxMemoryBytes: limits.memoryBytes, checkpoints }
   const { bytes, withoutCheckpoints } = await converted(task.module, options, 'for this machine', () =>
     instrument(task.module, options),
   )

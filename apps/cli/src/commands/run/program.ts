@@ -7,6 +7,8 @@ import { filesAt, type MountedFile, taskPathOf } from './task-paths.ts'
 
 /** What a run starts: a module of the user's, or an interpreter with the user's script. */
 export interface Program extends Runtime {
+  /** The path of the script in a task. */
+  readonly script?: string
   /** The script and its local modules. Empty for a module of the user's. */
   readonly code: readonly MountedFile[]
 }
@@ -25,8 +27,6 @@ export async function findProgram(
   const { modules } = await contentsOf(runtime)
   const named = (options.files ?? []).map((file) => basename(file, '.py'))
   const files = isPython ? scriptFiles(path, modules && new Set([...modules, ...named])) : [path]
-  // Modules that `--files` names are in the task's folder, which need not be the script's.
-  const env = { ...runtime.env, ...(isPython && { PYTHONPATH: '.' }) }
   const script = taskPathOf(path)
   const code = files.flatMap((file) => [
     ...filesAt(
@@ -34,5 +34,5 @@ export async function findProgram(
       posix.join(posix.dirname(script), relative(dirname(path), file).replaceAll(sep, '/')),
     ),
   ])
-  return { ...runtime, args: [...runtime.args, script], env, code }
+  return { ...runtime, script, code }
 }

@@ -1,0 +1,304 @@
+"""Batches calls into tasks, runs them on volunteers or here, and gives each call's result."""
+
+from __future__ import annotations
+
+import collections
+import hashlib
+import math
+import os
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ._agent import Agent, control_socket, local_path
+from ._answers import read_answers
+from ._campaign import Campaign, Result
+from ._errors import AskeeError
+from ._guest import ANSWER_FILE
+from ._inputs import listed, send_inputs
+from ._invitation import invited_work
+from ._limits import MAX_OUTPUT_KB, MIB
+from ._modules import Modules
+from ._program import describe_input
+from ._progress import Progress
+from ._request import MAX_TASKS, CampaignOptions, default_allowance
+from ._runtime import CODE_FOLDER, SCRIPT, Files, find_runtime
+from ._shipping import Call, Parcel, Shipment
+
+#: A batch with more input than this is split.
+_BATCH_BYTES = 16 * MIB
+#: Every task starts an interpreter, so there are only as many as keep fast and slow volunteers busy until the end.
+_TASKS_PER_VOLUNTEER = 4
+#: A batch that crashes or exceeds a limit is sent again in this many parts, at most twice.
+_PARTS, _MAX_SPLITS = 8, 2
+
+
+@dataclass(frozen=True)
+class Options(CampaignOptions):
+    """See `askee.map`."""
+
+    files: Sequence[str | os.PathLike[str]] = ()
+    modules: Sequence[Any] = ()
+    runtime: str | os.PathLike[str] | None = None
+    local: bool = False
+    batch_size: int | None = None
+    progress: bool = True
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        for name in ("files", "modules"):
+            object.__setattr__(self, name, listed(name, getattr(self, name)))
+        if self.batch_size is not None and self.batch_size < 1:
+            raise AskeeError("askee/limit", f"batch_size: expected at least 1, received {self.batch_size}")
+
+
+@dataclass(frozen=True)
+class Item:
+    index: int
+    #: What `Result.input` shows.
+    value: Any
+    call: Call
+
+
+@dataclass(frozen=True)
+class _Batch:
+    items: Sequence[Item]
+    parcel: Parcel
+
+
+@dataclass
+class _Round:
+    """The batches of one campaign."""
+
+    batches: list[_Batch]
+    splits: int
+    #: None for batches that run here.
+    campaign: Campaign | None = None
+    failed: list[_Batch] = field(default_factory=list)
+
+
+class Calls:
+    """Sends its items when it is created. :raises AskeeError: before anything is sent, where the cause can be known"""
+
+    def __init__(self, items: Sequence[Item], options: Options, progress: Progress | None = None) -> None:
+        #: The campaigns so far. Batches that fail add more.
+        self.campaigns: list[Campaign] = []
+        self.progress = progress
+        self._options = options
+        self._is_cancelled = False
+        self._agent = None if options.local else Agent(control_socket(options.data, options.control))
+        self._work = None if self._agent is None else invited_work(self._agent, options.invitation, options.purpose, options.kind)
+        self._runtime = find_runtime(options.runtime)
+        self._files = _user_files(options.files)
+        modules = Modules(self._runtime, [path.removesuffix(".py") for path in self._files if path.endswith(".py")])
+        for module in options.modules:
+            modules.add_package(getattr(module, "__name__", module))
+        self._shipment = Shipment(modules)
+        self._rounds: collections.deque[_Round] = collections.deque()
+        if items:
+            size = options.batch_size or math.ceil(len(items) / self._task_count())
+            self._send(self._batches(items, max(size, math.ceil(len(items) / MAX_TASKS))), splits=0)
+
+    def next_results(self) -> list[Result] | None:
+        """
+        Waits for the next batch; None after the last. May be called again after an interruption.
+        A result that was wrong is given again, corrected.
+        """
+        if not self._rounds:
+            return None
+        current = self._rounds[0]
+        if current.campaign is None:
+            results = self._run_here(current.batches[0])
+            del current.batches[0]
+            if not current.batches:
+                self._rounds.popleft()
+            return results
+        current.campaign.progress = self.progress
+        task = current.campaign.next_update()
+        if task is None:
+            parts = [part for one in current.failed for part in self._batches(one.items, math.ceil(len(one.items) / _PARTS))]
+            if parts:
+                self._send(parts, current.splits + 1)
+            self._rounds.popleft()
+            return []
+        batch = current.batches[task.index]
+        if task.error is None:
+            return self._results(batch, task.files)
+        if len(batch.items) > 1 and current.splits < _MAX_SPLITS and task._is_own_failure and not self._is_cancelled:
+            current.failed.append(batch)
+            return []
+        return _failures(batch, task.error)
+
+    def cancel(self, reason: str) -> None:
+        self._is_cancelled = True
+        for one in list(self._rounds):
+            try:
+                if one.campaign is not None:
+                    one.campaign.cancel(reason)
+            except AskeeError as error:
+                if error.code != "compute/over":
+                    raise
+
+    def _task_count(self) -> int:
+        if self._agent is None:
+            return 1
+        peers = len(self._agent.ask("GET", "/v1/status")["peers"])
+        return max(_TASKS_PER_VOLUNTEER, _TASKS_PER_VOLUNTEER * peers // self._options.replicas)
+
+    def _batches(self, items: Sequence[Item], size: int) -> list[_Batch]:
+        parts = [items[start : start + size] for start in range(0, len(items), size)]
+        batches = [_Batch(part, self._shipment.pack([item.call for item in part])) for part in parts]
+        uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
+
+        def fitted(batch: _Batch) -> list[_Batch]:
+            own = sum(len(self._shipment.values[name]) for name in batch.parcel.values if uses[name] <= 1)
+            count = min(len(batch.items), math.ceil((own + len(batch.parcel.pickled)) / _BATCH_BYTES))
+            if count <= 1:
+                return [batch]
+            step = math.ceil(len(batch.items) / count)
+            pieces = [batch.items[start : start + step] for start in range(0, len(batch.items), step)]
+            return [_Batch(piece, self._shipment.pack([item.call for item in piece])) for piece in pieces]
+
+        return [part for batch in batches for part in fitted(batch)]
+
+    def _shared_files(self, values: Sequence[str]) -> Files:
+        code = {f"{CODE_FOLDER}/{path}": file for path, file in self._shipment.modules.files.items()}
+        return {**self._files, **code, **{name: self._shipment.values[name] for name in sorted(values)}}
+
+    def _send(self, batches: list[_Batch], splits: int) -> None:
+        agent, work, options = self._agent, self._work, self._options
+        if agent is None or work is None:
+            self._rounds.append(_Round(batches, splits))
+            return
+        defaults = default_allowance(work)
+        limits = options.limits(work, options.memory_mb or defaults.memory_mb, defaults.seconds, MAX_OUTPUT_KB)
+        limits.resources()
+        uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
+        files = self._shared_files([name for name, count in uses.items() if count > 1])
+        inputs = send_inputs(agent, (self._input(batch, files) for batch in batches), 32 * MIB)
+
+        def submit(refresh: bool) -> str:
+            stored = self._runtime.store(agent.control, limits.memory_mb, files, refresh)
+            request = {**options.request(work, stored["module"], limits), "shared": stored["shared"], "inputs": inputs}
+            return str(agent.ask("POST", "/v1/campaigns", request)["id"])
+
+        try:
+            campaign_id = submit(refresh=False)
+        except AskeeError as error:
+            # The agent may have dropped the runtime since this process stored it.
+            if not error.code.startswith(("blocks/", "compute/")):
+                raise
+            campaign_id = submit(refresh=True)
+        campaign = Campaign(agent, campaign_id, [b""] * len(batches), True, options.replicas, limits)
+        self.campaigns.append(campaign)
+        self._rounds.append(_Round(batches, splits, campaign))
+
+    def _input(self, batch: _Batch, shared: Files) -> bytes:
+        own = {name: self._shipment.values[name] for name in sorted(batch.parcel.values) if name not in shared}
+        # Equal calls must not draw equal random numbers.
+        seed = hashlib.sha256(f"{batch.items[0].index},".encode() + batch.parcel.pickled).digest()[:8]
+        return describe_input([*self._runtime.args, SCRIPT], batch.parcel.pickled, own, seed, self._runtime.env)
+
+    def _run_here(self, batch: _Batch) -> list[Result]:
+        if self._is_cancelled:
+            return _failures(batch, "cancelled")
+        options = self._options
+        limits = {
+            "--time": options.seconds and f"{options.seconds}s",
+            "--memory-mb": options.memory_mb,
+            "--output-kb": options.output_kb,
+            "--fuel": options.fuel and int(options.fuel),
+        }
+        words = [word for name, value in limits.items() if value is not None for word in (name, str(value))]
+        # Unpickling ignores what follows a pickle, but it seeds the random numbers.
+        stdin = batch.parcel.pickled + str(batch.items[0].index).encode()
+        made, messages = self._runtime.run_locally(self._shared_files(list(batch.parcel.values)), stdin, words)
+        return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, messages.strip()[-1000:])
+
+    def _results(self, batch: _Batch, made: Any) -> list[Result]:
+        return read_answers(made, [(item.index, item.value) for item in batch.items], self._shipment.classes)
+
+
+def _failures(batch: _Batch, error: str) -> list[Result]:
+    shared = f" (one of the {len(batch.items)} items of its batch did that; batch_size=1 finds it)" if len(batch.items) > 1 else ""
+    return [Result(item.index, item.value, error=error if "cancelled" in error else error + shared) for item in batch.items]
+
+
+def _user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
+    """By their path below the current folder, or else by their base name, as with `askee run --files`."""
+    files: dict[str, Path] = {}
+    for given in paths:
+        path = Path(os.path.abspath(local_path(given)))
+        if not path.exists():
+            raise AskeeError("askee/cannot-read", f"cannot read {os.fspath(given)}: there is no such file")
+        for one in path.iterdir() if path == Path.cwd() else [path]:
+            name = one.relative_to(Path.cwd()).as_posix() if one.is_relative_to(Path.cwd()) else one.name
+            if files.setdefault(name, one) != one:
+                raise AskeeError("wasi/input", f"two files of one run are called {name}: rename one")
+    return dict(sorted(files.items()))
+
+
+class Results(Iterator[Result]):
+    """
+    Yields the result of each item, in the order of the items, as soon as it and all before it are accepted.
+    After an interruption the next loop continues. The volunteers keep working meanwhile; `cancel` stops them.
+    """
+
+    def __init__(self, items: Sequence[Item], options: Options) -> None:
+        self._calls = Calls(items, options)
+        self._progress = self._calls.progress = Progress(len(items), options.progress)
+        self._results: list[Result | None] = [None] * len(items)
+        self._given = 0
+
+    @property
+    def id(self) -> str | None:
+        """The id of the campaign, for `askee campaigns`; None with `local=True`."""
+        return next((campaign.id for campaign in self._calls.campaigns), None)
+
+    @property
+    def confidence(self) -> dict[str, Any] | None:
+        """See `Campaign.confidence`; None with `local=True`."""
+        return next((campaign.confidence for campaign in self._calls.campaigns), None)
+
+    def __len__(self) -> int:
+        """The number of items."""
+        return len(self._results)
+
+    def __repr__(self) -> str:
+        return f"<askee results: {self._progress.done} of {len(self)} received>"
+
+    def __next__(self) -> Result:
+        result = self._wait(self._given)
+        if result is None:
+            raise StopIteration
+        self._given += 1
+        return result
+
+    def values(self) -> list[Any]:
+        """Waits for all items, and returns their values in order. :raises TaskFailed: for the first that failed"""
+        self._wait(len(self))
+        return [result.value for result in self._results if result is not None]
+
+    def cancel(self, reason: str = "cancelled in Python") -> None:
+        """Ends the work of the volunteers. Accepted results stay."""
+        self._calls.cancel(reason)
+
+    def _wait(self, index: int) -> Result | None:
+        """Past the last index, it waits until no result can change any more."""
+        try:
+            while index >= len(self) or self._results[index] is None:
+                self._progress.update()
+                results = self._calls.next_results()
+                if results is None:
+                    return None
+                for result in results:
+                    earlier = self._results[result.index]
+                    if earlier is None:
+                        self._results[result.index] = result
+                        self._progress.update(done=1)
+                    else:
+                        earlier._correct(result)
+            return self._results[index]
+        finally:
+            self._progress.clear()

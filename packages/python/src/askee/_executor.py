@@ -1,0 +1,151 @@
+from __future__ import annotations
+
+import concurrent.futures
+import logging
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any, TypeVar
+
+from ._calls import Calls, Item, Options
+from ._errors import AskeeError, TaskFailed
+from ._progress import Progress
+
+_LOG = logging.getLogger("askee")
+_T = TypeVar("_T")
+#: Calls share a campaign until none was submitted for the first of these times, or for at most the second.
+_QUIET_SECONDS, _GATHER_SECONDS = 0.1, 2.0
+#: What one call can cause, and what must not fail the calls that were submitted with it.
+_CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send")
+
+_Pending = list[tuple[Item, "Future[Any]"]]
+
+
+class Executor(concurrent.futures.Executor):
+    """
+    Runs calls on the computers of volunteers. It takes the options of `askee.map`, such as `data=`, `f=` and `local=`.
+
+    Calls that are submitted together are batched into one campaign. Arguments are read when they are sent, so do not change
+    them after `submit`.
+    """
+
+    #: How many calls Dask submits at once.
+    _max_workers = 10_000
+
+    def __init__(self, **options: Any) -> None:
+        self._options = Options(**options)
+        self._changed = threading.Condition()
+        self._pending: _Pending = []
+        self._running: set[Calls] = set()
+        self._threads = 0
+        self._is_gathering = False
+        self._is_shut_down = False
+        self._is_cancelled = False
+        self._submitted = 0
+        self._progress: Progress | None = None
+
+    def submit(self, fn: Callable[..., _T], /, *args: Any, **kwargs: Any) -> Future[_T]:
+        future: Future[_T] = Future()
+        with self._changed:
+            if self._is_shut_down:
+                raise RuntimeError("cannot schedule new futures after shutdown")
+            self._pending.append((Item(self._submitted, args, (fn, args, kwargs)), future))
+            self._submitted += 1
+            self._progress = self._progress or Progress(0, self._options.progress)
+            self._progress.update(added=1)
+            if not self._is_gathering:
+                self._is_gathering = True
+                self._threads += 1
+                threading.Thread(target=self._work, args=(self._progress,), name="askee-executor", daemon=True).start()
+        return future
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        """With `cancel_futures`, it also ends the work that volunteers have begun."""
+        with self._changed:
+            self._is_shut_down = True
+            self._is_cancelled = self._is_cancelled or cancel_futures
+            pending, running = list(self._pending), list(self._running)
+        if cancel_futures:
+            for _, future in pending:
+                future.cancel()
+            for calls in running:
+                calls.cancel("its executor was shut down")
+        if wait:
+            with self._changed:
+                self._changed.wait_for(lambda: self._threads == 0)
+
+    def __exit__(self, kind: object, error: object, traceback: object) -> None:
+        is_interrupted = isinstance(error, KeyboardInterrupt)
+        self.shutdown(wait=not is_interrupted, cancel_futures=is_interrupted)
+
+    def _work(self, progress: Progress) -> None:
+        try:
+            gathered = self._gather()
+            started = [one for one in gathered if one[1].set_running_or_notify_cancel()]
+            progress.update(done=len(gathered) - len(started))
+            for calls, part in self._start(started, progress):
+                self._follow(calls, part, progress)
+        finally:
+            with self._changed:
+                self._threads -= 1
+                if self._threads == 0:
+                    progress.clear()
+                self._changed.notify_all()
+
+    def _gather(self) -> _Pending:
+        end, seen = time.monotonic() + _GATHER_SECONDS, -1
+        while seen != self._submitted and time.monotonic() < end:
+            seen = self._submitted
+            time.sleep(_QUIET_SECONDS)
+        with self._changed:
+            gathered, self._pending, self._is_gathering = self._pending, [], False
+        return gathered
+
+    def _start(self, pending: _Pending, progress: Progress) -> list[tuple[Calls, _Pending]]:
+        """Sends the calls that can be sent, and fails the others."""
+        if not pending:
+            return []
+        try:
+            calls = Calls([item for item, _ in pending], self._options, progress)
+        except Exception as error:
+            if len(pending) > 1 and isinstance(error, AskeeError) and error.code in _CALL_ERRORS:
+                middle = len(pending) // 2
+                return self._start(pending[:middle], progress) + self._start(pending[middle:], progress)
+            _fail(pending, error, progress)
+            return []
+        with self._changed:
+            self._running.add(calls)
+        return [(calls, pending)]
+
+    def _follow(self, calls: Calls, pending: _Pending, progress: Progress) -> None:
+        futures = {item.index: future for item, future in pending}
+        try:
+            if self._is_cancelled:
+                calls.cancel("its executor was shut down")
+            while (results := calls.next_results()) is not None:
+                for result in results:
+                    future = futures[result.index]
+                    if future.done():
+                        _LOG.warning("call %d had a wrong result from volunteers that were caught lying: submit it again", result.index)
+                        continue
+                    progress.update(done=1)
+                    if progress.done == progress.total:
+                        progress.clear()
+                    try:
+                        future.set_result(result.value)
+                    except TaskFailed as error:
+                        future.set_exception(error)
+        except Exception as error:
+            _fail(pending, error, progress)
+        finally:
+            with self._changed:
+                self._running.discard(calls)
+
+
+def _fail(pending: _Pending, error: Exception, progress: Progress) -> None:
+    for _, future in pending:
+        if not future.done():
+            progress.update(done=1)
+            progress.clear()
+            future.set_exception(error)

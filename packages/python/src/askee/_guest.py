@@ -1,0 +1,164 @@
+"""Runs in the volunteer's sandbox: rebuilds what `_shipping` pickled, makes the calls and writes their answers."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import io
+import pickle
+import sys
+import types
+from typing import Any
+
+from . import _codec
+
+#: The file with a task's answers. Standard output would mix them with what compiled code prints.
+ANSWER_FILE = ".askee-answer"
+#: What a call prints is cut to its last characters.
+_MAX_PRINTED = 1_000_000
+
+#: The lines of the researcher's files that were sent, by file name and line number.
+_sources: dict[str, dict[int, str]] = {}
+
+
+def main() -> None:
+    try:
+        calls = pickle.loads(sys.stdin.buffer.read())
+    except BaseException as error:
+        answers: Any = _describe(error)
+    else:
+        answers = [_answer(*call) for call in calls]
+    with open(ANSWER_FILE, "wb") as file:
+        file.write(_codec.dumps(answers))
+
+
+def _answer(function: Any, args: Any, kwargs: Any) -> tuple[Any, str, str]:
+    """The encoded value or the description of the exception, and what the call printed."""
+    streams = [io.TextIOWrapper(io.BytesIO(), "utf-8", "backslashreplace", write_through=True) for _ in range(2)]
+    with contextlib.redirect_stdout(streams[0]), contextlib.redirect_stderr(streams[1]):
+        try:
+            outcome: Any = _encode(function(*args, **kwargs))
+        except BaseException as error:
+            outcome = _describe(error)
+    stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace")[-_MAX_PRINTED:] for one in streams)
+    return outcome, stdout, stderr
+
+
+def _encode(value: Any) -> bytes:
+    try:
+        return _codec.dumps(value)
+    except _codec.NotData as error:
+        advice = "Return numbers, text, lists, dicts, dataclasses, arrays or data frames"
+        raise TypeError(f"the result cannot come back from a volunteer: {error}. {advice}") from None
+
+
+def _describe(error: BaseException) -> dict[str, Any]:
+    import linecache
+    import traceback
+
+    for name, lines in _sources.items():
+        linecache.cache[name] = (0, None, [f"{lines.get(n, '')}\n" for n in range(1, max(lines) + 1)], name)
+    frames = error.__traceback__
+    while frames is not None and frames.tb_frame.f_globals is globals():
+        frames = frames.tb_next
+    return {
+        "bases": [base.__name__ for base in type(error).__mro__ if base.__module__ == "builtins"],
+        "summary": "".join(traceback.format_exception_only(type(error), error)).strip(),
+        "traceback": "".join(traceback.format_exception(type(error), error, frames)),
+    }
+
+
+def _parse(text: str, filename: str, line: int, span: tuple[int, int] | None = None) -> Any:
+    """Parses a statement, or the expression at `span`, with the lines and columns that it has in its file."""
+    lines = text.split("\n")
+    _sources.setdefault(filename, {}).update(enumerate(lines, line))
+    if span is None:
+        wrapped = f"if 1:\n{text}" if text[0].isspace() else f"\n{text}"
+    else:
+        lines[-1] = lines[-1].encode()[: span[1]].decode()
+        lines[0] = " " * span[0] + lines[0].encode()[span[0] :].decode()
+        wrapped = "\n".join(["(", *lines, ")"])
+    statement: Any = ast.increment_lineno(ast.parse(wrapped, filename), line - 2).body[0]
+    return statement.body[0] if isinstance(statement, ast.If) else statement
+
+
+def make_function(place: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]) -> Any:
+    """
+    Compiles a `def` or a lambda without running its decorators and defaults; `fill_function` completes it.
+
+    :param place: the arguments of `_parse`
+    :param owner: the class whose private names it uses
+    :param free: the variables that it takes from enclosing functions
+    """
+    statement = _parse(*place)
+    name = getattr(statement, "name", "<lambda>")
+    # Without `global`, a recursive function would find its own name in the wrapper.
+    declaration = f"global {name}" if name.isidentifier() and name not in free else "pass"
+    outer: Any = ast.parse(f"def _({', '.join(free)}):\n {f'class {owner}: pass' if owner else declaration}")
+    (outer.body[0].body[0] if owner else outer.body[0]).body.append(statement)
+    code = compile(outer, place[1], "exec", dont_inherit=True)
+    for wanted in ("_", *([owner] if owner else []), name):
+        inner = [one for one in code.co_consts if isinstance(one, types.CodeType)]
+        generic = [one for one in inner if one.co_name == f"<generic parameters of {wanted}>"]
+        code = [one for one in (generic[0].co_consts if generic else inner) if getattr(one, "co_name", "") == wanted][-1]
+    scope.setdefault("__builtins__", __builtins__)
+    return types.FunctionType(code, scope, closure=tuple(types.CellType() for _ in code.co_freevars))
+
+
+def fill_function(function: Any, state: tuple[dict[str, Any], dict[str, Any], dict[str, Any]]) -> None:
+    used, closure, attributes = state
+    function.__globals__.update(used)
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
+        if name in closure:
+            cell.cell_contents = closure[name]
+    for name, value in attributes.items():
+        setattr(function, name, value)
+
+
+def make_class(text: str, filename: str, line: int, scope: dict[str, Any], used: dict[str, Any], flags: int) -> Any:
+    """Runs a `class` statement. :param used: what the statement itself needs; `fill_class` adds what its methods need"""
+    scope.update(used)
+    statement = _parse(text, filename, line)
+    exec(compile(ast.Module([statement], []), filename, "exec", flags, dont_inherit=True), scope)  # noqa: S102
+    return scope[statement.name]
+
+
+def fill_class(kind: type, state: tuple[dict[str, Any], dict[str, Any], str | None]) -> None:
+    scope, used, key = state
+    scope.update(used)
+    if key is not None:
+        setattr(kind, _codec.CLASS_KEY, key)
+
+
+def make_module(name: str, submodules: list[str]) -> Any:
+    import importlib
+
+    for submodule in submodules:
+        with contextlib.suppress(ImportError):
+            importlib.import_module(submodule)
+    return importlib.import_module(name)
+
+
+def make_cached(function: Any, options: dict[str, Any]) -> Any:
+    import functools
+
+    return functools.lru_cache(**options)(function)
+
+
+def make_path(text: str) -> Any:
+    import pathlib
+
+    return pathlib.Path(text)
+
+
+def make_warning(name: str) -> type:
+    return type(name, (Warning,), {})
+
+
+def load_value(path: str) -> Any:
+    with open(path, "rb") as file:
+        return _codec.loads(file.read())
+
+
+def call_all(calls: list[tuple[Any, Any, Any]]) -> list[Any]:
+    return [function(*args, **kwargs) for function, args, kwargs in calls]

@@ -1,0 +1,174 @@
+"""Has the `askee` command fetch the Python runtime, store it in the agent, or run it in this machine's sandbox."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import importlib.metadata
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import urllib.parse
+import urllib.request
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Union
+
+from ._errors import AskeeError
+
+#: Shared files by their path in a task: their content, or a file or folder of this machine.
+Files = Mapping[str, Union[bytes, Path]]
+
+#: The folder of a task with the code that is sent. Python imports from the folder of its script.
+CODE_FOLDER = ".askee"
+SCRIPT = f"{CODE_FOLDER}/main.py"
+_GUEST_FILES: Files = {
+    SCRIPT: b"from askee._guest import main\n\nmain()\n",
+    f"{CODE_FOLDER}/askee/__init__.py": b"",
+    **{f"{CODE_FOLDER}/askee/{name}": Path(__file__).with_name(name) for name in ("_guest.py", "_codec.py", "_codec_science.py")},
+}
+
+_lock = threading.RLock()
+_runtimes: dict[str | None, Runtime] = {}
+#: What `askee runtime --store` printed, by its options and the state of the files.
+_stored: dict[str, dict[str, Any]] = {}
+
+
+@dataclass(frozen=True)
+class Runtime:
+    """A Python interpreter for WASI, with its library."""
+
+    #: The options that select it on the command line.
+    options: Sequence[str]
+    #: The command line of a task, before its script.
+    args: Sequence[str]
+    env: Mapping[str, str]
+    #: Its top-level modules; None if its library is built in, so that they are not known.
+    modules: frozenset[str] | None
+    #: Versions, by distribution name.
+    packages: Mapping[str, str]
+
+    def has(self, module: str) -> bool:
+        return self.modules is None or module in self.modules or (module.startswith("_") and module in _standard_modules())
+
+    def store(self, control: Path, memory_mb: int, files: Files, refresh: bool = False) -> dict[str, Any]:
+        """Stores the runtime and the files in the agent, once. Returns the `module` and `shared` of a campaign."""
+        words = ["runtime", "--json", *self.options, "--store", "--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
+        key = repr([words, [(path, _state_of(source)) for path, source in files.items()]])
+        with _lock:
+            if refresh or key not in _stored:
+                with _staged(files) as folder:
+                    _stored[key] = json.loads(_checked(_askee([*words, "--files", "."], folder, relays=True)))
+            return _stored[key]
+
+    def run_locally(self, files: Files, stdin: bytes, options: Sequence[str]) -> tuple[dict[str, bytes], str]:
+        """Runs one task in this machine's sandbox. Returns the files that it made, and the command's messages."""
+        with _staged(files) as folder:
+            (folder.parent / "input").write_bytes(stdin)
+            words = ["run", SCRIPT, "--local", *self.options, *options, "--each", "../input", "--output-dir", "../out", "--files", "."]
+            ended = _askee(words, folder)
+            if not (folder.parent / "out" / "input.out").exists() and not (folder.parent / "out" / "input.failed").exists():
+                _checked(ended)
+            made = folder.parent / "out" / "input.files"
+            return {file.relative_to(made).as_posix(): file.read_bytes() for file in made.rglob("*") if file.is_file()}, ended.stderr
+
+
+def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
+    """Downloads the default runtime on first use."""
+    name = None if path is None else os.path.abspath(os.path.expanduser(path))
+    with _lock:
+        if name not in _runtimes:
+            options = [] if name is None else ["--runtime", name]
+            found = json.loads(_checked(_askee(["runtime", "--json", *options], None, relays=True)))
+            modules = None if found["modules"] is None else frozenset(found["modules"])
+            _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"])
+        return _runtimes[name]
+
+
+def _standard_modules() -> Any:
+    return getattr(sys, "stdlib_module_names", None) or {*sys.builtin_module_names, *sys.modules}
+
+
+def _state_of(source: bytes | Path) -> Any:
+    if isinstance(source, bytes):
+        return hashlib.sha256(source).hexdigest()
+    return [(str(file), file.stat().st_size, file.stat().st_mtime_ns) for file in (source, *source.rglob("*")) if file.is_file()]
+
+
+@contextlib.contextmanager
+def _staged(files: Files) -> Iterator[Path]:
+    """A temporary folder that looks like a task's."""
+    with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
+        folder = Path(scratch, "task")
+        for path, source in {**files, **_GUEST_FILES}.items():
+            target = folder / path
+            # It must never write through the link to a folder of the user's, which has this file anyway.
+            if any(parent.is_symlink() for parent in (target, *target.parents) if parent.is_relative_to(folder)):
+                continue
+            target.parent.mkdir(parents=True, exist_ok=True)
+            if isinstance(source, bytes):
+                target.write_bytes(source)
+                continue
+            try:
+                target.symlink_to(source.absolute(), source.is_dir())
+            except OSError:
+                # Windows allows links only in developer mode.
+                shutil.copytree(source, target, dirs_exist_ok=True) if source.is_dir() else shutil.copyfile(source, target)
+        yield folder
+
+
+def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:
+    """:param relays: shows its messages as they come, also in a notebook"""
+    # The pip of this environment downloads the runtime, with its settings.
+    env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
+    command = [*_command(), *words]
+    flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
+    with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout, subprocess.Popen(
+        command, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.PIPE, creationflags=flags
+    ) as process:
+        messages = []
+        try:
+            for line in process.stderr or ():
+                messages.append(line.decode(errors="replace"))
+                if relays:
+                    sys.stderr.write(messages[-1])
+        except BaseException:
+            process.terminate()
+            raise
+        process.wait()
+        stdout.seek(0)
+        return subprocess.CompletedProcess(command, process.returncode, stdout.read(), "".join(messages))
+
+
+def _checked(ended: subprocess.CompletedProcess[str]) -> str:
+    if ended.returncode == 0:
+        return ended.stdout
+    if "unknown command" in ended.stderr:
+        raise AskeeError("askee/command", f"{ended.args[0]} is too old to run Python functions: update Askee")
+    raise AskeeError("askee/runtime", ended.stderr.strip()[-2000:] or ended.stdout.strip()[-2000:])
+
+
+def _command() -> list[str]:
+    """`ASKEE_COMMAND`, the `askee` on the PATH, or that of the checkout which this package came from."""
+    named = os.environ.get("ASKEE_COMMAND")
+    if found := shutil.which(named or "askee"):
+        return [os.path.abspath(found)]
+    node = shutil.which("node")
+    for package in [] if named else _origins():
+        script = package.parent.parent / "apps" / "cli" / "bin" / "askee.js"
+        if node and script.is_file():
+            return [node, str(script)]
+    text = f"there is no command {named or 'askee'}, which Python functions need. Install Askee, or set ASKEE_COMMAND to its path"
+    raise AskeeError("askee/command", text)
+
+
+def _origins() -> Iterator[Path]:
+    yield Path(__file__).parent.parent.parent
+    with contextlib.suppress(importlib.metadata.PackageNotFoundError, ValueError, KeyError):
+        url = json.loads(importlib.metadata.distribution("askee").read_text("direct_url.json") or "")["url"]
+        yield Path(urllib.request.url2pathname(urllib.parse.urlparse(url).path))

@@ -1,0 +1,236 @@
+"""
+Pickles calls for volunteers. What they cannot import travels as source text, with the values that it uses.
+Pickles go only in this direction: answers are read by `_codec`.
+"""
+
+from __future__ import annotations
+import __future__
+
+import ast
+import collections
+import enum
+import functools
+import hashlib
+import inspect
+import io
+import pathlib
+import pickle
+import sys
+import types
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from . import _codec, _guest
+from ._errors import AskeeError
+from ._modules import Modules
+from ._source import class_source, codes_in, function_source, global_names
+
+#: A function with its positional and keyword arguments.
+Call = tuple[Any, tuple[Any, ...], dict[str, Any]]
+
+#: Arrays and frames from this size on become files, so that each volunteer gets one copy however many tasks use it.
+_LARGE_BYTES = 256 * 1024
+_CACHED_FUNCTION = type(functools.lru_cache(len))
+
+
+@dataclass(frozen=True)
+class Parcel:
+    """The calls of one task."""
+
+    pickled: bytes
+    #: The names of the `Shipment.values` that it uses.
+    values: frozenset[str]
+
+
+class Shipment:
+    """What the tasks of one campaign need."""
+
+    def __init__(self, modules: Modules) -> None:
+        self.modules = modules
+        #: Large values, by file name.
+        self.values: dict[str, bytes] = {}
+        #: The classes whose instances may come back.
+        self.classes: dict[str, type] = {}
+        #: By id: the value, which so keeps its id, and its file name.
+        self._stored: dict[int, tuple[Any, str]] = {}
+
+    def pack(self, calls: Sequence[Call]) -> Parcel:
+        """:raises AskeeError: `askee/missing-module`, `askee/no-source`, `askee/cannot-send`"""
+        file = io.BytesIO()
+        pickler = _Pickler(file, self)
+        try:
+            pickler.dump(list(calls))
+        except (pickle.PicklingError, TypeError, AttributeError, RecursionError) as error:
+            used = f" (the function uses {', '.join(dict.fromkeys(pickler.names))})" if pickler.names else ""
+            raise AskeeError("askee/cannot-send", f"a value cannot be sent to volunteers: {error}{used}") from error
+        return Parcel(file.getvalue(), frozenset(pickler.values))
+
+    def encode(self, value: Any) -> bytes | str:
+        """The value as data, or the name of its file if it is large. :raises NotData:"""
+        if id(value) not in self._stored:
+            encoded = _codec.dumps(value)
+            if len(encoded) < _LARGE_BYTES:
+                return encoded
+            name = f".askee-{hashlib.sha256(encoded).hexdigest()}"
+            self.values[name] = encoded
+            self._stored[id(value)] = value, name
+        return self._stored[id(value)][1]
+
+    def allow(self, kind: type) -> str | None:
+        """The key under which instances come back; None for a class whose instances are more than their fields."""
+        if not (_codec.field_names(kind) or issubclass(kind, enum.Enum)):
+            return None
+        known = next((key for key, one in self.classes.items() if one is kind), f"{len(self.classes)}:{kind.__name__}")
+        self.classes[known] = kind
+        return known
+
+
+class _Pickler(pickle.Pickler):
+    def __init__(self, file: io.BytesIO, shipment: Shipment) -> None:
+        super().__init__(file, protocol=4)
+        self.values: set[str] = set()
+        #: The variables that were sent with functions, for messages.
+        self.names: list[str] = []
+        self._shipment = shipment
+        self._modules = shipment.modules
+        #: Functions that share their globals here share them at the volunteer too.
+        self._scopes: dict[int, dict[str, Any]] = {}
+
+    def reducer_override(self, value: Any) -> Any:
+        if isinstance(value, (types.FunctionType, type, _CACHED_FUNCTION)):
+            return self._definition(value)
+        if isinstance(value, types.ModuleType):
+            self._modules.require(value.__name__, "the function")
+            return _guest.make_module, (value.__name__, [])
+        if isinstance(value, _Import):
+            self._modules.require(value.name, "the function")
+            return _guest.make_module, (value.name, value.submodules)
+        if isinstance(value, types.BuiltinFunctionType) and value.__module__:
+            self._modules.require(value.__module__, "the function")
+        if isinstance(value, pathlib.Path):
+            return _guest.make_path, (value.as_posix(),)
+        return self._data(value) if _is_table(value) else NotImplemented
+
+    def _data(self, value: Any) -> Any:
+        """The pickles of pandas do not load in its other versions."""
+        try:
+            encoded = self._shipment.encode(value)
+        except _codec.NotData:
+            return NotImplemented
+        if isinstance(encoded, bytes):
+            return _codec.loads, (encoded,)
+        self.values.add(encoded)
+        return _guest.load_value, (encoded,)
+
+    def _definition(self, value: Any) -> Any:
+        module = value.__module__ or ""
+        is_class = isinstance(value, type)
+        if is_class and issubclass(value, Warning) and module != "__main__" and not self._modules.is_available(module):
+            # scikit-learn sends all warning filters of this process, whichever package set them.
+            return _guest.make_warning, (value.__name__,)
+        if module == "builtins" or _is_importable(value):
+            self._modules.require(module, value.__qualname__)
+            return NotImplemented
+        if isinstance(value, _CACHED_FUNCTION):
+            return _guest.make_cached, (value.__wrapped__, value.cache_parameters())
+        return self._class(value) if is_class else self._function(value)
+
+    def _function(self, function: Any) -> Any:
+        code = function.__code__
+        source = function_source(code, function.__globals__)
+        self._modules.require_imports(source.node, function.__name__)
+        attributes = {name: getattr(function, name) for name in ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")}
+        used = self._used(list(codes_in(code)), function.__globals__)
+        state = used, _closure_of(function), {**attributes, **vars(function)}
+        owner = ["", *function.__qualname__.split(".")][-2]
+        free = list(code.co_freevars)
+        place = source.text, source.filename, source.line, source.span
+        args = place, owner if owner.isidentifier() else None, free, self._scope(function.__globals__)
+        return _guest.make_function, args, state, None, None, _guest.fill_function
+
+    def _class(self, kind: Any) -> Any:
+        methods = [one for one in vars(kind).values() if isinstance(one, types.FunctionType)]
+        scope = vars(sys.modules[kind.__module__]) if kind.__module__ in sys.modules else {}
+        source = class_source(kind, scope)
+        if source is None and issubclass(kind, tuple) and hasattr(kind, "_fields"):
+            make = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
+            return make, (kind.__name__, kind._fields), ({}, {}, self._shipment.allow(kind)), None, None, _guest.fill_class
+        if source is None:
+            text = f"volunteers need the source text of the class {kind.__qualname__}: define it in a file or a notebook"
+            raise AskeeError("askee/no-source", text)
+        self._modules.require_imports(source.node, kind.__name__)
+        flags = __future__.annotations.compiler_flag if scope.get("annotations") is __future__.annotations else 0
+        codes = list(codes_in(compile(ast.Module([source.node], []), source.filename, "exec", flags, dont_inherit=True)))
+        # Methods run later, and may use the class itself.
+        is_deferred = [bool(code.co_flags & inspect.CO_NEWLOCALS) and not code.co_name.endswith(("comp>", "expr>")) for code in codes]
+        visible = collections.ChainMap(*map(_closure_of, methods), scope)
+        now, later = (self._used([code for code, one in zip(codes, is_deferred) if one is wanted], visible) for wanted in (False, True))
+        now = {name: value for name, value in now.items() if value is not kind}
+        now.update({base.__name__: base for base in kind.__bases__ if base.__name__ in codes[0].co_names})
+        # A class of a function must not change the globals of its module.
+        shared = self._scope(scope) if "<locals>" not in kind.__qualname__ else {"__name__": "__main__"}
+        args = source.text, source.filename, source.line, shared, now, flags
+        return _guest.make_class, args, (shared, later, self._shipment.allow(kind)), None, None, _guest.fill_class
+
+    def _scope(self, scope: dict[str, Any]) -> dict[str, Any]:
+        return self._scopes.setdefault(id(scope), {"__name__": "__main__"})
+
+    def _used(self, codes: Sequence[types.CodeType], scope: Any) -> dict[str, Any]:
+        """The globals that the code reads."""
+        attributes = {name for code in codes for name in code.co_names}
+        names = [name for code in codes for name in _global_names(code) if name in scope and name not in ("__name__", "__annotations__")]
+        self.names.extend(names)
+        return {
+            name: _Import(value.__name__, list(_submodules(value.__name__, attributes))) if isinstance(value, types.ModuleType) else value
+            for name, value in ((name, scope[name]) for name in names)
+        }
+
+
+@dataclass
+class _Import:
+    """A module, with the submodules that a function reaches through it, as after `import xml.dom`."""
+
+    name: str
+    submodules: list[str]
+
+
+_global_names = functools.lru_cache(maxsize=1024)(global_names)
+
+
+def _submodules(name: str, attributes: set[str]) -> Iterable[str]:
+    for attribute in sorted(attributes):
+        if f"{name}.{attribute}" in sys.modules and hasattr(sys.modules.get(name), "__path__"):
+            yield f"{name}.{attribute}"
+            yield from _submodules(f"{name}.{attribute}", attributes)
+
+
+def _closure_of(function: Any) -> dict[str, Any]:
+    cells = zip(function.__code__.co_freevars, function.__closure__ or ())
+    return {name: cell.cell_contents for name, cell in cells if not _is_empty(cell)}
+
+
+def _is_empty(cell: types.CellType) -> bool:
+    try:
+        _ = cell.cell_contents
+    except ValueError:
+        return True
+    return False
+
+
+def _is_importable(value: Any) -> bool:
+    """Whether its module and name lead to it."""
+    module: Any = sys.modules.get(value.__module__)
+    if module is None or value.__module__ in ("__main__", "__mp_main__"):
+        return False
+    for name in value.__qualname__.split("."):
+        module = getattr(module, name, None)
+    return module is value
+
+
+def _is_table(value: Any) -> bool:
+    """Whether it is an array or frame that the codec gives back as it was."""
+    package, name = type(value).__module__.partition(".")[0], type(value).__name__
+    if package == "numpy":
+        return name == "ndarray" and value.dtype.kind in "biufcSUMm" and value.nbytes >= _LARGE_BYTES
+    return package == "pandas"

@@ -1,0 +1,130 @@
+"""Finds the source text of functions and classes. Bytecode would not run on the volunteers' version of Python."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import dis
+import functools
+import linecache
+import os
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
+from types import CodeType
+from typing import Any
+
+from ._errors import AskeeError
+
+
+@dataclass(frozen=True)
+class Source:
+    text: str
+    #: The file's base name: volunteers need not know the researcher's folders.
+    filename: str
+    line: int
+    node: Any
+
+    @property
+    def span(self) -> tuple[int, int] | None:
+        """Where a lambda starts in its first line and ends in its last, in bytes."""
+        return (self.node.col_offset, self.node.end_col_offset or 0) if isinstance(self.node, ast.Lambda) else None
+
+
+def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
+    """:raises AskeeError: `askee/no-source`"""
+    text = _text_of(code.co_filename, scope)
+    found = _definitions(text).get((code.co_name, code.co_firstlineno), [])
+    if len(found) > 1:
+        found = [node for node in found if _is_source_of(node, code)]
+    if not found:
+        raise _no_source(f"the function {code.co_name}", code.co_filename, bool(text))
+    # Of nested lambdas, the innermost one that covers the code comes last.
+    return _source(text, code.co_filename, found[-1])
+
+
+def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
+    """The newest `class` statement of that name in the file of its methods, its module or the cells of a notebook."""
+    methods = [one.__code__ for one in vars(kind).values() if hasattr(one, "__code__")]
+    cells = [name for name in reversed(list(linecache.cache)) if "ipykernel" in name or name.startswith("<")]
+    for filename in (*(code.co_filename for code in methods), scope.get("__file__", "<string>"), *cells):
+        text = _text_of(filename, scope)
+        found = _definitions(text).get((kind.__name__, None), [])
+        lines = [code.co_firstlineno for code in methods if code.co_filename == filename]
+        found = [node for node in found if any(node.lineno <= line <= node.end_lineno for line in lines)] or found
+        if found:
+            return _source(text, filename, found[-1])
+    return None
+
+
+def codes_in(code: CodeType) -> Iterator[CodeType]:
+    """The code and all code that is nested in it."""
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from codes_in(constant)
+
+
+def global_names(code: CodeType) -> list[str]:
+    """The global variables that the code itself reads, in order."""
+    reads = ("LOAD_GLOBAL", "LOAD_NAME", "LOAD_FROM_DICT_OR_GLOBALS")
+    return list(dict.fromkeys(one.argval for one in dis.get_instructions(code) if one.opname in reads))
+
+
+def _text_of(filename: str, scope: dict[str, Any]) -> str:
+    if filename == "<string>" and sys.argv[:1] == ["-c"] and hasattr(sys, "orig_argv"):
+        return sys.orig_argv[-len(sys.argv)]
+    if filename == "<stdin>":
+        # A script that the shell redirected from a file can be read again; a pipe cannot.
+        with contextlib.suppress(OSError, AttributeError, UnicodeError):
+            return os.pread(0, os.fstat(0).st_size, 0).decode()
+    return "".join(linecache.getlines(filename, scope))
+
+
+@functools.lru_cache(maxsize=32)
+def _definitions(text: str) -> dict[tuple[str, int | None], list[Any]]:
+    """Functions by name and first line, outer ones first; classes by name and None."""
+    found: dict[tuple[str, int | None], list[Any]] = {}
+    with contextlib.suppress(SyntaxError):
+        for node in ast.walk(ast.parse(text)):
+            if isinstance(node, ast.ClassDef):
+                found.setdefault((node.name, None), []).append(node)
+            elif isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)):
+                found.setdefault((getattr(node, "name", "<lambda>"), _first_line(node)), []).append(node)
+    return found
+
+
+def _first_line(node: Any) -> int:
+    return int(min(one.lineno for one in (node, *getattr(node, "decorator_list", ()))))
+
+
+def _is_source_of(node: Any, code: CodeType) -> bool:
+    """Tells apart the lambdas of one line."""
+    if hasattr(code, "co_positions"):
+        body = node.body
+        spans = [(one[0], one[2], one[1], one[3]) for one in code.co_positions() if one[3]]
+        start, end = (body.lineno, body.col_offset), (body.end_lineno, body.end_col_offset)
+        if spans:
+            return all(start <= span[:2] and span[2:] <= end for span in spans)
+    outer = compile(f"lambda {', '.join(code.co_freevars)}: ({ast.unparse(node)})", "", "eval")
+    return any(_signature(one) == _signature(code) for one in codes_in(outer))
+
+
+def _signature(code: CodeType) -> Any:
+    constants = [_signature(one) if isinstance(one, CodeType) else repr(one) for one in code.co_consts if "<lambda>" not in str(one)[-12:]]
+    return code.co_code, code.co_names, code.co_varnames, constants
+
+
+def _source(text: str, filename: str, node: Any) -> Source:
+    line = _first_line(node)
+    lines = text.split("\n")[line - 1 : node.end_lineno]
+    return Source("\n".join(lines), os.path.basename(filename), line, node)
+
+
+def _no_source(what: str, filename: str, has_text: bool) -> AskeeError:
+    why = (
+        f"{filename} has changed since it was loaded. Load it again"
+        if has_text
+        else "Python keeps none for code from a pipe, the basic prompt or exec. Define it in a file or a notebook"
+    )
+    return AskeeError("askee/no-source", f"volunteers need the source text of {what}, but {why}")

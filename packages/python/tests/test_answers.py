@@ -1,0 +1,146 @@
+"""Answers are data. The cases with NumPy and pandas run where those are installed, as in `npm run test:python`."""
+
+import collections
+import dataclasses
+import datetime
+import decimal
+import fractions
+import importlib.util
+import json
+import pathlib
+import pickle
+import random
+import sys
+import tempfile
+import unittest
+
+import askee
+from askee import _codec
+from askee._answers import read_answers
+from askee._guest import ANSWER_FILE
+
+HAS_SCIENCE = all(map(importlib.util.find_spec, ("numpy", "pandas", "scipy")))
+PLAIN = [
+    [None, True, -(2**200), 0.1, float("inf"), 1 + 2j, "größe \ud800", b"\0\xff", bytearray(b"a")],
+    {(1, 2): {3}, "k": frozenset("a"), 4: collections.Counter("aab"), 5: collections.deque([range(1, 9, 2)])},
+    (datetime.datetime(2020, 1, 2, 3, tzinfo=datetime.timezone.utc), datetime.date(2020, 1, 2), datetime.timedelta(1, 2)),
+    (decimal.Decimal("0.10"), fractions.Fraction(1, 3), pathlib.Path("a/b")),
+]
+
+
+def message(node, buffers=b""):
+    text = json.dumps(node).encode()
+    return len(text).to_bytes(8, "little") + text + buffers
+
+
+def result_of(outcome, classes=None):
+    """The result that a researcher gets if a volunteer gives this outcome for one call."""
+    (result,) = read_answers({ANSWER_FILE: _codec.dumps([(outcome, "", "")])}, [(0, None)], classes or {})
+    return result
+
+
+class RoundTrip(unittest.TestCase):
+    def test_plain_values_come_back_with_their_types(self):
+        self.assertEqual(repr(result_of(_codec.dumps(PLAIN)).value), repr(PLAIN))
+
+    def test_other_objects_are_refused_by_name(self):
+        with self.assertRaisesRegex(TypeError, "random.Random is not data"):
+            _codec.dumps([random.Random()])
+
+    @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
+    def test_arrays_and_frames_come_back_equal(self):
+        import numpy as np
+        import pandas as pd
+        import scipy.sparse
+
+        def again(value):
+            return _codec.loads(_codec.dumps(value))
+
+        arrays = [np.eye(3, dtype=">f4").T[1:], np.zeros((0, 2)), np.array(["a", "ö"]), np.array([None, [1]], object), np.float32(1.5)]
+        arrays += [np.zeros(2, [("a", "i2"), ("b", "f8", (3,))]), np.ma.array([1, 2], mask=[0, 1]), np.datetime64("2020-01-02")]
+        self.assertEqual(repr(again(arrays)), repr(arrays))
+        self.assertEqual(again(scipy.sparse.eye_array(3)).toarray().tolist(), np.eye(3).tolist())
+        frame = pd.DataFrame(
+            {
+                "text": ["a", None, "a"],
+                "count": pd.array([1, None, 3], "Int64"),
+                "when": pd.date_range("2020-03-28", periods=3, tz="Europe/Berlin"),
+                "month": pd.period_range("2020-01", periods=3, freq="M"),
+                "bin": pd.cut([1, 5, 9], 2),
+                "x": [0.5, np.nan, 2],
+            }
+        )
+        grouped = frame.groupby(["text", "bin"], observed=False).agg({"x": ["sum", "mean"]})
+        for one in (frame, grouped, frame.describe(), frame.set_index("when").resample("D").x.sum().to_frame(), pd.DataFrame()):
+            pd.testing.assert_frame_equal(again(one), one)
+
+
+class HostileAnswer(unittest.TestCase):
+    def assert_refused(self, outcome, classes=None):
+        with self.assertRaisesRegex(askee.TaskFailed, "not valid data"):
+            _ = result_of(outcome, classes).value
+
+    def test_a_pickle_runs_no_code(self):
+        with tempfile.TemporaryDirectory() as folder:
+            marker = pathlib.Path(folder, "marker")
+
+            class Attack:
+                def __reduce__(self):
+                    return open, (str(marker), "w")
+
+            attack = pickle.dumps(Attack())
+            self.assert_refused(attack)
+            self.assertIn("not valid data", read_answers({ANSWER_FILE: attack}, [(0, None)], {})[0].error)
+            self.assertFalse(marker.exists())
+            # The same bytes do run code where they are unpickled.
+            pickle.loads(attack).close()
+            self.assertTrue(marker.exists())
+
+    def test_it_cannot_name_a_module_or_class(self):
+        for node in (["this"], ["instance", "this.s"], ["enum", "this", "s"], ["zone", "../../etc/passwd"], {"a": 1}):
+            with self.subTest(node):
+                self.assertIsNotNone(result_of(message(node)).error)
+        self.assertNotIn("this", sys.modules)
+
+    def test_a_sent_class_is_filled_without_running_its_code(self):
+        @dataclasses.dataclass
+        class Point:
+            x: int
+
+            def __post_init__(self):
+                raise AssertionError("the constructor ran")
+
+        self.assertEqual(result_of(message(["instance", "P", 1]), {"P": Point}).value.x, 1)
+        self.assert_refused(message(["instance", "P", 1, 2]), {"P": Point})
+
+    def test_it_cannot_add_special_attributes(self):
+        value = result_of(message(["bunch", "__array_interface__", 1, "_repr_html_", 2, "x", 3])).value
+        self.assertEqual((value.x, hasattr(value, "__array_interface__"), hasattr(value, "_repr_html_")), (3, False, False))
+
+    def test_its_exception_cannot_end_the_program_or_command_the_terminal(self):
+        for base in ("SystemExit", "StopIteration", "exec"):
+            with self.assertRaises(askee.RemoteError) as caught:
+                _ = result_of({"bases": [base], "summary": "\x1b[2J", "traceback": ""}).value
+            self.assertIs(type(caught.exception), askee.RemoteError)
+            self.assertNotIn("\x1b", str(caught.exception))
+
+    def test_deep_nesting_and_missing_buffers_are_refused(self):
+        self.assert_refused((200_000).to_bytes(8, "little") + b"[" * 200_000)
+        self.assert_refused(message(["list", ["bytes", 2], ["bytes", 2]], b"abc"))
+
+    def test_damaged_bytes_give_a_value_or_an_error(self):
+        whole, generator = _codec.dumps([(_codec.dumps(PLAIN), "", "")]), random.Random(1)
+        refused = 0
+        for _ in range(500):
+            damaged = bytearray(whole)
+            damaged[generator.randrange(len(whole))] = generator.choice(b'[]",0a\0')
+            refused += read_answers({ANSWER_FILE: bytes(damaged)}, [(0, None)], {})[0].error is not None
+        self.assertGreater(refused, 250)
+
+    @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
+    def test_arrays_cannot_hold_pointers_or_exceed_their_data(self):
+        one, pair = ["array", "<i4", ["tuple", 1], ["bytearray", 4]], ["array", "<i4", ["tuple", 2], ["bytearray", 8]]
+        self.assert_refused(message(["array", "|O", ["tuple", 1], ["bytearray", 8]], b"A" * 8))
+        self.assert_refused(message(["array", "<f8", ["tuple", 10**12], ["bytearray", 8]], b"A" * 8))
+        self.assert_refused(message(["series", ["range-index", ["range", 0, 10**12, 1], None], None, one], b"A" * 4))
+        self.assert_refused(message(["sparse", "csr_array", ["tuple", 1, 1], one, one, pair], b"A" * 8 + b"\0\0\0\0\1\0\0\0"))

@@ -1,0 +1,102 @@
+"""Each case runs a researcher's script, whose tasks a second, isolated Python computes in place of the sandbox."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+
+import askee
+
+SETUP = """
+import pathlib, subprocess, sys, askee
+from askee import _runtime
+
+class PlainRuntime(_runtime.Runtime):
+    def run_locally(self, files, stdin, options):
+        with _runtime._staged(files) as folder:
+            subprocess.run([sys.executable, "-BSE", _runtime.SCRIPT], cwd=folder, input=stdin, check=True)
+            return {".askee-answer": (folder / ".askee-answer").read_bytes()}, ""
+
+modules = frozenset("collections copyreg dataclasses enum functools math operator os sys xml builtins".split())
+_runtime._runtimes[None] = PlainRuntime([], [], {}, modules, {})
+"""
+
+
+def run(script, **files):
+    with tempfile.TemporaryDirectory() as folder:
+        for name, text in {"plain": SETUP, "main": "import askee, plain\n" + textwrap.dedent(script), **files}.items():
+            path = pathlib.Path(folder, f"{name}.py")
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+        env = {**os.environ, "PYTHONPATH": os.pathsep.join([str(pathlib.Path(askee.__file__).parent.parent), "site-packages"])}
+        ended = subprocess.run([sys.executable, "-BS", "main.py"], cwd=folder, env=env, capture_output=True, text=True, check=False)
+    assert ended.returncode == 0, ended.stderr
+    return ended.stdout.splitlines()
+
+
+class Shipping(unittest.TestCase):
+    def test_a_function_brings_its_helpers_constants_classes_and_modules(self):
+        script = """
+            import collections, dataclasses, enum, functools, xml.dom.minidom, helper
+            SCALE = 3
+            Pair = collections.namedtuple("Pair", "a b")
+            class Sign(enum.Enum):
+                PLUS = 1
+            @dataclasses.dataclass(frozen=True)
+            class Point:
+                x: int = SCALE
+                def __scaled(self): return self.x * SCALE
+                def moved(self): return Point(self.__scaled())
+            @functools.lru_cache(None)
+            def fib(n): return n if n < 2 else fib(n - 1) + fib(n - 2)
+            def doubled(function):
+                @functools.wraps(function)
+                def wrapper(x): return 2 * function(x)
+                return wrapper
+            @doubled
+            def shifted(x, by=SCALE): return x + by
+            calls = [lambda: Point().moved() , lambda: Pair(Sign.PLUS, fib(50)), lambda: shifted(1), lambda: (lambda: helper.f())()]
+            calls += [lambda: xml.dom.minidom.parseString("<a/>").firstChild.tagName, lambda: 1, lambda: 2]
+            values = askee.map(lambda call: call(), calls, local=True).values()
+            print(values == [call() for call in calls], type(values[1]) is Pair)
+        """
+        self.assertEqual(run(script, helper="import other\nf = other.f", other="def f(): return 7"), ["True True"])
+
+    def test_an_exception_fails_one_item_and_has_its_traceback(self):
+        script = """
+            def invert(x):
+                print("at", x)
+                return 1 / x
+            first, second = askee.map(invert, [0, 4], local=True)
+            print(second.value, second.stdout)
+            try:
+                first.value
+            except ZeroDivisionError as error:
+                print(isinstance(error, askee.TaskFailed), *error.traceback.splitlines()[1:3], sep="\\n")
+        """
+        self.assertEqual(run(script), ["0.25 b'at 4\\n'", "True", '  File "main.py", line 5, in invert', "    return 1 / x"])
+
+    def test_a_missing_import_is_reported_and_an_installed_package_can_be_sent(self):
+        script = """
+            def f(x):
+                import extra
+                return extra.VALUE
+            try:
+                askee.map(f, [1], local=True)
+            except askee.AskeeError as error:
+                print(error.code, "modules=['extra']" in str(error))
+            print(askee.map(f, [1], local=True, modules=["extra"]).values())
+        """
+        self.assertEqual(run(script, **{"site-packages/extra/__init__": "VALUE = 5"}), ["askee/missing-module True", "[5]"])
+
+    def test_an_executor_fails_only_the_call_that_cannot_be_sent(self):
+        script = """
+            import threading
+            with askee.Executor(local=True) as executor:
+                good, bad = executor.submit(pow, 2, exp=3), executor.submit(id, threading.Lock())
+                print(list(executor.map(lambda a, b: a * b, [1, 2], [3, 4])), good.result(), bad.exception().code)
+        """
+        self.assertEqual(run(script), ["[3, 8] 8 askee/cannot-send"])
