@@ -70,7 +70,7 @@ except KeyboardInterrupt:
     waiting.cancel()
 print(*(result.error for result in waiting))
 `)
-    expect(stderr).toContain("0 volunteers have agreed to 'nobody agreed to this' so far; 3 are needed.")
+    expect(stderr).toContain("0 volunteers have agreed to 'nobody agreed to this' so far; 2 are needed.")
     expect(stdout.split('\n')).toEqual([
       '[0, 1, 2, 3, 4, 5] []',
       'no result: cancelled by its requester: cancelled in Python',

@@ -29,6 +29,8 @@ export class MockAgent {
   answer: (stdin: string) => { output: Uint8Array; trap?: string } = (stdin) => ({
     output: programOutput(stdin),
   })
+  /** Lines that follow the results of every campaign. */
+  later: object[] = []
   readonly #stalled = new Set<number>()
   readonly #server = createServer((request, response) => {
     this.#handle(request).then(
@@ -106,6 +108,8 @@ export class MockAgent {
         output: Buffer.from(output).toString('base64'),
       }
     })
-    return [...lines, { type: 'over', state: 'finished' }].map((line) => `${JSON.stringify(line)}\n`).join('')
+    return [...lines, ...this.later, { type: 'over', state: 'finished' }]
+      .map((line) => `${JSON.stringify(line)}\n`)
+      .join('')
   }
 }

@@ -2,11 +2,13 @@ import { execFile, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it, vi } from 'vitest'
+import { programOutput } from './mock-agent.ts'
 import { researcher, unboundedProgram } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
+  printData: vi.fn(),
 }))
 
 const PYTHONPATH = fileURLToPath(new URL('../../../packages/python/src', import.meta.url))
@@ -42,6 +44,16 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
     expect(stderr).toMatch(/Ran [1-9]\d* tests.*OK/s)
+  })
+
+  it('CMP-9 corrects a result that it has already given', async () => {
+    const { at, agent } = await researcher()
+    const output = Buffer.from(programOutput('right')).toString('base64')
+    agent.later = [
+      { type: 'accepted', index: 0, trap: null, digest: '0'.repeat(64), output, corrected: true },
+    ]
+    const code = 'print([result.text for result in list(askee.map("p.wasm", ["1", "2"], data="."))])'
+    expect(await python(at('.'), code)).toEqual(["['right', '2']"])
   })
 
   it('CMP-4 names the limit or the mistake, and the value to try', async () => {

@@ -122,6 +122,24 @@ describe('the files of a task', () => {
   })
 })
 
+it('CMP-9 replaces a corrected result and removes a withdrawn one, also in a later run', async () => {
+  const { run, agent, results } = await inFolder({ a: '1', b: '2' })
+  await run('--each a b --output-dir out')
+  const output = Buffer.from(programOutput('right')).toString('base64')
+  const corrected = {
+    type: 'accepted',
+    index: 0,
+    trap: null,
+    digest: '0'.repeat(64),
+    output,
+    corrected: true,
+  }
+  agent.later = [corrected, { type: 'undecidable', index: 1, reason: 'lie', withdrawn: true }]
+  const { notes } = await run('--each a b --output-dir out')
+  expect(notes).toMatch(/^(?=.*corrected a: )(?=.*withdrew b: )/s)
+  expect([results()['a.out'], agent.requests.map(({ inputs }) => inputs.length)]).toEqual(['right', [2, 1]])
+})
+
 describe('a run with parameters', () => {
   it('CMP-9 gives equal rows other random numbers, and sends only new rows again', async () => {
     const { run, write, inputs, results } = await inFolder({ 't.csv': 'id,k\na,1\na,1\n' })

@@ -9,15 +9,22 @@ export type AcceptedResult = ResultView & { type: 'accepted' }
 /** A result's output, in pieces. A large one is fetched only if it is read. */
 export type Output = AsyncIterable<Uint8Array>
 
+export interface CollectOptions {
+  /** Called for a task whose accepted result has become void, without another to replace it. */
+  readonly withdraw?: (index: number) => void | Promise<void>
+  readonly signal?: AbortSignal | undefined
+}
+
 /**
  * Passes each accepted result of a campaign to `take`, and resolves when the campaign has ended and all were taken.
- * Results of one task are taken in order. Large outputs are taken one at a time, which bounds the memory.
+ * A task comes again if its result is corrected, and never before the earlier one was taken. Large outputs are taken one at
+ * a time, which bounds the memory.
  */
 export async function collectCampaign(
   client: Pick<ControlClient, 'results' | 'output'>,
   campaign: string,
   take: (result: AcceptedResult, output: Output) => Promise<void>,
-  signal?: AbortSignal,
+  { withdraw, signal }: CollectOptions = {},
 ): Promise<void> {
   async function* outputOf({ output, digest }: AcceptedResult): Output {
     yield* output === null ? await client.output(campaign, digest) : [Buffer.from(output, 'base64')]
@@ -25,8 +32,12 @@ export async function collectCampaign(
   const taking = new Map<number, Promise<void>>()
   try {
     for await (const result of client.results(campaign, signal)) {
-      if (result.type !== 'accepted') continue
+      if (result.type === 'over') continue
       await taking.get(result.index)
+      if (result.type === 'undecidable') {
+        if (result.withdrawn) await withdraw?.(result.index)
+        continue
+      }
       const taken = take(result, outputOf(result)).then(() => void taking.delete(result.index))
       taking.set(result.index, taken)
       // A failure stays in the map, where one of the waits below finds it.

@@ -6,7 +6,7 @@ import { count } from '../terminal/count.ts'
 import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
 import { printNote } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
-import { assuranceOf, type CampaignOptions } from './campaign-options.ts'
+import { assuranceOf, type CampaignOptions, verificationOf } from './campaign-options.ts'
 import { ALONG_BYTES, type Input, inputOf, sendInputs } from './inputs.ts'
 import type { InvitedWork } from './invited-work.ts'
 import { type Allowance, FIXED_ALLOWANCE, MIB, requestedOf } from './limits.ts'
@@ -106,7 +106,7 @@ export function requestOf(
   { work, limits, areCeilings, options }: Omit<CampaignPlan, 'task'>,
 ): SubmitRequest {
   const { fuel, memoryBytes, outputBytes, wallTime } = limits
-  const { deadlineMinutes, assurance, provisional } = options
+  const { deadlineMinutes } = options
   // Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
   const requested = requestedOf(options)
   const baseline = {
@@ -123,7 +123,7 @@ export function requestOf(
     engines: options.engines,
     minReputation: options.minReputation,
     ...(options.prove !== undefined && { prove: options.prove }),
-    ...(assurance === 'adaptive' && { assurance, provisional }),
+    ...verificationOf(options),
     ...(options.attested === true && { claims: true }),
     ...(areCeilings && { limits: 'ceilings', baseline }),
     ...(deadlineMinutes === undefined

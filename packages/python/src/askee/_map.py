@@ -18,7 +18,7 @@ from ._progress import Progress
 from ._request import BASELINE, MAX_TASKS, default_allowance
 
 #: How an agent of an earlier version refuses newer fields and large requests.
-_OLDER_AGENT = re.compile("unrecognized key|body is too large", re.IGNORECASE)
+_OLDER_AGENT = re.compile(r'unrecognized key|body is too large|"strict"\|"adaptive"', re.IGNORECASE)
 
 
 @overload
@@ -42,7 +42,9 @@ def map(  # type: ignore[misc]
     kind: str | None = None,
     f: int = 1,
     engines: str = "any",
-    assurance: str = "strict",
+    assurance: str = "audited",
+    referee: bool = True,
+    referee_budget: float | None = None,
     time: Duration | None = None,
     memory_mb: int | None = None,
     output_kb: int | None = None,
@@ -70,8 +72,11 @@ def map(  # type: ignore[misc]
     :param progress: whether to show a progress bar in a terminal or a notebook
     :param invitation: id of the invitation to take purpose, kind and limits from; not needed if there is only one
     :param purpose: without an invitation, exactly as in the consents of the volunteers
-    :param f: wrong answers tolerated for each input; 2f+1 volunteers compute it
-    :param assurance: with `adaptive`, f+1 volunteers compute each input, or one that has proved right so far
+    :param f: wrong answers tolerated for each input; f+1 equal answers decide
+    :param assurance: `audited`: f+1 volunteers compute each task, with random audits. `strict`: 2f+1 do. `adaptive`: f+1, or one
+        that has proved right so far
+    :param referee: whether this machine settles disputes and audits results by computing tasks itself
+    :param referee_budget: the share of the work that it may do for that, in percent. Default: 3
     :param time: CPU time of one run: "2h", "1h30m", seconds or a timedelta. Default: what the invitation asks for
     :param memory_mb: memory of one run. Default: what the invitation asks for
     :param output_kb: output of one run. Default: 16384 for a program; the maximum, 1 GiB, for a function; 1024 with `adaptive`
@@ -88,6 +93,8 @@ def map(  # type: ignore[misc]
         f=f,
         engines=engines,
         assurance=assurance,
+        referee=referee,
+        referee_budget=referee_budget,
         time=time,
         memory_mb=memory_mb,
         output_kb=output_kb,

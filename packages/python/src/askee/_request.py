@@ -29,7 +29,9 @@ class CampaignOptions:
     kind: str | None = None
     f: int = 1
     engines: str = "any"
-    assurance: str = "strict"
+    assurance: str = "audited"
+    referee: bool = True
+    referee_budget: float | None = None
     time: Duration | None = None
     memory_mb: int | None = None
     output_kb: int | None = None
@@ -70,12 +72,16 @@ class CampaignOptions:
             "resources": limits.resources(),
             "f": self.f,
             "engines": self.engines,
-            "assurance": self.assurance,
+            "assurance": "strict" if is_older_agent and self.assurance == "audited" else self.assurance,
             "deadlineMs": (self.deadline_minutes or (8 * 60 if is_older_agent else _STALL_MINUTES)) * 60_000,
             "minReputation": 0,
         }
         if is_older_agent:
             return request
+        if not self.referee:
+            request["referee"] = False
+        if self.referee_budget is not None:
+            request["refereeBudget"] = self.referee_budget
         # Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
         baseline = {
             "memoryBytes": min(limits.memory_mb, self.memory_mb or BASELINE.memory_mb) * MIB,

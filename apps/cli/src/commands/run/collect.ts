@@ -2,10 +2,11 @@ import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
+import { printable, printNote } from '../../terminal/output.ts'
 import { type AcceptedResult, collectCampaign, type Output } from '../collect-campaign.ts'
 import type { RunOptions } from './options.ts'
-import { type Ending, endingOf, failureOf, unlessAccepted, writeEnding } from './outputs.ts'
-import type { RunRecord } from './record.ts'
+import { type Ending, endingOf, failureOf, removeOutput, unlessAccepted, writeEnding } from './outputs.ts'
+import type { Entry, RunRecord } from './record.ts'
 
 /** How runtimes report a failed allocation before they exit. */
 const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
@@ -39,25 +40,44 @@ export class Collector {
    * @param names of the wanted results, by task index
    */
   async follow(client: ControlClient, campaign: string, names: ReadonlyMap<number, string>): Promise<void> {
-    const awaitedEntry = (name: string) => {
+    /** The entry that a result of the campaign would change. */
+    const entryFor = (index: number, correction?: string): readonly [string, Entry] | undefined => {
+      const name = names.get(index) ?? ''
       const entry = this.#record.entries.get(name)
-      return entry?.campaign === campaign && entry.failure === undefined ? entry : undefined
+      if (entry?.campaign !== campaign) return undefined
+      const isDue =
+        entry.failure === undefined || (correction !== undefined && correction !== entry.corrected)
+      return isDue ? [name, entry] : undefined
     }
-    await collectCampaign(client, campaign, async (result, pieces) => {
-      const name = names.get(result.index)
-      if (name === undefined || awaitedEntry(name) === undefined) return
+    const take = async (result: AcceptedResult, pieces: Output): Promise<void> => {
+      const { index, cpuTimeMs } = result
+      const corrected = result.corrected && result.digest
+      if (entryFor(index, corrected) === undefined) return
       const ending = await this.#decode(result, pieces)
       // Another command may have given the name to another task meanwhile.
       this.#record.refresh()
-      const entry = awaitedEntry(name)
-      if (entry === undefined) return
-      const { cpuTimeMs } = result
+      const [name, entry] = entryFor(index, corrected) ?? []
+      if (name === undefined || entry === undefined) return
+      if (entry.failure !== undefined) this.#discard(name, 'corrected')
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
       if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
       const output = typeof ending === 'string' ? undefined : ending.output
       const written = output && { stdout: digestOf(output.stdout), hasFiles: output.files.length > 0 }
-      this.#record.save([[name, { ...entry, failure, cpuTimeMs, written }]])
-    })
+      this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, written }]])
+    }
+    const withdraw = (index: number): void => {
+      const [name, entry] = entryFor(index, '') ?? []
+      if (name === undefined || entry?.failure === undefined) return
+      this.#discard(name, 'withdrew')
+      this.#record.save([[name, { ...entry, failure: undefined, written: undefined }]])
+    }
+    await collectCampaign(client, campaign, take, { withdraw })
+  }
+
+  #discard(name: string, verb: 'corrected' | 'withdrew'): void {
+    if (this.#directory !== undefined) removeOutput(this.#directory, name)
+    this.endings.delete(name)
+    printNote(`${verb} ${printable(name)}: the earlier result came from a volunteer that was caught lying`)
   }
 
   /** @returns the ending, or why the output is malformed */

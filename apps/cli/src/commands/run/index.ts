@@ -1,5 +1,5 @@
 import { INVITATION_LIMITS } from '@askee/consent/terms'
-import { errorText } from '@askee/core'
+import { errorCode, errorText } from '@askee/core'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
 import { asTyped } from '../../terminal/hints.ts'
@@ -156,14 +156,20 @@ async function run(program: string, args: readonly string[], options: RunOptions
   try {
     await runWith(options, await allowanceOf(work), true)
   } catch (error) {
-    if (!/unrecognized key/i.test(errorText(error))) throw error
+    if (shared !== undefined && errorCode(error) === 'control/not-found')
+      throw usageError(
+        asTyped('the agent runs an older version, which cannot share files. Restart it: askee agent'),
+      )
+    if (!/unrecognized key|"strict"\|"adaptive"/i.test(errorText(error))) throw error
     printNote(
       asTyped(
         'warning: the agent runs an older version, so the default limits are lower. Restart it: askee agent',
       ),
     )
     const deadlineMinutes = options.deadlineMinutes ?? LEGACY_DEADLINE_MINUTES
-    await runWith({ ...options, deadlineMinutes }, FIXED_ALLOWANCE, false)
+    const assurance = options.assurance === 'audited' ? 'strict' : options.assurance
+    const { referee: _, refereeBudget: __, ...known } = options
+    await runWith({ ...known, deadlineMinutes, assurance }, FIXED_ALLOWANCE, false)
   }
 }
 

@@ -12,7 +12,8 @@ import { fieldsOf, namesIn, parseTemplate } from './template.ts'
 const LIKE_A_PATH = /^(?![-+]?[\d.,]+(?:e[-+]?\d+)?$).*(?:[/\\]|\.\w{1,8}$)/i
 const DECIMAL_COMMA = /^[-+]?\d*,\d+(?:e[-+]?\d+)?$/i
 /** Numbers with separators of thousands and a fraction, such as 1,250.5 or 1 250,5, and the errors of spreadsheets. */
-const FORMATTED = /^(?:[-+]?\d{1,3}(?:(?:[,'\s]\d{3})+\.|(?:[.'\s]\d{3})+,)\d+|#(?:DIV\/0!|N\/A|NAME\?|NUM!|REF!|VALUE!))$/
+const FORMATTED =
+  /^(?:[-+]?\d{1,3}(?:(?:[,'\s]\d{3})+\.|(?:[.'\s]\d{3})+,)\d+|#(?:DIV\/0!|N\/A|NAME\?|NUM!|REF!|VALUE!))$/
 
 export interface JobOptions extends InputOptions {
   readonly params?: string

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ControlClient } from '@askee/client'
+import { type ControlClient, totalConfidence } from '@askee/client'
 import { EXIT } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
 import { printable, printNote, printNoteText, printText } from '../../terminal/output.ts'
@@ -79,6 +79,8 @@ class MeshRun {
   /** Campaigns that have tasks which this run sends again. */
   readonly #replaced = new Set<string>()
   #unsent: RunTask[] = []
+  /** How far the results of the awaited campaigns were verified, as a sentence. */
+  #confidence: string | undefined
   /** By name: how an earlier result was changed. It may be the user's edit, so it is reported and not replaced. */
   readonly changed = new Map<string, string>()
 
@@ -102,18 +104,26 @@ class MeshRun {
         if (change) this.changed.set(task.name, change)
       }
     }
-    const states = new Map((await this.#client.campaigns()).map(({ id, state }) => [id, state]))
+    const campaigns = new Map((await this.#client.campaigns()).map((campaign) => [campaign.id, campaign]))
+    /** Campaigns that still compute a task of this run. */
+    const needed = new Set<string>()
     for (const task of this.#tasks) {
       const entry = this.entryOf(task)
-      if (entry === undefined || entry.failure !== undefined) continue
-      const state = states.get(entry.campaign)
-      if (state === undefined || (state === 'running' && hasOtherLimits(entry, this.#plan))) continue
+      const state = campaigns.get(entry?.campaign ?? '')?.state
+      if (entry === undefined || state === undefined) continue
+      if (entry.failure === undefined && state === 'running') {
+        if (hasOtherLimits(entry, this.#plan)) continue
+        needed.add(entry.campaign)
+      }
+      // Written results too, because a campaign may correct them until it ends.
       const names = this.#awaited.get(entry.campaign) ?? new Map<number, string>()
       this.#awaited.set(entry.campaign, names.set(entry.index, task.name))
     }
-    for (const [id, names] of this.#awaited) {
-      if (states.get(id) === 'running') continue
-      await this.#collector.follow(this.#client, id, names)
+    for (const { id, state, tasks, accepted, undecided } of campaigns.values()) {
+      const names = this.#awaited.get(id)
+      const isOnlyAuditing = accepted + undecided === tasks
+      if (names === undefined || (state === 'running' && (needed.has(id) || isOnlyAuditing))) continue
+      if (state !== 'running') await this.#collector.follow(this.#client, id, names)
       this.#awaited.delete(id)
     }
     this.#unsent = this.#tasks.filter((task) => {
@@ -188,6 +198,16 @@ class MeshRun {
       await Promise.all([...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names)))
     }
     await throughRestarts(client, () => waitReporting(client, awaited, followAll))
+    // The sentence only informs, so the results do not depend on getting it.
+    const confidences = await Promise.all(
+      awaited.ids.map((id) =>
+        client.overview(id).then(
+          ({ confidence }) => confidence ?? [],
+          () => [],
+        ),
+      ),
+    )
+    this.#confidence = totalConfidence(confidences.flat())?.summary
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
       const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))
@@ -237,6 +257,7 @@ class MeshRun {
       )
     if (changed > 0) counts.push(`${changed} changed (delete NAME.out, and the same command restores it)`)
     if (undecided > 0) counts.push('the same command retries the others')
+    if (this.#confidence !== undefined) printNote(this.#confidence)
     printNote(counts.join('; '))
     if (failed.length + undecided + changed > 0) process.exitCode = EXIT.failure
   }

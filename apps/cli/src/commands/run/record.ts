@@ -32,6 +32,8 @@ const entrySchema = z.object({
   failure: z.string().nullable().optional(),
   /** The CPU time of the result, as a volunteer reported it. */
   cpuTimeMs: z.number().optional(),
+  /** Set if the result replaced a wrong one: the digest of its output. */
+  corrected: z.string().optional(),
   /** What was written: the digest of the standard output, and whether the program created files. */
   written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
 })

@@ -123,9 +123,14 @@ function keyMaker({
   digest: string,
 ) => Pick<RunTask, 'key' | 'isTaskOf'> {
   const { f, engines, assurance, prove } = options
-  const assured = [f, engines, assurance, checker && digestOf(checker), prove].filter(
-    (part) => part !== undefined,
-  )
+  // `strict` was the default before `audited`, and its results must stay.
+  const assured = [
+    f,
+    engines,
+    assurance === 'audited' ? 'strict' : assurance,
+    checker && digestOf(checker),
+    prove,
+  ].filter((part) => part !== undefined)
   const names = ['fuel', 'outputKb', 'memoryMb'] as const
   const legacyLimits = [
     names.map((name) => options[name] ?? FIXED_DEFAULTS[name]),
