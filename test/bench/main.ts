@@ -20,6 +20,7 @@ import { groupingMeasure, relationshipCacheMeasure } from './personality.ts'
 import { simulatorMeasures } from './simulator.ts'
 import { auditLogMeasure, encryptionMeasure } from './storage.ts'
 import { thirdPartyMeasures } from './third-party.ts'
+import { transferMeasures } from './transfers.ts'
 import { behaviorMemoryMeasure, detectionMeasures, trustMemoryMeasure } from './trust.ts'
 import { volunteerMeasures } from './volunteer.ts'
 
@@ -39,6 +40,8 @@ const { values, positionals: selected } = parseArgs({
     programs: { type: 'string' },
     // M-20: native CPU time of the task.
     minutes: { type: 'string', default: '3' },
+    // M-21: size of the data.
+    megabytes: { type: 'string', default: '200' },
   },
   allowPositionals: true,
 })
@@ -70,6 +73,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-17': [(log) => volunteerMeasures(log, tasks)],
   'M-19': [(log) => thirdPartyMeasures(log, { rounds, scale: positiveNumber('scale'), programs })],
   'M-20': [(log) => interruptionMeasures(log, minutes)],
+  'M-21': [(log) => transferMeasures(log, positiveNumber('megabytes'))],
   'CMP-10': [(log) => largeInputMeasures(log, tasks)],
   'STO-1': [encryptionMeasure],
   'MSG-1': [envelopeMeasure],
@@ -77,7 +81,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'AUD-1': [auditLogMeasure],
 }
 
-function positiveNumber(option: 'nodes' | 'tasks' | 'rounds' | 'scale' | 'minutes'): number {
+function positiveNumber(option: 'nodes' | 'tasks' | 'rounds' | 'scale' | 'minutes' | 'megabytes'): number {
   const value = Number(values[option])
   if (!(value > 0)) throw new Error(`expected a positive number for --${option}, received ${values[option]}`)
   return value

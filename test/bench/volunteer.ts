@@ -158,7 +158,7 @@ async function statusTimes({ client }: RunningAgent, signal: AbortSignal): Promi
 }
 
 /** Returns a process's current or peak resident memory, in MiB. */
-function memory({ pid }: { readonly pid: number }, field: 'VmRSS' | 'VmHWM'): number {
+export function memory({ pid }: { readonly pid: number }, field: 'VmRSS' | 'VmHWM'): number {
   const line = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
   return Number(line?.[1]) / 1024
 }

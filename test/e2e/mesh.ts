@@ -156,12 +156,12 @@ export class TestMesh {
 /** The purpose used in all consents and campaigns of these tests. */
 export const PURPOSE = 'end-to-end test'
 
-/** Lets a requester use a worker for an hour. */
+/** Lets a requester use a worker for an hour. @returns the consent's id */
 export async function grant(
   worker: Pick<RunningAgent, 'client'>,
   requester: Pick<RunningAgent, 'node'>,
-  { ramMbMax = 512, purpose = PURPOSE }: { readonly ramMbMax?: number; readonly purpose?: string } = {},
-): Promise<void> {
+  { ramMbMax = 512, storageGbMax = 1, bandwidthMbpsMax = 1000, purpose = PURPOSE } = {},
+): Promise<string> {
   const terms = {
     requester: requester.node,
     purpose,
@@ -169,13 +169,13 @@ export async function grant(
     lifetimeMs: 3_600_000,
     cpuPercentMax: 100,
     ramMbMax,
-    storageGbMax: 1,
-    bandwidthMbpsMax: 1000,
+    storageGbMax,
+    bandwidthMbpsMax,
     maxDurationHours: 1,
     minReputation: 0,
   }
   const text = await worker.client.consentText(terms)
-  await worker.client.grant({ ...terms, textDigest: textDigest(text) })
+  return (await worker.client.grant({ ...terms, textDigest: textDigest(text) })).id
 }
 
 /**

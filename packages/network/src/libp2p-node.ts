@@ -1,6 +1,5 @@
 import { type Clock, concat, type TopicName, type TopicRules } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { noise } from '@chainsafe/libp2p-noise'
 import { autoNAT } from '@libp2p/autonat'
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
@@ -39,6 +38,7 @@ import {
   REPLICATION,
   SELF_QUERY_MS,
 } from './defaults.ts'
+import { fastNoise } from './fast-noise.ts'
 import { gossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
@@ -152,7 +152,7 @@ export async function nodeOptions(
         : []),
       ...(direct === undefined ? [] : [direct]),
     ],
-    connectionEncrypters: [noise()],
+    connectionEncrypters: [fastNoise],
     // yamux needs one ping of its own to size its window. After that, `monitorConnections` sends the pings.
     streamMuxers: [yamux({ keepAliveInterval: MUXER_PING_MS })],
     peerDiscovery: on(init.mdns, true) ? [multicast(components.onMulticast, init.mdnsPort)] : [],

@@ -1,6 +1,7 @@
 import {
   AskeeError,
   type BlockStore,
+  BoundedMap,
   type Digest,
   digestBytes,
   domainHash,
@@ -77,15 +78,13 @@ export function imageReader(
   chunks: readonly Digest[],
   readRange: BlockStore['readRange'],
 ): SharedData {
-  const cache = new Map<number, Uint8Array>()
+  const cache = new BoundedMap<number, Uint8Array>(CACHED_PIECES)
   const pieceAt = async (start: number): Promise<Uint8Array> => {
     const chunk = chunks[Math.floor(start / IMAGE_CHUNK_BYTES)] as Digest
     const length = Math.min(PIECE_BYTES, image.bytes - start)
     const piece = cache.get(start) ?? (await readRange(chunk, start % IMAGE_CHUNK_BYTES, length))
     if (piece?.byteLength !== length) throw notStored(image)
-    cache.delete(start)
     cache.set(start, piece)
-    if (cache.size > CACHED_PIECES) cache.delete(cache.keys().next().value as number)
     return piece
   }
   return {

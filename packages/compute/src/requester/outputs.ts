@@ -30,11 +30,12 @@ export class OutputStore {
    * @throws AskeeError `compute/journal` if the write fails
    */
   async keep(bytes: Uint8Array, digest: Digest): Promise<StoredOutput> {
-    if (this.#files === undefined || bytes.byteLength <= MAX_JOURNALED_OUTPUT_BYTES) {
+    const files = this.#files
+    if (files === undefined || bytes.byteLength <= MAX_JOURNALED_OUTPUT_BYTES) {
       return { attachments: { outputs: [bytes] }, release: () => undefined }
     }
     try {
-      return { attachments: { files: [digest] }, release: await putPinned(this.#files, bytes) }
+      return { attachments: { files: [digest] }, release: await putPinned(files, bytes, () => files.put(bytes, digest)) }
     } catch (cause) {
       throw new AskeeError('compute/journal', 'an output could not be written', {}, { cause })
     }

@@ -204,7 +204,7 @@ async function committed(
   const nonce = nonces(campaign, lease, input)
   const claim = claimDigest({ module, input, output: outputDigest, trap, fuel })
   const stored = output.byteLength > INLINE_OUTPUT_BYTES
-  const release = stored ? await gated.keep(permit, lease, output) : (): void => {}
+  const release = stored ? await gated.keep(permit, lease, output, outputDigest) : (): void => {}
   return {
     output: stored ? null : output,
     outputBytes: output.byteLength,

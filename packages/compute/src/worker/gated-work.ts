@@ -182,6 +182,12 @@ export class GatedWork {
     }
   }
 
+  /** Records blocks that are about to be fetched, in one write instead of one each. @throws as `check` */
+  expect(permit: Permit, digests: readonly Digest[]): void {
+    this.check(permit)
+    this.#components.holdings.noteAll(permit.consent, digests)
+  }
+
   /** Reads a part of a block that `pin` pinned, unless it is damaged. */
   async keptRange(
     permit: Permit,
@@ -198,12 +204,12 @@ export class GatedWork {
    * @param lease the lease whose reserved space a result uses; null for a checkpoint
    * @throws AskeeError `consent/storage`, `blocks/full`
    */
-  async keep(permit: Permit, lease: LeaseId | null, bytes: Uint8Array): Promise<() => void> {
+  async keep(permit: Permit, lease: LeaseId | null, bytes: Uint8Array, digest = digestOf(bytes)): Promise<() => void> {
     const { blocks, storage, consents } = this.#components
     this.check(permit)
     const reservation = await storage.block(
       permit.consent,
-      digestOf(bytes),
+      digest,
       bytes.byteLength,
       lease ?? undefined,
     )
@@ -214,7 +220,7 @@ export class GatedWork {
     }
     try {
       // Stored without announcing it: the digest would leak the result before the reveal.
-      unpin = await putPinned(blocks, bytes)
+      unpin = await putPinned(blocks, bytes, () => blocks.put(bytes, digest))
     } catch (error) {
       release()
       throw error

@@ -1,5 +1,6 @@
 import {
   AskeeError,
+  BoundedMap,
   type CampaignId,
   decode,
   encode,
@@ -152,17 +153,13 @@ function assertHolds(handlers: WorkerHandlers, from: NodeId): void {
 
 /** A cache of verified manifests, keyed by their bytes. All assignments of a campaign carry the same manifest. */
 class ManifestCache {
-  static readonly #capacity = 32
-  readonly #verified = new Map<string, SignedManifest>()
+  readonly #verified = new BoundedMap<string, SignedManifest>(32)
 
   verify(bytes: Uint8Array): SignedManifest {
     const key = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
     const held = this.#verified.get(key)
     if (held !== undefined) return held
     const signed = verifyManifest(bytes)
-    if (this.#verified.size >= ManifestCache.#capacity) {
-      this.#verified.delete(this.#verified.keys().next().value as string)
-    }
     this.#verified.set(key, signed)
     return signed
   }

@@ -1,6 +1,7 @@
 import {
   AskeeError,
   type BlockStore,
+  BoundedMap,
   type CampaignId,
   type Clock,
   type Digest,
@@ -55,7 +56,7 @@ const MESSAGE_BYTES = 1024
 /** Finds other volunteers that have a campaign's shared data, and serves it to them within the consent's bandwidth. */
 export class ImageSwarm {
   readonly #components: ImageSwarmComponents
-  readonly #seeded = new Map<CampaignId, SeededImage>()
+  readonly #seeded = new BoundedMap<CampaignId, SeededImage>(MAX_CAMPAIGNS)
 
   constructor(components: ImageSwarmComponents) {
     this.#components = components
@@ -75,9 +76,7 @@ export class ImageSwarm {
   /** From now on, other volunteers of the campaign may fetch those of these chunks that are stored here. */
   seed(permit: Permit, chunks: readonly Digest[]): void {
     const peers = this.#seeded.get(permit.campaign)?.peers ?? new Map()
-    this.#seeded.delete(permit.campaign)
     this.#seeded.set(permit.campaign, { permit, chunks, digests: new Set(chunks), peers })
-    if (this.#seeded.size > MAX_CAMPAIGNS) this.#seeded.delete(this.#seeded.keys().next().value as CampaignId)
   }
 
   /** The consent under which the peer may fetch this block now, if any. */

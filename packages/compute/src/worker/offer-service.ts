@@ -1,4 +1,5 @@
 import {
+  BoundedMap,
   type CampaignId,
   type Clock,
   errorText,
@@ -71,10 +72,13 @@ export class OfferService {
   readonly #init: OfferServiceInit
   readonly #sender: OfferSender
   /** Each requester's latest announcement that no consent covered, oldest first. */
-  readonly #uncovered = new Map<NodeId, { readonly manifest: Manifest; readonly receivedAt: Timestamp }>()
+  readonly #uncovered = new BoundedMap<
+    NodeId,
+    { readonly manifest: Manifest; readonly receivedAt: Timestamp }
+  >(MAX_UNCOVERED)
 
   /** Extensions of covered campaigns. Their manifests are also announced alone, for older nodes. */
-  readonly #extensions = new Map<CampaignId, SignedManifest>()
+  readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
 
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
   readonly #inFlight = new Set<CampaignId>()
@@ -165,17 +169,11 @@ export class OfferService {
     const { requester, created } = signed.manifest
     // The manifest alone may have arrived first.
     if (this.#uncovered.get(requester)?.manifest.created === created) this.#uncovered.delete(requester)
-    this.#extensions.delete(signed.id)
     this.#extensions.set(signed.id, signed)
-    const [oldest] = this.#extensions.keys()
-    if (oldest !== undefined && this.#extensions.size > MAX_EXTENSIONS) this.#extensions.delete(oldest)
   }
 
   #rememberUncovered(manifest: Manifest): void {
-    this.#uncovered.delete(manifest.requester)
     this.#uncovered.set(manifest.requester, { manifest, receivedAt: this.#components.clock.monotonic() })
-    const [oldest] = this.#uncovered.keys()
-    if (oldest !== undefined && this.#uncovered.size > MAX_UNCOVERED) this.#uncovered.delete(oldest)
   }
 
   async #offer(signed: SignedManifest): Promise<void> {

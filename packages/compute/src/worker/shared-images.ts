@@ -121,6 +121,7 @@ export class SharedImages {
     const list = await gated.fetch(permit, ref.digest, { maxBytes: chunkListBytes(ref), signal })
     await pin(ref.digest, list.byteLength)
     const chunks = decodeChunkList(ref, list)
+    gated.expect(permit, chunks)
     // Cached chunks are pinned first, so that no download evicts one.
     const missing: number[] = []
     for (const [digest, index] of new Map(chunks.map((digest, index) => [digest, index]))) {

@@ -18,9 +18,10 @@ export interface BlockStore {
   readRange(digest: Digest, offset: number, length: number): Promise<Uint8Array | undefined>
   /**
    * Stores a block, evicting older unpinned blocks if necessary.
+   * @param digest the digest of `bytes`, if the caller has computed it; it is not checked
    * @throws AskeeError `blocks/full` if it cannot fit
    */
-  put(bytes: Uint8Array): Promise<Digest>
+  put(bytes: Uint8Array, digest?: Digest): Promise<Digest>
   /**
    * Like `put`, but streams the block, holding only one piece in memory at a time.
    * @throws AskeeError `blocks/full`, or `blocks/other-bytes` if the data does not match the digest and length

@@ -84,7 +84,7 @@ export class Blocks {
     for (const provider of new Set(options.providers)) {
       try {
         const bytes = await this.#fetch(provider, digest, { ...options, maxBytes, admit })
-        return options.keep === false ? bytes : await this.#store(bytes)
+        return options.keep === false ? bytes : await this.#store(bytes, digest)
       } catch (error) {
         options.signal?.throwIfAborted()
         // The caller refused the size, which is the same at every provider.
@@ -98,8 +98,8 @@ export class Blocks {
     )
   }
 
-  async #store(bytes: Uint8Array): Promise<Uint8Array> {
-    await this.#components.blocks.put(bytes).catch((error: unknown) => {
+  async #store(bytes: Uint8Array, digest: Digest): Promise<Uint8Array> {
+    await this.#components.blocks.put(bytes, digest).catch((error: unknown) => {
       this.#components.logger.warn({ error: errorText(error) }, 'a fetched block could not be stored')
     })
     return bytes

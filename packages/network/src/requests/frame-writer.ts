@@ -2,8 +2,11 @@ import { concat, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
 import { FRAME_TIMEOUT_MS, SLOWEST_BYTES_PER_SECOND, WRITE_BACKLOG_BYTES } from '../defaults.ts'
 
-/** Bytes written to the stream per call. Larger bodies are split so that back-pressure takes effect. */
-const PIECE_BYTES = 64 * 1024
+/**
+ * Bytes written to the stream per call. Larger bodies are split so that back-pressure takes effect. With its yamux header and
+ * its authentication tag, a piece fills exactly one Noise message.
+ */
+const PIECE_BYTES = 65_535 - 12 - 16
 /** Timeout for writing one piece. A peer that never reads would otherwise pin our queued data in memory. */
 const STALLED_MS = FRAME_TIMEOUT_MS + (PIECE_BYTES / SLOWEST_BYTES_PER_SECOND) * 1000
 

@@ -136,8 +136,7 @@ class FileBlockStore implements BlockStore {
     }
   }
 
-  async put(bytes: Uint8Array): Promise<Digest> {
-    const digest = digestOf(bytes)
+  async put(bytes: Uint8Array, digest = digestOf(bytes)): Promise<Digest> {
     const name = this.#format.nameOf(digest)
     const queue = name.charAt(0)
     const stored = (this.#lastPuts.get(queue) ?? this.#lastRemoval).then(async () => {
