@@ -84,19 +84,28 @@ class Pair {
       module,
       purpose: PURPOSE,
       kind: 'scientific-compute',
-      resources: { fuel: '100000000000', memoryBytes: 2 * MIB, outputBytes: FILE_MIB * MIB, wallTimeMs: 60_000 },
+      resources: {
+        fuel: '100000000000',
+        memoryBytes: 2 * MIB,
+        outputBytes: FILE_MIB * MIB,
+        wallTimeMs: 60_000,
+      },
       f: 0,
       deadlineMs: 1_800_000,
       minReputation: 0,
     })
     let right = 0
     for await (const result of client.results(id)) {
-      if (result.type === 'accepted' && result.trap === null && (await isRight(result.index, result.output))) right++
+      if (result.type === 'accepted' && result.trap === null && (await isRight(result.index, result.output)))
+        right++
     }
     const megabytesPerSecond = bytes / 1000 / (performance.now() - started)
-    if (right !== request.inputs.length) throw new Error(`${what}: ${right} of ${request.inputs.length} results are right`)
+    if (right !== request.inputs.length)
+      throw new Error(`${what}: ${right} of ${request.inputs.length} results are right`)
     const received = (await receivedBy(worker)) - receivedBefore
-    const [ofRequester, ofWorker] = cpuTimes().map((time, i) => ((time - (cpuBefore[i] as number)) / (bytes / MIB)).toFixed(1))
+    const [ofRequester, ofWorker] = cpuTimes().map((time, i) =>
+      ((time - (cpuBefore[i] as number)) / (bytes / MIB)).toFixed(1),
+    )
     const peaks = [requester, worker].map((agent) => memory(agent, 'VmHWM').toFixed(0)).join(' and ')
     this.#log(
       `  ${what}: ${megabytesPerSecond.toFixed(0)} MB/s; the volunteer received ${(received / 1e6).toFixed(1)} MB; CPU ms per MiB: requester ${ofRequester}, volunteer ${ofWorker}; peak memory so far ${peaks} MB`,
@@ -137,10 +146,16 @@ export async function transferMeasures(log: Log, megabytes: number): Promise<Mea
     await grant(worker, requester, { bandwidthMbpsMax: 200 })
     const control = await pair.inputs('two copies at 200 Mbit/s', 2, content)
     const references = [
-      { what: 'a bare libp2p stream', value: Number((await run(process.execPath, [BARE_STREAM, String(size)])).stdout) },
+      {
+        what: 'a bare libp2p stream',
+        value: Number((await run(process.execPath, [BARE_STREAM, String(size)])).stdout),
+      },
       { what: 'rsync --fsync on one disk', value: await rsyncRate(reference, size) },
     ]
-    const held = await memoryToReadAll(mesh.directory, Array(Math.ceil((1.2e6 * MAX_MEMORY) / size)).fill('reference'))
+    const held = await memoryToReadAll(
+      mesh.directory,
+      Array(Math.ceil((1.2e6 * MAX_MEMORY) / size)).fill('reference'),
+    )
     const ratio = (what: string, value: number): Measure => ({
       ...{ id: 'M-21', what, value, unit: '', least: 1.1, aim: 1.02, better: 'lower', references: [] },
       control: { what: 'a copy in each of two inputs', value: control.received / content.byteLength },
@@ -156,7 +171,10 @@ export async function transferMeasures(log: Log, megabytes: number): Promise<Mea
       control: { what: 'a Node process that holds 600 MB of it', value: held },
     })
     return [
-      ratio(`bytes received ÷ ${megabytes} MB shared, two campaigns`, (shared.received + again.received) / size),
+      ratio(
+        `bytes received ÷ ${megabytes} MB shared, two campaigns`,
+        (shared.received + again.received) / size,
+      ),
       ratio(`bytes received ÷ ${10 * megabytes} MB shared`, tenfold.received / (10 * size)),
       rate(`shared data, ${megabytes} MB`, shared),
       rate(`shared data, ${10 * megabytes} MB`, tenfold),

@@ -117,13 +117,15 @@ export function isUnattended({ unattended }: Pick<RunOptions, 'unattended'>, var
 /**
  * Large inputs and results are buffers outside the heap. The cheap minor GC frees them only if it runs often; otherwise a
  * full GC has to. Keeping the young generation at 1 MiB halves the CPU time of a 1 MiB result and reduces memory use.
+ * Such buffers also count toward the next full GC, which with V8's own growth factor runs after every 7 MiB transferred.
  */
-function keepYoungHeapSmall(): void {
+function tuneGarbageCollection(): void {
   setFlagsFromString('--semi-space-growth-factor=1')
+  setFlagsFromString('--heap-growing-percent=200')
 }
 
 async function runAgent(options: RunOptions): Promise<void> {
-  keepYoungHeapSmall()
+  tuneGarbageCollection()
   makeStdoutOptional()
   // Files of the agent are private to its user.
   process.umask(0o077)

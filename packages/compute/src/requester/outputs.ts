@@ -35,7 +35,10 @@ export class OutputStore {
       return { attachments: { outputs: [bytes] }, release: () => undefined }
     }
     try {
-      return { attachments: { files: [digest] }, release: await putPinned(files, bytes, () => files.put(bytes, digest)) }
+      return {
+        attachments: { files: [digest] },
+        release: await putPinned(files, bytes, () => files.put(bytes, digest)),
+      }
     } catch (cause) {
       throw new AskeeError('compute/journal', 'an output could not be written', {}, { cause })
     }

@@ -204,15 +204,15 @@ export class GatedWork {
    * @param lease the lease whose reserved space a result uses; null for a checkpoint
    * @throws AskeeError `consent/storage`, `blocks/full`
    */
-  async keep(permit: Permit, lease: LeaseId | null, bytes: Uint8Array, digest = digestOf(bytes)): Promise<() => void> {
+  async keep(
+    permit: Permit,
+    lease: LeaseId | null,
+    bytes: Uint8Array,
+    digest = digestOf(bytes),
+  ): Promise<() => void> {
     const { blocks, storage, consents } = this.#components
     this.check(permit)
-    const reservation = await storage.block(
-      permit.consent,
-      digest,
-      bytes.byteLength,
-      lease ?? undefined,
-    )
+    const reservation = await storage.block(permit.consent, digest, bytes.byteLength, lease ?? undefined)
     let unpin = (): void => {}
     const release = (): void => {
       unpin()
