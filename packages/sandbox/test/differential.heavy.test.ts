@@ -1,12 +1,13 @@
 import { digestOf } from '@askee/core'
-import { instrument, resultDigest } from '@askee/wasm'
+import { instrument, lowerModule, resultDigest } from '@askee/wasm'
 import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { compile, throwingTask } from '../../wasm/test/support/exceptions.ts'
 import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
 import { components } from './quiet-logger.ts'
-import { answersOf, disagreements, generatedModule } from './support/generated.ts'
+import { answersOf, disagreements, generatedModule, generatedRequest } from './support/generated.ts'
 import { InstructionStats } from './support/instruction-stats.ts'
-import { expectGeneratedSameWhenInterrupted } from './support/relay.ts'
+import { expectGeneratedSameWhenInterrupted, expectSameWhenInterrupted } from './support/relay.ts'
 import { listing, Tally } from './support/tally.ts'
 import { answersOfV8, V8_COMPILERS } from './support/v8-compilers.ts'
 
@@ -27,7 +28,7 @@ const START_TIMEOUT = 300_000
 const WALL_TIME = 600_000
 const TIMEOUT = 7_200_000
 
-const tell = (text: string): void => void process.stderr.write(`${text}\n`)
+const report = (text: string): void => void process.stderr.write(`${text}\n`)
 const seedsFrom = (first: number, count: number) => Array.from({ length: count }, (_, index) => first + index)
 
 describe.skipIf('missing' in binaries)('differential testing of engines', () => {
@@ -71,10 +72,10 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
         tally.add(wasmtime.values())
         await census.count(seeds.filter((seed) => seed % SAMPLED === 0).map(generatedModule))
         done += count
-        tell(`differential: ${done} of ${COUNT}, ${differences.length} differences, ${seconds()} s`)
+        report(`differential: ${done} of ${COUNT}, ${differences.length} differences, ${seconds()} s`)
       }
       const rows = [...census.rows(), ...tally.rows()]
-      tell(`${done} generated modules on three compilers, ${seconds()} s\n${listing(rows)}`)
+      report(`${done} generated modules on three compilers, ${seconds()} s\n${listing(rows)}`)
       expect(differences).toEqual([])
       // Skip the coverage checks in short debugging runs.
       if (COUNT < 1_000) return
@@ -93,6 +94,20 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
       await expectGeneratedSameWhenInterrupted(engines, seedsFrom(FIRST, Math.ceil(COUNT / INTERRUPTED)))
     },
     TIMEOUT,
+  )
+
+  it.each(['legacy', 'exnref'] as const)(
+    'WSM-8 tasks with %s exceptions resume on the other engine with the same result and fuel',
+    async (encoding) => {
+      const engines = { native: executors.get('wasmtime')!, portable: executors.get('turbofan')! }
+      const { limits, input } = generatedRequest(1)
+      let resumed = 0
+      for (const seed of seedsFrom(0, 6)) {
+        const module = lowerModule(compile(throwingTask(seed, encoding)))
+        resumed += await expectSameWhenInterrupted(engines, module, { limits, input }, { seed, stops: 2 })
+      }
+      expect(resumed).toBeGreaterThan(0)
+    },
   )
 
   it('WSM-1 control: without instrumentation the V8 compilers disagree on the same modules', async () => {

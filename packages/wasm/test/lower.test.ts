@@ -1,21 +1,9 @@
 import { cases } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import loadWabt from 'wabt'
 import { isRefusal } from '../src/errors.ts'
 import { check, instrument, lowerModule } from '../src/index.ts'
 import { ENGINE, mutate, Prng, runInV8 } from '../src/testing/index.ts'
-import { throwingTask } from './support/exceptions.ts'
-
-const wabt = await loadWabt()
-
-function compile(text: string): Uint8Array {
-  const module = wabt.parseWat('task.wat', text, { exceptions: true, extended_const: true })
-  try {
-    return module.toBinary({}).buffer.slice()
-  } finally {
-    module.destroy()
-  }
-}
+import { compile, throwingTask } from './support/exceptions.ts'
 
 /** Runs the module with V8's own exception handling. */
 function reference(module: Uint8Array): { output: Uint8Array; trap: string | null } {

@@ -34,7 +34,12 @@ export async function expectSameWhenInterrupted(
   const fuel = Number(whole.result.fuel)
   const random = new Prng(seed)
   const sliceFuel = 1 + Math.floor(fuel / (100 + random.below(900)))
-  const { bytes: module, withoutCheckpoints } = instrument(source, { checkpoints: true, sliceFuel })
+  const compactFrom = seed % 2 === 0 ? Infinity : 0
+  const { bytes: module, withoutCheckpoints } = instrument(source, {
+    checkpoints: true,
+    sliceFuel,
+    compactFrom,
+  })
   expect(withoutCheckpoints).toBeUndefined()
 
   const points = Array.from({ length: stops }, () => Math.floor((fuel * random.below(1000)) / 1000))

@@ -1,8 +1,20 @@
+import loadWabt from 'wabt'
 import { Prng } from '../../src/testing/index.ts'
 
 export type Encoding = 'legacy' | 'exnref'
 
 const FUNCTIONS = 5
+
+const wabt = await loadWabt()
+
+export function compile(text: string): Uint8Array {
+  const module = wabt.parseWat('task.wat', text, { exceptions: true, extended_const: true })
+  try {
+    return module.toBinary({}).buffer.slice()
+  } finally {
+    module.destroy()
+  }
+}
 
 /**
  * Text of a random task that throws and catches in nested blocks, loops and calls. Every statement writes a number to the output, so
