@@ -1,6 +1,7 @@
 import { loadModule, WORKLOADS } from '@askee/workloads'
+import type { PassCase } from '../../packages/wasm/bench/own-cases.ts'
 import { ownCases } from '../../packages/wasm/bench/own-cases.ts'
-import { measurePass, type PassCase } from '../../packages/wasm/bench/pass.ts'
+import { measurePass } from '../../packages/wasm/bench/pass.ts'
 import type { Log, Measure } from './measure.ts'
 
 /** M-4: run-time overhead of the determinism pass. */

@@ -1,5 +1,10 @@
 import wabt from 'wabt'
-import type { PassCase } from './pass.ts'
+
+export interface PassCase {
+  readonly name: string
+  readonly module: Uint8Array
+  readonly input: Uint8Array
+}
 
 const SOURCES: Readonly<Record<string, string>> = {
   'integer loop': `(func (export "run") (local $i i32) (local $x i32)

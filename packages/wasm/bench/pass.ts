@@ -10,13 +10,7 @@ import {
   type EngineMemory,
   generateModule,
 } from '../src/testing/index.ts'
-import { ownCases } from './own-cases.ts'
-
-export interface PassCase {
-  readonly name: string
-  readonly module: Uint8Array
-  readonly input: Uint8Array
-}
+import { ownCases, type PassCase } from './own-cases.ts'
 
 export interface PassRow {
   readonly name: string

@@ -1,21 +1,5 @@
 import type { CampaignId, NodeId } from '@askee/core'
-import type { WorkerLease, WorkerState } from './state.ts'
-
-/** The worker capacity used by one requester, or by all together. */
-export interface CapacityUsage {
-  /** Number of uncommitted leases. */
-  live: number
-  /** Number of uncommitted leases that are fetching, waiting for a slot or running. */
-  busy: number
-  /** Total number of leases. */
-  held: number
-  /** Bytes of inputs and results. A pending result counts at its maximum size. */
-  bytes: number
-}
-
-export function emptyUsage(): CapacityUsage {
-  return { live: 0, busy: 0, held: 0, bytes: 0 }
-}
+import { type CapacityUsage, emptyUsage, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Fixed overhead in bytes of a lease and its result. */
 export const LEASE_BYTES = 1024

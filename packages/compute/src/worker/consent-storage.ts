@@ -1,23 +1,9 @@
-import type { ConsentErrorCode, ConsentGate, ConsentInventory, ConsentLimits } from '@askee/consent'
-import { AskeeError, type BlockStore, type Digest, type LeaseId } from '@askee/core'
-import type { Executor } from '@askee/sandbox'
+import type { ConsentErrorCode, ConsentLimits } from '@askee/consent'
+import { AskeeError, type Digest, type LeaseId } from '@askee/core'
 import type { StorageUse } from '../api.ts'
 import { INLINE_OUTPUT_BYTES } from '../protocol/names.ts'
 import { chunkListBytes, IMAGE_CHUNK_BYTES } from '../protocol/shared-image.ts'
-import { StorageQuota } from './storage-quota.ts'
-
-export interface ConsentStorageComponents {
-  readonly consents: Pick<ConsentGate, 'limitsOf'>
-  readonly holdings: ConsentInventory
-  readonly blocks: BlockStore
-  readonly executor: Pick<Executor, 'forget' | 'keptBytes' | 'mostKeptBytes'>
-}
-
-/** Disk space that is reserved for one write. */
-export interface Reservation {
-  /** Ends the write: the file's real size is counted, and it becomes evictable. Idempotent. Rejects on an I/O error. */
-  release(): Promise<void>
-}
+import { type ConsentStorageComponents, type Reservation, StorageQuota } from './storage-quota.ts'
 
 /**
  * Enforces each consent's disk limit (CON-2). It counts modules, shared data, inputs, results, compiled code and space reserved for

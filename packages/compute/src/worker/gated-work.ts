@@ -25,7 +25,8 @@ import { putPinned } from '../pinned-block.ts'
 import { enginesOf, type Manifest } from '../protocol/manifest.ts'
 import { requiredLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { ConsentStorage, Reservation } from './consent-storage.ts'
+import type { ConsentStorage } from './consent-storage.ts'
+import type { Reservation } from './storage-quota.ts'
 import { taskCpuPercent } from './task-cpu-percent.ts'
 
 const MIB = 1024 * 1024

@@ -1,5 +1,20 @@
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { type CapacityUsage, emptyUsage } from './capacity.ts'
+
+/** The worker capacity used by one requester, or by all together. */
+export interface CapacityUsage {
+  /** Number of uncommitted leases. */
+  live: number
+  /** Number of uncommitted leases that are fetching, waiting for a slot or running. */
+  busy: number
+  /** Total number of leases. */
+  held: number
+  /** Bytes of inputs and results. A pending result counts at its maximum size. */
+  bytes: number
+}
+
+export function emptyUsage(): CapacityUsage {
+  return { live: 0, busy: 0, held: 0, bytes: 0 }
+}
 
 /** The worker's state. It is not persisted: after a restart, only leases with a checkpoint continue. */
 export interface WorkerState {

@@ -1,6 +1,19 @@
-import type { ConsentErrorCode, ConsentLimits } from '@askee/consent'
-import { AskeeError, type Digest } from '@askee/core'
-import type { ConsentStorageComponents, Reservation } from './consent-storage.ts'
+import type { ConsentErrorCode, ConsentGate, ConsentInventory, ConsentLimits } from '@askee/consent'
+import { AskeeError, type BlockStore, type Digest } from '@askee/core'
+import type { Executor } from '@askee/sandbox'
+
+export interface ConsentStorageComponents {
+  readonly consents: Pick<ConsentGate, 'limitsOf'>
+  readonly holdings: ConsentInventory
+  readonly blocks: BlockStore
+  readonly executor: Pick<Executor, 'forget' | 'keptBytes' | 'mostKeptBytes'>
+}
+
+/** Disk space that is reserved for one write. */
+export interface Reservation {
+  /** Ends the write: the file's real size is counted, and it becomes evictable. Idempotent. Rejects on an I/O error. */
+  release(): Promise<void>
+}
 
 /** A file to store under a consent: a block, or a module's compiled code. */
 interface FileRequest {

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest'
 import type { Executor } from '../executor.ts'
 import { countdown } from './acceptance-stepwise.ts'
-import type { MakeExecutor } from './executor-acceptance.ts'
 import { formatOutcome, outcomeOf, requestOf } from './run.ts'
 import { countedTask, runTask } from './wat.ts'
+
+export type MakeExecutor = () => Executor
 
 const FOREVER = '(loop $again (br $again))'
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))

@@ -1,14 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Executor } from '../executor.ts'
-import { describeControl } from './acceptance-control.ts'
+import { describeControl, type MakeExecutor } from './acceptance-control.ts'
 import { describeLimits } from './acceptance-limits.ts'
 import { describeSharedData } from './acceptance-shared.ts'
 import { describeStepwise } from './acceptance-stepwise.ts'
 import { formatOutcome, outcomeOf, requestOf } from './run.ts'
 import { TRAP_CASES } from './trap-cases.ts'
 import { countedTask } from './wat.ts'
-
-export type MakeExecutor = () => Executor
 
 /**
  * Registers the acceptance suite that every Executor must pass. `makeExecutor` returns an unstarted executor, which the

@@ -1,8 +1,21 @@
 import { NUMERIC, SATURATING } from '../opcodes/numeric.ts'
 import type { Signature } from '../opcodes/signature.ts'
 import { LANES, SIMD, VECTOR_ALIGNMENT } from '../opcodes/simd.ts'
-import { type Code, f32Bits, f64Bits, get, globalGet, i32, i64, type as t, tee, u32 } from './builder.ts'
-import type { FunctionScope } from './generate-scope.ts'
+import {
+  type Code,
+  call,
+  f32Bits,
+  f64Bits,
+  get,
+  globalGet,
+  i32,
+  i64,
+  set,
+  type as t,
+  tee,
+  u32,
+} from './builder.ts'
+import type { FunctionScope, GeneratedFunction } from './generate-scope.ts'
 
 interface PlainOperation {
   readonly bytes: readonly number[]
@@ -43,7 +56,7 @@ export function expression(scope: FunctionScope, valueType: number, depth: numbe
   if (choice < 20) return select(scope, valueType, depth)
   if (choice < 26) return typedIf(scope, valueType, depth)
   if (choice < 29) return typedBlock(scope, valueType, depth)
-  if (choice < 33) return scope.callFor(valueType, depth) ?? leaf(scope, valueType)
+  if (choice < 33) return callFor(scope, valueType, depth) ?? leaf(scope, valueType)
   if (choice < 37 && valueType !== t.v128) return extractLane(scope, valueType, depth)
   if (choice < 40 && valueType === t.v128) return vectorSpecial(scope, depth)
   return operation(scope, valueType, depth)
@@ -170,4 +183,26 @@ function operation(scope: FunctionScope, valueType: number, depth: number): Code
   }
   const code = [...operands, bytes]
   return signature.canonical >= 3 ? scope.observableVector(signature.canonical, code) : code
+}
+
+/** A call, direct or through the table, of a function that has `type` among its results; the rest is stored. */
+function callFor(scope: FunctionScope, type: number, depth: number): Code | null {
+  const found = scope.module.functions.filter(({ results }) => results.includes(type))
+  if (found.length === 0) return null
+  const target = scope.random.pick(found)
+  const kept = target.results.indexOf(type)
+  const home = scope.newLocal(type)
+  const stores = target.results
+    .map((result, index) => set(index === kept ? home : scope.local(result)))
+    .reverse()
+  return [invoke(scope, target, depth), ...stores, get(home)]
+}
+
+export function invoke(scope: FunctionScope, target: GeneratedFunction, depth: number): Code {
+  const args = target.params.map((param) => expression(scope, param, Math.min(depth - 1, 2)))
+  if (!scope.random.chance(30)) return [...args, call(target.index)]
+  const typeIndex = scope.module.typeOf(target.params, target.results)
+  const position = scope.module.functions.indexOf(target)
+  const index = scope.random.chance(95) ? position : scope.random.below(scope.module.tableSize + 1)
+  return [...args, 0x41, index, 0x11, typeIndex, 0x00]
 }

@@ -1,6 +1,5 @@
 import { NAN_F32X4 } from '../opcodes/types.ts'
-import { type Code, call, get, set, type as t, tee } from './builder.ts'
-import { expression } from './generate-expressions.ts'
+import { type Code, get, type as t, tee } from './builder.ts'
 import type { Prng } from './prng.ts'
 
 export interface GeneratedFunction {
@@ -91,27 +90,5 @@ export class FunctionScope {
     const local = this.#scratch(t.v128)
     const equal = [0xfd, shape === NAN_F32X4 ? 0x41 : 0x47]
     return [code, tee(local), get(local), get(local), equal, 0xfd, 0x4e]
-  }
-
-  /** A call, direct or through the table, of a function that has `type` among its results; the rest is stored. */
-  callFor(type: number, depth: number): Code | null {
-    const found = this.module.functions.filter(({ results }) => results.includes(type))
-    if (found.length === 0) return null
-    const target = this.random.pick(found)
-    const kept = target.results.indexOf(type)
-    const home = this.newLocal(type)
-    const stores = target.results
-      .map((result, index) => set(index === kept ? home : this.local(result)))
-      .reverse()
-    return [this.invoke(target, depth), ...stores, get(home)]
-  }
-
-  invoke(target: GeneratedFunction, depth: number): Code {
-    const args = target.params.map((param) => expression(this, param, Math.min(depth - 1, 2)))
-    if (!this.random.chance(30)) return [...args, call(target.index)]
-    const typeIndex = this.module.typeOf(target.params, target.results)
-    const position = this.module.functions.indexOf(target)
-    const index = this.random.chance(95) ? position : this.random.below(this.module.tableSize + 1)
-    return [...args, 0x41, index, 0x11, typeIndex, 0x00]
   }
 }

@@ -1,5 +1,5 @@
 import { type Code, call, globalGet, globalSet, i32, ModuleBuilder, type as t } from './builder.ts'
-import { constant, expression } from './generate-expressions.ts'
+import { constant, expression, invoke } from './generate-expressions.ts'
 import { FunctionScope, type GeneratedFunction, type ModuleScope } from './generate-scope.ts'
 import { statements } from './generate-statements.ts'
 import { Prng } from './prng.ts'
@@ -114,7 +114,7 @@ function defineEntry(builder: ModuleBuilder, scope: ModuleScope, entry: 'run' | 
       inner.observable(type, [0x20, local]),
       storeOf(type),
     ])
-    return [inner.invoke(target, 2), taken, stored]
+    return [invoke(inner, target, 2), taken, stored]
   })
   const write = scope.imports.get('output_write')
   if (write !== undefined) body.push(i32(0), i32(1024), call(write))
