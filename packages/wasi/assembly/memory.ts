@@ -8,6 +8,8 @@ const PAGE: u32 = 65_536
 const FREE_LIST_BYTES: u32 = 32 * 4
 /** A move leaves a gap of the adapter's size divided by this, which keeps the total cost of moves linear. */
 const GAP_DIVISOR: u32 = 8
+/** V8 collects garbage at every memory.grow, so the memory grows by at least its size divided by this. */
+const GROWTH_DIVISOR: u32 = 16
 
 export let base: u32 = 0
 let pages: u32 = 0
@@ -39,7 +41,8 @@ function allocate(bytes: u32): u32 {
   const end = <u64>used + ((<u64>bytes + 7) & ~7)
   const capacity = <u64>pages * PAGE
   if (end >= capacity) {
-    const more = <u32>((end - capacity) / PAGE + 1)
+    const step = min(pages / GROWTH_DIVISOR, (max_pages - <u32>memory.size()) / 2)
+    const more = max(<u32>((end - capacity) / PAGE + 1), step)
     if (!grow(more)) return 0
     pages += more
   }
@@ -112,7 +115,7 @@ export function memory_grow(more: u32): i32 {
   const missing = more - gapPages
   const available = max_pages - <u32>memory.size()
   if (missing > available) return -1
-  gapPages = min(pages / GAP_DIVISOR, available - missing)
+  gapPages = min(max(pages / GAP_DIVISOR, <u32>memory.size() / GROWTH_DIVISOR), (available - missing) / 2)
   grow(missing + gapPages)
   const bytes = pages * PAGE
   const distance = (missing + gapPages) * PAGE
