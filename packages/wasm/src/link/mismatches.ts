@@ -1,0 +1,76 @@
+import { ByteReader } from '../binary/reader.ts'
+import { sectionsOf, withSections } from '../binary/sections.ts'
+import { ByteWriter } from '../binary/writer.ts'
+import { OP } from '../instrument/sequences.ts'
+import { fromWord } from '../instrument/words.ts'
+import { lowerSections } from '../lower/sections.ts'
+import { type FunctionType, SECTION } from '../module/model.ts'
+import { I32, I64 } from '../opcodes/types.ts'
+
+/** wasm-ld directs a call with the wrong signature to a function that traps, and names that one with this prefix. */
+const STUB_PREFIX = 'signature_mismatch:'
+const FUNCTION_NAMES = 1
+const MAX_NAME_BYTES = 1 << 20
+
+/**
+ * Repairs calls of C functions that were declared with another signature than they have, as far as such calls work on x86:
+ * extra arguments and results are dropped, missing ones are zero, and integers are converted. The functions must be exported.
+ *
+ * @returns the module, and the names of the functions whose calls still trap
+ * @throws AskeeError `wasm/*`
+ */
+export function repairSignatures(bytes: Uint8Array): { module: Uint8Array; unrepaired: string[] } {
+  const { module } = lowerSections(bytes)
+  const typeOf = (index: number) => module.types[module.functions[index] as number] as FunctionType
+  const exported = new Map(module.exports.map(({ name, index }) => [name, index]))
+  const bodies = new Map<number, Uint8Array>()
+  const unrepaired = new Set<string>()
+  for (const [stub, stubName] of functionNames(bytes)) {
+    if (!stubName.startsWith(STUB_PREFIX)) continue
+    const name = stubName.slice(STUB_PREFIX.length)
+    const target = exported.get(name)
+    const body = target === undefined ? undefined : forward(typeOf(stub), typeOf(target), target)
+    if (body === undefined) unrepaired.add(name)
+    else bodies.set(stub, body)
+  }
+  const code = new ByteWriter(bytes.byteLength).u32(module.bodies.length)
+  module.bodies.forEach(({ start, end }, at) => {
+    const body = bodies.get(module.importedFunctions + at) ?? module.bytes.subarray(start, end)
+    code.u32(body.byteLength).bytes(body)
+  })
+  return { module: withSections(bytes, new Map([[SECTION.code, code.view()]])), unrepaired: [...unrepaired] }
+}
+
+/** A body of type `declared` that calls `target`; undefined if an integer would have to become a float or the reverse. */
+function forward(declared: FunctionType, real: FunctionType, target: number): Uint8Array | undefined {
+  const out = new ByteWriter().u8(0)
+  /** Turns the value on the stack, if there is one, into the wanted one. */
+  const convert = (from: number | undefined, to: number | undefined): boolean => {
+    if (from === to) return true
+    if (to === undefined) out.u8(OP.drop)
+    else if (from === undefined) fromWord(out.u8(OP.i64Const).u8(0), to, 0)
+    else if (from === I32 && to === I64) out.u8(OP.i64ExtendS)
+    else if (from === I64 && to === I32) out.u8(OP.i32WrapI64)
+    else return false
+    return true
+  }
+  for (const [local, type] of real.params.entries()) {
+    if (local < declared.params.length) out.u8(OP.localGet).u32(local)
+    if (!convert(declared.params[local], type)) return undefined
+  }
+  out.u8(OP.call).u32(target)
+  return convert(real.results[0], declared.results[0]) ? out.u8(OP.end).view() : undefined
+}
+
+/** Reads the name section. */
+function* functionNames(bytes: Uint8Array): Generator<[index: number, name: string]> {
+  for (const { id, start, end } of sectionsOf(bytes)) {
+    const reader = new ByteReader(bytes, start, end)
+    if (id !== SECTION.custom || reader.name(MAX_NAME_BYTES) !== 'name') continue
+    while (!reader.atEnd) {
+      const [kind, length] = [reader.u8(), reader.u32()]
+      if (kind !== FUNCTION_NAMES) reader.skip(length)
+      else for (let left = reader.u32(); left > 0; left--) yield [reader.u32(), reader.name(MAX_NAME_BYTES)]
+    }
+  }
+}

@@ -1,0 +1,235 @@
+import { ByteReader } from '../binary/reader.ts'
+import { ByteWriter } from '../binary/writer.ts'
+import { refuse } from '../errors.ts'
+import { internType } from '../instrument/plan.ts'
+import { EMPTY, OP } from '../instrument/sequences.ts'
+import { wordCount } from '../instrument/words.ts'
+import { walkBody } from '../link/instructions.ts'
+import { lowerCode } from '../lower/module.ts'
+import { lowerSections } from '../lower/sections.ts'
+import { decodeModule } from '../module/decode.ts'
+import { extendModule } from '../module/extend.ts'
+import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
+import { I32, I64 } from '../opcodes/types.ts'
+import { Body } from '../validate/body.ts'
+import { emitCopy } from './emit.ts'
+import { analyzeLiveness } from './liveness.ts'
+import { lowerFunction } from './lower.ts'
+import { DISPATCH_BITS, dispatchBody, type Runtime } from './runtime.ts'
+
+/** Names of a module's exported functions. They are no longer exported afterwards. */
+export interface FiberPlan {
+  /** `()`, gets a new body: saves the frames of its callers, innermost first, and returns through them to a boundary. */
+  readonly suspend: string
+  /** `() -> i32`, gets a new body: whether a fiber has suspended since the last call. */
+  readonly hasSuspended: string
+  /** `()`, gets a new body: continues one saved frame until it returns or suspends. */
+  readonly resumeFrame: string
+  /** `(i64)` receives the words of saved frames, and `() -> i64` returns them in the same order. */
+  readonly saveWord: string
+  readonly loadWord: string
+  /** Functions whose frames are never saved: the scheduler, and those during which no fiber suspends. Some may be missing. */
+  readonly boundaries: readonly string[]
+}
+
+/**
+ * Lets a program switch between call stacks, for cooperative threads. Frames are saved and resumed as for checkpoints,
+ * but by the program itself, so the result is a plain module. Exceptions are lowered first.
+ *
+ * @throws AskeeError `wasm/*`
+ */
+export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
+  const original = lowerSections(bytes)
+  const module = decodeModule(lowerCode(original, []))
+  // Lowering keeps function indices, but exports a wrapper for each function that may throw.
+  const exported = new Map(
+    original.module.exports
+      .filter(({ kind }) => kind === EXTERNAL_FUNCTION)
+      .map(({ name, index }) => [name, index]),
+  )
+  const indexOf = (name: string): number =>
+    exported.get(name) ?? refuse('wasm/missing-export', 0, `no export ${name}`)
+  const boundaries = [plan.saveWord, plan.loadWord, ...plan.boundaries]
+  const suspend = indexOf(plan.suspend)
+  const suspending = findSuspending(module, suspend, new Set(boundaries.map((name) => exported.get(name))))
+
+  const resultWords = module.types.reduce(
+    (largest, { results }) =>
+      Math.max(
+        largest,
+        results.reduce((sum, type) => sum + wordCount(type), 0),
+      ),
+    0,
+  )
+  const firstGlobal = module.globals.length
+  const [pushFrame, dispatch, firstCopy] = [0, 1, 2].map((at) => module.functions.length + at) as [
+    number,
+    number,
+    number,
+  ]
+  // The other fields concern fuel and checkpoints, which this code does not have yet.
+  const runtime = {
+    unwinding: firstGlobal,
+    site: firstGlobal + 1,
+    firstResult: firstGlobal + 2,
+    firstSlot: firstGlobal + 2 + resultWords,
+    pushFrame,
+  } as Runtime
+
+  const { bodies, copies, slots } = convertFunctions(module, suspending, suspend, runtime)
+  bodies.set(suspend, new ByteWriter().u8(0).bytes(setUnwinding(runtime, 1)).u8(OP.end).view())
+  const hasSuspended = new ByteWriter().u8(0).u8(OP.globalGet).u32(runtime.unwinding)
+  bodies.set(indexOf(plan.hasSuspended), hasSuspended.bytes(setUnwinding(runtime, 0)).u8(OP.end).view())
+  bodies.set(indexOf(plan.resumeFrame), resumeFrameBody(runtime, slots, indexOf(plan.loadWord), dispatch))
+  const code = new ByteWriter(module.bytes.byteLength * 2)
+  module.bodies.forEach(({ start, end }, at) => {
+    const body = bodies.get(module.importedFunctions + at) ?? module.bytes.subarray(start, end)
+    code.u32(body.byteLength).bytes(body)
+  })
+
+  const types = [...module.types]
+  const group = 1 << DISPATCH_BITS
+  const leaves = Array.from({ length: Math.ceil(copies.length / group) }, (_, leaf) =>
+    dispatchBody('leaf', firstCopy + leaf * group, Math.min(group, copies.length - leaf * group)),
+  )
+  const typed = (params: number[], ...list: Uint8Array[]) => {
+    const type = internType(types, params, [])
+    return list.map((body) => ({ type, body }))
+  }
+  const functions = [
+    ...typed([I32, I32], pushFrameBody(runtime, slots, indexOf(plan.saveWord))),
+    ...typed([I32], dispatchBody('root', firstCopy + copies.length, leaves.length)),
+    ...typed([], ...copies),
+    ...typed([I32], ...leaves),
+  ]
+  const internal = [plan.suspend, plan.hasSuspended, plan.resumeFrame, ...boundaries]
+  return extendModule(module, {
+    types: types.slice(module.types.length),
+    globals: [I32, I32, ...new Array<number>(resultWords + slots).fill(I64)],
+    exports: module.exports.filter(({ name }) => !internal.includes(name)),
+    functions,
+    code: code.view(),
+  })
+}
+
+/** The functions that may call `suspend`. An indirect call may reach every function of the table with its type. */
+function findSuspending(
+  module: Module,
+  suspend: number,
+  boundaries: ReadonlySet<number | undefined>,
+): Set<number> {
+  // The call graph has a node for each function, and one for each signature.
+  const signatureOf = (type: number | undefined): string => {
+    const { params, results } = module.types[type as number] as FunctionType
+    return `${params}>${results}`
+  }
+  const callers = new Map<number | string, Set<number | string>>()
+  const addCall = (caller: number | string, callee: number | string): void => {
+    callers.set(callee, (callers.get(callee) ?? new Set()).add(caller))
+  }
+  for (const { items } of module.elements)
+    for (const item of items) if (item >= 0) addCall(signatureOf(module.functions[item]), item)
+  module.bodies.forEach(({ start, end }, at) => {
+    const caller = module.importedFunctions + at
+    if (boundaries.has(caller)) return
+    const reader = new ByteReader(module.bytes, start, end)
+    walkBody(reader, (opcode) => {
+      if (opcode !== OP.call && opcode !== OP.callIndirect) return false
+      addCall(caller, opcode === OP.call ? reader.u32() : signatureOf(reader.u32()))
+      if (opcode === OP.callIndirect) reader.u32()
+      return true
+    })
+  })
+  const found = new Set<number | string>([suspend])
+  for (const callee of found) for (const caller of callers.get(callee) ?? []) found.add(caller)
+  return new Set([...found].filter((node) => typeof node === 'number'))
+}
+
+/** Returns the new bodies by function index, their resume copies, and the words of the largest frame. */
+function convertFunctions(
+  module: Module,
+  suspending: ReadonlySet<number>,
+  suspend: number,
+  runtime: Runtime,
+) {
+  const body = new Body({
+    ...module,
+    hasTable: module.table !== null,
+    hasMemory: module.memory !== null,
+    elementSegments: module.elements.length,
+    dataSegments: module.dataCount,
+    wrappers: new Map(),
+    growWrapper: null,
+    tables: 'mutable',
+    savesOperands: false,
+  })
+  const context = { mayUnwind: (index: number) => suspending.has(index), yieldMarker: -1 }
+  const bodies = new Map<number, Uint8Array>()
+  const copies: Uint8Array[] = []
+  let slots = 0
+  module.bodies.forEach((range, at) => {
+    const index = module.importedFunctions + at
+    if (index === suspend || !suspending.has(index)) return
+    const lowered = lowerFunction(
+      body,
+      module.types[module.functions[index] as number] as FunctionType,
+      range,
+      context,
+    )
+    analyzeLiveness(lowered, () => {})
+    const [normal, resume] = [new ByteWriter(), new ByteWriter()]
+    const emitContext = { runtime, ordinal: copies.length, fuelLocal: -1 }
+    slots = Math.max(
+      slots,
+      emitCopy(normal, lowered, 'normal', emitContext),
+      emitCopy(resume, lowered, 'resume', emitContext),
+    )
+    bodies.set(index, normal.view())
+    copies.push(resume.view())
+  })
+  return { bodies, copies, slots }
+}
+
+function setUnwinding({ unwinding }: Runtime, value: 0 | 1): Uint8Array {
+  return new ByteWriter().u8(OP.i32Const).u8(value).u8(OP.globalSet).u32(unwinding).view()
+}
+
+/** `(header i32, ordinal i32)`: saves these two, then the frame globals. */
+function pushFrameBody(runtime: Runtime, slots: number, saveWord: number): Uint8Array {
+  // The flag is off meanwhile, in case `saveWord` calls a converted function.
+  const out = new ByteWriter().u8(0).bytes(setUnwinding(runtime, 0))
+  for (const local of [0, 1]) out.u8(OP.localGet).u8(local).u8(OP.i64ExtendU).u8(OP.call).u32(saveWord)
+  eachWord(out, slots, (slot) =>
+    out
+      .u8(OP.globalGet)
+      .u32(runtime.firstSlot + slot)
+      .u8(OP.call)
+      .u32(saveWord),
+  )
+  return out.bytes(setUnwinding(runtime, 1)).u8(OP.end).view()
+}
+
+function resumeFrameBody(runtime: Runtime, slots: number, loadWord: number, dispatch: number): Uint8Array {
+  const out = new ByteWriter().u8(1).u8(2).u8(I32)
+  for (const local of [0, 1]) out.u8(OP.call).u32(loadWord).u8(OP.i32WrapI64).u8(OP.localSet).u8(local)
+  eachWord(out, slots, (slot) =>
+    out
+      .u8(OP.call)
+      .u32(loadWord)
+      .u8(OP.globalSet)
+      .u32(runtime.firstSlot + slot),
+  )
+  out.u8(OP.localGet).u8(0).u8(OP.i32Const).s32(0xffff).u8(OP.i32And).u8(OP.globalSet).u32(runtime.site)
+  return out.u8(OP.localGet).u8(1).u8(OP.call).u32(dispatch).u8(OP.end).view()
+}
+
+/** Repeats `copy` for each word of the frame whose header is in local 0. Its upper 16 bits count the words. */
+function eachWord(out: ByteWriter, slots: number, copy: (slot: number) => void): void {
+  out.u8(OP.block).u8(EMPTY)
+  for (let slot = 0; slot < slots; slot++) {
+    out.u8(OP.localGet).u8(0).u8(OP.i32Const).u8(16).u8(OP.i32ShrU)
+    out.u8(OP.i32Const).s32(slot).u8(OP.i32Eq).u8(OP.brIf).u8(0)
+    copy(slot)
+  }
+  out.u8(OP.end)
+}
