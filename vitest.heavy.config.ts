@@ -10,6 +10,7 @@ const ALONE = [
 
 /** The longest proofs, which CI leaves to `npm run test:long`. Shorter tests in CI cover the same requirements. */
 const LONG = [
+  'apps/cli/test/compiler.heavy.test.ts',
   'packages/store/test/hostile-disk.heavy.test.ts',
   'test/e2e/{interpreters,proofs,sleep,snakemake}.heavy.test.ts',
   'test/internet/own-traffic.heavy.test.ts',

@@ -1,25 +1,17 @@
-/** Builds a third-party program twice from the same sources: natively with gcc, and for WASI with clang. */
+/** Builds a third-party program twice from the same unmodified sources: with gcc, and with `askee cc`. */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { mkdir, rename } from 'node:fs/promises'
-import { join } from 'node:path'
-import type { Job, Program } from './catalog.ts'
-import { BUILD_FOLDER, runTool, sourcePackage } from './debian.ts'
+import { existsSync, globSync, readFileSync } from 'node:fs'
+import { cp, mkdir, rename, rm, writeFile } from 'node:fs/promises'
+import { delimiter, join } from 'node:path'
+import { shellQuote } from '@askee/core'
+import type { Job, Program, Tools } from './catalog.ts'
+import { BUILD_FOLDER, binaryPackage, runTool, sourcePackage } from './debian.ts'
 
-const SHIMS = join(import.meta.dirname, 'shims')
-const NATIVE_OPTIONS = ['-O2', `-I${join(SHIMS, 'common')}`]
-const WASI_OPTIONS = [
-  ...['--target=wasm32-wasi', '-O2', '-msimd128', '-mbulk-memory', '-msign-ext', '-mnontrapping-fptoint'],
-  // With -mbulk-memory, clang 14 cannot compile uses of errno under its default model.
-  '-ftls-model=local-exec',
-  ...[`-I${join(SHIMS, 'common')}`, `-I${join(SHIMS, 'wasi')}`],
-  ...['getpid', 'signal', 'process-clocks'].flatMap((feature) => [
-    `-D_WASI_EMULATED_${feature.toUpperCase().replace('-', '_')}`,
-    `-lwasi-emulated-${feature}`,
-  ]),
-  '-Wl,--stack-first,-z,stack-size=8388608,--strip-debug',
-]
+const CLI = join(import.meta.dirname, '../../apps/cli')
+const BIN = join(BUILD_FOLDER, 'bin')
+const NATIVE: Tools = { cc: 'gcc -O2', cxx: 'g++ -O2', isNative: true }
+const ASKEE: Tools = { cc: 'askee cc', cxx: 'askee c++', isNative: false }
 
 export interface BuiltProgram {
   readonly name: string
@@ -33,35 +25,43 @@ export interface BuiltProgram {
 
 /** Returns the build tools that are not installed. */
 export function missingTools(): string[] {
-  const tools = ['apt-get', 'dpkg-source', 'gcc', 'clang', 'make', 'tclsh']
+  const tools = ['apt-get', 'dpkg-source', 'gcc', 'make', 'tclsh']
   return tools.filter((tool) => spawnSync('sh', ['-c', `command -v ${tool}`]).status !== 0)
 }
 
-/** Downloads and compiles the program, unless an earlier build used the same options and shims. */
+/** Downloads and compiles the program, unless an earlier build used the same command and compiler. */
 export async function buildProgram(program: Program, log: (text: string) => void): Promise<BuiltProgram> {
-  const source = await sourcePackage(program.sourcePackage)
-  const { args, nativeArgs = [], wasiArgs = [] } = await program.configure(source)
-  const compile = async (compiler: string, options: readonly string[], suffix: string): Promise<string> => {
-    const command = [...args, ...options, '-w', '-lm']
-    const path = join(BUILD_FOLDER, 'bin', `${program.name}-${cacheKey(command)}${suffix}`)
+  const source = await sourcePackage(program.source)
+  const build = async (tools: Tools): Promise<string> => {
+    const command = await program.buildCommand(tools)
+    const path = join(BIN, `${program.name}-${cacheKey(command, tools)}${tools.isNative ? '' : '.wasm'}`)
     if (existsSync(path)) return path
-    log(`  compiling ${program.name} with ${compiler} …`)
-    await mkdir(join(BUILD_FOLDER, 'bin'), { recursive: true })
-    await runTool(compiler, [...command, '-o', `${path}.partial`], source)
-    await rename(`${path}.partial`, path)
+    log(`  ${program.name}: ${command.replaceAll(BUILD_FOLDER, 'build')}`)
+    const work = join(BUILD_FOLDER, 'work', program.name)
+    await rm(work, { recursive: true, force: true })
+    await cp(source, work, { recursive: true, preserveTimestamps: true, verbatimSymlinks: true })
+    await mkdir(BIN, { recursive: true })
+    const askee = [process.execPath, join(CLI, 'bin/askee.js')].map(shellQuote).join(' ')
+    await writeFile(join(BIN, 'askee'), `#!/bin/sh\nexec ${askee} "$@"\n`, { mode: 0o755 })
+    await runTool('sh', ['-c', command], work, {
+      ...process.env,
+      PATH: `${BIN}${delimiter}${process.env.PATH}`,
+    })
+    await rename(join(work, program.executable), path)
+    await rm(work, { recursive: true })
     return path
   }
-  const [native, wasm] = await Promise.all([
-    compile('gcc', [...NATIVE_OPTIONS, ...nativeArgs], ''),
-    compile('clang', [...WASI_OPTIONS, ...wasiArgs], '.wasm'),
-  ])
-  return { name: program.name, native, wasm, job: (scale) => program.job(scale, source) }
+  const native =
+    program.debianBinary === undefined
+      ? await build(NATIVE)
+      : join(await binaryPackage(program.source.name), program.debianBinary)
+  return { name: program.name, native, wasm: await build(ASKEE), job: (scale) => program.job(scale, source) }
 }
 
-/** A digest of the command and of the shims on its include path. */
-function cacheKey(command: readonly string[]): string {
-  const hash = createHash('sha256').update(command.join('\0'))
-  for (const folder of command.flatMap((arg) => (arg.startsWith(`-I${SHIMS}`) ? [arg.slice(2)] : [])))
-    for (const name of readdirSync(folder).sort()) hash.update(readFileSync(join(folder, name)))
+/** A digest of the command, and of the sources of `askee cc` if it uses that. */
+function cacheKey(command: string, { isNative }: Tools): string {
+  const hash = createHash('sha256').update(command.replaceAll(BUILD_FOLDER, ''))
+  const sources = isNative ? [] : globSync('{runtime,src/toolchain}/**/*.*', { cwd: CLI })
+  for (const path of sources.sort()) hash.update(readFileSync(join(CLI, path)))
   return hash.digest('hex').slice(0, 12)
 }

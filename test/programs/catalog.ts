@@ -1,38 +1,46 @@
-/** The third-party programs of the benchmarks: how each is compiled, and the job that it runs. */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+/** Third-party programs: how each is built, and the job that it runs. */
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { binaryPackage, runTool } from './debian.ts'
-import { genomeFrom, longReads, proteinAlignment } from './sequences.ts'
+import { binaryPackage, type SourcePackage } from './debian.ts'
+import { genomeFrom, longReads, proteinAlignment, seededRandom } from './sequences.ts'
 
 /** One run of a program. Its result is its standard output. */
 export interface Job {
   readonly args: readonly string[]
   /** Contents of the files in the working directory, by name. */
   readonly files: Readonly<Record<string, string>>
+  /** Arguments of an earlier run, whose output files this one reads. */
+  readonly setup?: readonly string[]
+  /** Default 0. */
+  readonly exitCode?: number
+  /** Matches the lines that have times or the program's path. They are not compared. */
+  readonly varyingLines?: RegExp
 }
 
-interface CompilerArguments {
-  /** Source files and options for both compilers. */
-  readonly args: readonly string[]
-  readonly nativeArgs?: readonly string[]
-  readonly wasiArgs?: readonly string[]
+/** The compilers of one build. */
+export interface Tools {
+  readonly cc: string
+  readonly cxx: string
+  readonly isNative: boolean
 }
 
 export interface Program {
   readonly name: string
-  readonly sourcePackage: string
-  /** Generates or downloads what the compilers need beyond the package in the folder `source`. */
-  configure(source: string): Promise<CompilerArguments>
+  readonly source: SourcePackage
+  /** The shell command that builds it in a copy of its sources. */
+  buildCommand(tools: Tools): string | Promise<string>
+  /** What the command produces. */
+  readonly executable: string
+  /** Path in Debian's binary package. If given, this is the native program, which saves a long build. */
+  readonly debianBinary?: string
   job(scale: number, source: string): Job
 }
 
-const MISSING_POSIX = ['-include', 'missing-posix.h']
-
 export const FASTTREE: Program = {
   name: 'fasttree',
-  sourcePackage: 'fasttree',
-  // Double precision, as Debian builds it. FastTree then uses no vector intrinsics.
-  configure: async () => ({ args: ['fasttree.c', '-DUSE_DOUBLE'] }),
+  source: { name: 'fasttree' },
+  buildCommand: ({ cc }) => `make CC="${cc}" fasttree`,
+  executable: 'fasttree',
   job: (scale) => ({
     args: ['-quiet', '-nopr', 'family.fasta'],
     files: { 'family.fasta': proteinAlignment(Math.round(120 * scale), 300) },
@@ -41,16 +49,10 @@ export const FASTTREE: Program = {
 
 const PRODIGAL: Program = {
   name: 'prodigal',
-  sourcePackage: 'prodigal',
-  configure: async (source) => {
-    // training.c is 25 MB of tables that the job does not use, and gcc needs minutes to optimize it.
-    if (!existsSync(join(source, 'training.o'))) await runTool('gcc', ['-O0', '-c', 'training.c'], source)
-    return {
-      args: cFiles(source, '.', ['training.c']),
-      nativeArgs: ['training.o'],
-      wasiArgs: ['training.c', '-include', 'overlapping-sprintf.h'],
-    }
-  },
+  source: { name: 'prodigal' },
+  // training.c is 25 MB of tables that the job does not use, and gcc needs minutes to optimize it.
+  buildCommand: ({ cc, isNative }) => `${isNative ? 'make training.o && ' : ''}make CC="${cc}"`,
+  executable: 'prodigal',
   job: (scale, source) => {
     const template = readFileSync(join(source, 'debian/tests/test-data/genome.fna'), 'utf8')
     return {
@@ -62,21 +64,15 @@ const PRODIGAL: Program = {
 
 const MINIMAP2: Program = {
   name: 'minimap2',
-  sourcePackage: 'minimap2',
-  // Both builds use the SSE2 kernels. SIMDe maps them to SSE2 itself, or to WebAssembly's vector instructions.
-  configure: async (source) => ({
-    args: [
-      ...cFiles(source, '.', ['example.c', 'ksw2_dispatch.c']),
-      ...['-DHAVE_KALLOC', '-DUSE_SIMDE', '-DSIMDE_ENABLE_NATIVE_ALIASES', '-DKSW_SSE2_ONLY'],
-      `-I${join(await binaryPackage('libsimde-dev'), 'usr/include')}`,
-    ],
-    nativeArgs: ['-pthread'],
-    wasiArgs: MISSING_POSIX,
-  }),
+  source: { name: 'minimap2' },
+  // Debian builds it with this makefile. The other one detects the CPU in x86 assembly.
+  buildCommand: async ({ cc }) =>
+    `make -f Makefile.simde CC="${cc}" INCLUDES=-I${join(await binaryPackage('libsimde-dev'), 'usr/include')}`,
+  executable: 'minimap2',
   job: (scale) => {
     const { reference, reads } = longReads(2_000_000, Math.round(1_300 * scale))
     return {
-      args: ['-c', '-x', 'map-ont', '-t', '1', '-v', '1', 'reference.fasta', 'reads.fasta'],
+      args: ['-c', '-x', 'map-ont', '-v', '1', 'reference.fasta', 'reads.fasta'],
       files: { 'reference.fasta': reference, 'reads.fasta': reads },
     }
   },
@@ -84,32 +80,24 @@ const MINIMAP2: Program = {
 
 const LUA: Program = {
   name: 'lua',
-  sourcePackage: 'lua5.4',
-  configure: async (source) => {
-    // Debian's build generates this header, which only affects the search path of C modules.
-    writeFileSync(join(source, 'src/lua5.4-deb-multiarch.h'), '#define DEB_HOST_MULTIARCH "none"\n')
-    return { args: cFiles(source, 'src', ['luac.c']), wasiArgs: MISSING_POSIX }
-  },
+  // Debian's patches make it a shared library.
+  source: { name: 'lua5.4', isUpstream: true },
+  buildCommand: ({ cc }) => `make linux CC="${cc}"`,
+  executable: 'src/lua',
   job: (scale) => ({
-    args: ['epidemic.lua', String(Math.ceil(16 * scale))],
+    args: ['-e', "print(pcall(error, 'caught'))", 'epidemic.lua', String(Math.ceil(16 * scale))],
     files: { 'epidemic.lua': script('epidemic.lua') },
   }),
 }
 
+const SQLITE_OPTIONS = ['THREADSAFE=0', 'TEMP_STORE=3', 'OMIT_LOAD_EXTENSION', 'OMIT_WAL', 'OMIT_POPEN']
+
 const SQLITE: Program = {
   name: 'sqlite',
-  sourcePackage: 'sqlite3',
-  configure: async (source) => {
-    if (!existsSync(join(source, 'shell.c'))) {
-      await runTool('./configure', [], source)
-      await runTool('make', ['sqlite3.c', 'shell.c'], source)
-    }
-    const options = ['THREADSAFE=0', 'TEMP_STORE=3', 'OMIT_LOAD_EXTENSION', 'OMIT_WAL', 'OMIT_POPEN']
-    return {
-      args: ['sqlite3.c', 'shell.c', ...options.map((option) => `-DSQLITE_${option}`)],
-      wasiArgs: MISSING_POSIX,
-    }
-  },
+  source: { name: 'sqlite3' },
+  buildCommand: ({ cc }) =>
+    `(test -f shell.c || (./configure && make sqlite3.c shell.c)) && ${cc} -o sqlite3 sqlite3.c shell.c -lm ${SQLITE_OPTIONS.map((option) => `-DSQLITE_${option}`).join(' ')}`,
+  executable: 'sqlite3',
   job: (scale) => ({
     args: [
       ...['-bail', '-init', 'empty.sql', ':memory:'],
@@ -120,15 +108,78 @@ const SQLITE: Program = {
   }),
 }
 
-const PROGRAMS: readonly Program[] = [FASTTREE, PRODIGAL, MINIMAP2, LUA, SQLITE]
+const SEQTK: Program = {
+  name: 'seqtk',
+  source: { name: 'seqtk', release: 'trixie' },
+  buildCommand: ({ cc }) => `make CC="${cc}"`,
+  executable: 'seqtk',
+  job: (scale) => ({
+    args: ['sample', '-s', '7', 'reads.fasta', '0.1'],
+    files: { 'reads.fasta': longReads(200_000, Math.round(1_000 * scale)).reads },
+  }),
+}
 
-/** Returns the named programs, or all of them for an empty list. */
+const BWA: Program = {
+  name: 'bwa',
+  source: { name: 'bwa', release: 'trixie', isUpstream: true },
+  buildCommand: ({ cc }) => `make CC="${cc}"`,
+  executable: 'bwa',
+  job: (scale) => {
+    const { reference, reads } = longReads(500_000, Math.round(100 * scale))
+    return {
+      setup: ['index', 'reference.fasta'],
+      // Small batches make its reading and mapping threads wait for each other.
+      args: ['mem', '-t', '2', '-K', '50000', 'reference.fasta', 'reads.fasta'],
+      files: { 'reference.fasta': reference, 'reads.fasta': reads },
+      varyingLines: /^@PG/,
+    }
+  },
+}
+
+const CADICAL: Program = {
+  name: 'cadical',
+  source: { name: 'cadical' },
+  // Its configure script runs the programs that it compiles, so that step uses this machine's compiler.
+  buildCommand: ({ cxx }) => `./configure && make CXX="${cxx}" cadical`,
+  executable: 'build/cadical',
+  debianBinary: 'usr/bin/cadical',
+  job: (scale) => ({
+    args: ['-q', 'formula.cnf'],
+    files: { 'formula.cnf': satisfiableFormula(Math.round(300 + 100 * scale)) },
+    exitCode: 10,
+  }),
+}
+
+const HMMER: Program = {
+  name: 'hmmer',
+  source: { name: 'hmmer' },
+  buildCommand: ({ cc }) =>
+    `autoconf && ./configure CC="${cc}" --host=wasm32-wasi && make -C easel libeasel.a && make -C src hmmsearch`,
+  executable: 'src/hmmsearch',
+  debianBinary: 'usr/bin/hmmsearch',
+  job: (_scale, source) => {
+    const files = ['globins4.hmm', 'globins45.fa']
+    return {
+      args: files,
+      files: Object.fromEntries(
+        files.map((name) => [name, readFileSync(join(source, 'tutorial', name), 'utf8')]),
+      ),
+      varyingLines: /^# (?:CPU time|Mc\/sec)/,
+    }
+  },
+}
+
+/** The programs of M-19. */
+const BENCHMARKS: readonly Program[] = [FASTTREE, PRODIGAL, MINIMAP2, LUA, SQLITE]
+export const ALL_PROGRAMS: readonly Program[] = [...BENCHMARKS, SEQTK, BWA, CADICAL, HMMER]
+
+/** Returns the named programs, or those of M-19 for an empty list. */
 export function selectPrograms(names: readonly string[]): readonly Program[] {
-  if (names.length === 0) return PROGRAMS
+  if (names.length === 0) return BENCHMARKS
   return names.map((name) => {
-    const program = PROGRAMS.find((candidate) => candidate.name === name)
+    const program = ALL_PROGRAMS.find((candidate) => candidate.name === name)
     if (program !== undefined) return program
-    throw new Error(`expected one of ${PROGRAMS.map((known) => known.name).join(', ')}, received ${name}`)
+    throw new Error(`expected one of ${ALL_PROGRAMS.map((known) => known.name).join(', ')}, received ${name}`)
   })
 }
 
@@ -136,9 +187,14 @@ function script(name: string): string {
   return readFileSync(join(import.meta.dirname, name), 'utf8')
 }
 
-function cFiles(source: string, folder: string, except: readonly string[] = []): string[] {
-  return readdirSync(join(source, folder))
-    .filter((name) => name.endsWith('.c') && !except.includes(name))
-    .sort()
-    .map((name) => join(folder, name))
+/** A random 3-SAT formula in DIMACS format. Every clause has a literal that is true when exactly the odd variables are. */
+function satisfiableFormula(variables: number): string {
+  const random = seededRandom(0x5eed0004)
+  const literal = (): number => (1 + Math.floor(random() * variables)) * (random() < 0.5 ? -1 : 1)
+  const clauses: string[] = []
+  while (clauses.length < 4.2 * variables) {
+    const clause = [literal(), literal(), literal()]
+    if (clause.some((one) => one > 0 === (one % 2 !== 0))) clauses.push(`${clause.join(' ')} 0\n`)
+  }
+  return `p cnf ${variables} ${clauses.length}\n${clauses.join('')}`
 }

@@ -8,35 +8,55 @@ import { promisify } from 'node:util'
 /** Holds all downloads and builds. Git ignores it; delete it to start again. */
 export const BUILD_FOLDER = join(import.meta.dirname, 'build')
 
-const APT_FOLDER = join(BUILD_FOLDER, 'apt')
-const SOURCE_LIST = join(APT_FOLDER, 'sources.list')
-const APT_OPTIONS = [
-  `Dir::Etc::SourceList=${SOURCE_LIST}`,
-  `Dir::Etc::SourceParts=${join(APT_FOLDER, 'parts')}`,
-  `Dir::State::Lists=${join(APT_FOLDER, 'lists')}`,
-  `Dir::Cache=${join(APT_FOLDER, 'cache')}`,
-].flatMap((option) => ['-o', option])
+export interface SourcePackage {
+  readonly name: string
+  /** A Debian release other than this machine's. */
+  readonly release?: string
+  /** Only the authors' archive, without Debian's patches. */
+  readonly isUpstream?: boolean
+}
 
 /**
  * Runs a build tool and returns its standard output.
  * @throws Error with the command and its standard error
  */
-export async function runTool(command: string, args: readonly string[], cwd: string): Promise<string> {
-  return (await promisify(execFile)(command, args, { cwd, maxBuffer: 1 << 26 })).stdout
+export async function runTool(
+  command: string,
+  args: readonly string[],
+  cwd: string,
+  env = process.env,
+): Promise<string> {
+  return (await promisify(execFile)(command, args, { cwd, env, maxBuffer: 1 << 26 })).stdout
 }
 
-/** Returns the folder with a source package's files, with Debian's patches applied. */
-export function sourcePackage(name: string): Promise<string> {
+/** Returns the folder with a source package's files. */
+export function sourcePackage({ name, release, isUpstream }: SourcePackage): Promise<string> {
   return cachedPackage(name, async (scratch) => {
-    await updateSourceIndex()
-    await runTool('apt-get', [...APT_OPTIONS, 'source', '--download-only', '--only-source', name], scratch)
-    await runTool('dpkg-source', ['--extract', await fileEndingIn(scratch, '.dsc'), 'files'], scratch)
+    const download = [
+      ...(await updateSourceIndex(release)),
+      'source',
+      '--download-only',
+      '--only-source',
+      name,
+    ]
+    if (isUpstream) {
+      await runTool('apt-get', [...download, '--tar-only'], scratch)
+      await mkdir(join(scratch, 'files'))
+      await runTool(
+        'tar',
+        ['-xf', await fileEndingIn(scratch, '.gz'), '-C', 'files', '--strip-components=1'],
+        scratch,
+      )
+    } else {
+      await runTool('apt-get', download, scratch)
+      await runTool('dpkg-source', ['--extract', await fileEndingIn(scratch, '.dsc'), 'files'], scratch)
+    }
   })
 }
 
 /** Returns the folder with a binary package's files. The package is not installed. */
 export function binaryPackage(name: string): Promise<string> {
-  return cachedPackage(name, async (scratch) => {
+  return cachedPackage(`${name}.deb`, async (scratch) => {
     await runTool('apt-get', ['download', name], scratch)
     await runTool('dpkg-deb', ['--extract', await fileEndingIn(scratch, '.deb'), 'files'], scratch)
   })
@@ -57,21 +77,35 @@ async function cachedPackage(name: string, extract: (scratch: string) => Promise
   return folder
 }
 
-/** Builds a `deb-src` list from the distribution's repositories that this machine uses, and fetches their indexes. */
-async function updateSourceIndex(): Promise<void> {
-  for (const name of ['parts', 'lists/partial', 'cache'])
-    await mkdir(join(APT_FOLDER, name), { recursive: true })
+/**
+ * Builds a `deb-src` list from the distribution's repositories that this machine uses, and fetches their indexes.
+ * Returns the options that make apt use them.
+ */
+async function updateSourceIndex(release: string | undefined): Promise<string[]> {
+  const folder = join(BUILD_FOLDER, 'apt', release ?? '')
+  const sourceList = join(folder, 'sources.list')
+  const options = [
+    `Dir::Etc::SourceList=${sourceList}`,
+    `Dir::Etc::SourceParts=${join(folder, 'parts')}`,
+    `Dir::State::Lists=${join(folder, 'lists')}`,
+    `Dir::Cache=${join(folder, 'cache')}`,
+  ].flatMap((option) => ['-o', option])
+  for (const name of ['parts', 'lists/partial', 'cache']) await mkdir(join(folder, name), { recursive: true })
   const format = '$(ORIGIN) $(REPO_URI) $(RELEASE) $(COMPONENT)'
-  const targets = await runTool('apt-get', ['indextargets', '--format', format], APT_FOLDER)
+  const targets = await runTool('apt-get', ['indextargets', '--format', format], folder)
   const lines = targets.split('\n').flatMap((target) => {
     const [, origin, repository] = /^(Debian|Ubuntu) (\S+ \S+ (?:main|universe))$/.exec(target) ?? []
     if (origin === undefined) return []
+    // Updates and security fixes have a dash in their name.
+    if (release !== undefined && /-\w+ \w+$/.test(target)) return []
+    const line = release === undefined ? repository : repository?.replace(/ \S+ /, ` ${release} `)
     const keyring = `/usr/share/keyrings/${origin.toLowerCase()}-archive-keyring.gpg`
-    return [`deb-src [signed-by=${keyring}] ${repository}\n`]
+    return [`deb-src [signed-by=${keyring}] ${line}\n`]
   })
   if (lines.length === 0) throw new Error('apt knows no Debian or Ubuntu repository: run apt-get update')
-  await writeFile(SOURCE_LIST, [...new Set(lines)].join(''))
-  await runTool('apt-get', [...APT_OPTIONS, 'update'], APT_FOLDER)
+  await writeFile(sourceList, [...new Set(lines)].join(''))
+  await runTool('apt-get', [...options, 'update'], folder)
+  return options
 }
 
 async function fileEndingIn(folder: string, suffix: string): Promise<string> {

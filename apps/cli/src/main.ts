@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { AskeeError, errorText, fileError } from '@askee/core'
 import { CommanderError } from 'commander'
 import { expandHelpCommand, wantsJson } from './arguments.ts'
+import { runCompiler } from './commands/cc.ts'
 import { EXIT, exitCodeOf } from './exit.ts'
-import { createProgram } from './program.ts'
 import { asTyped } from './terminal/hints.ts'
 import { handleStreamErrors, printable, printJson, printNote, stdoutFailed } from './terminal/output.ts'
 
@@ -17,6 +17,9 @@ async function main(argv: string[]): Promise<void> {
     process.exit()
   })
   try {
+    if (await runCompiler(argv.slice(2))) return
+    // Imported lazily, because a build starts the compiler once for each file.
+    const { createProgram } = await import('./program.ts')
     await createProgram().parseAsync(expandHelpCommand(argv))
   } catch (thrown) {
     if (thrown instanceof CommanderError) reportUsage(thrown, argv)

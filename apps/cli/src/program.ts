@@ -5,6 +5,7 @@ import { announceCommand } from './commands/announce.ts'
 import { auditCommand } from './commands/audit/index.ts'
 import { authorityCommand } from './commands/authority/index.ts'
 import { campaignsCommand } from './commands/campaigns.ts'
+import { compilerCommands } from './commands/cc.ts'
 import { completionCommand } from './commands/completion/index.ts'
 import { consentCommand } from './commands/consent/index.ts'
 import { dataCommand } from './commands/data/index.ts'
@@ -65,6 +66,7 @@ export function createProgram(): Command {
       inviteCommand(),
       announceCommand(),
       newCommand(),
+      ...compilerCommands(),
       runCommand(),
       runtimeCommand(),
       submitCommand(),

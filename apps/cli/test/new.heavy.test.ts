@@ -22,6 +22,9 @@ describe('askee new', () => {
         await newCommand().parseAsync([language, join(folder, 'my task')], { from: 'user' })
         const { rustc, target } = rustForWasi() ?? { rustc: 'rustc', target: 'wasm32-wasip1' }
         const command = inside('my task', build)
+          // compiler.heavy.test.ts covers askee cc, whose first use takes minutes.
+          .replace('askee cc', 'clang --target=wasm32-wasi')
+          .replace('askee c++', 'clang++ --target=wasm32-wasi -fno-exceptions')
           .replace('npx --yes --package assemblyscript asc', `'${BINARIES}/asc'`)
           .replace('rustc -O --target wasm32-wasip1', `${rustc} -O --target ${target}`)
         const built = spawnSync('sh', ['-c', command], { cwd: folder, encoding: 'utf8' })
@@ -44,9 +47,7 @@ describe('askee new', () => {
   )
 
   it('CLI-1 prints how to install the compiler', () => {
-    expect(introduction('c', 'task')).toMatch(
-      /clang --target.*\n.*\n\nIf the compiler is missing: .*wasi-libc/,
-    )
+    expect(introduction('c', 'my')).toContain('askee cc -O2 -o my/task.wasm my/task.c\n')
     expect(introduction('rust', 'task')).toContain('rustup target add wasm32-wasip1')
     expect(introduction('assemblyscript', 'task')).not.toContain('missing')
   })

@@ -5,7 +5,7 @@ import { WASI_MODULE } from './adapter.ts'
 const MAX_LISTED_NAMES = 5
 
 const HOW =
-  'clang --target=wasm32-wasi, cargo build --target wasm32-wasip1, or GOOS=wasip1 GOARCH=wasm go build'
+  'askee cc, clang --target=wasm32-wasi, cargo build --target wasm32-wasip1, or GOOS=wasip1 GOARCH=wasm go build'
 
 /** Toolchains recognized by their imports, with advice for each. The first match wins. */
 const TOOLCHAINS: readonly {
@@ -18,7 +18,7 @@ const TOOLCHAINS: readonly {
   },
   {
     fits: (module) => module === 'wasi' || module === 'wasi_thread',
-    says: 'It starts threads, but a task has only one. Build it without them: not for wasm32-wasi-threads, without -pthread',
+    says: 'It starts threads, but a task has only one. Build it with askee cc, whose threads take turns, or not for wasm32-wasi-threads',
   },
   {
     fits: (module) => module === 'gojs' || module === 'go',
@@ -32,7 +32,7 @@ const TOOLCHAINS: readonly {
     fits: (module, name) =>
       module === 'env' &&
       /^(?:emscripten_|_emscripten|invoke_|__syscall_|__cxa_|_embind|_abort_js)/.test(name),
-    says: 'It was built by Emscripten for a web page. Build it with clang --target=wasm32-wasi',
+    says: 'It was built by Emscripten for a web page. Build it with askee cc',
   },
   {
     fits: (module, name) => module === 'env' && (name === 'abort' || name === 'seed'),

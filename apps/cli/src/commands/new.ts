@@ -12,8 +12,8 @@ const INPUT = 'numbers.txt'
 
 /** The command that compiles each template to task.wasm. */
 export const BUILDS = {
-  c: 'clang --target=wasm32-wasi -O2 -o task.wasm task.c',
-  cpp: 'clang++ --target=wasm32-wasi -O2 -fno-exceptions -o task.wasm task.cpp',
+  c: 'askee cc -O2 -o task.wasm task.c',
+  cpp: 'askee c++ -O2 -o task.wasm task.cpp',
   rust: 'rustc -O --target wasm32-wasip1 -o task.wasm task.rs',
   go: 'GOOS=wasip1 GOARCH=wasm go build -o task.wasm task.go',
   assemblyscript: 'npx --yes --package assemblyscript asc task.ts -O3 --use abort= -o task.wasm',
@@ -21,13 +21,8 @@ export const BUILDS = {
 
 type Language = keyof typeof BUILDS
 
-const DEBIAN_C = 'sudo apt-get install clang lld wasi-libc libclang-rt-dev-wasm32'
-const WASI_SDK = 'https://github.com/WebAssembly/wasi-sdk'
-
-/** How to install each compiler. npx fetches the AssemblyScript compiler by itself. */
+/** How to install each compiler. Those for C, C++ and AssemblyScript are downloaded on first use. */
 const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
-  c: `${DEBIAN_C} (Debian, Ubuntu), or the clang of ${WASI_SDK}`,
-  cpp: `${DEBIAN_C} libc++-dev-wasm32 (Debian, Ubuntu), or the clang of ${WASI_SDK}`,
   rust: 'rustup target add wasm32-wasip1, with Rust from https://rustup.rs',
   go: 'Go 1.21 or newer, from https://go.dev/dl',
 }
@@ -41,8 +36,10 @@ export function newCommand(): Command {
     .action(create)
 }
 
-/** Runs the command in a subshell, because `npx askee` may not work in the new folder. */
+/** Makes a build command work from the current folder, because `npx askee` may not work in the new one. */
 export function inside(directory: string, command: string): string {
+  if (command.startsWith('askee '))
+    return command.replace(/task\.\w+/g, (name) => shellQuote(join(directory, name)))
   return `(cd ${shellQuote(directory)} && ${command})`
 }
 

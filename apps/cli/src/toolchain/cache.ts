@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -24,13 +24,14 @@ export async function cached(name: string, fill: (folder: string) => Promise<voi
   const lock = `${folder}.lock`
   while (!existsSync(folder)) {
     await mkdir(cacheFolder(), { recursive: true })
-    if (!(await tryLock(lock))) {
+    if (!(await tryLock(folder))) {
       await sleep(LOCK_POLL_MS)
       continue
     }
-    const scratch = await mkdtemp(`${folder}.partial-`)
+    const scratch = `${folder}.partial-${process.pid}`
     try {
       if (existsSync(folder)) break
+      await mkdir(scratch, { recursive: true })
       await fill(scratch)
       await rename(scratch, folder)
     } catch (error) {
@@ -44,8 +45,9 @@ export async function cached(name: string, fill: (folder: string) => Promise<voi
   return folder
 }
 
-/** Creates the lock file, or takes it over if the process that holds it has ended. */
-async function tryLock(path: string): Promise<boolean> {
+/** Creates the folder's lock file. If a process that has ended holds it, removes what that one left. */
+async function tryLock(folder: string): Promise<boolean> {
+  const path = `${folder}.lock`
   try {
     await writeFile(path, String(process.pid), { flag: 'wx' })
     return true
@@ -55,7 +57,10 @@ async function tryLock(path: string): Promise<boolean> {
   // The holder may not have written its process id yet.
   await sleep(LOCK_POLL_MS)
   const holder = Number(await readFile(path, 'utf8').catch(() => ''))
-  if (!isRunning(holder)) await rm(path, { force: true })
+  if (!isRunning(holder)) {
+    await rm(path, { force: true })
+    await rm(`${folder}.partial-${holder}`, { recursive: true, force: true })
+  }
   return false
 }
 

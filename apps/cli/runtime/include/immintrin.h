@@ -1,0 +1,1 @@
+#include <askee-sse.h>

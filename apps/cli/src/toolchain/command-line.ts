@@ -1,0 +1,105 @@
+/** Translates a command line for gcc or clang on Linux into arguments for clang and the WebAssembly linker. */
+import { usageError } from '../exit.ts'
+
+export interface Source {
+  readonly path: string
+  /** The value of the `-x` before it, if any. */
+  readonly language: string | undefined
+}
+
+export interface CommandLine {
+  /** Whether it makes a program, as opposed to `-c`, `-E`, `--version` and the like. */
+  readonly links: boolean
+  readonly compilerFlags: readonly string[]
+  /** Sources, and the linker's files and flags, in their original order. */
+  readonly inputs: readonly (Source | string)[]
+  readonly output: string | undefined
+}
+
+const STOPS_BEFORE_LINKING = /^-(?:[cSEM]|MM|fsyntax-only)$/
+const TAKES_VALUE =
+  /^-(?:[DUIoxLluz]|M[FTQ]|include|imacros|isystem|iquote|idirafter|isysroot|arch|mllvm|X(?:linker|clang|preprocessor)|-param)$/
+const SOURCE = /\.(?:c|i|cc|cp|cpp|cxx|c\+\+|C|CPP|ii|s|S|h|hh|hpp)$|^-$/
+
+/** Flags for a particular CPU, for hardening, for dynamic linking or for parallel execution. They do not change results. */
+const IGNORED_FLAGS = new RegExp(
+  `^-(?:${[
+    'm(?:arch|tune|cpu|fpmath|fpu|float-abi|cmodel|branch-protection|macosx-version-min)=.*',
+    'm(?:no-)?(?:32|64|mmx|s?sse.*|avx.*|fma|f16c|bmi2?|popcnt|lzcnt|aes|pclmul|cx16|omit-leaf-frame-pointer)',
+    'f(?:no-)?(?:pic|PIC|pie|PIE|plt|common|openmp(?:=.*)?|lto(?:=.*)?|fat-lto-objects|stack-clash-protection|cf-protection.*)',
+    'pthreads?|(?:no-)?pie|rdynamic|s|static(?:-.*)?|pg|arch|isysroot|stdlib=.*',
+  ].join('|')})$`,
+)
+/** Libraries that every program gets, or that it does not need on one thread. */
+const BUILT_IN_LIBRARIES =
+  /^-l(?:c|m|pthread|dl|rt|util|atomic|gomp|omp|gcc|gcc_s|stdc\+\+fs|wasi-emulated-.*)$/
+const IGNORED_LINKER_FLAGS =
+  /^--?(?:E|s|strip-all|export-dynamic|(?:no-)?as-needed|(?:start|end)-group|[()]|B.*|no-undefined|sort-common|warn-common|hash-style=.*|(?:enable|disable)-new-dtags|dead_strip|search_paths_first|headerpad_max_install_names|(?:rpath|rpath-link|version-script|dependency-file)=.*)$/
+const IGNORED_WITH_VALUE = /^--?(?:z|rpath|rpath-link|version-script)$/
+/** Each enables the ones before it. */
+const SSE_LEVELS = ['sse', 'sse2', 'sse3', 'ssse3', 'sse4.1']
+
+/** @throws AskeeError `cli/usage` for what a task cannot be */
+export function parseCommandLine(args: readonly string[]): CommandLine {
+  const compilerFlags: string[] = []
+  const inputs: (Source | string)[] = []
+  const linkerFlags = new LinkerFlags()
+  let [output, language]: (string | undefined)[] = []
+  let hasFiles = false
+  const words = args.values()
+  for (const word of words) {
+    const value = TAKES_VALUE.test(word) ? words.next().value : undefined
+    if (value === undefined && TAKES_VALUE.test(word)) throw usageError(`${word} needs a value`)
+    const joined = word + (value ?? '')
+    if (word === '-shared' || word === '-dynamiclib')
+      throw usageError(
+        'a task cannot load shared libraries. Build a static one, for example with --disable-shared or -DBUILD_SHARED_LIBS=OFF',
+      )
+    if (word === '-' || !word.startsWith('-')) {
+      hasFiles = true
+      inputs.push(language !== undefined || SOURCE.test(word) ? { path: word, language } : word)
+    } else if (word.startsWith('-o')) output = joined.slice(2)
+    else if (word.startsWith('-x')) language = joined === '-xnone' ? undefined : joined.slice(2)
+    else if (word.startsWith('-Wl,')) inputs.push(...linkerFlags.filter(word.split(',').slice(1)))
+    else if (word === '-Xlinker') inputs.push(...linkerFlags.filter([value as string]))
+    else if (word === '-z' || word === '-u') inputs.push(...linkerFlags.filter([word, value as string]))
+    else if (/^-[lL]/.test(word)) inputs.push(...(BUILT_IN_LIBRARIES.test(joined) ? [] : [joined]))
+    else if (!IGNORED_FLAGS.test(word)) compilerFlags.push(word, ...(value === undefined ? [] : [value]))
+  }
+  // WebAssembly has no common symbols, which old programs rely on.
+  if (args.includes('-fcommon')) inputs.push('--allow-multiple-definition')
+  const links = hasFiles && !args.some((word) => STOPS_BEFORE_LINKING.test(word))
+  return { links, compilerFlags: [...sseMacros(args), ...compilerFlags], inputs, output }
+}
+
+/** Drops the flags that only a linker for Linux or macOS knows. A flag's value may arrive in a later call. */
+class LinkerFlags {
+  #pending: string | undefined
+
+  filter(flags: readonly string[]): string[] {
+    return flags.flatMap((flag) => {
+      const pending = this.#pending
+      this.#pending = pending === undefined && IGNORED_WITH_VALUE.test(flag) ? flag : undefined
+      if (pending === '-z' && flag.startsWith('stack-size=')) return ['-z', flag]
+      return pending !== undefined || this.#pending !== undefined || IGNORED_LINKER_FLAGS.test(flag)
+        ? []
+        : [flag]
+    })
+  }
+}
+
+/** The macros of the SSE level that the flags request. The headers of the runtime implement it with WebAssembly vectors. */
+function sseMacros(args: readonly string[]): string[] {
+  let count = 0
+  for (const word of args) {
+    const [, negated, name = ''] = /^-m(no-)?(s?sse[\d.]*)$/.exec(word) ?? []
+    const level = SSE_LEVELS.indexOf(name.replace(/^sse4.*/, 'sse4.1'))
+    if (level >= 0) count = negated ? Math.min(count, level) : Math.max(count, level + 1)
+  }
+  return SSE_LEVELS.slice(0, count).map((name) => `-D__${name.toUpperCase().replace('.', '_')}__`)
+}
+
+export function isCxxSource({ path, language }: Source, driverIsCxx: boolean): boolean {
+  if (language !== undefined) return language.startsWith('c++')
+  return /\.(?:cc|cp|cpp|cxx|c\+\+|C|CPP|ii|hh|hpp)$/.test(path) || (driverIsCxx && /\.[ch]$/.test(path))
+}

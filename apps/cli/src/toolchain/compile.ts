@@ -1,0 +1,104 @@
+/** `askee cc` and `askee c++`. */
+import { spawnSync } from 'node:child_process'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { AskeeError } from '@askee/core'
+import { printNote } from '../terminal/output.ts'
+import { isCxxSource, parseCommandLine, type Source } from './command-line.ts'
+import { buildZlib, compilerFlags } from './libraries.ts'
+import { findZig, type Zig } from './zig.ts'
+
+/** The user's flags come later and take precedence. */
+const DEFAULT_FLAGS = [
+  // A makefile without -O would otherwise waste volunteers' time.
+  '-O2',
+  ...['-Qunused-arguments', '-Wno-unknown-warning-option', '-Wno-ignored-optimization-argument'],
+  // gcc up to 13 only warns about these.
+  ...[
+    'implicit-function-declaration',
+    'implicit-int',
+    'int-conversion',
+    'incompatible-function-pointer-types',
+  ].map((name) => `-Wno-error=${name}`),
+  // The target has no thread-local storage. runtime/fibers.c swaps this section when it switches threads.
+  ...['__thread', '_Thread_local'].map((word) => `-D${word}=${word} __attribute__((section("askee_tls")))`),
+]
+const CXX_FLAGS = [
+  '-Dthread_local=_Pragma("message \\"in a task, all threads share a thread_local variable; __thread gives each its own\\"") thread_local',
+]
+
+/** A failure that clang has already reported. */
+class ToolFailure extends Error {}
+
+/** Runs a compiler command line, and returns its exit code. */
+export async function compile(args: readonly string[], driverIsCxx: boolean): Promise<number> {
+  const commandLine = parseCommandLine(await withResponseFiles(args))
+  const zig = await findZig()
+  const zlib = await buildZlib(zig).catch((error: unknown) => {
+    if (!(error instanceof AskeeError) || error.code !== 'cli/download') throw error
+    printNote(`askee: warning: programs that need zlib will not build: ${error.message}`)
+    return undefined
+  })
+  const clang = async (source: Source | undefined, ...more: string[]): Promise<void> => {
+    const isCxx = source === undefined ? driverIsCxx : isCxxSource(source, driverIsCxx)
+    const language = source?.language ?? (isCxx ? 'c++' : 'none')
+    run(zig, [
+      ...['clang', ...(await compilerFlags(zig, isCxx)), ...DEFAULT_FLAGS, ...(isCxx ? CXX_FLAGS : [])],
+      ...(zlib === undefined ? [] : ['-idirafter', join(zlib, 'include')]),
+      ...[
+        ...commandLine.compilerFlags,
+        ...(source === undefined ? [] : ['-x', language, source.path]),
+        ...more,
+      ],
+    ])
+  }
+
+  const { links, inputs, output } = commandLine
+  const sources = inputs.filter((input) => typeof input !== 'string')
+  const scratch = links ? await mkdtemp(join(tmpdir(), 'askee-cc-')) : undefined
+  try {
+    if (scratch === undefined) {
+      for (const source of sources.length > 0 ? sources : [undefined])
+        await clang(source, ...(output === undefined ? [] : ['-o', output]))
+      return 0
+    }
+    const objectOf = (source: Source): string => join(scratch, `${sources.indexOf(source)}.o`)
+    for (const source of sources) await clang(source, '-c', '-o', objectOf(source))
+    const files = inputs.map((input) => (typeof input === 'string' ? input : objectOf(input)))
+    const isCxx = driverIsCxx || files.some(isLibcxx) || sources.some((source) => isCxxSource(source, false))
+    const libraries = [
+      ...files.filter((file) => !isLibcxx(file)),
+      ...(zlib === undefined ? [] : [`-L${zlib}`]),
+    ]
+    // Imported lazily, because most calls only compile.
+    const { link } = await import('./link.ts')
+    return (await link(zig, libraries, { isCxx, output: output ?? 'a.out', scratch })) ? 0 : 1
+  } catch (error) {
+    if (error instanceof ToolFailure) return 1
+    throw error
+  } finally {
+    if (scratch !== undefined) await rm(scratch, { recursive: true })
+  }
+}
+
+function isLibcxx(flag: string): boolean {
+  return /^-l(?:stdc\+\+|c\+\+(?:abi)?)$/.test(flag)
+}
+
+function run(zig: Zig, args: readonly string[]): void {
+  const { status, error } = spawnSync(zig.command, args, { stdio: 'inherit' })
+  if (error !== undefined)
+    throw new AskeeError('cli/toolchain', `cannot run ${zig.command}: ${error.message}`)
+  if (status !== 0) throw new ToolFailure()
+}
+
+/** Replaces each `@file` with the words in that file. */
+async function withResponseFiles(args: readonly string[]): Promise<string[]> {
+  const expand = async (arg: string): Promise<string[]> => {
+    if (!arg.startsWith('@')) return [arg]
+    const words = (await readFile(arg.slice(1), 'utf8')).match(/(?:"[^"]*"|'[^']*'|\\.|\S)+/g) ?? []
+    return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'|\\(.)/g, '$1$2$3'))
+  }
+  return (await Promise.all(args.map(expand))).flat()
+}

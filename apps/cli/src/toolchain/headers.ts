@@ -1,0 +1,46 @@
+/** The C headers: those of wasi-libc, with the declarations that it leaves out and apps/cli/runtime provides. */
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { Zig } from './zig.ts'
+
+/**
+ * wasi-libc keeps musl's declarations behind this condition. They are enabled even for functions that nothing defines,
+ * because the linker then names what is missing.
+ */
+const DISABLED = /^#ifdef __wasilibc_unmodified_upstream (?=\/\* WASI has no )/gm
+const WITH_DISABLED_PARTS = [
+  'sched.h',
+  'signal.h',
+  'stdio.h',
+  'stdlib.h',
+  'sys/stat.h',
+  'sys/time.h',
+  'time.h',
+  'unistd.h',
+]
+/** sched.h repeats these, which C++ rejects because wasi-libc gave them attributes. */
+const REDECLARATIONS = /^void \*memcpy\(.*\n(?:.+\n)+/m
+/** Headers that are taken from musl instead. */
+const FROM_MUSL = ['sys/resource.h']
+
+export function libcIncludeFolders({ lib }: Zig): [wasi: string, musl: string] {
+  return [join(lib, 'libc/include/wasm-wasi-musl'), join(lib, 'libc/include/generic-musl')]
+}
+
+/** Writes the changed headers into `folder`. */
+export async function writeHeaders(zig: Zig, folder: string): Promise<void> {
+  const [wasi, musl] = libcIncludeFolders(zig)
+  for (const name of [...WITH_DISABLED_PARTS, ...FROM_MUSL]) {
+    const text = await readFile(join(FROM_MUSL.includes(name) ? musl : wasi, name), 'utf8')
+    await mkdir(dirname(join(folder, name)), { recursive: true })
+    await writeFile(
+      join(folder, name),
+      text
+        .replace(DISABLED, '#if 1 ')
+        .replace(
+          REDECLARATIONS,
+          '#include <__functions_malloc.h>\n#include <__functions_memcpy.h>\nint memcmp(const void *, const void *, size_t);\n',
+        ),
+    )
+  }
+}

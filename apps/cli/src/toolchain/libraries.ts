@@ -1,0 +1,164 @@
+/** Builds the libraries that programs link with. Each is built once, into the cache. */
+import { createHash } from 'node:crypto'
+import { globSync, readFileSync } from 'node:fs'
+import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { printNote } from '../terminal/output.ts'
+import { cached } from './cache.ts'
+import { libcIncludeFolders, writeHeaders } from './headers.ts'
+import { buildLibrary, runSetup, ZIG, type Zig } from './zig.ts'
+import { downloadZlib } from './zlib.ts'
+
+/** The sources of the functions that wasi-libc lacks. */
+const RUNTIME = fileURLToPath(new URL('../../runtime/', import.meta.url))
+/** Part of the names in the cache. Increase it after changing a flag here, headers.ts, or a header that libc++ uses. */
+const REVISION = `${ZIG.version}-1`
+
+/** The files that Zig builds for a C program, in link order. */
+export const LIBC_FILES: readonly string[] = ['crt1-command.o', 'libc.a', 'libzigc.a', 'libcompiler_rt.a']
+
+const TARGET_FLAGS = [
+  ...[
+    '--no-default-config',
+    '--target=wasm32-wasi',
+    '-mcpu=lime1',
+    '-msimd128',
+    '-mbulk-memory',
+    '-nostdinc',
+  ],
+  ...['-mllvm', '-wasm-enable-sjlj', '-D_REENTRANT'],
+  ...['SIGNAL', 'MMAN', 'GETPID', 'PROCESS_CLOCKS'].map((feature) => `-D_WASI_EMULATED_${feature}`),
+]
+
+/** Zig leaves out libc++'s configuration header. */
+const LIBCXX_CONFIGURATION = [
+  ...['ABI_VERSION=1', 'ABI_NAMESPACE=__1', 'PSTL_BACKEND_SERIAL', 'DISABLE_VISIBILITY_ANNOTATIONS'],
+  'HARDENING_MODE_DEFAULT=_LIBCPP_HARDENING_MODE_NONE',
+  ...['THREADS', 'THREAD_API_PTHREAD', 'MONOTONIC_CLOCK', 'MUSL_LIBC', 'FILESYSTEM', 'RANDOM_DEVICE'].map(
+    (name) => `HAS_${name}=1`,
+  ),
+  ...['LOCALIZATION', 'UNICODE', 'WIDE_CHARACTERS', 'TERMINAL'].map((name) => `HAS_${name}=1`),
+].map((setting) => `-D_LIBCPP_${setting}`)
+
+/** The flags that every compilation for a task needs. */
+export async function compilerFlags(zig: Zig, isCxx: boolean): Promise<string[]> {
+  const headers = await cached(`headers-${REVISION}`, (folder) => writeHeaders(zig, folder))
+  const cxx = isCxx ? [join(zig.lib, 'libcxx/include'), join(zig.lib, 'libcxxabi/include')] : []
+  const folders = [
+    ...cxx,
+    join(RUNTIME, 'include'),
+    join(zig.lib, 'include'),
+    headers,
+    ...libcIncludeFolders(zig),
+  ]
+  return [
+    ...TARGET_FLAGS,
+    ...(isCxx ? ['-fwasm-exceptions', ...LIBCXX_CONFIGURATION] : []),
+    ...folders.flatMap((folder) => ['-isystem', folder]),
+  ]
+}
+
+/** Returns the folder with {@link LIBC_FILES}. Zig builds them as it links an empty program. */
+export function buildLibc(zig: Zig): Promise<string> {
+  return cached(`libc-${REVISION}`, async (folder) => {
+    printNote('Building the C library. This happens only once, and takes up to a minute.')
+    const zigCache = join(folder, 'zig-cache')
+    await writeFile(join(folder, 'empty.c'), 'int main(void) {}\n')
+    const args = [
+      'cc',
+      '-target',
+      'wasm32-wasi',
+      '-mcpu=lime1+simd128+bulk_memory',
+      '-O2',
+      'empty.c',
+      '-o',
+      'empty.wasm',
+    ]
+    await runSetup(zig.command, args, folder, {
+      ...process.env,
+      ZIG_GLOBAL_CACHE_DIR: zigCache,
+      ZIG_LOCAL_CACHE_DIR: zigCache,
+    })
+    for (const path of globSync(
+      LIBC_FILES.map((name) => `o/*/${name}`),
+      { cwd: zigCache },
+    ))
+      await copyFile(join(zigCache, path), join(folder, basename(path)))
+    await rm(zigCache, { recursive: true })
+  })
+}
+
+/** Returns the folder with `libaskee.a`, and with `exceptions.cpp.o` for C++. */
+export function buildRuntime(zig: Zig): Promise<string> {
+  const hash = createHash('sha256')
+  for (const path of filesIn(RUNTIME, '**/*.{c,cpp,h}')) hash.update(readFileSync(path))
+  return cached(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
+    const [c, cxx] = [await compilerFlags(zig, false), await compilerFlags(zig, true)]
+    await buildLibrary(zig, folder, 'askee', filesIn(RUNTIME, '*.c'), () => [
+      ...c,
+      '-O2',
+      '-std=gnu23',
+      '-D_GNU_SOURCE',
+    ])
+    await buildLibrary(zig, folder, 'askee++', filesIn(RUNTIME, '*.cpp'), () => [...cxx, '-O2'])
+  })
+}
+
+/** Returns the folder with `libc++.a`. Zig's own build of it has no exceptions. */
+export function buildLibcxx(zig: Zig): Promise<string> {
+  return cached(`libc++-${REVISION}`, async (folder) => {
+    printNote('Building the C++ library. This happens only once, and takes up to a few minutes.')
+    const [c, cxx] = [await compilerFlags(zig, false), await compilerFlags(zig, true)]
+    // libc++abi defines operator new, and the other two files are for builds without exceptions or 128-bit integers.
+    const unused = ['new.cpp', 'cxa_noexception.cpp', 'int128_builtins.cpp']
+    const sources = [
+      ...filesIn(zig.lib, 'libcxx/src/{.,filesystem,ryu}/*.cpp'),
+      ...filesIn(zig.lib, 'libcxxabi/src/*.cpp'),
+      join(zig.lib, 'libunwind/src/Unwind-wasm.c'),
+    ].filter((path) => !unused.includes(basename(path)))
+    const common = [
+      ...[
+        '-O2',
+        '-DNDEBUG',
+        '-D__WASM_EXCEPTIONS__',
+        '-D_LIBCPP_BUILDING_LIBRARY',
+        '-D_LIBUNWIND_HIDE_SYMBOLS',
+      ],
+      ...['libcxx/src', 'libcxx/libc', 'libunwind/include'].map((path) => `-I${join(zig.lib, path)}`),
+    ]
+    await buildLibrary(zig, folder, 'c++', sources, (source) => {
+      if (source.endsWith('.c')) return [...c, ...common]
+      const isAbi = source.startsWith(join(zig.lib, 'libcxxabi'))
+      return [
+        ...cxx,
+        ...common,
+        '-std=c++23',
+        '-DLIBC_NAMESPACE=__llvm_libc',
+        isAbi ? '-D_LIBCXXABI_BUILDING_LIBRARY' : '-DLIBCXX_BUILDING_LIBCXXABI',
+      ]
+    })
+  })
+}
+
+/** Returns the folder with `libz.a` and `include/zlib.h`. */
+export function buildZlib(zig: Zig): Promise<string> {
+  return cached(`zlib-${REVISION}`, async (folder) => {
+    await downloadZlib(folder)
+    const flags = [...(await compilerFlags(zig, false)), '-O2', '-DHAVE_UNISTD_H']
+    await buildLibrary(zig, folder, 'z', filesIn(folder, '*.c'), () => flags)
+    await mkdir(join(folder, 'include'))
+    await copyFile(join(folder, 'zlib.h'), join(folder, 'include/zlib.h'))
+    // As zlib's configure script does, so that programs and the library agree on the size of file offsets.
+    await writeFile(
+      join(folder, 'include/zconf.h'),
+      `#define Z_HAVE_UNISTD_H\n${readFileSync(join(folder, 'zconf.h'))}`,
+    )
+  })
+}
+
+function filesIn(folder: string, pattern: string): string[] {
+  return globSync(pattern, { cwd: folder })
+    .sort()
+    .map((path) => join(folder, path))
+}

@@ -1,0 +1,117 @@
+/** Links a program with the libraries of a task, and completes what the linker cannot do. */
+import { spawnSync } from 'node:child_process'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type FiberPlan, repairSignatures, withFibers } from '@askee/wasm'
+import { printNote, printNoteText, printText } from '../terminal/output.ts'
+import { buildLibc, buildLibcxx, buildRuntime, LIBC_FILES } from './libraries.ts'
+import type { Zig } from './zig.ts'
+
+const LINKER_FLAGS = [
+  // 8 MiB of stack as on Linux, below the data so that an overflow traps.
+  ...['--stack-first', '-z', 'stack-size=8388608', '--strip-debug'],
+  ...['fcntl', 'chmod', 'fchmod'].map((name) => `--wrap=${name}`),
+]
+
+/** The functions of runtime/fibers.c, and those of the C library whose indirect calls never wait. */
+const FIBERS: FiberPlan = {
+  suspend: '__askee_suspend',
+  hasSuspended: '__askee_has_suspended',
+  resumeFrame: '__askee_resume_frame',
+  saveWord: '__askee_save_word',
+  loadWord: '__askee_load_word',
+  boundaries: [
+    ...['__askee_run_thread', '__askee_fail', 'exit', 'vfprintf', 'vfscanf', 'fflush', 'fclose', 'fread'],
+    ...['__fwritex', '__uflow', '__overflow', '__toread', '__fseeko_unlocked', '__ftello_unlocked'],
+  ],
+}
+
+/** Explanations of the linker's messages. */
+const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
+  [
+    /unknown file type|neither Wasm object|not a WebAssembly/,
+    'a file was compiled for this machine. Run make clean, and build everything with askee cc or askee c++.',
+  ],
+  [
+    /unable to find library/,
+    'libraries of this machine cannot be used. Build the library from source with askee cc, and pass its folder with -L.',
+  ],
+  [
+    /undefined symbol/,
+    'an undefined symbol belongs to a missing library, or is a system function that a task does not have.',
+  ],
+]
+
+const MISMATCH_WARNING = /^wasm-ld: warning: function signature mismatch: (.*)\n(?:>>> .*\n)*\n?/gm
+
+interface LinkOptions {
+  readonly isCxx: boolean
+  readonly output: string
+  /** A folder for temporary files. */
+  readonly scratch: string
+}
+
+/** Returns false if the linker has reported an error. */
+export async function link(
+  zig: Zig,
+  inputs: readonly string[],
+  { isCxx, output, scratch }: LinkOptions,
+): Promise<boolean> {
+  const [libc, runtime] = [await buildLibc(zig), await buildRuntime(zig)]
+  const cxx = isCxx
+    ? ['--wrap=__main_void', join(runtime, 'exceptions.cpp.o'), join(await buildLibcxx(zig), 'libc++.a')]
+    : []
+  const [linked, mapFile] = [join(scratch, 'linked'), join(scratch, 'map')]
+  const args = [
+    ...['wasm-ld', ...LINKER_FLAGS, ...inputs, ...cxx, join(runtime, 'libaskee.a')],
+    ...[...LIBC_FILES.map((name) => join(libc, name)), '-o', linked, `-Map=${mapFile}`],
+  ]
+  const linkWith = (...more: string[]) => {
+    args.push(...more)
+    const result = spawnSync(zig.command, args, { encoding: 'utf8', maxBuffer: 1 << 28 })
+    if (result.error !== undefined) throw result.error
+    return result
+  }
+  let result = linkWith()
+  if (/signature mismatch: main$/m.test(result.stderr))
+    result = linkWith(join(runtime, 'main-with-environment.c.o'))
+  const linkExporting = (names: readonly string[]) =>
+    linkWith(...names.map((name) => `--export-if-defined=${name}`))
+  // The linker also warns about calls in code that it has dropped.
+  const first = await readFile(linked).catch(() => Buffer.alloc(0))
+  const mismatched = Array.from(
+    result.stderr.matchAll(MISMATCH_WARNING),
+    ([, name]) => name as string,
+  ).filter((name) => first.includes(`signature_mismatch:${name}`))
+  if (mismatched.length > 0) result = linkExporting(mismatched)
+  // The map lists each function that the program contains as `archive(object):(name)`.
+  const map = await readFile(mapFile, 'utf8').catch(() => '')
+  const hasThreads = map.includes('(fibers.c.o):(pthread_create)')
+  if (hasThreads) result = linkExporting(Object.values(FIBERS).flat())
+
+  printText(result.stdout)
+  printNoteText(result.stderr.replace(MISMATCH_WARNING, ''))
+  for (const [pattern, hint] of LINK_HINTS) if (pattern.test(result.stderr)) printNote(`askee: note: ${hint}`)
+  // With `-Wl,--version` the linker succeeds without linking.
+  if (result.status !== 0 || map === '') return result.status === 0
+
+  const warn = (names: readonly string[], problem: string): void => {
+    if (names.length > 0) printNote(`askee: warning: ${output} refers to ${names.join(', ')}. ${problem}`)
+  }
+  warn(
+    Array.from(map.matchAll(/\(unsupported\.c\.o\):\((\w+)\)/g), ([, name]) => name as string),
+    'Such calls will fail, because a task has no other processes, timers, network or shared libraries.',
+  )
+  let module: Uint8Array = await readFile(linked)
+  if (mismatched.length > 0) {
+    const repaired = repairSignatures(module)
+    warn(
+      repaired.unrepaired,
+      'Such calls will trap, because they were compiled with a missing or wrong declaration.',
+    )
+    module = repaired.module
+  }
+  if (hasThreads) module = withFibers(module, FIBERS)
+  await writeFile(output, module, { mode: 0o777 })
+  return true
+}

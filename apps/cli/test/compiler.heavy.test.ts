@@ -1,0 +1,92 @@
+/** The first run downloads the toolchain and builds its libraries, which takes minutes. */
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+
+const MAIN = join(import.meta.dirname, '../bin/askee.js')
+const PROGRAMS = join(import.meta.dirname, 'programs')
+const folder = mkdtempSync(join(tmpdir(), 'askee-cc-test-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+const run = (command: string, ...args: string[]) =>
+  spawnSync(command, args, { cwd: folder, encoding: 'utf8' })
+const askee = (...args: string[]) => run(process.execPath, MAIN, ...args)
+
+/** Compiles a C program from text. */
+function compile(name: string, text: string, ...flags: string[]) {
+  writeFileSync(join(folder, `${name}.c`), text)
+  return askee('cc', `${name}.c`, '-o', `${name}.wasm`, ...flags)
+}
+
+describe('askee cc and askee c++', () => {
+  it.for([
+    ['posix.c', ['-lz']],
+    ['threads.c', ['-pthread']],
+    ['sse.c', ['-msse4.1']],
+    ['exceptions.cpp', ['-pthread']],
+  ] as const)('WSM-8 %s gives the output of gcc as a task', ([name, flags], { skip }) => {
+    const [gcc, ours] = name.endsWith('.c') ? ['gcc', 'cc'] : ['g++', 'c++']
+    if (run(gcc, join(PROGRAMS, name), '-o', 'native', ...flags).status !== 0)
+      skip(`${gcc} cannot build it here`)
+    const built = askee(ours, join(PROGRAMS, name), '-o', `${name}.wasm`, ...flags)
+    expect(built.status, built.stderr).toBe(0)
+    const native = run('./native')
+    const task = askee('run', `${name}.wasm`, '--local', '--ok-exit', '3')
+    expect({ status: task.status, stdout: task.stdout }, task.stderr).toEqual({
+      status: 0,
+      stdout: native.stdout,
+    })
+  })
+
+  it('WSM-8 reports an exception that nothing catches', () => {
+    askee('c++', join(PROGRAMS, 'exceptions.cpp'), '-o', 'uncaught.wasm')
+    expect(askee('run', 'uncaught.wasm', '--local', '--', 'throw').stderr).toContain('nobody catches this')
+  })
+
+  it('WSM-6 reports a deadlock', () => {
+    compile('stuck', '#include <semaphore.h>\nint main(void) { sem_t never = {0}; sem_wait(&never); }')
+    expect(askee('run', 'stuck.wasm', '--local').stderr).toContain('deadlock')
+  })
+
+  it('WSM-6 names the functions that cannot work, and only those that the program uses', () => {
+    const { status, stderr } = compile('forks', '#include <unistd.h>\nint main(void) { return fork(); }')
+    expect([status, stderr]).toEqual([0, expect.stringContaining('forks.wasm refers to fork. ')])
+  })
+
+  it('WSM-6 repairs calls with a wrong declaration, and names those that it cannot repair', () => {
+    writeFileSync(
+      join(folder, 'real.c'),
+      '#include <stdio.h>\nvoid show(long long n) { printf("%lld", n); }\ndouble half(double x) { return x / 2; }',
+    )
+    const { stderr } = compile(
+      'implicit',
+      'int main(int c, char **v) { show(-4, 5); return c > 1 && half(1); }',
+      'real.c',
+      '-w',
+    )
+    expect(stderr).toContain('refers to half. Such calls will trap')
+    expect(askee('run', 'implicit.wasm', '--local').stdout).toBe('-4')
+  })
+
+  it('WSM-6 refuses an object file of this machine, and says what to do', () => {
+    writeFileSync(join(folder, 'part.c'), 'int main(void) {}')
+    run('gcc', '-c', 'part.c')
+    const { status, stderr } = askee('cc', 'part.o')
+    expect([status, stderr, existsSync(join(folder, 'a.out'))]).toEqual([
+      1,
+      expect.stringContaining('make clean'),
+      false,
+    ])
+  })
+
+  it('WSM-6 links an archive made by the ar of this machine, and passes the environment to main', () => {
+    writeFileSync(join(folder, 'show.c'), '#include <stdio.h>\nvoid show(char *text) { puts(text); }')
+    askee('cc', '-c', 'show.c')
+    run('ar', 'rcs', 'libshow.a', 'show.o')
+    const main = 'void show(char *);\nint main(int argc, char **argv, char **env) { show(*env); }'
+    expect(compile('env', main, '-L.', '-lshow')).toMatchObject({ status: 0, stderr: '' })
+    expect(askee('run', 'env.wasm', '--local', '--env', 'A=b').stdout).toBe('A=b\n')
+  })
+})

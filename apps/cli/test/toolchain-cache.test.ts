@@ -1,0 +1,53 @@
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { cached } from '../src/toolchain/cache.ts'
+import { fetchWheel } from '../src/toolchain/wheel.ts'
+
+let cache = ''
+beforeEach(() => {
+  cache = mkdtempSync(join(tmpdir(), 'askee-cache-'))
+  vi.stubEnv('ASKEE_CACHE', cache)
+})
+afterEach(() => {
+  vi.unstubAllEnvs()
+  rmSync(cache, { recursive: true })
+})
+
+describe('the cache of tools', () => {
+  const fill = (folder: string): Promise<void> => writeFile(join(folder, 'file'), 'content')
+
+  it('WSM-6 fills an entry once for concurrent callers', async () => {
+    const counted = vi.fn(fill)
+    const [folder] = await Promise.all([cached('tool', counted), cached('tool', counted)])
+    expect(readFileSync(join(folder, 'file'), 'utf8')).toBe('content')
+    expect(counted).toHaveBeenCalledOnce()
+  })
+
+  it('WSM-6 leaves nothing after a failed attempt', async () => {
+    const failing = (folder: string) => fill(folder).then(() => Promise.reject(new Error('disk full')))
+    await expect(cached('tool', failing)).rejects.toThrow('disk full')
+    expect(readdirSync(cache)).toEqual([])
+  })
+
+  it('WSM-6 takes over from a process that was killed, and removes its files', async () => {
+    const { pid } = spawnSync(process.execPath, ['--version'])
+    writeFileSync(join(cache, 'tool.lock'), String(pid))
+    mkdirSync(join(cache, `tool.partial-${pid}`))
+    await cached('tool', fill)
+    expect(readdirSync(cache)).toEqual(['tool'])
+  })
+
+  it('WSM-6 says how to get pip if a download needs it', async () => {
+    vi.stubEnv('PATH', cache)
+    await expect(
+      fetchWheel({ name: 'tool', version: '1', sha256: [], description: 'the tool' }),
+    ).rejects.toMatchObject({
+      code: 'cli/download',
+      message: expect.stringContaining('python3-pip'),
+    })
+  })
+})
