@@ -1,8 +1,11 @@
-import { type CampaignId, type Digest, errorCode, silentLogger, systemClock, systemTimers } from '@askee/core'
+import { type CampaignId, type Digest, decode, errorCode, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { decorate } from '@askee/core/testing'
 import { createPortableExecutor, type Executor, sealCheckpoint, stateOf } from '@askee/sandbox'
+import { prepareTask } from '@askee/wasi'
+import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { z } from 'zod'
 import type { CampaignReport, CampaignSpec, Requester } from '../src/api.ts'
 import { verifyFraud } from '../src/disputes/proof.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
@@ -40,7 +43,7 @@ function forger(): Executor {
       const execution = await executor.execute(request)
       const outcome = execution.outcome.then((one) =>
         one.kind === 'completed'
-          ? { ...one, result: { ...one.result, output: one.result.output.map((byte) => byte ^ 1) } }
+          ? { ...one, result: { ...one.result, output: Uint8Array.of(...one.result.output, 1) } }
           : one,
       )
       return decorate(execution, { outcome })
@@ -60,10 +63,22 @@ function idler(): Executor {
   })
 }
 
-async function begin(): Promise<{ requester: Requester; id: CampaignId }> {
+/** A WASI program that loops through several steps of its conversion. */
+async function wasiSpec(): Promise<CampaignSpec> {
+  const builder = new ModuleBuilder()
+  builder.importFunction('wasi_snapshot_preview1', 'sched_yield', [], [type.i32])
+  builder.memory(1, null).exportMemory()
+  const body = Array.from({ length: 500 }, (): Code => [i32(1), 0x1a])
+  const loop: Code = [0x03, 0x40, body, get(0), i32(1), 0x6a, 0x22, 0, i32(4_000_000), 0x49, 0x0d, 0, 0x0b]
+  const program = builder.exportFunction('_start', builder.func([], [], [type.i32], loop)).bytes()
+  const resources = { ...RESOURCES, fuel: (2n ** 40n) as Fuel, memoryBytes: 16 * 1024 ** 2 }
+  return { ...spec, module: (await prepareTask(program, resources)).module, inputs: [new Uint8Array()], resources }
+}
+
+async function begin(request = spec): Promise<{ requester: Requester; id: CampaignId }> {
   const checkExecutor = decorate(executor, { stop: async () => {} })
   const requester = await cluster.requester(':memory:', { checkExecutor, requestTimeout: 5000 })
-  return { requester, id: await requester.submit(spec) }
+  return { requester, id: await requester.submit(request) }
 }
 
 async function compute(): Promise<{ requester: Requester; report: CampaignReport }> {
@@ -83,6 +98,17 @@ describe('a dispute between two volunteers', () => {
     expect(report.accused).toMatchObject([{ node: guilty.id, offence: 'wrong-result' }])
     const proof = requester.proof(report.id, report.accused[0]?.proof ?? ('' as never)) ?? new Uint8Array()
     expect(await verifyFraud(proof, executor)).toMatchObject({ node: guilty.id, campaign: { id: report.id } })
+  })
+
+  it('CMP-12 bisects a WASI program down to one segment', async () => {
+    const guilty = await cluster.volunteer(undefined, { executor: forger() })
+    await cluster.volunteer(undefined, { executor })
+    const { requester, id } = await begin(await wasiSpec())
+    const { accused } = await requester.wait(id)
+    expect(accused).toMatchObject([{ node: guilty.id, proof: expect.any(String) }])
+    const proof = requester.proof(id, accused[0]?.proof as Digest) as Uint8Array
+    expect(decode(proof, z.object({ from: z.unknown() }), proof.byteLength).from).not.toBeNull()
+    expect(await verifyFraud(proof, executor)).toMatchObject({ node: guilty.id })
   })
 
   it('CMP-8 rejects a fraud proof with any byte changed', async () => {

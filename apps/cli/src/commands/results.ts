@@ -1,4 +1,4 @@
-import type { CampaignOverviewView, ControlClient, ResultView } from '@askee/client'
+import type { CampaignOverviewView, ControlClient } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT } from '../exit.ts'
@@ -7,14 +7,11 @@ import { printable, printData, printNote, printText } from '../terminal/output.t
 import { outputCell } from '../terminal/output-cell.ts'
 import { formatTable } from '../terminal/table.ts'
 import { type FailureContext, failureAdvice, trapLines } from '../terminal/traps.ts'
+import { collectCampaign } from './collect-campaign.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { type Awaited, waitReporting } from './waiting.ts'
 
-type Accepted = ResultView & { type: 'accepted' }
-
-/** Results that are written in parallel. */
-const PARALLEL_WRITES = 8
 /** How much of a large output is read for the table. */
 const HEAD_BYTES = 4096
 const MAX_ROWS = 1000
@@ -55,6 +52,11 @@ export async function showResults(
   const [id = ''] = campaign.ids
   const cells = await waitReporting(client, campaign, () => takeResults(client, id, folder))
   const view = await client.overview(id)
+  for (const { index, withdrawn } of view.tasks) {
+    if (!withdrawn) continue
+    cells.delete(index)
+    await folder?.remove(index)
+  }
   if (options.json === true) await printCampaign(client, view)
   else printTable(view, cells, folder)
   const printReason = options.json === true ? printNote : printData
@@ -129,38 +131,17 @@ async function takeResults(
   client: ControlClient,
   id: string,
   folder: OutputFolder | undefined,
-): Promise<ReadonlyMap<number, string>> {
+): Promise<Map<number, string>> {
   const cells = new Map<number, string>()
-  const take = async ({ index, digest, output, trap, corrected }: Accepted): Promise<void> => {
+  await collectCampaign(client, id, async ({ index, trap, corrected, output: small }, output) => {
     if (corrected) await folder?.remove(index)
-    const small = output === null ? undefined : Buffer.from(output, 'base64')
-    if (small !== undefined) cells.set(index, outputCell(small))
+    if (small !== null) cells.set(index, outputCell(Buffer.from(small, 'base64')))
     const ending = trap === null ? 'out' : 'failed'
-    const pieces =
-      small === undefined
-        ? headOf(await client.output(id, digest), (head) => cells.set(index, outputCell(head)))
-        : [small]
+    const pieces = small !== null ? output : headOf(output, (head) => cells.set(index, outputCell(head)))
     if (folder === undefined) for await (const _ of pieces) break
     else if (folder.has(index)) await folder.compare(index, pieces, ending)
     else await folder.write(index, pieces, ending)
-  }
-  // Several at once: each waits for the disk.
-  const taking = new Set<Promise<void>>()
-  for await (const result of client.results(id)) {
-    // A correction must not overtake the result that it replaces.
-    if (result.type !== 'over' && (result.type === 'accepted' ? result.corrected : result.withdrawn))
-      await Promise.all(taking)
-    if (result.type === 'undecidable' && result.withdrawn) {
-      cells.delete(result.index)
-      await folder?.remove(result.index)
-    }
-    if (result.type !== 'accepted') continue
-    const taken = take(result)
-    taking.add(taken)
-    void taken.then(() => taking.delete(taken)).catch(() => undefined)
-    if (taking.size >= PARALLEL_WRITES) await Promise.race(taking)
-  }
-  await Promise.all(taking)
+  })
   return cells
 }
 

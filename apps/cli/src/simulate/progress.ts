@@ -27,6 +27,8 @@ export class Progress {
   #lost = 0
   readonly #timer: NodeJS.Timeout
 
+  readonly #accepted = new Set<string>()
+
   constructor(workloads: readonly string[]) {
     for (const name of workloads) this.#rows.set(name, { planned: 0, accepted: 0, undecided: 0, mark: ' ' })
     this.#timer = setInterval(() => this.#draw(), this.#fancy ? REDRAW_MS : LINE_EVERY_MS)
@@ -53,7 +55,9 @@ export class Progress {
       return
     }
     const row = this.#rows.get(workload)
-    if (event.type === 'accepted' && row !== undefined) {
+    // A task that is computed again after a lie is accepted twice.
+    if (event.type === 'accepted' && row !== undefined && !this.#accepted.has(event.task)) {
+      this.#accepted.add(event.task)
       row.accepted++
       // Show the first result at once, because a new user is waiting for it.
       if (!this.#hasResult) this.#draw()

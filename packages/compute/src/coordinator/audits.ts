@@ -13,7 +13,7 @@ const CONSPIRACY_RATE = 0.2
 const AUDIT_PART = 1 / 3
 const MAX_AUDIT_PART = 1 / 2
 /** A task that was answered within this time is either short or was not computed. */
-export const QUICK_ANSWER: Milliseconds = 3000
+const QUICK_ANSWER: Milliseconds = 3000
 
 /** The longest time that any of these leases took to commit. */
 export function slowestTurnaround(leases: readonly LeaseRecord[]): Milliseconds {

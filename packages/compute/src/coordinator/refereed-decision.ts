@@ -1,5 +1,5 @@
 import type { Milliseconds } from '@askee/core'
-import { drawAudit, isUncalibrated, needsConfirmation, QUICK_ANSWER, slowestTurnaround } from './audits.ts'
+import { drawAudit, isUncalibrated, needsConfirmation, slowestTurnaround } from './audits.ts'
 import type { Context } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { contradictionReason, meetsEnginePolicy, missingEngineReason } from './engines.ts'
@@ -14,6 +14,9 @@ import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey
 const MAX_HOLD: Milliseconds = 600_000
 /** A replica that reports no progress is never considered late before this time. */
 const MIN_LATENESS: Milliseconds = 30_000
+
+/** A task that took less than this is cheaper to run whole than to bisect. */
+const MIN_BISECTED: Milliseconds = 30_000
 
 /** The next step for a task of a campaign with a referee. */
 export type RefereedStep =
@@ -106,7 +109,7 @@ function settleDispute(
   const { config } = state
   const { index, task, stages } = open
   // Bisection costs the requester one step and yields a proof for others, but both volunteers compute the task again.
-  const prefersBisection = config.adaptive !== undefined || slowestTurnaround(stages.revealed) >= QUICK_ANSWER
+  const prefersBisection = config.adaptive !== undefined || slowestTurnaround(stages.revealed) >= MIN_BISECTED
   if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages)) return WAITING
   const run = disputeRun(state, index, task)
   if (run !== undefined) {

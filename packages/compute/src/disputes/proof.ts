@@ -9,12 +9,13 @@ import {
   type NodeId,
 } from '@askee/core'
 import { signerOf } from '@askee/keys'
-import type { ExecutionLimits, Executor } from '@askee/sandbox'
-import { instrumentInThread } from '@askee/wasm'
+import type { Executor } from '@askee/sandbox'
+import { instrumentInThread, surveyModule } from '@askee/wasm'
 import { z } from 'zod'
 import { MAX_RECEIPTS_BYTES, verifyReceipts } from '../protocol/documents.ts'
 import { blobField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
+import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES, MAX_STATE_BYTES } from '../protocol/names.ts'
 import { sharedOf } from '../protocol/shared-image.ts'
 import { isSameTracePoint, MAX_TRACE_BYTES, type Place, verifyTrace } from '../protocol/trace.ts'
@@ -66,15 +67,24 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
   const node = signerOf(proof.said.document)
   const [module, input] = [digestOf(proof.module), digestOf(proof.input)]
   if (module !== campaign.manifest.module) throw noFraud('the module is not that of the campaign')
-  const subject = { node, campaign: campaign.id, input, module }
-  const from = proof.from === null ? 0n : startingFuel(proof.from, subject)
   const { resources } = campaign.manifest
-  const said = claimedPointsAfter(from, proof.said, subject, resources.fuel)
-  const options = { abi: 'askee', maxMemoryBytes: resources.memoryBytes } as const
+  const checkpoints = surveyModule(proof.module).exports.includes('run')
+  // Without a trace the node may be an older one, which gives such a module less memory.
+  if (checkpoints && proof.from === null && proof.said.kind === 'receipts') throw noFraud('there is no trace')
+  const memoryBytes = Math.max(resources.memoryBytes, guardedMemoryBytes(proof.module) ?? 0)
+  const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints } as const
   const { bytes: instrumented } = await instrumentInThread(proof.module, options)
-  const limits = { ...resources, wallTime: Math.min(resources.wallTime, MAX_RUN_TIME) }
-  const run = localRunner(executor, limits, proof.input)
-  const task = { module, bytes: instrumented, input: proof.input, fuel: resources.fuel, run }
+  const conversion = checkpoints ? { converted: digestOf(instrumented) } : {}
+  const subject = { node, campaign: campaign.id, input, module, ...conversion }
+  const from = proof.from === null ? 0n : startingFuel(proof.from, subject)
+  const said = claimedPointsAfter(from, proof.said, subject, resources.fuel)
+  const limits = { ...resources, memoryBytes, wallTime: Math.min(resources.wallTime, MAX_RUN_TIME) }
+  const run: ReplayableTask['run'] = async (variant, range) => {
+    const execution = await executor.execute({ module: variant, input: proof.input, limits, compiled: 'not-kept', ...range })
+    if (!checkpoints) await execution.checkpoint()
+    return execution.outcome
+  }
+  const task = { module, bytes: instrumented, ...conversion, input: proof.input, fuel: resources.fuel, run }
   for (const place of said) {
     const found = await replay(task, place.at, proof.from?.state).catch((cause: unknown) => {
       throw new AskeeError('compute/replay', `the task could not be run here: ${cause}`, {}, { cause })
@@ -84,20 +94,11 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
   throw noFraud('the task does what the node signed')
 }
 
-/** Runs replays in a local executor, without caching compiled code. */
-function localRunner(executor: Executor, limits: ExecutionLimits, input: Uint8Array): ReplayableTask['run'] {
-  return async (module, resumeFrom) => {
-    const resumed = resumeFrom === undefined ? {} : { resumeFrom }
-    const execution = await executor.execute({ module, input, limits, compiled: 'not-kept', ...resumed })
-    await execution.checkpoint()
-    return execution.outcome
-  }
-}
-
 interface ProofSubject {
   readonly node: NodeId
   readonly campaign: SignedManifest['id']
   readonly module: Digest
+  readonly converted?: Digest
   readonly input: Digest
 }
 
@@ -130,8 +131,9 @@ function claimedPointsAfter(
   return receipts.map((receipt) => endOf(receipt, subject.module, fuel))
 }
 
-function tracePointsOf(trace: Uint8Array, { node, campaign, input }: ProofSubject): readonly Place[] {
+function tracePointsOf(trace: Uint8Array, { node, campaign, input, converted }: ProofSubject): readonly Place[] {
   const { value } = verifyTrace(trace, node)
+  if (value.converted !== converted) throw noFraud('the trace is from a version that converts programs differently')
   if (value.node === node && value.campaign === campaign && value.input === input) return value.places
   throw noFraud('the trace is of another task')
 }

@@ -1,5 +1,5 @@
 import { AskeeError, type Digest, digestOf, type Fuel } from '@askee/core'
-import { type ExecutionOutcome, sealCheckpoint, stateOf } from '@askee/sandbox'
+import { type ExecutionOutcome, type ExecutionRequest, sealCheckpoint, stateOf } from '@askee/sandbox'
 import { withPauseAtFuel } from '@askee/wasm'
 import { type Claim, claimDigest } from '../protocol/result.ts'
 import type { Place } from '../protocol/trace.ts'
@@ -10,11 +10,13 @@ export interface ReplayableTask {
   readonly module: Digest
   /** The instrumented module. */
   readonly bytes: Uint8Array
+  /** The digest of `bytes`, if they are the conversion of a module with `run`. */
+  readonly converted?: Digest
   readonly input: Uint8Array
   /** Fuel limit of the whole task. */
   readonly fuel: Fuel
-  /** Runs a module from a checkpoint or from the start, and requests a checkpoint immediately. */
-  readonly run: (module: Uint8Array, checkpoint: Uint8Array | undefined) => Promise<ExecutionOutcome>
+  /** Runs a module. Unless the task is converted, it also requests a checkpoint immediately. */
+  readonly run: (module: Uint8Array, range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt'>) => Promise<ExecutionOutcome>
 }
 
 /** A trace point and the task's state there. The state is null at the end of the task. */
@@ -40,8 +42,12 @@ export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel)
  * task
  */
 export async function replay(task: ReplayableTask, at: Fuel, from?: Uint8Array): Promise<ReplayedState> {
-  const module = withPauseAtFuel(task.bytes, task.fuel - at)
-  const outcome = await task.run(module, from && sealCheckpoint(module, task.input, from))
+  const isConverted = task.converted !== undefined
+  const module = isConverted ? task.bytes : withPauseAtFuel(task.bytes, task.fuel - at)
+  const outcome = await task.run(module, {
+    ...(from && { resumeFrom: sealCheckpoint(module, task.input, from) }),
+    ...(isConverted && at <= task.fuel && { stopAt: at }),
+  })
   if (outcome.kind === 'checkpointed') {
     const state = stateOf(outcome.checkpoint)
     return { place: { at, reached: outcome.fuel, digest: digestOf(state), end: false }, state }

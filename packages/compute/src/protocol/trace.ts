@@ -23,6 +23,8 @@ const traceSchema = z.strictObject({
   campaign: campaignField,
   node: nodeField,
   input: digestField,
+  /** For a module with `run`: the digest of its conversion to `step`. The states depend on it, and it differs between versions. */
+  converted: digestField.optional(),
   places: z
     .array(tracePointSchema)
     .min(1)

@@ -70,7 +70,7 @@ export async function draftCampaign(
       unpin.push(await putPinned(blocks, bytes, (block) => mesh.putBlock(block)))
     }
     const checker = check === undefined ? [] : [[digestOf(check), check] as const]
-    const disputes = isDisputable(spec, admission, largest) && referee !== undefined
+    const disputes = isDisputable(spec, largest) && referee !== undefined
     const more = {
       adaptive,
       audited: spec.assurance === 'audited' && check === undefined,

@@ -200,11 +200,11 @@ export async function assertProvableInputs(
 
 /** Whether different results can be bisected. A fraud proof holds no shared data, and one engine's verdict would not do where engines are compared. */
 export function isDisputable(
-  { engines, shared }: Pick<CampaignSpec, 'engines' | 'shared'>,
-  { entry }: Pick<Admission, 'entry'>,
+  { engines, shared, module }: Pick<CampaignSpec, 'engines' | 'shared' | 'module'>,
   largest: number,
 ): boolean {
-  return engines !== 'diverse' && shared === undefined && entry === 'step' && largest <= COMMON_INPUT_BYTES
+  const fitsProof = shared === undefined && largest <= COMMON_INPUT_BYTES && module.byteLength <= COMMON_MODULE_BYTES
+  return fitsProof && engines !== 'diverse'
 }
 
 /**

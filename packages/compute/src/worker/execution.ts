@@ -1,6 +1,7 @@
 import { AskeeError, digestOf, type LeaseId, type Mesh, type Milliseconds } from '@askee/core'
 import type { Execution, ExecutionOutcome, TaskResult } from '@askee/sandbox'
 import type { Budget } from '../budget.ts'
+import { surveyModule } from '@askee/wasm'
 import type { ReplayableTask } from '../disputes/replay.ts'
 import { isProven } from '../protocol/manifest.ts'
 import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
@@ -110,28 +111,29 @@ export async function prepareReplay(
   const { signal } = held.abort
   const permit: Permit = { consent: lease.consent, campaign, manifest }
   const module = await components.modules.get(permit, signal)
-  // A verifier runs the module without the conversion to `step`, so it could never reproduce the converted states.
-  if (module.entry === 'run')
-    throw new AskeeError('wasm/missing-export', 'only a module with step has a trace')
+  const isConverted = module.entry === 'run'
+  if (isConverted && !surveyModule(module.bytes).exports.includes('step'))
+    throw new AskeeError('wasm/missing-export', 'only a module with checkpoints has a trace')
   const input = await inputOf(components.gated, permit, data)
   return {
     module: programOf(manifest),
     bytes: module.bytes,
+    ...(isConverted && { converted: module.digest }),
     input,
     fuel: manifest.resources.fuel,
-    async run(variant, checkpoint) {
-      // A verifier of the trace uses the manifest's memory limit, so the replay must too.
-      const { memoryBytes } = manifest.resources
-      const task = { permit, lease, data, input, memoryBytes, bytes: variant, digest: null }
+    async run(variant, range) {
+      // A verifier of the trace must use the same memory limit. The digest of a conversion covers it.
+      const { memoryBytes } = isConverted ? module : manifest.resources
+      const task = { permit, lease, data, input, memoryBytes, bytes: variant, digest: isConverted ? module.digest : null }
       const run = async (shared: RunnableTask['shared']) => {
         const { cpuTime } = components.gated.limitsOf(permit)
         const execution = await startTask(
           components.gated,
           { ...task, shared },
           cpuTime,
-          checkpoint ? { resumeFrom: checkpoint } : {},
+          range,
         )
-        requestCheckpoint(execution).catch(() => undefined)
+        if (!isConverted) requestCheckpoint(execution).catch(() => undefined)
         return supervise(components, task, execution)
       }
       const { outcome } = await components.images.use(permit, signal, (shared) =>

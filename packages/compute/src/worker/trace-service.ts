@@ -105,7 +105,8 @@ export class TraceService {
       state = reached.state
     }
     const { signed, input } = data
-    const trace = { v: 1, campaign: signed.id, node: identity.id, input, places } as const
+    const { converted } = task
+    const trace = { v: 1, campaign: signed.id, node: identity.id, input, ...(converted && { converted }), places } as const
     return { document: signTrace(identity, trace), state: question.state ? state : null }
   }
 

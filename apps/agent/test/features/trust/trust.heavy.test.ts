@@ -27,9 +27,6 @@ describe("a requester's trust in its volunteers", () => {
     const doubter = await started('doubter')
     const liar = await volunteer('forger', doubter, { executor: forger })
     await volunteer('emil', doubter, {})
-    const isAccused = new Promise((resolve) => {
-      doubter.requester.onEvent((event) => event.type === 'accused' && resolve(event))
-    })
     const { moduleName, plan, resources } = WORKLOADS.get('softmax-regression') as Workload
     const campaign = await doubter.requester.submit({
       purpose: PURPOSE,
@@ -42,10 +39,7 @@ describe("a requester's trust in its volunteers", () => {
       deadline: 600_000,
       minReputation: 0,
     })
-    // Two conflicting results start a dispute. With a third from the start, the majority would decide.
-    await isAccused
-    await volunteer('fritz', doubter, {})
-    expect((await doubter.requester.wait(campaign)).tasks).toMatchObject([{ state: 'accepted', replicas: 3 }])
+    expect((await doubter.requester.wait(campaign)).tasks).toMatchObject([{ state: 'accepted', replicas: 2 }])
     const client = createControlClient(doubter.socket)
     expect(await client.trustHistory(liar.node)).toMatchObject({ zone: 'isolated' })
     const file = join(folder, 'liar.proof')
