@@ -7,9 +7,10 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
 import { grant, PURPOSE, type RunningAgent, TestMesh, until } from '../e2e/mesh.ts'
 import { expectSound, simulate } from '../e2e/simulation.ts'
-import { consentRecording, governorRecording, replicationRecording } from './models.ts'
+import { consentRecording, governorRecording } from './models.ts'
+import { refereeRecording } from './referee-recorder.ts'
 import { findViolation, type Recording, uncoveredEvents } from './replay.ts'
-import { labelByHonestNodes, readTraces } from './trace-files.ts'
+import { readTraces } from './trace-files.ts'
 
 const missing = await prepareTlc()
 
@@ -46,15 +47,17 @@ async function submit(requester: RunningAgent): Promise<void> {
 }
 
 describe.skipIf(missing !== null)('traces of agent processes conform to the specifications', () => {
-  it('SPC-1 SIM-1 a simulation with a liar and a crashing node conforms to the replication and consent specifications', async () => {
-    const faults = ['--nodes', '5', '--faulty', '2', '--f', '1', '--faults', 'liar,crasher']
+  it('SPC-1 SIM-1 a simulation with two colluders and a crashing node conforms to the referee and consent specifications', async () => {
+    const faults = ['--nodes', '5', '--faulty', '3', '--f', '1', '--faults', 'colluder,crasher']
     const { report } = await simulate(...faults, '--workload', 'primes')
     expectSound(report)
-    const traces = readTraces(folder, 'ReplicationTrace')
-    const nodes = new Set(traces.flat().flatMap(({ node }) => (node === '' ? [] : [String(node)])))
-    expect(report.accused).toHaveLength(1)
+    expect(report.accused).toHaveLength(2)
+    const traces = readTraces(folder, 'RefereeTrace')
+    // The simulation has compared each final result with its reference run.
+    const accepted = traces.flat().filter(({ event }) => event === 'accepted')
+    const right = new Map(accepted.map(({ task, answer }) => [task, answer]))
     await expectAllowed(
-      replicationRecording([...nodes], report.accused, labelByHonestNodes(traces, report.accused)),
+      refereeRecording(traces, report.accused, (output, task) => output === right.get(task)),
       consentRecording(readTraces(folder, 'ConsentTrace')),
     )
   })

@@ -10,6 +10,7 @@ import { recordFragments } from './fragments-recording.ts'
 import { type GovernorMessage, GovernorRecorder, OBJECTION_SOURCES } from './governor-recorder.ts'
 import { governorRecording } from './models.ts'
 import { recordAdaptive, recordTrust, recordVotes } from './recordings.ts'
+import { recordReferee } from './referee-recording.ts'
 import { findViolation, type TraceEvent, uncoveredEvents } from './replay.ts'
 
 let governor: GovernorRecorder
@@ -85,6 +86,12 @@ describe.skipIf(missing !== null)('traces of the state machines conform to the s
     ['the trust store with two colluding nodes', recordTrust],
   ])('SPC-1 %s conforms to its specification', async (_, record) => {
     const recording = await record()
+    expect(await findViolation(recording)).toBeNull()
+    expect(uncoveredEvents(recording)).toEqual([])
+  })
+
+  it('SPC-1 CMP-12 campaigns with colluders conform to the referee specification', async () => {
+    const recording = recordReferee()
     expect(await findViolation(recording)).toBeNull()
     expect(uncoveredEvents(recording)).toEqual([])
   })

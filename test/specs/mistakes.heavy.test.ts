@@ -17,6 +17,22 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     refused: { event: 'accepted' },
   },
   {
+    mistake: 'the majority decides although there is a referee',
+    file: 'packages/compute/src/coordinator/refereed-decision.ts',
+    replace: 'if (second.length > 0) return',
+    with: 'if (second.length >= leading.length && second.length > 0) return',
+    ...{ module: './referee-recording.ts', record: 'recordReferee' },
+    refused: { event: 'accepted', answer: 'wrong' },
+  },
+  {
+    mistake: 'the results of a proven liar are not computed again',
+    file: 'packages/compute/src/coordinator/review.ts',
+    replace: 'state.referee.reviewFrom = 0',
+    with: '',
+    ...{ module: './referee-recording.ts', record: 'recordReferee' },
+    refused: { event: 'finished' },
+  },
+  {
     mistake: 'a verified answer vouches for all other answers of its node',
     file: 'packages/compute/src/coordinator/provisional.ts',
     replace: 'return orderOf(one, other) < 0',

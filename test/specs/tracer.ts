@@ -8,6 +8,7 @@ import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type CampaignMessage, CampaignRecorder, serializeTaskState } from './campaign-recorder.ts'
 import { type GovernorMessage, GovernorRecorder } from './governor-recorder.ts'
+import { RefereeRecorder } from './referee-recorder.ts'
 import type { TraceEvent } from './replay.ts'
 import { KNOWN, RESTORED } from './trace-files.ts'
 
@@ -52,6 +53,17 @@ subscribe('askee:campaign', (message) => {
     knowledge.set(of, known)
     append('ReplicationTrace', of, [{ event: isRestored ? RESTORED : KNOWN, known }])
   }
+})
+
+const refereed = new Map<string, RefereeRecorder>()
+subscribe('askee:campaign', (message) => {
+  const { event, result } = message as CampaignMessage
+  const { campaign, referee } = result.state.config
+  if (referee === undefined) return
+  const recorder = refereed.get(campaign) ?? new RefereeRecorder()
+  refereed.set(campaign, recorder)
+  recorder.record(event, result.effects)
+  write('RefereeTrace', campaign, recorder.trace)
 })
 
 const governor = new GovernorRecorder()

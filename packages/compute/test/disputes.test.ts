@@ -1,4 +1,13 @@
-import { type CampaignId, type Digest, decode, errorCode, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
+import {
+  type CampaignId,
+  type Digest,
+  decode,
+  errorCode,
+  type Fuel,
+  silentLogger,
+  systemClock,
+  systemTimers,
+} from '@askee/core'
 import { decorate } from '@askee/core/testing'
 import { createPortableExecutor, type Executor, sealCheckpoint, stateOf } from '@askee/sandbox'
 import { prepareTask } from '@askee/wasi'
@@ -72,7 +81,12 @@ async function wasiSpec(): Promise<CampaignSpec> {
   const loop: Code = [0x03, 0x40, body, get(0), i32(1), 0x6a, 0x22, 0, i32(4_000_000), 0x49, 0x0d, 0, 0x0b]
   const program = builder.exportFunction('_start', builder.func([], [], [type.i32], loop)).bytes()
   const resources = { ...RESOURCES, fuel: (2n ** 40n) as Fuel, memoryBytes: 16 * 1024 ** 2 }
-  return { ...spec, module: (await prepareTask(program, resources)).module, inputs: [new Uint8Array()], resources }
+  return {
+    ...spec,
+    module: (await prepareTask(program, resources)).module,
+    inputs: [new Uint8Array()],
+    resources,
+  }
 }
 
 async function begin(request = spec): Promise<{ requester: Requester; id: CampaignId }> {

@@ -1,57 +1,8 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { confidenceOf } from '../src/coordinator/confidence.ts'
-import type { CoordinatorConfig } from '../src/coordinator/state.ts'
-import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
-
-/** Longer than a quick answer, so that the referee's first audit does not interfere. */
-const TASK_TIME = 5000
-const RIGHT = { output: outputOf('right'), trap: null, fuel: '5' }
-
-function campaign(nodes: string, config: Partial<CoordinatorConfig> = {}, share = 0.03): CoordinatorDriver {
-  const driver = new CoordinatorDriver({ referee: { secret: 'secret', share }, wallTime: 600_000, ...config })
-  for (const node of nodes) driver.join(node)
-  driver.sweep(3000)
-  return driver
-}
-
-/** Nodes with capital letters collude. */
-function answerOf(node: string): string {
-  return node === node.toUpperCase() ? 'wrong' : 'right'
-}
-
-/** Reveals every lease that was asked for. */
-function revealAll(driver: CoordinatorDriver, answer = answerOf): void {
-  for (let asked = true; asked; ) {
-    const leases = [...driver.state.leases.values()].filter(({ stage }) => stage === 'asked')
-    for (const { id, node, task } of leases) driver.reveal({ lease: id, node, task }, answer(node))
-    asked = leases.length > 0
-  }
-}
-
-function answer(driver: CoordinatorDriver, leases: readonly Lease[], say = answerOf): void {
-  driver.now += TASK_TIME
-  for (const lease of leases) driver.commit(lease, say(lease.node))
-  revealAll(driver, say)
-}
-
-function referee(driver: CoordinatorDriver, cpuTime = 60_000): void {
-  const { running } = driver.state.referee
-  if (running === undefined) return
-  const reference = cpuTime > (running.timeLimit ?? cpuTime) ? null : ({ vote: RIGHT, engine: 'v8' } as const)
-  driver.feed({ type: 'refereed', task: running.task, reference, cpuTime })
-}
-
-/** Plays until the campaign ends, with a restart in each round. */
-function play(driver: CoordinatorDriver, say = answerOf, cpuTime = 100): void {
-  for (let round = 0; round < 2000 && driver.state.phase === 'running'; round++) {
-    answer(driver, driver.assign(), say)
-    driver.restart()
-    referee(driver, cpuTime)
-    driver.sweep(1000)
-  }
-  expect(driver.state.phase).toBe('finished')
-}
+import { CoordinatorDriver, outputOf } from './support/coordinator-driver.ts'
+import { answer, campaign, play, RIGHT, referee, revealAll, TASK_TIME } from './support/refereed.ts'
 
 function accused({ state }: CoordinatorDriver): string {
   return [...new Set(state.accusations.map(({ node }) => node))].sort().join('')

@@ -66,6 +66,7 @@ function volunteer(counted: () => Promise<void>) {
       limitsOf: () => ({ cpuTime: 60_000 }),
       run: (_permit: unknown, _digest: Digest, request: never) => executor.execute(request),
     },
+    images: { use: (_permit: unknown, _signal: unknown, run: () => unknown) => run() },
     slots: new Budget(1),
     throttle: new CpuThrottle({ clock: systemClock, timers: systemTimers }),
     clock: systemClock,

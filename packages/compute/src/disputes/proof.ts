@@ -80,7 +80,13 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
   const said = claimedPointsAfter(from, proof.said, subject, resources.fuel)
   const limits = { ...resources, memoryBytes, wallTime: Math.min(resources.wallTime, MAX_RUN_TIME) }
   const run: ReplayableTask['run'] = async (variant, range) => {
-    const execution = await executor.execute({ module: variant, input: proof.input, limits, compiled: 'not-kept', ...range })
+    const execution = await executor.execute({
+      module: variant,
+      input: proof.input,
+      limits,
+      compiled: 'not-kept',
+      ...range,
+    })
     if (!checkpoints) await execution.checkpoint()
     return execution.outcome
   }
@@ -131,9 +137,13 @@ function claimedPointsAfter(
   return receipts.map((receipt) => endOf(receipt, subject.module, fuel))
 }
 
-function tracePointsOf(trace: Uint8Array, { node, campaign, input, converted }: ProofSubject): readonly Place[] {
+function tracePointsOf(
+  trace: Uint8Array,
+  { node, campaign, input, converted }: ProofSubject,
+): readonly Place[] {
   const { value } = verifyTrace(trace, node)
-  if (value.converted !== converted) throw noFraud('the trace is from a version that converts programs differently')
+  if (value.converted !== converted)
+    throw noFraud('the trace is from a version that converts programs differently')
   if (value.node === node && value.campaign === campaign && value.input === input) return value.places
   throw noFraud('the trace is of another task')
 }

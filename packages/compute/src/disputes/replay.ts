@@ -16,7 +16,10 @@ export interface ReplayableTask {
   /** Fuel limit of the whole task. */
   readonly fuel: Fuel
   /** Runs a module. Unless the task is converted, it also requests a checkpoint immediately. */
-  readonly run: (module: Uint8Array, range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt'>) => Promise<ExecutionOutcome>
+  readonly run: (
+    module: Uint8Array,
+    range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt'>,
+  ) => Promise<ExecutionOutcome>
 }
 
 /** A trace point and the task's state there. The state is null at the end of the task. */

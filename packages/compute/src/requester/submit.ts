@@ -203,7 +203,8 @@ export function isDisputable(
   { engines, shared, module }: Pick<CampaignSpec, 'engines' | 'shared' | 'module'>,
   largest: number,
 ): boolean {
-  const fitsProof = shared === undefined && largest <= COMMON_INPUT_BYTES && module.byteLength <= COMMON_MODULE_BYTES
+  const fitsProof =
+    shared === undefined && largest <= COMMON_INPUT_BYTES && module.byteLength <= COMMON_MODULE_BYTES
   return fitsProof && engines !== 'diverse'
 }
 

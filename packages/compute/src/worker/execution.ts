@@ -1,7 +1,7 @@
 import { AskeeError, digestOf, type LeaseId, type Mesh, type Milliseconds } from '@askee/core'
 import type { Execution, ExecutionOutcome, TaskResult } from '@askee/sandbox'
-import type { Budget } from '../budget.ts'
 import { surveyModule } from '@askee/wasm'
+import type { Budget } from '../budget.ts'
 import type { ReplayableTask } from '../disputes/replay.ts'
 import { isProven } from '../protocol/manifest.ts'
 import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
@@ -124,15 +124,18 @@ export async function prepareReplay(
     async run(variant, range) {
       // A verifier of the trace must use the same memory limit. The digest of a conversion covers it.
       const { memoryBytes } = isConverted ? module : manifest.resources
-      const task = { permit, lease, data, input, memoryBytes, bytes: variant, digest: isConverted ? module.digest : null }
+      const task = {
+        permit,
+        lease,
+        data,
+        input,
+        memoryBytes,
+        bytes: variant,
+        digest: isConverted ? module.digest : null,
+      }
       const run = async (shared: RunnableTask['shared']) => {
         const { cpuTime } = components.gated.limitsOf(permit)
-        const execution = await startTask(
-          components.gated,
-          { ...task, shared },
-          cpuTime,
-          range,
-        )
+        const execution = await startTask(components.gated, { ...task, shared }, cpuTime, range)
         if (!isConverted) requestCheckpoint(execution).catch(() => undefined)
         return supervise(components, task, execution)
       }

@@ -106,7 +106,14 @@ export class TraceService {
     }
     const { signed, input } = data
     const { converted } = task
-    const trace = { v: 1, campaign: signed.id, node: identity.id, input, ...(converted && { converted }), places } as const
+    const trace = {
+      v: 1,
+      campaign: signed.id,
+      node: identity.id,
+      input,
+      ...(converted && { converted }),
+      places,
+    } as const
     return { document: signTrace(identity, trace), state: question.state ? state : null }
   }
 

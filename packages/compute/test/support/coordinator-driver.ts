@@ -33,6 +33,8 @@ export class CoordinatorDriver {
   #draws = 0
   state: CoordinatorState
   now = 1_000_000
+  /** Called after each step. */
+  watch?: (event: CoordinatorEvent, effects: readonly CoordinatorEffect[]) => void
 
   constructor(config: Partial<CoordinatorConfig> = {}) {
     this.#config = {
@@ -52,6 +54,7 @@ export class CoordinatorDriver {
     const whole = { ...event, now: this.now } as CoordinatorEvent
     const { effects, changes } = step(this.state, whole)
     for (const record of recordsOf(this.state, changes)) this.#journal.set(record.key, record)
+    this.watch?.(whole, effects)
     return effects
   }
 
