@@ -4,6 +4,7 @@
  */
 import { availableParallelism, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
+import { collusionMeasures } from './collusion.ts'
 import { deathMeasures, freezeMeasures, inputMeasures, startMeasures } from './containment.ts'
 import { coordinationMeasure, replicationMeasure } from './coordination.ts'
 import { envelopeMeasure, sessionMeasures, tokenMeasure } from './cryptography.ts'
@@ -30,7 +31,7 @@ type Benchmark = (log: Log) => Results | Promise<Results>
 const { values, positionals: selected } = parseArgs({
   options: {
     json: { type: 'boolean' },
-    // M-11: size of the mesh.
+    // M-11 and M-22: size of the mesh.
     nodes: { type: 'string', default: '200' },
     // M-17 and CMP-10: size of the campaign.
     tasks: { type: 'string', default: '10000' },
@@ -74,6 +75,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-19': [(log) => thirdPartyMeasures(log, { rounds, scale: positiveNumber('scale'), programs })],
   'M-20': [(log) => interruptionMeasures(log, minutes)],
   'M-21': [(log) => transferMeasures(log, positiveNumber('megabytes'))],
+  'M-22': [(log) => collusionMeasures(log, nodes)],
   'CMP-10': [(log) => largeInputMeasures(log, tasks)],
   'STO-1': [encryptionMeasure],
   'MSG-1': [envelopeMeasure],

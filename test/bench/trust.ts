@@ -5,7 +5,7 @@ import type { Log, Measure } from './measure.ts'
 /** M-9: cost of detecting nodes that return wrong results, and how it scales. */
 export function detectionMeasures(log: Log): Measure[] {
   log('M-9: detecting nodes that return wrong results …')
-  const { observation, pairwise, anew, slope, pairwiseSlope } = measureDetection()
+  const { observation, anew, slope, anewSlope } = measureDetection()
   return [
     {
       id: 'M-9',
@@ -15,7 +15,7 @@ export function detectionMeasures(log: Log): Measure[] {
       least: 0.03,
       aim: 0.005,
       better: 'lower',
-      references: [{ what: 'pairwise comparison', value: pairwise }],
+      references: [],
       control: { what: 'all nodes re-evaluated at every observation', value: anew },
     },
     {
@@ -27,7 +27,7 @@ export function detectionMeasures(log: Log): Measure[] {
       aim: 1.05,
       better: 'lower',
       references: [],
-      control: { what: 'pairwise comparison, to 4,000', value: pairwiseSlope },
+      control: { what: 'all nodes re-evaluated at every observation, to 100', value: anewSlope },
     },
   ]
 }
@@ -35,17 +35,16 @@ export function detectionMeasures(log: Log): Measure[] {
 /** M-10: memory for trust state. */
 export function trustMemoryMeasure(log: Log): Measure {
   log('M-10: trust state …')
-  const { partners, half } = measureMemory()
   return {
     id: 'M-10',
-    what: 'memory for the trust state that 1,000 nodes hold about their peers',
-    value: partners,
+    what: 'memory for the trust records of 1,000 nodes',
+    value: measureMemory(1000),
     unit: 'MB',
     least: 100,
     aim: 50,
     better: 'lower',
     references: [],
-    control: { what: 'each node tracks half of the others', value: half },
+    control: { what: '100,000 nodes', value: measureMemory(100_000) },
   }
 }
 

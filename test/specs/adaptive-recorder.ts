@@ -1,7 +1,7 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import type { CoordinatorEvent } from '../../packages/compute/src/coordinator/events.ts'
 import type { CoordinatorStep } from '../../packages/compute/src/coordinator/machine.ts'
-import type { Vote } from '../../packages/compute/src/coordinator/state.ts'
+import type { Vote } from '../../packages/compute/src/coordinator/types.ts'
 import type { TraceEvent } from './replay.ts'
 
 /** A lease modelled as a task of `Adaptive.tla`, numbered in the order of its node's leases. */

@@ -34,7 +34,14 @@ export const LIARS: readonly (readonly [Conduct, number])[] = [
 function crowdRule(provisional: number | undefined): Rule {
   return (seed, nodes) => {
     const setting = provisional === undefined ? {} : { provisional }
-    const { replicas, results, wrong } = simulateCrowd({ seed, f: 1, nodes, campaigns: [TASKS], ...setting })
+    const { replicas, results, wrong } = simulateCrowd({
+      seed,
+      f: 1,
+      nodes,
+      campaigns: [TASKS],
+      referee: true,
+      ...setting,
+    })
     return { replicas: replicas / results, wrong }
   }
 }
@@ -66,7 +73,7 @@ const TURN = 10
  * BOINC's adaptive replication (https://scienceunited.org/trac/wiki/AdaptiveReplication): a host with n ≥ 10 valid results in a row is
  * checked with probability 1/n, and else its result is final at once; two equal results decide the others.
  */
-function boincRule(seed: number, nodes: readonly Conduct[]): ReplicationFigures {
+function boincRule(seed: number, nodes: readonly (Conduct | 'coalition')[]): ReplicationFigures {
   const bytes = seededRandom(seed)
   const random = (): number => Buffer.from(bytes.bytes(4)).readUInt32LE(0) / 2 ** 32
   const valid = nodes.map(() => 0)
@@ -92,16 +99,24 @@ function boincRule(seed: number, nodes: readonly Conduct[]): ReplicationFigures 
   for (let task = 0; task < TASKS; task++) {
     const order = nodes.map((_, node) => ({ node, at: random() })).sort((a, b) => a.at - b.at)
     const votes: { node: number; isLie: boolean }[] = []
+    const [first = 0, second = 0] = order.map(({ node }) => node)
+    const isReliable = (node: number): boolean => (valid[node] as number) >= CONSECUTIVE_VALID
+    const isAlone = isReliable(first) && random() > 1 / (valid[first] as number)
+    const holdsAll = (isAlone ? [first] : [first, second]).every(
+      (node) => nodes[node] === 'coalition' && isReliable(node),
+    )
     for (const { node } of order) {
       votes.push({
         node,
-        isLie: isLying(
-          node,
-          votes.some(({ isLie }) => isLie),
-        ),
+        isLie:
+          nodes[node] === 'coalition'
+            ? holdsAll
+            : isLying(
+                node,
+                votes.some(({ isLie }) => isLie),
+              ),
       })
-      const count = valid[node] as number
-      if (votes.length === 1 && count >= CONSECUTIVE_VALID && random() > 1 / count) break
+      if (isAlone) break
       const lies = votes.filter(({ isLie }) => isLie).length
       if (Math.max(lies, votes.length - lies) < 2) continue
       for (const vote of votes)
@@ -112,4 +127,11 @@ function boincRule(seed: number, nodes: readonly Conduct[]): ReplicationFigures 
     if (votes.filter(({ isLie }) => isLie).length * 2 > votes.length) wrong++
   }
   return { replicas: replicas / TASKS, wrong }
+}
+
+/** The share of wrong results under BOINC's rule when this share of 20 equally fast nodes colludes (M-22). */
+export function boincWithColluders(conduct: 'colluder' | 'coalition', share: number): number {
+  const nodes = Array.from({ length: NODES }, (_, i) => (i < share * NODES ? conduct : 'honest'))
+  const runs = Array.from({ length: SEEDS }, (_, seed) => boincRule(seed, nodes).wrong)
+  return runs.reduce((sum, wrong) => sum + wrong) / (SEEDS * TASKS)
 }

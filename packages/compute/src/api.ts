@@ -12,9 +12,10 @@ import type {
 } from '@askee/core'
 import type { TaskResult } from '@askee/sandbox'
 import type { Confidence } from './coordinator/confidence.ts'
-import type { EngineName, EnginePolicy } from './coordinator/engines.ts'
 import type { FailureCause, TaskFailure } from './coordinator/failures.ts'
+import type { EngineName } from './coordinator/types.ts'
 import type { Volunteers } from './coordinator/volunteers.ts'
+import type { EnginePolicy } from './protocol/engine-policy.ts'
 import type { ImageRef } from './protocol/shared-image.ts'
 
 export type { Confidence, EngineName, EnginePolicy, FailureCause, TaskFailure, Volunteers }

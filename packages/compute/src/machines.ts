@@ -6,19 +6,19 @@ export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoi
 export { confidenceOf } from './coordinator/confidence.ts'
 export type { CoordinatorEffect, CoordinatorEvent, Reveal } from './coordinator/events.ts'
 export {
-  check as checkLiveness,
-  contacted,
-  froze,
-  heard,
+  findLostLeases,
   initialLiveness,
   isInContact,
   type LivenessState,
-  renew,
-  unwatch,
-  watch,
+  monitorLease,
+  recordContact,
+  recordFrozen,
+  recordHeartbeat,
+  renewLease,
+  stopMonitoring,
 } from './coordinator/liveness.ts'
 export { step as stepCoordinator } from './coordinator/machine.ts'
-export { type RecordKey, recordsOf, restoreState, type StateRecord } from './coordinator/records.ts'
+export { recordsOf, restoreState, type StateRecord } from './coordinator/records.ts'
 export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
 export {
   type CoordinatorConfig,
@@ -26,12 +26,14 @@ export {
   initialState,
   type LeaseRecord,
 } from './coordinator/state.ts'
+export type { RecordKey } from './coordinator/types.ts'
+export * from './machines/deprecated.ts'
 export { MAX_CAMPAIGN_DURATION } from './protocol/manifest.ts'
 export { claimDigest, commitmentOf } from './protocol/result.ts'
 export { toCampaignEvent } from './requester/campaign-events.ts'
-export { atOnce } from './requester/in-turns.ts'
+export { runToEnd } from './requester/generators.ts'
 export { resolveRequesterInit } from './requester/init.ts'
-export { learnFrom } from './requester/learning.ts'
+export { recordRouting } from './requester/routing-feedback.ts'
 export { endedBy, NOT_NOW } from './worker/admitted.ts'
 export { nextCheckpoint } from './worker/checkpoint-policy.ts'
 export type { WorkerEffect, WorkerEvent } from './worker/events.ts'

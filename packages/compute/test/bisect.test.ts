@@ -1,8 +1,8 @@
 import { type Digest, digestOf, type Fuel, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type Gap, narrowed, type Pair, questionOf } from '../src/disputes/bisect.ts'
-import { isSameTracePoint, type Place } from '../src/protocol/trace.ts'
+import { type Divergence, narrow, nextQuery, type Pair } from '../src/disputes/bisect.ts'
+import { isSameTracePoint, type TracePoint } from '../src/protocol/trace.ts'
 
 /** A run, given as the fuel of each step. Its states are wrong from step `lie` on. */
 interface Run {
@@ -10,7 +10,7 @@ interface Run {
   readonly lie: number
 }
 
-function placeAt({ steps, lie }: Run, at: bigint): Place {
+function placeAt({ steps, lie }: Run, at: bigint): TracePoint {
   let reached = 0n
   for (const [index, fuel] of steps.entries()) {
     reached += BigInt(fuel)
@@ -33,19 +33,19 @@ describe('dispute bisection', () => {
           { steps: taken, lie },
         ]
         const limit = 1n << 62n
-        let gap: Gap = { from: null, until: [placeAt(runs[0], limit), placeAt(runs[1], limit)] }
+        let divergence: Divergence = { from: null, until: [placeAt(runs[0], limit), placeAt(runs[1], limit)] }
         let questions = 0
-        for (let at = questionOf(gap); at.length > 0; at = questionOf(gap)) {
+        for (let at = nextQuery(divergence); at.length > 0; at = nextQuery(divergence)) {
           questions++
-          gap = narrowed(gap, [
+          divergence = narrow(divergence, [
             at.map((one) => placeAt(runs[0], one)),
             at.map((one) => placeAt(runs[1], one)),
           ])
         }
         expect(questions).toBeLessThanOrEqual(24)
         const before = taken.slice(0, lie).reduce((sum, fuel) => sum + BigInt(fuel), 0n)
-        expect(gap.from?.reached ?? 0n).toBe(before)
-        expect(isSameTracePoint(...gap.until)).toBe(false)
+        expect(divergence.from?.reached ?? 0n).toBe(before)
+        expect(isSameTracePoint(...divergence.until)).toBe(false)
       }),
     )
   })

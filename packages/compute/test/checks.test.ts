@@ -1,8 +1,8 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import type { CheckVerdict } from '../src/coordinator/checks.ts'
 import type { CoordinatorEffect } from '../src/coordinator/events.ts'
 import type { CoordinatorConfig } from '../src/coordinator/state.ts'
+import type { CheckVerdict } from '../src/coordinator/types.ts'
 import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
 
 const CHECK = outputOf('the checker')

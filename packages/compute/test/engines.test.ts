@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { type EngineName, meetsEnginePolicy, onlyEngine } from '../src/coordinator/engines.ts'
+import { meetsEnginePolicy, onlyEngine } from '../src/coordinator/engines.ts'
+import type { EngineName } from '../src/coordinator/types.ts'
 import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
 
 const SETTLE = 2000

@@ -4,15 +4,15 @@ import { wilsonLowerBound } from '@askee/trust'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  check,
-  contacted,
-  froze,
-  heard,
+  discountSuspension,
+  findLostLeases,
   initialLiveness,
   isInContact,
-  standStill,
-  unwatch,
-  watch,
+  monitorLease,
+  recordContact,
+  recordFrozen,
+  recordHeartbeat,
+  stopMonitoring,
 } from '../src/coordinator/liveness.ts'
 import { BatchQueue } from '../src/requester/batch-queue.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
@@ -26,88 +26,88 @@ const TWO = '2' as LeaseId
 describe('liveness', () => {
   it('CMP-4 reports a silent lease once, and never one with heartbeats', () => {
     const state = initialLiveness(100)
-    watch(state, ONE, A, 0, 1000)
-    watch(state, TWO, A, 0, 1000)
-    heard(state, A, [ONE], 90)
-    expect(check(state, 189)).toEqual([])
-    expect(check(state, 190)).toEqual([
+    monitorLease(state, ONE, A, 0, 1000)
+    monitorLease(state, TWO, A, 0, 1000)
+    recordHeartbeat(state, A, [ONE], 90)
+    expect(findLostLeases(state, 189)).toEqual([])
+    expect(findLostLeases(state, 190)).toEqual([
       { lease: ONE, node: A, reason: 'silent' },
       { lease: TWO, node: A, reason: 'forgotten' },
     ])
-    expect(check(state, 5000)).toEqual([])
+    expect(findLostLeases(state, 5000)).toEqual([])
   })
 
   it("CMP-4 restores a lease's remaining time after its machine slept, and reports its next silence again", () => {
     const state = initialLiveness(100)
-    watch(state, ONE, A, 0, 250)
-    expect(check(state, 5000)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
-    heard(state, A, [ONE], 9000)
+    monitorLease(state, ONE, A, 0, 250)
+    expect(findLostLeases(state, 5000)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
+    recordHeartbeat(state, A, [ONE], 9000)
     expect(isInContact(state, A, 9099)).toBe(true)
     expect(isInContact(state, A, 9100)).toBe(false)
-    expect(check(state, 9050)).toEqual([])
-    expect(check(state, 9100)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
+    expect(findLostLeases(state, 9050)).toEqual([])
+    expect(findLostLeases(state, 9100)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
   })
 
   it("GOV-5 CMP-4 pauses a lease's expiry while its task is frozen", () => {
     const state = initialLiveness(100)
-    watch(state, ONE, A, 0, 250)
+    monitorLease(state, ONE, A, 0, 250)
     for (let now = 50; now <= 1000; now += 50) {
-      froze(state, A, [ONE], now)
-      expect(check(state, now)).toEqual([])
+      recordFrozen(state, A, [ONE], now)
+      expect(findLostLeases(state, now)).toEqual([])
     }
-    for (let now = 1050; now < 1250; now += 50) heard(state, A, [ONE], now)
-    expect(check(state, 1249)).toEqual([])
-    expect(check(state, 1250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
+    for (let now = 1050; now < 1250; now += 50) recordHeartbeat(state, A, [ONE], now)
+    expect(findLostLeases(state, 1249)).toEqual([])
+    expect(findLostLeases(state, 1250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
   })
 
   it('CMP-4 does not count the time that this machine slept against any lease', () => {
     const state = initialLiveness(100)
-    watch(state, ONE, A, 0, 250)
-    heard(state, A, [ONE], 50)
-    standStill(state, 9000, 9060)
-    expect(check(state, 9149)).toEqual([])
+    monitorLease(state, ONE, A, 0, 250)
+    recordHeartbeat(state, A, [ONE], 50)
+    discountSuspension(state, 9000, 9060)
+    expect(findLostLeases(state, 9149)).toEqual([])
     expect(isInContact(state, A, 9149)).toBe(true)
-    expect(check(state, 9150)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
+    expect(findLostLeases(state, 9150)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
     // A message that arrived before the suspension was detected must not get a future timestamp.
-    heard(state, A, [ONE], 9200)
-    standStill(state, 9000, 9200)
-    expect(check(state, 9300)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
+    recordHeartbeat(state, A, [ONE], 9200)
+    discountSuspension(state, 9000, 9200)
+    expect(findLostLeases(state, 9300)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
   })
 
   it('CMP-4 distinguishes a node that returned without its lease from one that is away', () => {
     const state = initialLiveness(100)
-    watch(state, ONE, A, 0, 1000)
-    heard(state, A, [ONE], 50)
-    expect(check(state, 200)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
+    monitorLease(state, ONE, A, 0, 1000)
+    recordHeartbeat(state, A, [ONE], 50)
+    expect(findLostLeases(state, 200)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
     // It offers again, and its first heartbeat would arrive within the silence timeout.
-    contacted(state, A, 500)
-    expect(check(state, 599)).toEqual([])
-    expect(check(state, 600)).toEqual([{ lease: ONE, node: A, reason: 'forgotten' }])
-    watch(state, TWO, B, 600, 10_000)
-    heard(state, B, [TWO], 610)
-    for (let now = 620; now < 710; now += 20) heard(state, B, [], now)
-    expect(check(state, 709)).toEqual([])
-    heard(state, B, [], 710)
-    expect(check(state, 710)).toEqual([{ lease: TWO, node: B, reason: 'forgotten' }])
+    recordContact(state, A, 500)
+    expect(findLostLeases(state, 599)).toEqual([])
+    expect(findLostLeases(state, 600)).toEqual([{ lease: ONE, node: A, reason: 'forgotten' }])
+    monitorLease(state, TWO, B, 600, 10_000)
+    recordHeartbeat(state, B, [TWO], 610)
+    for (let now = 620; now < 710; now += 20) recordHeartbeat(state, B, [], now)
+    expect(findLostLeases(state, 709)).toEqual([])
+    recordHeartbeat(state, B, [], 710)
+    expect(findLostLeases(state, 710)).toEqual([{ lease: TWO, node: B, reason: 'forgotten' }])
   })
 
   it('CMP-4 expires a lease despite continued heartbeats', () => {
     const state = initialLiveness(100)
-    watch(state, ONE, A, 0, 250)
+    monitorLease(state, ONE, A, 0, 250)
     for (let now = 50; now < 250; now += 50) {
-      heard(state, A, [ONE], now)
-      expect(check(state, now)).toEqual([])
+      recordHeartbeat(state, A, [ONE], now)
+      expect(findLostLeases(state, now)).toEqual([])
     }
-    heard(state, A, [ONE], 250)
-    expect(check(state, 250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
+    recordHeartbeat(state, A, [ONE], 250)
+    expect(findLostLeases(state, 250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
   })
 
   it('CMP-4 does not report silence for a lease that may never have been delivered', () => {
     const state = initialLiveness(100)
-    watch(state, ONE, A, 0, 1000, 'unknown')
-    watch(state, TWO, A, 0, 1000, 'unknown')
-    heard(state, A, [TWO], 50)
-    expect(check(state, 200)).toEqual([
+    monitorLease(state, ONE, A, 0, 1000, 'unknown')
+    monitorLease(state, TWO, A, 0, 1000, 'unknown')
+    recordHeartbeat(state, A, [TWO], 50)
+    expect(findLostLeases(state, 200)).toEqual([
       { lease: ONE, node: A, reason: 'undelivered' },
       { lease: TWO, node: A, reason: 'silent' },
     ])
@@ -115,12 +115,12 @@ describe('liveness', () => {
 
   it("CMP-4 ignores heartbeats for another node's lease and for ended leases", () => {
     const state = initialLiveness(100)
-    watch(state, ONE, A, 0, 1000)
-    heard(state, B, [ONE], 90)
-    expect(check(state, 100)).toHaveLength(1)
-    watch(state, TWO, A, 0, 1000)
-    unwatch(state, TWO)
-    expect(check(state, 2000)).toEqual([])
+    monitorLease(state, ONE, A, 0, 1000)
+    recordHeartbeat(state, B, [ONE], 90)
+    expect(findLostLeases(state, 100)).toHaveLength(1)
+    monitorLease(state, TWO, A, 0, 1000)
+    stopMonitoring(state, TWO)
+    expect(findLostLeases(state, 2000)).toEqual([])
   })
 })
 

@@ -2,11 +2,17 @@ import type { Digest, NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { incidentOf } from '../src/coordinator/blame.ts'
 import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
-import type { EngineName } from '../src/coordinator/engines.ts'
 import type { CoordinatorEffect } from '../src/coordinator/events.ts'
 import { failureOf } from '../src/coordinator/failures.ts'
-import { check, heard, initialLiveness, renew, watch } from '../src/coordinator/liveness.ts'
+import {
+  findLostLeases,
+  initialLiveness,
+  monitorLease,
+  recordHeartbeat,
+  renewLease,
+} from '../src/coordinator/liveness.ts'
 import type { CoordinatorConfig, LeaseRecord } from '../src/coordinator/state.ts'
+import type { EngineName } from '../src/coordinator/types.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
 const MINUTE = 60_000
@@ -63,13 +69,13 @@ describe('the lease of a long task', () => {
     const driver = new Driver(['a'], { f: 0, wallTime: 10_000 })
     const [lease] = driver.assign() as [Lease]
     const liveness = initialLiveness(5000)
-    watch(liveness, lease.lease, lease.node, 0, MINUTE)
+    monitorLease(liveness, lease.lease, lease.node, 0, MINUTE)
     for (let second = 1; ; second++) {
-      heard(liveness, lease.node, [lease.lease], second * 1000)
+      recordHeartbeat(liveness, lease.node, [lease.lease], second * 1000)
       for (const effect of driver.advance(lease, second * gain)) {
-        if (effect.type === 'renew') renew(liveness, effect.lease, effect.by, second * 1000)
+        if (effect.type === 'renew') renewLease(liveness, effect.lease, effect.by, second * 1000)
       }
-      if (check(liveness, second * 1000).length > 0) return second
+      if (findLostLeases(liveness, second * 1000).length > 0) return second
     }
   }
 

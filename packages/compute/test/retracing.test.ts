@@ -15,7 +15,7 @@ import { instrument } from '@askee/wasm'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { Budget } from '../src/budget.ts'
-import { type Place, verifyTrace } from '../src/protocol/trace.ts'
+import { type TracePoint, verifyTrace } from '../src/protocol/trace.ts'
 import { ActiveRuns } from '../src/worker/active-runs.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
@@ -76,7 +76,7 @@ function volunteer(counted: () => Promise<void>) {
   } as never)
   return {
     /** Requests the task's trace points. */
-    async ask(index: 0 | 1, at: readonly bigint[]): Promise<readonly Place[]> {
+    async ask(index: 0 | 1, at: readonly bigint[]): Promise<readonly TracePoint[]> {
       const id = leaseOf(index)
       const lease = { id, consent: 'c0', requester: IDENTITY.id } as never
       const question = { v: 1, campaign: CAMPAIGN, lease: id, input: INPUTS[index], at, state: false }

@@ -1,28 +1,28 @@
 import type { Assurance } from '@askee/compute'
 import {
-  atOnce,
   type CoordinatorConfig,
   type CoordinatorEffect,
   type CoordinatorEvent,
   type CoordinatorState,
-  checkLiveness,
-  contacted,
-  froze,
-  heard,
+  findLostLeases,
   initialLiveness,
   initialState,
   isInContact,
   type LivenessState,
-  learnFrom,
   MAX_CAMPAIGN_DURATION,
+  monitorLease,
   type RecordKey,
+  recordContact,
+  recordFrozen,
+  recordHeartbeat,
+  recordRouting,
   recordsOf,
-  renew,
+  renewLease,
   resolveRequesterInit,
   restoreState,
+  runToEnd,
   stepCoordinator,
-  unwatch,
-  watch,
+  stopMonitoring,
 } from '@askee/compute/machines'
 import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { CampaignRouter } from '@askee/routing'
@@ -213,7 +213,7 @@ export class Requester implements CoalitionView {
     this.#isUp = true
     this.#isTurnDue = false
     const config = this.#state.config
-    this.#state = atOnce(restoreState(config, [this.#disk.records()]))
+    this.#state = runToEnd(restoreState(config, [this.#disk.records()]))
     this.#checker.restored(this.#state)
     this.#downloads = new Downloads()
     this.#liveness = initialLiveness(SILENCE)
@@ -221,7 +221,7 @@ export class Requester implements CoalitionView {
     const { now } = this.#world
     for (const { id, node, stage, away } of this.#state.leases.values()) {
       if (stage !== 'live' && !away) continue
-      watch(this.#liveness, id, node, now, now + config.wallTime + policy.leaseSlack, 'unknown')
+      monitorLease(this.#liveness, id, node, now, now + config.wallTime + policy.leaseSlack, 'unknown')
     }
     this.#feed({ type: 'resumed' })
     this.#announceAll()
@@ -310,7 +310,7 @@ export class Requester implements CoalitionView {
       case 'heartbeat':
       case 'frozen': {
         const isFrozen = message.type === 'frozen'
-        const take = isFrozen ? froze : heard
+        const take = isFrozen ? recordFrozen : recordHeartbeat
         take(this.#liveness, node, message.leases, this.#world.now)
         const away = (lease: LeaseId): boolean => leases.get(lease)?.away === true
         const news = message.leases.filter((lease) => away(lease) !== isFrozen)
@@ -363,7 +363,7 @@ export class Requester implements CoalitionView {
     const now = this.#now()
     if (this.#revoked.has(consent) || expires <= now || !this.#trust.mayWork(node)) return
     if (this.#state.nodes[node]?.accused) return
-    contacted(this.#liveness, node, this.#world.now)
+    recordContact(this.#liveness, node, this.#world.now)
     const failures = this.#trust.routes.met(node)
     this.#feed({
       type: 'offered',
@@ -407,7 +407,7 @@ export class Requester implements CoalitionView {
       const entropy = this.#world.random.hex()
       apply({ type: 'assign', now: this.#now(), entropy, trusted, familiar, stopped, route })
     }
-    learnFrom(this.#campaignRoutes, effects, this.#now())
+    recordRouting(this.#campaignRoutes, effects, this.#now())
     if (!isKept || changes.size === 0) {
       this.#execute(effects)
       return
@@ -435,11 +435,11 @@ export class Requester implements CoalitionView {
       if (effect.type === 'accepted' || effect.type === 'undecidable') this.decisions++
       if (effect.type === 'assign') {
         const { lease, node, expiresIn } = effect
-        watch(this.#liveness, lease, node, now, now + expiresIn)
+        monitorLease(this.#liveness, lease, node, now, now + expiresIn)
       } else if (effect.type === 'watch')
-        watch(this.#liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
-      else if (effect.type === 'renew') renew(this.#liveness, effect.lease, effect.by, now)
-      else if (effect.type === 'unwatch') unwatch(this.#liveness, effect.lease)
+        monitorLease(this.#liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
+      else if (effect.type === 'renew') renewLease(this.#liveness, effect.lease, effect.by, now)
+      else if (effect.type === 'unwatch') stopMonitoring(this.#liveness, effect.lease)
       else if (effect.type === 'accepted') this.#checker.accepted(campaign, effect.task, effect.output)
       else if (effect.type === 'accused') this.#world.exposed(effect.accusation.node)
       else if (effect.type === 'reopened') this.#checker.reopened(campaign, effect.task)
@@ -460,7 +460,7 @@ export class Requester implements CoalitionView {
 
   #sweep(): void {
     if (this.#state.phase !== 'running') return
-    const losses = checkLiveness(this.#liveness, this.#world.now)
+    const losses = findLostLeases(this.#liveness, this.#world.now)
     if (losses.length > 0) this.#feed({ type: 'lost', losses })
     this.#feed({ type: 'sweep' })
     if (++this.#sweeps % ANNOUNCE_EVERY === 0) this.#announceAll()

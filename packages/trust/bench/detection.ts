@@ -1,126 +1,86 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import {
-  applyObservation,
-  detectAnomalies,
-  initialTrustState,
-  medianOf,
-  type Observation,
-  observerCount,
-  type ReportMatrix,
-  type TrustState,
-} from '@askee/trust'
+import { type NodeId, silentLogger, type TaskId } from '@askee/core'
+import { VirtualTime } from '@askee/core/testing'
+import { type Database, openDatabase } from '@askee/store'
+import { createTrustStore, TRUST_MIGRATIONS, type TrustStore } from '@askee/trust'
 
-/** Observations that each observer makes of a node before it reports. */
+/** Observations of each node. */
 const SEEN = 10
-/** Every tenth node gives wrong results. */
-const FAULTY = 10
+/** Every hundredth node gives a wrong result. */
+const FAULTY = 100
 
-/** Builds one trust state for each pair of node and observer. */
-function buildStates(nodes: number, partners: number): TrustState[] {
-  const states: TrustState[] = []
+/**
+ * Feeds the agent's trust store, over a database in memory, with the results of this many nodes.
+ * @param after called after each observation
+ */
+function observe(
+  nodes: number,
+  after?: (store: TrustStore) => void,
+): { store: TrustStore; database: Database } {
+  const time = new VirtualTime()
+  const database = openDatabase(':memory:', TRUST_MIGRATIONS)
+  const store = createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
   for (let i = 0; i < nodes; i++) {
-    const result: Observation = i % FAULTY === 0 ? 'wrong' : 'right'
-    for (let partner = 0; partner < partners; partner++) {
-      let state = initialTrustState(0)
-      for (let seen = 0; seen < SEEN; seen++) state = applyObservation(state, result, seen)
-      states.push(state)
+    const node = `${i}`.padStart(52, 'n') as NodeId
+    for (let seen = 1; seen <= SEEN; seen++) {
+      if (seen < SEEN || i % FAULTY > 0) store.observe(node, 'right')
+      else
+        store.accuse(node, { offence: 'wrong-result', task: 'c/1' as TaskId, judges: [], isRefereed: true })
+      after?.(store)
     }
   }
-  return states
+  // Writes what is still pending.
+  void store.stop()
+  return { store, database }
 }
 
-function reportsOf(states: readonly TrustState[], partners: number): ReportMatrix {
-  const from = Uint32Array.from({ length: states.length / partners + 1 }, (_, i) => i * partners)
-  const good = Float64Array.from(states, ({ evidence }) => evidence.accuracy.good)
-  return { from, good, bad: Float64Array.from(states, ({ evidence }) => evidence.accuracy.bad) }
-}
-
-/** Quadratic baseline: each node's median distance from all other nodes. */
-function pairwise({ from, good, bad }: ReportMatrix): Float64Array {
-  const nodes = from.length - 1
-  const shares = Float64Array.from({ length: nodes }, (_, i) => {
-    const [start, end] = [from[i] as number, from[i + 1] as number]
-    const medianGood = medianOf(good.slice(start, end))
-    const medianBad = medianOf(bad.slice(start, end))
-    return medianBad / Math.max(1, medianGood + medianBad)
-  })
-  return shares.map((own) => medianOf(shares.map((other) => Math.abs(own - other))))
-}
-
-/** Median CPU time of one call, in milliseconds. */
-function timeOf(run: () => unknown, times: number): number {
-  run()
-  const took = Float64Array.from({ length: times }, () => {
-    const before = process.cpuUsage()
-    run()
-    const { user, system } = process.cpuUsage(before)
-    return (user + system) / 1000
-  })
-  return medianOf(took)
-}
-
-/** Log-log slope of time against node count: 1 is linear, 2 is quadratic. */
-function slope(few: number, many: number, times: number): number {
-  return Math.log(times) / Math.log(many / few)
+/** CPU milliseconds to observe this many nodes. */
+function timeOf(nodes: number, after?: (store: TrustStore) => void): number {
+  const before = process.cpuUsage()
+  observe(nodes, after).database.close()
+  const { user, system } = process.cpuUsage(before)
+  return (user + system) / 1000
 }
 
 export interface DetectionFigures {
-  /** CPU milliseconds per observation among 500 nodes, including the zone decision. */
+  /** CPU milliseconds per observation among 500 nodes, including the zone decision and the write. */
   readonly observation: number
-  readonly pairwise: number
-  /** The same figure if all nodes were re-evaluated at every observation. */
-  readonly anew: number
-  /** Log-log slope between 1,000 and 100,000 nodes. */
+  /** Log-log slope of time between 1,000 and 100,000 nodes: 1 is linear, 2 is quadratic. */
   readonly slope: number
-  /** Slope of the quadratic baseline, between 1,000 and 4,000 nodes. */
-  readonly pairwiseSlope: number
+  /** The same figures if all nodes are judged again at every observation, among 100 nodes and from 25 to 100. */
+  readonly anew: number
+  readonly anewSlope: number
 }
 
-/** Measures M-9, the cost of anomaly detection. Takes about ten seconds. */
+/** Measures M-9, the cost of finding nodes that give wrong results. Takes some ten seconds. */
 export function measureDetection(): DetectionFigures {
-  const partners = observerCount(500)
-  const observations = 500 * partners * SEEN
-  const reports = reportsOf(buildStates(500, partners), partners)
-  const folding = timeOf(() => buildStates(500, partners), 5)
-  const detecting = timeOf(() => detectAnomalies(reports), 50)
-  const at = (nodes: number): ReportMatrix => {
-    const of = observerCount(nodes)
-    // Repeat a small sample of trust states, because only detection is timed.
-    const sample = reportsOf(buildStates(FAULTY, of), of)
-    const repeated = (values: Float64Array) =>
-      Float64Array.from({ length: nodes * of }, (_, i) => values[i % values.length] as number)
-    const from = Uint32Array.from({ length: nodes + 1 }, (_, i) => i * of)
-    return { from, good: repeated(sample.good), bad: repeated(sample.bad) }
-  }
-  const [small, large, middle] = [at(1000), at(100_000), at(4000)]
+  // Warms up the compiler.
+  timeOf(5000)
+  const best = (nodes: number): number => Math.min(timeOf(nodes), timeOf(nodes), timeOf(nodes))
+  const [few = 0, many = 0] = [25, 100].map((nodes) => timeOf(nodes, (store) => store.list()))
   return {
-    observation: (folding + detecting) / observations,
-    pairwise: (folding + timeOf(() => pairwise(reports), 5)) / observations,
-    anew: folding / observations + detecting,
-    slope: slope(
-      1000,
-      100_000,
-      timeOf(() => detectAnomalies(large), 5) / timeOf(() => detectAnomalies(small), 50),
-    ),
-    pairwiseSlope: slope(1000, 4000, timeOf(() => pairwise(middle), 1) / timeOf(() => pairwise(small), 5)),
+    observation: best(500) / (500 * SEEN),
+    slope: Math.log(timeOf(100_000) / best(1000)) / Math.log(100),
+    anew: many / (100 * SEEN),
+    anewSlope: Math.log(many / few) / Math.log(4),
   }
 }
 
-/**
- * Measures M-10: megabytes of trust state for 1,000 nodes, with `observerCount` observers each and with 500.
- */
-export function measureMemory(): { readonly partners: number; readonly half: number } {
-  return { partners: megabytes(observerCount(1000)), half: megabytes(500) }
-}
-
-function megabytes(partners: number): number {
+/** Measures M-10: megabytes of heap and database pages in which a trust store keeps this many nodes, all of them read. */
+export function measureMemory(nodes: number): number {
   setFlagsFromString('--expose-gc')
   const collect: () => void = runInNewContext('gc')
   collect()
   const before = process.memoryUsage().heapUsed
-  const held = buildStates(1000, partners)
+  const { store, database } = observe(nodes)
+  const known = store.list()
   collect()
-  const taken = process.memoryUsage().heapUsed - before
-  return held.length > 0 ? taken / 1e6 : 0
+  const heap = process.memoryUsage().heapUsed - before
+  const pages = database
+    .prepare('SELECT page_count * page_size FROM pragma_page_count, pragma_page_size')
+    .pluck()
+    .get()
+  database.close()
+  return known.length === nodes ? (heap + Number(pages)) / 1e6 : Number.NaN
 }

@@ -27,7 +27,7 @@ export class Progress {
   #lost = 0
   readonly #timer: NodeJS.Timeout
 
-  readonly #accepted = new Set<string>()
+  readonly #accepted = new Set<unknown>()
 
   constructor(workloads: readonly string[]) {
     for (const name of workloads) this.#rows.set(name, { planned: 0, accepted: 0, undecided: 0, mark: ' ' })

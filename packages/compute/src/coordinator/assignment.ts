@@ -3,7 +3,7 @@ import { drawAuditor, isHeldBack, overloadedNewcomers } from './auditors.ts'
 import { isCheckerRejectingAll, suspectNodes } from './checks.ts'
 import type { Context } from './context.ts'
 import { acceptUnreplicated, evaluateTask, replicateTask } from './decision.ts'
-import { type EngineName, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
+import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { Entropy } from './entropy.ts'
 import type { CoordinatorEvent } from './events.ts'
 import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
@@ -17,6 +17,7 @@ import {
 } from './provisional.ts'
 import { doubtNode, reviewResults } from './review.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
+import type { EngineName } from './types.ts'
 import { missingReplicas } from './votes.ts'
 
 /** Candidate nodes considered per task. In a larger pool, a random sample is as good and keeps the cost constant. */

@@ -1,6 +1,7 @@
 import type { Digest, Milliseconds, NodeId } from '@askee/core'
-import { type EngineName, meetsEnginePolicy } from './engines.ts'
+import { meetsEnginePolicy } from './engines.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
+import type { EngineName } from './types.ts'
 
 /** A checkpoint as one replica reports it. */
 export interface ReportedCheckpoint {

@@ -2,10 +2,8 @@ import type { NodeId } from '@askee/core'
 import type { Context } from './context.ts'
 import { penalizeNode } from './pool.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
+import type { CheckVerdict } from './types.ts'
 import { groupVotes } from './votes.ts'
-
-/** The checker's verdict on a result; `none` if it produced no verdict. */
-export type CheckVerdict = 'right' | 'wrong' | 'none'
 
 /** The next step for a task, given the checker's verdicts on its results. */
 export type CheckDecision =

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@askee/core'
 import type { CoordinatorEffect } from './events.ts'
-import type { RecordKey } from './records.ts'
 import type { CoordinatorState } from './state.ts'
+import type { RecordKey } from './types.ts'
 
 /** The working set of one step: the state being mutated, the event's time and the effects produced so far. */
 export interface Context {

@@ -4,7 +4,6 @@ import type { Context } from './context.ts'
 import { awaitOrStartDispute, discardCheaterVotes } from './disputes.ts'
 import {
   contradictionReason,
-  type EngineName,
   meetsEnginePolicy,
   missingEngineReason,
   singleEngineMajority,
@@ -25,6 +24,7 @@ import { isLate, maxReplicas, recordTurnaround, replicasForQuorum, wantReplicas 
 import { considerReveal, requestReveal } from './reveals.ts'
 import { doubtNode, recordCorrection, recordLie, recordWitness, reopenTask } from './review.ts'
 import type { LeaseRecord, TaskOutcome, TaskRecord } from './state.ts'
+import type { EngineName } from './types.ts'
 import { groupVotes, type LeasesByStage, leasesByStage, voteKey } from './votes.ts'
 
 /** Re-evaluates a task after one of its leases changed: decides it, requests reveals or adds replicas. */

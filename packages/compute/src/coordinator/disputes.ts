@@ -1,22 +1,7 @@
-import type { Digest, LeaseId } from '@askee/core'
 import type { Context } from './context.ts'
 import { settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { groupVotes, type LeasesByStage, leasesByStage } from './votes.ts'
-
-/** The two leases whose results differ. */
-export type Disputants = readonly [LeaseId, LeaseId]
-
-/** How a dispute ended. */
-export interface DisputeOutcome {
-  /** Leases whose signed documents contradict the task's actual execution. */
-  readonly guilty: readonly {
-    readonly lease: LeaseId
-    readonly proof: Digest
-  }[]
-  /** Leases whose nodes did not respond, with the reason. */
-  readonly silent: readonly { readonly lease: LeaseId; readonly reason: string }[]
-}
 
 /** Two leases with different results whose nodes support disputes; undefined if more replicas are needed instead. */
 function disputantsOf(

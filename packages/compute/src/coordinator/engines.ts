@@ -1,16 +1,6 @@
-import type { EngineDescription } from '@askee/sandbox'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
+import type { EngineName } from './types.ts'
 import { groupVotes, leasesByStage, missingReplicas } from './votes.ts'
-
-/** The WebAssembly engine that a node reports. The requester cannot verify it. */
-export type EngineName = EngineDescription['engine']
-
-/**
- * - `any`: votes count whatever engine they come from
- * - `diverse`: a result counts only when nodes with at least two engines agree on it, so that a fault of one engine, which
- *   all its honest nodes share, cannot pass for the right answer
- */
-export type EnginePolicy = 'any' | 'diverse'
 
 type HasEngine = Pick<NodeRecord, 'engine'>
 

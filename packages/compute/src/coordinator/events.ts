@@ -2,11 +2,16 @@ import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/co
 import type { FailureStreak, Ranking } from '@askee/routing'
 import type { Feature } from '../protocol/features.ts'
 import type { SavedProgress } from '../protocol/messages.ts'
-import type { CheckVerdict } from './checks.ts'
-import type { Disputants, DisputeOutcome } from './disputes.ts'
-import type { EngineName } from './engines.ts'
-import type { RefereeRun, Reference } from './referee.ts'
-import type { AccusationRecord, AgreedCheckpoint, SettlementRecord, Vote } from './state.ts'
+import type { AccusationRecord, AgreedCheckpoint, SettlementRecord } from './state.ts'
+import type {
+  CheckVerdict,
+  Disputants,
+  DisputeOutcome,
+  EngineName,
+  RefereeRun,
+  Reference,
+  Vote,
+} from './types.ts'
 
 /** An input to the coordinator. The type names match the actions of the TLA+ specification. */
 export type CoordinatorEvent =

@@ -43,7 +43,7 @@ export function initialLiveness(silence: Milliseconds): LivenessState {
  * Starts monitoring a newly assigned or away lease. Times are monotonic.
  * @param delivery `unknown` for a lease from before a restart: it may have been journaled and never sent
  */
-export function watch(
+export function monitorLease(
   state: LivenessState,
   lease: LeaseId,
   node: NodeId,
@@ -55,7 +55,7 @@ export function watch(
 }
 
 /** Stops monitoring a lease that committed, returned or ended. */
-export function unwatch(state: LivenessState, lease: LeaseId): void {
+export function stopMonitoring(state: LivenessState, lease: LeaseId): void {
   state.leases.delete(lease)
 }
 
@@ -63,14 +63,14 @@ export function unwatch(state: LivenessState, lease: LeaseId): void {
 const MAX_RENEWAL: Milliseconds = 600_000
 
 /** Extends a lease whose task made progress, however slowly a throttled machine computes it. */
-export function renew(state: LivenessState, id: LeaseId, by: Milliseconds, now: number): void {
+export function renewLease(state: LivenessState, id: LeaseId, by: Milliseconds, now: number): void {
   const lease = state.leases.get(id)
   if (lease !== undefined)
     lease.expires = Math.max(lease.expires, Math.min(lease.expires + by, now + MAX_RENEWAL))
 }
 
 /** Records a message from the node. */
-export function contacted({ nodes, silence }: LivenessState, node: NodeId, now: number): void {
+export function recordContact({ nodes, silence }: LivenessState, node: NodeId, now: number): void {
   const contact = nodes.get(node)
   if (contact === undefined || now - contact.last >= silence) nodes.set(node, { since: now, last: now })
   else contact.last = now
@@ -83,8 +83,13 @@ export function isInContact({ nodes, silence }: LivenessState, node: NodeId, now
 }
 
 /** Records a heartbeat that lists these leases. Leases of other nodes are ignored. */
-export function heard(state: LivenessState, node: NodeId, leases: readonly LeaseId[], now: number): void {
-  contacted(state, node, now)
+export function recordHeartbeat(
+  state: LivenessState,
+  node: NodeId,
+  leases: readonly LeaseId[],
+  now: number,
+): void {
+  recordContact(state, node, now)
   for (const id of leases) {
     const lease = state.leases.get(id)
     if (lease?.node !== node) continue
@@ -97,8 +102,13 @@ export function heard(state: LivenessState, node: NodeId, leases: readonly Lease
 }
 
 /** Records that these leases are frozen. Frozen time counts toward neither their expiry nor their silence timeout. */
-export function froze(state: LivenessState, node: NodeId, leases: readonly LeaseId[], now: number): void {
-  contacted(state, node, now)
+export function recordFrozen(
+  state: LivenessState,
+  node: NodeId,
+  leases: readonly LeaseId[],
+  now: number,
+): void {
+  recordContact(state, node, now)
   for (const id of leases) {
     const lease = state.leases.get(id)
     if (lease?.node !== node) continue
@@ -109,7 +119,7 @@ export function froze(state: LivenessState, node: NodeId, leases: readonly Lease
 }
 
 /** Discounts a period of length `span` in which this machine was suspended and could not receive heartbeats. */
-export function standStill(state: LivenessState, span: Milliseconds, now: number): void {
+export function discountSuspension(state: LivenessState, span: Milliseconds, now: number): void {
   // A node that sent a message after the wake-up must not get a timestamp in the future.
   const later = (time: number): number => Math.min(now, time + span)
   for (const contact of state.nodes.values()) {
@@ -123,7 +133,7 @@ export function standStill(state: LivenessState, span: Milliseconds, now: number
 }
 
 /** Returns the leases that are now lost. A silent lease is reported once per period of silence. */
-export function check(state: LivenessState, now: number): LivenessLoss[] {
+export function findLostLeases(state: LivenessState, now: number): LivenessLoss[] {
   const lost: LivenessLoss[] = []
   for (const [id, lease] of state.leases) {
     const { node, delivery } = lease

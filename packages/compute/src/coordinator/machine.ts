@@ -12,11 +12,11 @@ import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from './failures.ts'
 import { clearAbsence, leaseOf, loseLease, releaseLeaseSlot, restoreLease } from './leases.ts'
 import { adjustLeaseWindow, baseTermsFor, registerOffer } from './pool.ts'
 import { cancelSurplus, recordCheckpoint, recordProgress, renewCampaign } from './progress.ts'
-import type { RecordKey } from './records.ts'
 import { recordRefereeRun } from './referee.ts'
 import { type CoordinatorState, DEADLINE_PASSED } from './state.ts'
 import { sweep } from './sweep.ts'
 import { cancelCampaign } from './termination.ts'
+import type { RecordKey } from './types.ts'
 
 export interface CoordinatorStep {
   readonly state: CoordinatorState

@@ -27,16 +27,6 @@ export const CONFIRMATIONS = 4
  */
 const MAX_UNTRUSTED_TASKS = 3
 
-/** Settings for accepting unreplicated results from trusted nodes. */
-export interface AdaptivePolicy {
-  /**
-   * 32 bytes in hexadecimal that select the results to spot-check. The manifest's nonce is a prefix of their digest.
-   */
-  readonly secret: string
-  /** Maximum number of unreplicated, undecided tasks at a time. */
-  readonly provisional: number
-}
-
 /** Counts of unreplicated and undecided work, used during assignment. */
 export interface UnreplicatedWork {
   /** Number of unreplicated tasks. */

@@ -1,17 +1,7 @@
-import type { LeaseId, NodeId } from '@askee/core'
+import type { LeaseId } from '@askee/core'
 import { type CoordinatorConfig, type CoordinatorState, initialState } from './state.ts'
+import type { RecordKey } from './types.ts'
 import { missingReplicas } from './votes.ts'
-
-/** Names a part of the state that is written as one record of the journal. */
-export type RecordKey =
-  | 'campaign'
-  | `task/${number}`
-  | `lease/${LeaseId}`
-  | `node/${NodeId}`
-  | `settlement/${LeaseId}`
-  | `credit/${NodeId}`
-  | `confirmed/${NodeId}`
-  | `accusation/${number}`
 
 /** A journal record. Its value is JSON, or null if that part of the state was deleted. */
 export interface StateRecord {

@@ -1,15 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import type { Context } from './context.ts'
-import type { EngineName } from './engines.ts'
-import type { CoordinatorConfig, CoordinatorState, TaskRecord, Vote } from './state.ts'
-
-/** Settings of a campaign whose requester settles disagreements by running tasks itself. */
-export interface RefereePolicy {
-  /** 32 bytes in hexadecimal that select the results to audit. */
-  readonly secret: string
-  /** The share of the campaign's computations that the requester may do itself, from 0 to 1. */
-  readonly share: number
-}
+import type { CoordinatorConfig, CoordinatorState, TaskRecord } from './state.ts'
+import type { RefereeRun, Reference } from './types.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
@@ -17,34 +9,6 @@ export const DEFAULT_REFEREE_SHARE = 0.03
 const MIN_ALLOWANCE: Milliseconds = 30_000
 /** Each run counts at least this much against that allowance, for starting it. */
 const MIN_CHARGE: Milliseconds = 500
-
-export interface RefereeState {
-  /** Number of tasks that the referee has computed, and the CPU time of all its runs. */
-  computed: number
-  cpuTime: Milliseconds
-  /** Number of leases that were committed. */
-  answers: number
-  /** Number of audits that were given to volunteers. */
-  volunteerAudits: number
-  /** The referee runs one task at a time: a verdict often settles other disputes too. */
-  running?: RefereeRun
-  /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
-  hasConspiracy?: true
-  /** The next accepted result to review after a node lost its credibility; absent when none is left. */
-  reviewFrom?: number
-}
-
-export interface RefereeRun {
-  readonly task: number
-  /** A CPU time limit below the campaign's, for a run that only the minimum allowance covers. */
-  readonly timeLimit?: Milliseconds
-}
-
-/** The result of a task in the requester's own sandbox. */
-export interface Reference {
-  readonly vote: Vote
-  readonly engine: EngineName
-}
 
 /** The number of replicas that a task gets when all nodes agree. */
 export function plannedReplicas({ f, adaptive, audited }: CoordinatorConfig): number {

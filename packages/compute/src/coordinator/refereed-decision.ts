@@ -4,10 +4,11 @@ import type { Context } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { contradictionReason, meetsEnginePolicy, missingEngineReason } from './engines.ts'
 import { anyNode, isEligible, isEligibleForTask } from './pool.ts'
-import { disputeRun, type Reference, refereeBudget, shortRun, startReferee } from './referee.ts'
+import { disputeRun, refereeBudget, shortRun, startReferee } from './referee.ts'
 import { maxReplicas, wantReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import type { Reference } from './types.ts'
 import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey } from './votes.ts'
 
 /** The last replica of a long task is not held back beyond this time, because checkpoints need f+1 running replicas. */

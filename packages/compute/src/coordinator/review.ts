@@ -1,7 +1,8 @@
 import type { NodeId } from '@askee/core'
 import { needsConfirmation } from './audits.ts'
 import type { Context } from './context.ts'
-import type { LeaseRecord, TaskRecord, Vote } from './state.ts'
+import type { LeaseRecord, TaskRecord } from './state.ts'
+import type { Vote } from './types.ts'
 import { leasesByStage, voteKey } from './votes.ts'
 
 /**

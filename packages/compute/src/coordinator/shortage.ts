@@ -1,13 +1,8 @@
 import type { Context } from './context.ts'
-import {
-  type EngineName,
-  excludedEngine,
-  isEngineAllowed,
-  meetsEnginePolicy,
-  missingEngineReason,
-} from './engines.ts'
+import { excludedEngine, isEngineAllowed, meetsEnginePolicy, missingEngineReason } from './engines.ts'
 import { anyNode, isEligible, isEligibleForTask } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
+import type { EngineName } from './types.ts'
 import { commonEngine, countVolunteers, formatVolunteers } from './volunteers.ts'
 import { leasesByStage, missingReplicas } from './votes.ts'
 

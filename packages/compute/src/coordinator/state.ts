@@ -1,12 +1,17 @@
 import type { CampaignId, Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { TrapCode } from '@askee/wasm'
+import type { EnginePolicy } from '../protocol/engine-policy.ts'
 import type { Feature } from '../protocol/features.ts'
 import type { SavedProgress } from '../protocol/messages.ts'
-import type { CheckVerdict } from './checks.ts'
-import type { Disputants } from './disputes.ts'
-import type { EngineName, EnginePolicy } from './engines.ts'
-import type { AdaptivePolicy } from './provisional.ts'
-import type { RefereePolicy, RefereeState, Reference } from './referee.ts'
+import type {
+  AdaptivePolicy,
+  CheckVerdict,
+  Disputants,
+  EngineName,
+  RefereePolicy,
+  RefereeState,
+  Reference,
+  Vote,
+} from './types.ts'
 
 /**
  * The coordinator's state for one campaign. Each part is plain JSON data (fuel as decimal text). `step` mutates it,
@@ -223,14 +228,6 @@ export type TaskOutcome =
 
 /** The reason for a task that expired. A description of the volunteer shortage may follow it. */
 export const DEADLINE_PASSED = 'the deadline passed'
-
-/** The parts of a result that replicas must agree on. */
-export interface Vote {
-  readonly output: Digest
-  readonly trap: TrapCode | null
-  /** Decimal. */
-  readonly fuel: string
-}
 
 type LeaseStage =
   /** Sent or held by the worker, nothing committed. */

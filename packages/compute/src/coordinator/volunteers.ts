@@ -1,8 +1,9 @@
 import type { NodeId, Timestamp } from '@askee/core'
-import { type EngineName, onlyEngine } from './engines.ts'
+import { onlyEngine } from './engines.ts'
 import { isVolunteerLimit } from './failures.ts'
 import { isEligible } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
+import type { EngineName } from './types.ts'
 
 /** Counts of the nodes that offered to work on a campaign, by availability. */
 export interface Volunteers {

@@ -1,4 +1,5 @@
-import type { CoordinatorState, LeaseRecord, TaskRecord, Vote } from './state.ts'
+import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import type { Vote } from './types.ts'
 
 /** Two votes are equal when output digest, trap and fuel are. */
 export function voteKey(vote: Vote): string {

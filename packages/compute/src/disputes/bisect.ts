@@ -1,20 +1,20 @@
 import type { Fuel } from '@askee/core'
-import { isSameTracePoint, MAX_TRACE_POINTS, type Place } from '../protocol/trace.ts'
+import { isSameTracePoint, MAX_TRACE_POINTS, type TracePoint } from '../protocol/trace.ts'
 
 /** One value for each of the two nodes in a dispute, the challenger's first. */
 export type Pair<T> = readonly [T, T]
 
 /** The interval in which two runs of a task diverge: from a state they agree on to a point where they differ. */
-export interface Gap {
+export interface Divergence {
   /** The last state that both nodes agree on, or null for the start of the task. */
-  readonly from: Place | null
-  readonly until: Pair<Place>
+  readonly from: TracePoint | null
+  readonly until: Pair<TracePoint>
   /** Set when bisection cannot continue, because the answers inside the interval contradict an earlier answer. */
   readonly isClosed?: true
 }
 
-/** The fuel values at which to query both nodes next. Empty when the interval cannot be narrowed further. */
-export function questionOf({ from, until, isClosed }: Gap): Fuel[] {
+/** The fuel values at which to query both nodes next. Empty when the interval cannot be narrow further. */
+export function nextQuery({ from, until, isClosed }: Divergence): Fuel[] {
   const first = (from?.reached ?? 0n) + 1n
   const [one, other] = until
   // A task may use far less fuel than its limit.
@@ -30,10 +30,10 @@ export function questionOf({ from, until, isClosed }: Gap): Fuel[] {
 }
 
 /** Narrows the interval, given both nodes' answers for its query points. */
-export function narrowed({ from, until }: Gap, [one, other]: Pair<readonly Place[]>): Gap {
+export function narrow({ from, until }: Divergence, [one, other]: Pair<readonly TracePoint[]>): Divergence {
   let last = from
   for (const [index, place] of one.entries()) {
-    const said = other[index] as Place
+    const said = other[index] as TracePoint
     if (!isSameTracePoint(place, said)) return { from: last, until: [place, said] }
     if (place.end || place.reached >= until[0].at) return { from: last, until, isClosed: true }
     last = place

@@ -18,7 +18,7 @@ import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../prot
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES, MAX_STATE_BYTES } from '../protocol/names.ts'
 import { sharedOf } from '../protocol/shared-image.ts'
-import { isSameTracePoint, MAX_TRACE_BYTES, type Place, verifyTrace } from '../protocol/trace.ts'
+import { isSameTracePoint, MAX_TRACE_BYTES, type TracePoint, verifyTrace } from '../protocol/trace.ts'
 import { endOf, type ReplayableTask, replay } from './replay.ts'
 
 const ENVELOPE = 1024
@@ -122,7 +122,7 @@ function claimedPointsAfter(
   { kind, document }: FraudProof['said'],
   subject: ProofSubject,
   fuel: Fuel,
-): Place[] {
+): TracePoint[] {
   if (kind === 'trace') {
     const next = tracePointsOf(document, subject).find(({ at }) => at > from)
     if (next === undefined) throw noFraud('the trace has no step after that state')
@@ -140,7 +140,7 @@ function claimedPointsAfter(
 function tracePointsOf(
   trace: Uint8Array,
   { node, campaign, input, converted }: ProofSubject,
-): readonly Place[] {
+): readonly TracePoint[] {
   const { value } = verifyTrace(trace, node)
   if (value.converted !== converted)
     throw noFraud('the trace is from a version that converts programs differently')

@@ -2,7 +2,7 @@ import { AskeeError, type Digest, digestOf, type Fuel } from '@askee/core'
 import { type ExecutionOutcome, type ExecutionRequest, sealCheckpoint, stateOf } from '@askee/sandbox'
 import { withPauseAtFuel } from '@askee/wasm'
 import { type Claim, claimDigest } from '../protocol/result.ts'
-import type { Place } from '../protocol/trace.ts'
+import type { TracePoint } from '../protocol/trace.ts'
 
 /** A stepwise task and a function that runs it. */
 export interface ReplayableTask {
@@ -24,12 +24,12 @@ export interface ReplayableTask {
 
 /** A trace point and the task's state there. The state is null at the end of the task. */
 export interface ReplayedState {
-  readonly place: Place
+  readonly place: TracePoint
   readonly state: Uint8Array | null
 }
 
 /** The final trace point that a receipt claims. It lies past the fuel limit, which no run can exceed. */
-export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel): Place {
+export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel): TracePoint {
   return {
     at: (limit + 1n) as Fuel,
     reached: claim.fuel,

@@ -33,12 +33,12 @@ const traceSchema = z.strictObject({
 })
 
 /** The state of a task after it has used a given amount of fuel. */
-export type Place = z.output<typeof tracePointSchema>
+export type TracePoint = z.output<typeof tracePointSchema>
 /** A node's signed report of a task's intermediate states. */
 export type Trace = z.output<typeof traceSchema>
 
 /** Whether the points are ascending and consistent: a point that overshoots the next one must equal it. */
-function isOneRun(places: readonly Place[]): boolean {
+function isOneRun(places: readonly TracePoint[]): boolean {
   return places.every((place, index) => {
     const before = places[index - 1]
     if (!place.end && place.reached < place.at) return false
@@ -51,7 +51,7 @@ function isOneRun(places: readonly Place[]): boolean {
 }
 
 /** Whether two trace points describe the same state or the same final result. */
-export function isSameTracePoint(one: Place, other: Place): boolean {
+export function isSameTracePoint(one: TracePoint, other: TracePoint): boolean {
   return one.digest === other.digest && one.reached === other.reached && one.end === other.end
 }
 

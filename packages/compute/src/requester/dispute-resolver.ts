@@ -16,16 +16,16 @@ import {
 } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import { Budget } from '../budget.ts'
-import type { DisputeOutcome } from '../coordinator/disputes.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
-import { type Gap, narrowed, type Pair, questionOf } from '../disputes/bisect.ts'
+import type { DisputeOutcome } from '../coordinator/types.ts'
+import { type Divergence, narrow, nextQuery, type Pair } from '../disputes/bisect.ts'
 import { encodeProof, type FraudProof, verifyFraud } from '../disputes/proof.ts'
 import { endOf } from '../disputes/replay.ts'
 import { traceAnswerSchema } from '../protocol/messages.ts'
 import { INLINE_INPUT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
-import { type Place, verifyTrace } from '../protocol/trace.ts'
+import { type TracePoint, verifyTrace } from '../protocol/trace.ts'
 import { type Campaign, readInput } from './campaign.ts'
 import type { Journal, SignedEvidence } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
@@ -74,7 +74,7 @@ interface Party {
 
 interface Answer {
   readonly document: Uint8Array
-  readonly places: readonly Place[]
+  readonly places: readonly TracePoint[]
   readonly state: Uint8Array | null
 }
 
@@ -152,21 +152,24 @@ export class DisputeResolver {
         resources.fuel,
       )
     })
-    let gap: Gap = { from: null, until: ends as unknown as Pair<Place> }
+    let divergence: Divergence = { from: null, until: ends as unknown as Pair<TracePoint> }
     let said: readonly SignedClaim[] = parties.map(({ receipts }) => ({
       kind: 'receipts',
       document: receipts,
     }))
     let traces: readonly Uint8Array[] = []
-    for (let at = questionOf(gap); at.length > 0; at = questionOf(gap)) {
+    for (let at = nextQuery(divergence); at.length > 0; at = nextQuery(divergence)) {
       const answers = await this.#askBoth(campaign, parties, input, at)
-      const next = narrowed(gap, answers.map(({ places }) => places) as unknown as Pair<readonly Place[]>)
+      const next = narrow(
+        divergence,
+        answers.map(({ places }) => places) as unknown as Pair<readonly TracePoint[]>,
+      )
       const documents = answers.map(({ document }) => document)
-      if (next.from !== gap.from) traces = documents
-      if (next.until !== gap.until) said = documents.map((document) => ({ kind: 'trace', document }))
-      gap = next
+      if (next.from !== divergence.from) traces = documents
+      if (next.until !== divergence.until) said = documents.map((document) => ({ kind: 'trace', document }))
+      divergence = next
     }
-    const state = gap.from && (await this.#stateAt(campaign, parties, input, gap.from))
+    const state = divergence.from && (await this.#stateAt(campaign, parties, input, divergence.from))
     const executor = await this.#components.executor()
     const bytes = (await this.#components.blocks.get(module)) ?? fail('the module')
     const guilty: DisputeOutcome['guilty'][number][] = []
@@ -237,7 +240,7 @@ export class DisputeResolver {
     campaign: Campaign,
     parties: Pair<Party>,
     input: Uint8Array,
-    { at, digest }: Place,
+    { at, digest }: TracePoint,
   ): Promise<Uint8Array> {
     const { state } = await Promise.any(
       parties.map(async (party) => {

@@ -11,7 +11,7 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
-import { renew, unwatch, watch } from '../coordinator/liveness.ts'
+import { monitorLease, renewLease, stopMonitoring } from '../coordinator/liveness.ts'
 import { MAX_RECEIPTS, signSettlement } from '../protocol/documents.ts'
 import { baseOf } from '../protocol/manifest.ts'
 import { assignAnswerSchema } from '../protocol/messages.ts'
@@ -89,12 +89,12 @@ export class EffectSender {
       if (effect.type === 'assign') this.#assign(campaign, effect, inputs)
       else if (effect.type === 'reveal') this.#queuesOf(campaign, effect.node).reveal.push(effect.lease)
       else if (effect.type === 'settle') this.#queuesOf(campaign, effect.node).settle.push(effect)
-      else if (effect.type === 'unwatch') unwatch(campaign.liveness, effect.lease)
+      else if (effect.type === 'unwatch') stopMonitoring(campaign.liveness, effect.lease)
       else if (effect.type === 'renew')
-        renew(campaign.liveness, effect.lease, effect.by, this.#components.clock.monotonic())
+        renewLease(campaign.liveness, effect.lease, effect.by, this.#components.clock.monotonic())
       else if (effect.type === 'watch') {
         const now = this.#components.clock.monotonic()
-        watch(campaign.liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
+        monitorLease(campaign.liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
       }
     }
   }
@@ -107,7 +107,7 @@ export class EffectSender {
   /** @param inputs cache of inputs already read for other replicas; null if an input is not sent inline */
   #assign(campaign: Campaign, effect: Assign, inputs: Map<number, Uint8Array | null>): void {
     const now = this.#components.clock.monotonic()
-    watch(campaign.liveness, effect.lease, effect.node, now, now + effect.expiresIn)
+    monitorLease(campaign.liveness, effect.lease, effect.node, now, now + effect.expiresIn)
     let bytes = inputs.get(effect.task)
     if (bytes === undefined) {
       const input = campaign.inputs[effect.task]

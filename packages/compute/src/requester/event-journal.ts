@@ -2,13 +2,14 @@ import type { CampaignId, LeaseId, NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { CoordinatorEvent } from '../coordinator/events.ts'
 import { step } from '../coordinator/machine.ts'
-import { type RecordKey, recordsOf } from '../coordinator/records.ts'
+import { recordsOf } from '../coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   initialState,
   type LeaseRecord,
 } from '../coordinator/state.ts'
+import type { RecordKey } from '../coordinator/types.ts'
 import { verifyReceipts } from '../protocol/documents.ts'
 
 type Of<Type extends CoordinatorEvent['type']> = CoordinatorEvent & { type: Type }

@@ -14,7 +14,7 @@ import {
   type Timestamp,
 } from '@askee/core'
 import type { Router } from '@askee/routing'
-import { contacted, froze, heard } from '../coordinator/liveness.ts'
+import { recordContact, recordFrozen, recordHeartbeat } from '../coordinator/liveness.ts'
 import { isReplaceable } from '../coordinator/pool.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import { assertClaimed, CHALLENGE_BYTES } from '../protocol/claims.ts'
@@ -171,7 +171,7 @@ async function handleOffer(
   // Check again: another offer may have reached the node limit meanwhile.
   const replaces = checkCapacity()
   components.onConsent(from, { consent, expires, conduct })
-  contacted(campaign.liveness, from, components.clock.monotonic())
+  recordContact(campaign.liveness, from, components.clock.monotonic())
   const failures = components.routes.met(from, claims.grantor)
   await components.loop.feed(campaign, {
     type: 'offered',
@@ -294,7 +294,7 @@ function handleHeartbeat(components: HandlerComponents, from: NodeId, body: Uint
     const campaign = components.find(id)
     if (campaign === undefined) drop.push(...leases)
     else {
-      heard(campaign.liveness, from, leases, components.clock.monotonic())
+      recordHeartbeat(campaign.liveness, from, leases, components.clock.monotonic())
       const back = leases.filter((lease) => campaign.state.leases.get(lease)?.away)
       if (back.length > 0) {
         components.loop.post(campaign, {
@@ -321,7 +321,7 @@ function handleFrozen(components: HandlerComponents, from: NodeId, body: Uint8Ar
       drop.push(...leases)
       continue
     }
-    froze(campaign.liveness, from, leases, components.clock.monotonic())
+    recordFrozen(campaign.liveness, from, leases, components.clock.monotonic())
     const losses = leases
       .filter((lease) => campaign.state.leases.get(lease)?.away !== true)
       .map((lease) => ({ lease, node: from, reason: 'frozen' }))

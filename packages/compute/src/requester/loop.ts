@@ -14,10 +14,11 @@ import {
 import type { DeferredSync } from '@askee/store'
 import type { CoordinatorEffect, CoordinatorEvent } from '../coordinator/events.ts'
 import { step } from '../coordinator/machine.ts'
-import { type RecordKey, recordsOf } from '../coordinator/records.ts'
+import { recordsOf } from '../coordinator/records.ts'
+import type { RecordKey } from '../coordinator/types.ts'
 import type { Attachments, Campaign, PendingEvent } from './campaign.ts'
 import type { Journal, JournalEntry } from './journal.ts'
-import { learnFrom } from './learning.ts'
+import { recordRouting } from './routing-feedback.ts'
 
 export interface CoordinatorLoopComponents {
   readonly journal: Journal
@@ -206,7 +207,7 @@ export class CoordinatorLoop {
       const who = { trusted, ...(familiar && { familiar }), ...(stopped && { stopped }), route }
       apply({ type: 'assign', now: clock.now(), entropy, ...who }, {})
     }
-    learnFrom(campaign.routes, effects, this.#components.clock.now())
+    recordRouting(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.
     const records = recordsOf(campaign.state, changes)
     return { campaign, effects, entry: { campaign: campaign.signed.id, records, ...entry }, pending }

@@ -12,7 +12,7 @@ import type {
 } from '../api.ts'
 import { Budget } from '../budget.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
-import { watch } from '../coordinator/liveness.ts'
+import { monitorLease } from '../coordinator/liveness.ts'
 import { initialState } from '../coordinator/state.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import { sharedOf } from '../protocol/shared-image.ts'
@@ -28,9 +28,9 @@ import type { RequesterComponents } from './components.ts'
 import { DisputeResolver } from './dispute-resolver.ts'
 import { draftCampaign } from './draft.ts'
 import { EffectSender } from './effect-sender.ts'
+import { runCooperatively, runToEnd } from './generators.ts'
 import { registerRequesterHandlers } from './handlers.ts'
 import { registerImageTracker } from './image-tracker.ts'
-import { atOnce, inTurns } from './in-turns.ts'
 import { type RequesterInit, resolveRequesterInit } from './init.ts'
 import { createJournal, type Journal, type JournaledCampaign } from './journal.ts'
 import { CoordinatorLoop } from './loop.ts'
@@ -169,7 +169,7 @@ class JournalingRequester implements Requester {
     const { signed, submitted, config, inputs, blobs, unpin } = draft
     try {
       const written = { id: signed.id, manifest: signed.bytes, submitted }
-      await this.#inTurns(journal.create(written, config, blobs))
+      await this.#runCooperatively(journal.create(written, config, blobs))
       const routes = this.#routes.open(signed.manifest.kind)
       const about = { signed, inputs, submitted, state: initialState(config), routes }
       const campaign = createCampaign(about, this.#init.silence)
@@ -198,7 +198,7 @@ class JournalingRequester implements Requester {
 
   async overview(id: CampaignId): Promise<CampaignOverview> {
     const { journal } = this.#started()
-    const campaign = await this.#inTurns(this.#campaigns.read(id, journal))
+    const campaign = await this.#runCooperatively(this.#campaigns.read(id, journal))
     return overviewOf(journal, campaign, this.#components.clock.now())
   }
 
@@ -283,7 +283,7 @@ class JournalingRequester implements Requester {
   }
 
   #read(id: CampaignId): ReportSource {
-    return atOnce(this.#campaigns.read(id, this.#started().journal))
+    return runToEnd(this.#campaigns.read(id, this.#started().journal))
   }
 
   /** Resumes a journaled campaign from its last durable state. */
@@ -322,7 +322,7 @@ class JournalingRequester implements Requester {
         if (lease.stage !== 'live' && !lease.away) continue
         // This node's downtime does not count against its workers' leases.
         const span = state.config.wallTime + state.config.policy.leaseSlack
-        watch(campaign.liveness, lease.id, lease.node, now, now + span, 'unknown')
+        monitorLease(campaign.liveness, lease.id, lease.node, now, now + span, 'unknown')
       }
     }
     loop.post(campaign, { type: 'resumed', now: this.#components.clock.now() })
@@ -372,7 +372,7 @@ class JournalingRequester implements Requester {
     referee.forget(campaign)
     this.#campaigns.end(campaign, this.#components.clock.now())
     if (isTidy) return
-    this.#inTurns(journal.tidy(campaign.signed.id, campaign.state))
+    this.#runCooperatively(journal.tidy(campaign.signed.id, campaign.state))
       .then(() => outputs.tidy())
       .catch((error: unknown) => {
         // The cleanup is retried at the next start.
@@ -380,9 +380,9 @@ class JournalingRequester implements Requester {
       })
   }
 
-  #inTurns<T>(steps: Generator<void, T>): Promise<T> {
+  #runCooperatively<T>(steps: Generator<void, T>): Promise<T> {
     const { journal } = this.#started()
-    return inTurns(this.#components, steps, () => this.#services?.journal === journal)
+    return runCooperatively(this.#components, steps, () => this.#services?.journal === journal)
   }
 
   #finish(campaign: Campaign): void {

@@ -19,9 +19,9 @@ import {
 } from '@askee/proofs'
 import { type Admission, instrumentInThread } from '@askee/wasm'
 import type { CampaignSpec } from '../api.ts'
-import type { AdaptivePolicy } from '../coordinator/provisional.ts'
-import { DEFAULT_REFEREE_SHARE, type RefereePolicy } from '../coordinator/referee.ts'
+import { DEFAULT_REFEREE_SHARE } from '../coordinator/referee.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
+import type { AdaptivePolicy, RefereePolicy } from '../coordinator/types.ts'
 import type { Feature } from '../protocol/features.ts'
 import {
   enginesOf,

@@ -1,6 +1,6 @@
 import type { RevokedToken } from '@askee/consent'
 import type { Clock, Mesh, Milliseconds, NodeId, Timers } from '@askee/core'
-import { check as checkLiveness, standStill } from '../coordinator/liveness.ts'
+import { discountSuspension, findLostLeases } from '../coordinator/liveness.ts'
 import { isStuck } from '../coordinator/shortage.ts'
 import type { Announcement } from './announcer.ts'
 import type { Campaign } from './campaign.ts'
@@ -65,7 +65,7 @@ export class WorkerMonitor {
     const wasSuspended = monotonic - before > latest || now - last > latest
     for (const campaign of this.#running()) {
       if (wasSuspended) this.#discountSuspension(campaign, monotonic - before)
-      const losses = checkLiveness(campaign.liveness, clock.monotonic())
+      const losses = findLostLeases(campaign.liveness, clock.monotonic())
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
       loop.post(campaign, { type: 'sweep', now })
       // Eligible nodes offer only in response to an announcement, so a stuck campaign must announce soon.
@@ -76,7 +76,7 @@ export class WorkerMonitor {
   /** Discounts the time in which this node was suspended from workers' silence and reveal timeouts. */
   #discountSuspension(campaign: Campaign, span: Milliseconds): void {
     const { clock, loop } = this.#components
-    standStill(campaign.liveness, span, clock.monotonic())
+    discountSuspension(campaign.liveness, span, clock.monotonic())
     const asked = [...campaign.state.leases.values()].filter(({ stage }) => stage === 'asked')
     for (const node of new Set(asked.map((lease) => lease.node)))
       loop.post(campaign, { type: 'progressed', now: clock.now(), node })

@@ -5,7 +5,7 @@ import { type ReplayableTask, type ReplayedState, replay } from '../disputes/rep
 import { isProven } from '../protocol/manifest.ts'
 import type { TraceAnswer, TraceQuestion } from '../protocol/messages.ts'
 import { MAX_STATE_BYTES } from '../protocol/names.ts'
-import { type Place, signTrace } from '../protocol/trace.ts'
+import { signTrace, type TracePoint } from '../protocol/trace.ts'
 import type { ActiveRuns } from './active-runs.ts'
 import { NOT_NOW } from './admitted.ts'
 import { type ExecutionComponents, prepareReplay } from './execution.ts'
@@ -97,7 +97,7 @@ export class TraceService {
     // The next task may start before this one ends, and gets a new list.
     const cached = this.#reached
     const task = await prepareReplay(this.#components, lease, data, question.input)
-    const places: Place[] = []
+    const places: TracePoint[] = []
     let state: Uint8Array | null = null
     for (const at of question.at) {
       const reached = await this.#reach(task, at, cached)

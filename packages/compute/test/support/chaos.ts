@@ -1,17 +1,18 @@
 import type { Digest, Fuel, LeaseId, NodeId } from '@askee/core'
 import { digestOf, fromHex, toHex, utf8 } from '@askee/core'
-import type { EngineName, EnginePolicy } from '../../src/coordinator/engines.ts'
 import type { CoordinatorEffect, CoordinatorEvent, Reveal } from '../../src/coordinator/events.ts'
 import { step } from '../../src/coordinator/machine.ts'
-import { type RecordKey, recordsOf, restoreState, type StateRecord } from '../../src/coordinator/records.ts'
+import { recordsOf, restoreState, type StateRecord } from '../../src/coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_POLICY,
   initialState,
 } from '../../src/coordinator/state.ts'
+import type { EngineName, RecordKey } from '../../src/coordinator/types.ts'
+import type { EnginePolicy } from '../../src/protocol/engine-policy.ts'
 import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
-import { atOnce } from '../../src/requester/in-turns.ts'
+import { runToEnd } from '../../src/requester/generators.ts'
 
 export type Behavior =
   | 'honest'
@@ -137,7 +138,7 @@ export class Chaos {
 
   /** The state as restored from the journal. */
   journaled(): CoordinatorState {
-    return atOnce(restoreState(structuredClone(this.#config), [this.#journal.values()]))
+    return runToEnd(restoreState(structuredClone(this.#config), [this.#journal.values()]))
   }
 
   /** Crashes at the worst moment: after the journal write and before the effects run. */

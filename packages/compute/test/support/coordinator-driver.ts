@@ -1,8 +1,7 @@
 import { type Digest, digestOf, type Fuel, type LeaseId, type NodeId, utf8 } from '@askee/core'
-import type { EngineName } from '../../src/coordinator/engines.ts'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { step } from '../../src/coordinator/machine.ts'
-import { type RecordKey, recordsOf, restoreState, type StateRecord } from '../../src/coordinator/records.ts'
+import { recordsOf, restoreState, type StateRecord } from '../../src/coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
@@ -10,9 +9,10 @@ import {
   initialState,
   type TaskRecord,
 } from '../../src/coordinator/state.ts'
+import type { EngineName, RecordKey } from '../../src/coordinator/types.ts'
 import type { Feature } from '../../src/protocol/features.ts'
 import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
-import { atOnce } from '../../src/requester/in-turns.ts'
+import { runToEnd } from '../../src/requester/generators.ts'
 
 const DOCUMENT = digestOf(utf8('document'))
 const NONCE = '07'.repeat(32)
@@ -61,7 +61,7 @@ export class CoordinatorDriver {
   /** Restores the state from the journal, as after a crash. */
   restart(): void {
     const config = JSON.parse(JSON.stringify(this.#config)) as CoordinatorConfig
-    this.state = atOnce(restoreState(config, [this.#journal.values()]))
+    this.state = runToEnd(restoreState(config, [this.#journal.values()]))
   }
 
   /** @param engine the reported engine; older nodes reported none */

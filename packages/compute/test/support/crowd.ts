@@ -13,6 +13,7 @@ import { type CampaignRouter, createRouter } from '@askee/routing'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { type CoordinatorStep, step } from '../../src/coordinator/machine.ts'
 import { unreplicatedLeases } from '../../src/coordinator/provisional.ts'
+import { DEFAULT_REFEREE_SHARE } from '../../src/coordinator/referee.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
@@ -20,7 +21,7 @@ import {
   initialState,
 } from '../../src/coordinator/state.ts'
 import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
-import { learnFrom } from '../../src/requester/learning.ts'
+import { recordRouting } from '../../src/requester/routing-feedback.ts'
 
 /** Consecutive confirmed results after which these tests trust a node. */
 export const TRUSTED_STREAK = 10
@@ -54,6 +55,8 @@ export interface CrowdInit {
   readonly campaigns: readonly number[]
   /** If absent, every task gets 2f+1 replicas. */
   readonly provisional?: number
+  /** Whether the requester is the referee, with the default budget. Otherwise the majority decides. */
+  readonly referee?: boolean
   /** How often a trusted sneak lies. */
   readonly lies?: number
   /** Called for each step of the coordinator. */
@@ -138,6 +141,7 @@ class Crowd {
       ...(provisional !== undefined && {
         adaptive: { secret: `${this.#init.seed}/${this.#campaign}`, provisional },
       }),
+      ...(this.#init.referee && { referee: { secret: `${this.#init.seed}`, share: DEFAULT_REFEREE_SHARE } }),
       policy: DEFAULT_POLICY,
     }
     this.#state = initialState(config)
@@ -205,7 +209,7 @@ class Crowd {
     const result = step(this.#state, event)
     this.#init.watch?.(event, result)
     const { effects } = result
-    learnFrom(this.#campaignRoutes, effects, this.#now)
+    recordRouting(this.#campaignRoutes, effects, this.#now)
     for (const effect of effects) this.#carryOut(effect)
     // No other event makes a task unreplicated.
     if (event.type !== 'assign' || effects.length === 0) return
@@ -232,6 +236,13 @@ class Crowd {
       this.#mail.push({
         at: this.#now + 20,
         make: () => ({ type: 'settled', now: this.#now, leases: [effect.lease] }),
+      })
+    } else if (effect.type === 'referee') {
+      const reference = { vote: { output: RIGHT, trap: null, fuel: '7' }, engine: 'v8' } as const
+      this.#total.replicas++
+      this.#mail.push({
+        at: this.#now + SECOND,
+        make: () => ({ type: 'refereed', now: this.#now, task: effect.task, reference, cpuTime: SECOND }),
       })
     } else if (effect.type === 'judged') {
       const streak = effect.verdict === 'agreed' ? (this.#streaks.get(effect.node) ?? 0) + 1 : 0

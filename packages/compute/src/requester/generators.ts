@@ -5,7 +5,7 @@ import { AskeeError, type Clock, CooperativeYield, type Timers } from '@askee/co
  * @param isOpen whether the journal is still open
  * @throws AskeeError `compute/stopped` if the journal was closed, or the error of a step
  */
-export async function inTurns<T>(
+export async function runCooperatively<T>(
   components: { readonly clock: Clock; readonly timers: Timers },
   steps: Generator<void, T>,
   isOpen: () => boolean,
@@ -20,7 +20,7 @@ export async function inTurns<T>(
 }
 
 /** Runs a generator to completion synchronously and returns its result. For short operations. */
-export function atOnce<T>(steps: Generator<void, T>): T {
+export function runToEnd<T>(steps: Generator<void, T>): T {
   for (;;) {
     const { done, value } = steps.next()
     if (done) return value

@@ -1,0 +1,89 @@
+/** Plain types that the coordinator's state, its events and its rules share. */
+import type { Digest, LeaseId, Milliseconds, NodeId } from '@askee/core'
+import type { EngineDescription } from '@askee/sandbox'
+import type { TrapCode } from '@askee/wasm'
+
+/** The checker's verdict on a result; `none` if it produced no verdict. */
+export type CheckVerdict = 'right' | 'wrong' | 'none'
+
+/** The two leases whose results differ. */
+export type Disputants = readonly [LeaseId, LeaseId]
+
+/** How a dispute ended. */
+export interface DisputeOutcome {
+  /** Leases whose signed documents contradict the task's actual execution. */
+  readonly guilty: readonly {
+    readonly lease: LeaseId
+    readonly proof: Digest
+  }[]
+  /** Leases whose nodes did not respond, with the reason. */
+  readonly silent: readonly { readonly lease: LeaseId; readonly reason: string }[]
+}
+
+/** The WebAssembly engine that a node reports. The requester cannot verify it. */
+export type EngineName = EngineDescription['engine']
+
+/** Settings for accepting unreplicated results from trusted nodes. */
+export interface AdaptivePolicy {
+  /**
+   * 32 bytes in hexadecimal that select the results to spot-check. The manifest's nonce is a prefix of their digest.
+   */
+  readonly secret: string
+  /** Maximum number of unreplicated, undecided tasks at a time. */
+  readonly provisional: number
+}
+
+/** Settings of a campaign whose requester settles disagreements by running tasks itself. */
+export interface RefereePolicy {
+  /** 32 bytes in hexadecimal that select the results to audit. */
+  readonly secret: string
+  /** The share of the campaign's computations that the requester may do itself, from 0 to 1. */
+  readonly share: number
+}
+
+export interface RefereeState {
+  /** Number of tasks that the referee has computed, and the CPU time of all its runs. */
+  computed: number
+  cpuTime: Milliseconds
+  /** Number of leases that were committed. */
+  answers: number
+  /** Number of audits that were given to volunteers. */
+  volunteerAudits: number
+  /** The referee runs one task at a time: a verdict often settles other disputes too. */
+  running?: RefereeRun
+  /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
+  hasConspiracy?: true
+  /** The next accepted result to review after a node lost its credibility; absent when none is left. */
+  reviewFrom?: number
+}
+
+export interface RefereeRun {
+  readonly task: number
+  /** A CPU time limit below the campaign's, for a run that only the minimum allowance covers. */
+  readonly timeLimit?: Milliseconds
+}
+
+/** The result of a task in the requester's own sandbox. */
+export interface Reference {
+  readonly vote: Vote
+  readonly engine: EngineName
+}
+
+/** The parts of a result that replicas must agree on. */
+export interface Vote {
+  readonly output: Digest
+  readonly trap: TrapCode | null
+  /** Decimal. */
+  readonly fuel: string
+}
+
+/** Names a part of the state that is written as one record of the journal. */
+export type RecordKey =
+  | 'campaign'
+  | `task/${number}`
+  | `lease/${LeaseId}`
+  | `node/${NodeId}`
+  | `settlement/${LeaseId}`
+  | `credit/${NodeId}`
+  | `confirmed/${NodeId}`
+  | `accusation/${number}`

@@ -1,0 +1,19 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
+/** @deprecated Use {@link findLostLeases}. */
+export { findLostLeases as checkLiveness } from '../coordinator/liveness.ts'
+/** @deprecated Use {@link recordContact}. */
+export { recordContact as contacted } from '../coordinator/liveness.ts'
+/** @deprecated Use {@link recordFrozen}. */
+export { recordFrozen as froze } from '../coordinator/liveness.ts'
+/** @deprecated Use {@link recordHeartbeat}. */
+export { recordHeartbeat as heard } from '../coordinator/liveness.ts'
+/** @deprecated Use {@link renewLease}. */
+export { renewLease as renew } from '../coordinator/liveness.ts'
+/** @deprecated Use {@link stopMonitoring}. */
+export { stopMonitoring as unwatch } from '../coordinator/liveness.ts'
+/** @deprecated Use {@link monitorLease}. */
+export { monitorLease as watch } from '../coordinator/liveness.ts'
+/** @deprecated Use {@link runToEnd}. */
+export { runToEnd as atOnce } from '../requester/generators.ts'
+/** @deprecated Use {@link recordRouting}. */
+export { recordRouting as learnFrom } from '../requester/routing-feedback.ts'

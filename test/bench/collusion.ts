@@ -1,0 +1,77 @@
+import { randomInt } from 'node:crypto'
+import type { Assurance } from '@askee/compute'
+import { type MeshInit, simulateMesh } from '@askee/simulator'
+import { boincWithColluders } from '../../packages/compute/bench/adaptive.ts'
+import type { Log, Measure } from './measure.ts'
+
+const FAULTS = ['colluder', 'coalition'] as const
+const SHARES = [10, 30, 50]
+const HOUR = 3_600_000
+/** The limit and the target for wrong results in percent, at a share of 30 %. */
+const LIMITS: Readonly<Record<Assurance, readonly [number, number]>> = {
+  strict: [0.2, 0.02],
+  audited: [0.2, 0.02],
+  adaptive: [1, 0.2],
+}
+
+/**
+ * M-22: wrong results and accused honest nodes when volunteers collude, in the virtual mesh. Each run draws a fresh seed.
+ * @param nodes size of the mesh at a share of 30 %; the other shares, which have no limit, use a third of it
+ */
+export function collusionMeasures(log: Log, nodes: number): Measure[] {
+  const measures: Measure[] = []
+  const accused = { refereed: 0, byMajority: 0 }
+  for (const fault of FAULTS) {
+    for (const share of SHARES) {
+      const size = share === 30 ? nodes : 20 * Math.ceil(nodes / 60)
+      const run = (assurance: Assurance, more: Partial<MeshInit> = {}) => {
+        const seed = randomInt(2 ** 32)
+        const faulty = (size * share) / 100
+        const report = simulateMesh({
+          nodes: size,
+          faulty,
+          faults: [fault],
+          f: 1,
+          assurance,
+          seed,
+          span: 6 * HOUR,
+          ...more,
+        })
+        const {
+          wrongAccepted: wrong,
+          accepted,
+          undecided,
+          honestAccused,
+          replicasPerTask,
+          confidence,
+        } = report
+        accused[more.referee === false ? 'byMajority' : 'refereed'] += honestAccused
+        log(
+          `M-22: ${fault} ${share} %, ${more.referee === false ? 'majority' : assurance}, seed ${seed}: ${wrong} of ${accepted} wrong, ` +
+            `${undecided} undecided, ${confidence.corrected} corrected, ${honestAccused} honest accused, ${replicasPerTask} replicas, ${confidence.refereed} refereed`,
+        )
+        return (100 * wrong) / accepted
+      }
+      // Colluders who have taken over a requester answer its tasks at once, which makes a long run very slow.
+      const majority = run('strict', { referee: false, ...(fault === 'colluder' && { span: HOUR }) })
+      const boinc = 100 * boincWithColluders(fault, share / 100)
+      log(`M-22: ${fault} ${share} %, BOINC's rule: ${boinc.toFixed(1)} % wrong`)
+      for (const [assurance, [least, aim]] of Object.entries(LIMITS)) {
+        const value = run(assurance as Assurance)
+        if (share !== 30) continue
+        measures.push({
+          ...{ id: 'M-22', what: `wrong results with 30 % ${fault}, ${assurance}`, value, unit: '%' },
+          ...{ least, aim, better: 'lower' },
+          references: [{ what: 'majority voting', value: majority }],
+          control: { what: "BOINC's rule", value: boinc },
+        })
+      }
+    }
+  }
+  const honest: Measure = {
+    ...{ id: 'M-22', what: 'honest nodes accused, at any share', value: accused.refereed, unit: '' },
+    ...{ least: 0, aim: 0, better: 'lower', references: [] },
+    control: { what: 'majority voting', value: accused.byMajority },
+  }
+  return [...measures, honest]
+}
