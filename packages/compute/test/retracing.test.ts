@@ -14,8 +14,8 @@ import { createPortableExecutor, type Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { Budget } from '../src/budget.ts'
 import { type TracePoint, verifyTrace } from '../src/protocol/trace.ts'
+import { Semaphore } from '../src/semaphore.ts'
 import { ActiveRuns } from '../src/worker/active-runs.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
@@ -67,7 +67,7 @@ function volunteer(counted: () => Promise<void>) {
       run: (_permit: unknown, _digest: Digest, request: never) => executor.execute(request),
     },
     images: { use: (_permit: unknown, _signal: unknown, run: () => unknown) => run() },
-    slots: new Budget(1),
+    slots: new Semaphore(1),
     throttle: new CpuThrottle({ clock: systemClock, timers: systemTimers }),
     clock: systemClock,
     // Disable the response timeout.

@@ -10,9 +10,9 @@ import {
 import { createMemoryBlockStore, decorate } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec } from '../src/api.ts'
-import { Budget } from '../src/budget.ts'
 import { verifyReceipts } from '../src/protocol/documents.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
+import { Semaphore } from '../src/semaphore.ts'
 import { revealOf } from '../src/worker/reveal.ts'
 import { Cluster, FAST, PERMISSIONS } from './support/cluster.ts'
 import { honest, silent } from './support/function-executor.ts'
@@ -192,7 +192,7 @@ describe('large outputs', () => {
   })
 
   it('NET-5 are downloaded concurrently only up to a byte budget', async () => {
-    const budget = new Budget(100)
+    const budget = new Semaphore(100)
     let held = 0
     let most = 0
     const sizes = [60, 60, 30, 500, 10, 10, 40, 100, 1]

@@ -12,10 +12,10 @@ import {
 import { decorate } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Budget } from '../src/budget.ts'
 import { signSettlement } from '../src/protocol/documents.ts'
 import { signManifest } from '../src/protocol/manifest.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
+import { Semaphore } from '../src/semaphore.ts'
 import { Cluster, PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honest } from './support/function-executor.ts'
 
@@ -185,9 +185,9 @@ describe('a requester that serves blocks slowly', () => {
   })
 })
 
-describe('the Budget semaphore', () => {
+describe('the Semaphore semaphore', () => {
   it('NET-5 removes aborted waiters from the queue, and grants nothing to an aborted caller', async () => {
-    const budget = new Budget(2)
+    const budget = new Semaphore(2)
     const { promise, resolve } = Promise.withResolvers<void>()
     const first = budget.use(1, () => promise)
     const gone = new AbortController()

@@ -145,7 +145,7 @@ const LONG_TASK = 300_000
  * Whether a task may resume from the checkpoint of a single other node, under the feature `checkpoints`. With f ≥ 1 a liar could
  * then vote through an honest node.
  */
-export function goesOnElsewhere(manifest: Manifest): boolean {
+export function allowsUnagreedCheckpoints(manifest: Manifest): boolean {
   const { f, resources } = manifest
   // A checkpoint would reveal the answer that the proof keeps secret.
   const isOpen = enginesOf(manifest) === 'any' && !isProven(manifest)

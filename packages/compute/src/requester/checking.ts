@@ -13,11 +13,11 @@ import {
 import type { Claim, Prover } from '@askee/proofs'
 import type { ExecutionOutcome, Executor } from '@askee/sandbox'
 import { type Admission, instrumentInThread } from '@askee/wasm'
-import { Budget } from '../budget.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { CheckVerdict } from '../coordinator/types.ts'
 import { isProven } from '../protocol/manifest.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
+import { Semaphore } from '../semaphore.ts'
 import { type Campaign, readInput, sharedDataFor } from './campaign.ts'
 import type { Journal } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
@@ -52,7 +52,7 @@ export interface ResultCheckerComponents {
 /** Runs each campaign's checker or proof verifier on revealed results. */
 export class ResultChecker {
   readonly #components: ResultCheckerComponents
-  readonly #semaphore = new Budget(MAX_CONCURRENT_CHECKS)
+  readonly #semaphore = new Semaphore(MAX_CONCURRENT_CHECKS)
   readonly #modules = new Map<CampaignId, ReturnType<typeof admitChecker>>()
   #started: Promise<Executor> | null = null
 

@@ -15,7 +15,6 @@ import {
   type Timers,
 } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
-import { Budget } from '../budget.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import type { DisputeOutcome } from '../coordinator/types.ts'
@@ -26,6 +25,7 @@ import { traceAnswerSchema } from '../protocol/messages.ts'
 import { INLINE_INPUT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import { type TracePoint, verifyTrace } from '../protocol/trace.ts'
+import { Semaphore } from '../semaphore.ts'
 import { type Campaign, readInput } from './campaign.ts'
 import type { Journal, SignedEvidence } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
@@ -95,7 +95,7 @@ export class DisputeResolver {
   readonly #components: DisputeResolverComponents
   readonly #init: DisputeResolverInit
   /** One dispute at a time, because each may hold several task states in memory. */
-  readonly #semaphore = new Budget(1)
+  readonly #semaphore = new Semaphore(1)
 
   constructor(components: DisputeResolverComponents, init: DisputeResolverInit) {
     this.#components = components

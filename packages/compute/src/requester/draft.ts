@@ -1,10 +1,10 @@
 import { type Digest, digestOf, type Timestamp } from '@askee/core'
 import type { CampaignRequest } from '../api.ts'
-import type { Budget } from '../budget.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import { putPinned } from '../pinned-block.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
 import { COMMON_MODULE_BYTES } from '../protocol/names.ts'
+import type { Semaphore } from '../semaphore.ts'
 import { encodeInputList } from './campaign.ts'
 import { admitChecker } from './checking.ts'
 import type { RequesterComponents } from './components.ts'
@@ -46,7 +46,7 @@ export async function draftCampaign(
   components: RequesterComponents,
   { inputs, ...asked }: CampaignRequest,
   policy: CoordinatorPolicy,
-  admissions: Budget,
+  admissions: Semaphore,
 ): Promise<Draft> {
   const { clock, blocks, mesh, random, prover, checkExecutor } = components
   const spec = asked.prove === undefined ? asked : withProofChecker(asked, prover)

@@ -10,10 +10,10 @@ import {
 } from '@askee/core'
 import type { ExecutionOutcome, Executor } from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
-import { Budget } from '../budget.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { EngineName, RefereeRun } from '../coordinator/types.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
+import { Semaphore } from '../semaphore.ts'
 import { type Campaign, readInput, sharedDataFor } from './campaign.ts'
 import type { Journal } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
@@ -43,7 +43,7 @@ interface PreparedModule {
 /** Computes disputed and audited tasks in the requester's own sandbox. */
 export class Referee {
   readonly #components: RefereeComponents
-  readonly #semaphore = new Budget(MAX_CONCURRENT_RUNS)
+  readonly #semaphore = new Semaphore(MAX_CONCURRENT_RUNS)
   readonly #modules = new Map<CampaignId, Promise<PreparedModule>>()
   /** The current run of each campaign. */
   readonly #runs = new Map<CampaignId, { readonly task: number; readonly abort: AbortController }>()

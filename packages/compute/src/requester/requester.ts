@@ -10,12 +10,12 @@ import type {
   Requester,
   TaskOverview,
 } from '../api.ts'
-import { Budget } from '../budget.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { monitorLease } from '../coordinator/liveness.ts'
 import { initialState } from '../coordinator/state.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import { sharedOf } from '../protocol/shared-image.ts'
+import { Semaphore } from '../semaphore.ts'
 import { AgreedCheckpoints } from './agreed-checkpoints.ts'
 import { type Announcement, announce } from './announcer.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
@@ -52,7 +52,7 @@ class JournalingRequester implements Requester {
   readonly #init: ReturnType<typeof resolveRequesterInit>
   readonly #listeners = new Set<(event: CampaignEvent) => void>()
   /** Validates one module at a time, because each may take a thread and much memory. */
-  readonly #admissions = new Budget(1)
+  readonly #admissions = new Semaphore(1)
   readonly #campaigns = new Campaigns()
   readonly #announcements = new Map<Campaign, Announcement>()
   readonly #campaignBlocks = new CampaignBlocks()

@@ -8,11 +8,11 @@ import {
   type NodeId,
   type Timers,
 } from '@askee/core'
-import { Budget } from '../budget.ts'
 import type { Reveal } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
 import { COMMON_OUTPUT_BYTES, REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
+import { Semaphore } from '../semaphore.ts'
 import type { Attachments, Campaign } from './campaign.ts'
 import { DownloadRace } from './download-race.ts'
 import type { CoordinatorLoop } from './loop.ts'
@@ -49,8 +49,8 @@ const MIN_BANDWIDTH = 125
 export class RevealCollector {
   readonly #components: RevealCollectorComponents
   readonly #init: RevealCollectorInit
-  readonly #budget = new Budget(FETCH_BUDGET_BYTES)
-  readonly #hugeBudget = new Budget(HUGE_FETCH_BUDGET_BYTES)
+  readonly #budget = new Semaphore(FETCH_BUDGET_BYTES)
+  readonly #hugeBudget = new Semaphore(HUGE_FETCH_BUDGET_BYTES)
   /** Keyed by campaign and digest, so that a slow worker cannot delay an output that another worker also has. */
   readonly #downloads = new DownloadRace()
 

@@ -22,7 +22,7 @@ import {
   totalBytes,
 } from '../protocol/checkpoint-index.ts'
 import type { Feature } from '../protocol/features.ts'
-import { goesOnElsewhere, isProven } from '../protocol/manifest.ts'
+import { allowsUnagreedCheckpoints, isProven } from '../protocol/manifest.ts'
 import {
   type ChunkedCheckpoint,
   type ProgressReport,
@@ -76,7 +76,8 @@ export class CheckpointExchange {
   /** `whole` if an older requester would download a checkpoint of this size, which it does as one block. */
   formOf(permit: Permit, bytes: number): 'chunks' | 'whole' {
     const { manifest } = permit
-    const isWanted = goesOnElsewhere(manifest) && this.#components.supports(manifest.requester, 'checkpoints')
+    const isWanted =
+      allowsUnagreedCheckpoints(manifest) && this.#components.supports(manifest.requester, 'checkpoints')
     return isWanted && !this.acceptsProgress(permit) && bytes <= MAX_CHECKPOINT_BYTES ? 'whole' : 'chunks'
   }
 

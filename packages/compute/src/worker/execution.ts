@@ -1,12 +1,12 @@
 import { AskeeError, digestOf, type LeaseId, type Mesh, type Milliseconds } from '@askee/core'
 import type { Execution, ExecutionOutcome, TaskResult } from '@askee/sandbox'
 import { surveyModule } from '@askee/wasm'
-import type { Budget } from '../budget.ts'
 import type { ReplayableTask } from '../disputes/replay.ts'
 import { isProven } from '../protocol/manifest.ts'
 import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 import { claimDigest, commitmentOf } from '../protocol/result.ts'
 import { programOf } from '../protocol/shared-image.ts'
+import type { Semaphore } from '../semaphore.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { ModuleCache } from './module-cache.ts'
@@ -28,7 +28,7 @@ export interface ExecutionComponents extends TaskRunComponents {
   readonly modules: ModuleCache
   readonly images: Pick<SharedImages, 'use'>
   /** Limits the number of concurrent tasks. */
-  readonly slots: Budget
+  readonly slots: Semaphore
   /** How long a task waits for a slot before its lease is handed back. */
   readonly queueTimeout: Milliseconds
 }

@@ -1,8 +1,8 @@
 import { digestOf, type Logger } from '@askee/core'
 import { instrumentInThread, surveyModule } from '@askee/wasm'
-import { Budget } from '../budget.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
+import { Semaphore } from '../semaphore.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
 import { type InstrumentedModule, StoredModules, type StoredModulesComponents } from './stored-modules.ts'
@@ -21,7 +21,7 @@ export class ModuleCache {
   readonly #logger: Logger
   readonly #stored: StoredModules
   readonly #cache: LruCache<string, InstrumentedModule>
-  readonly #passes = new Budget(CONCURRENT_PASSES)
+  readonly #passes = new Semaphore(CONCURRENT_PASSES)
 
   /** @param limits the maximum number and total size of cached modules */
   constructor(

@@ -1,6 +1,6 @@
 import type { CampaignId, LeaseId, NodeId } from '@askee/core'
 import type { Feature } from '../protocol/features.ts'
-import { baseOf, goesOnElsewhere } from '../protocol/manifest.ts'
+import { allowsUnagreedCheckpoints, baseOf } from '../protocol/manifest.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { WorkerEffect } from './events.ts'
 import type { LeaseData } from './lease-data.ts'
@@ -69,7 +69,7 @@ export class Outboxes {
     if (held === undefined || held.result === null) return
     const { input, result, signed } = held
     const { manifest } = baseOf(signed)
-    const deadline = result.isResumed || goesOnElsewhere(manifest) ? null : manifest.deadline
+    const deadline = result.isResumed || allowsUnagreedCheckpoints(manifest) ? null : manifest.deadline
     const hash = result.commitment
     this.of(campaign, requester, consent).push({ type: 'commitment', lease, input, hash, deadline, until })
   }

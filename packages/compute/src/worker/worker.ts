@@ -1,9 +1,9 @@
 import { AskeeError, type Digest, errorText, type LeaseId, type NodeId, type Timestamp } from '@askee/core'
 import type { AdmittedWork, ConsentUse, StorageUse, Worker, WorkerStatus } from '../api.ts'
-import { Budget } from '../budget.ts'
 import type { Settlement } from '../protocol/documents.ts'
 import type { Feature } from '../protocol/features.ts'
 import { CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC } from '../protocol/topic.ts'
+import { Semaphore } from '../semaphore.ts'
 import { ActiveRuns } from './active-runs.ts'
 import { endedBy, NOT_NOW } from './admitted.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
@@ -54,7 +54,7 @@ class VolunteerWorker implements Worker {
   readonly #leases: LeaseManager
   readonly #bandwidth: ConsentBandwidth
   readonly #storage: ConsentStorage
-  readonly #slots: Budget
+  readonly #slots: Semaphore
   readonly #throttle: CpuThrottle
   readonly #acceptor: LeaseAcceptor
   readonly #runner: LeaseRunner
@@ -111,7 +111,7 @@ class VolunteerWorker implements Worker {
     this.#storage = storage
     this.#saved = saved
     this.#exchange = exchange
-    this.#slots = new Budget(slots)
+    this.#slots = new Semaphore(slots)
     this.#throttle = new CpuThrottle(components)
     this.#cpuTimeTracker = new CpuTimeTracker(components)
     this.#acceptor = new LeaseAcceptor({ ...parts, consents, saved, admitted: () => this.#admitted })

@@ -1,5 +1,5 @@
 /** A weighted first-in, first-out semaphore for a limited resource such as bytes or threads. */
-export class Budget {
+export class Semaphore {
   #total: number
   readonly #waiting: { readonly amount: number; readonly grant: () => void }[] = []
   #free: number
