@@ -9,7 +9,8 @@ import { createIdentity } from '@askee/keys'
 import { createBlockStore } from '@askee/store'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ConsentStorage, type Reservation } from '../src/worker/consent-storage.ts'
+import { ConsentStorage } from '../src/worker/consent-storage.ts'
+import type { Reservation } from '../src/worker/storage-quota.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-storage-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
