@@ -8,7 +8,7 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
-import type { StateFile } from '../../runtime/state-file.ts'
+import type { StateFile } from '@askee/data-directory'
 
 const SAMPLE_INTERVAL: Milliseconds = 10_000
 /** Quarter hours begin at the same instant in every time zone. */

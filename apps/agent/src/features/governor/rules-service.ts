@@ -1,5 +1,6 @@
 import type { ForecastView, RulesView } from '@askee/client'
 import { errorText, type Milliseconds, type Startable, type Timestamp } from '@askee/core'
+import { stateFile } from '@askee/data-directory'
 import { evaluateRules, type ObservedSignals, observe, type RuleEvaluation } from '@askee/governor'
 import {
   DEFAULT_RULES,
@@ -17,7 +18,6 @@ import {
   unattendedSignals,
 } from '@askee/profile'
 import type { AgentContext } from '../../runtime/context.ts'
-import { stateFile } from '../../runtime/state-file.ts'
 import { lastInput } from './last-input.ts'
 import { forecastOf, rulesView } from './rules-view.ts'
 import { createSignalHistory } from './signal-history.ts'

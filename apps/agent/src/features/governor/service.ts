@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import type { StateView } from '@askee/client'
 import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
+import { stateFile } from '@askee/data-directory'
 import type { Freezer } from '@askee/freezer'
 import {
   backOff,
@@ -16,7 +17,6 @@ import type { Libp2pMesh } from '@askee/network'
 import { memoryPressure } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
-import { stateFile } from '../../runtime/state-file.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
 import type { ComputeService } from '../compute/service.ts'

@@ -1,9 +1,9 @@
 import { errorText, type Milliseconds } from '@askee/core'
+import { stateFile } from '@askee/data-directory'
 import { HISTORY_RETENTION_MS, recordEnd, worstSignals } from '@askee/governor'
 import type { Signals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
-import { stateFile } from '../../runtime/state-file.ts'
 
 /** The interval between writes, and thus the most that a crash loses. */
 const SAVE_PERIOD: Milliseconds = 30 * 60_000
