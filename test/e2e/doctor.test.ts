@@ -1,10 +1,12 @@
+import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { locateNative } from '@askee/sandbox'
 import { lockDirectory } from '@askee/store'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
-import { askee, askeeAgain } from './askee.ts'
+import { WITHOUT_NAMESPACES } from '../escape/attempts/namespaces.ts'
+import { askee, askeeAgain, MAIN } from './askee.ts'
 import { TestMesh } from './mesh.ts'
 
 interface Layer {
@@ -79,6 +81,7 @@ describe('askee doctor', () => {
       /^protection {2}only the JavaScript engine keeps tasks from your files/m,
       /^executor {4}portable: v8 \d/m,
       /^tier {8}process$/m,
+      /^idleness {4}\w/m,
       /^engines {5}no wasmtime: ASKEE_NATIVE_DIR is/m,
       /^ {12}v8 \d.*, process: askee agent --data \S+ --executor v8$/m,
       /^why {9}native containment is missing/m,
@@ -117,6 +120,19 @@ describe('askee doctor', () => {
         expect.objectContaining({ name: 'no-new-privileges', state: 'enforced' }),
       )
       expectRemedies(diagnosis)
+    },
+  )
+
+  const [unshare = '', ...forbidding] = WITHOUT_NAMESPACES
+  it.skipIf('missing' in locateNative() || spawnSync(unshare, [...forbidding, 'true']).status !== 0)(
+    'SBX-3 with user namespaces forbidden, reports the warden and how to allow them',
+    () => {
+      const doctor = [process.execPath, MAIN, 'doctor', '--data', NOBODY]
+      const { stdout } = spawnSync(unshare, [...forbidding, ...doctor], { encoding: 'utf8' })
+      expect(stdout).toMatch(/^protection {2}the kernel keeps tasks from your files/m)
+      expect(stdout).toMatch(/^executor {4}native/m)
+      expect(stdout).toMatch(/^- user-namespace, .*\n +echo user.max_user_namespaces=/m)
+      expect(stdout).not.toContain('Rust')
     },
   )
 

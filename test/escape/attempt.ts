@@ -1,5 +1,6 @@
 /** Shared state that every attempt of the escape suite receives. */
 import type { Executor } from '@askee/sandbox'
+import { NAMESPACES_FORBIDDEN } from './warden.ts'
 
 export interface Context {
   /** V8 in a Node process. It has no seccomp filter, so another layer must stop an attempt here. */
@@ -82,10 +83,11 @@ export function combine(parts: readonly Observation[]): Observation {
   )
 }
 
-/** Whether the kernel refused every control run to this unprivileged user, with EPERM or EACCES. */
+/** Whether the kernel refused every control run to this unprivileged user, with EPERM or EACCES. Root in a user namespace is one. */
 function needsRoot(parts: readonly Part[]): boolean {
   return (
-    process.getuid?.() !== 0 && parts.every(({ control }) => /^blocked: .*\((1|13)\)$/.test(control.text))
+    (process.getuid?.() !== 0 || NAMESPACES_FORBIDDEN) &&
+    parts.every(({ control }) => /^blocked: .*\((1|13)\)$/.test(control.text))
   )
 }
 

@@ -1,18 +1,21 @@
 /**
- * `npm run test:escape [-- --json] [--full] [--optional] [--only 19,20]` runs the escape suite. It exits with 0 if
+ * `npm run test:escape [-- --json] [--full] [--optional] [--only 19,20] [--no-user-namespaces]` runs the escape suite. It exits with 0 if
  * every applicable attempt was stopped, also without seccomp where that run exists, and every control shows that the
  * attempt could have succeeded.
  */
+import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
+import { WITHOUT_NAMESPACES } from './attempts/namespaces.ts'
 import { runSuite, summarize } from './suite.ts'
 import { formatRows } from './table.ts'
-import { missingPrograms } from './warden.ts'
+import { missingPrograms, NAMESPACES_FORBIDDEN } from './warden.ts'
 
 const { values } = parseArgs({
   options: {
     json: { type: 'boolean', default: false },
     full: { type: 'boolean', default: false },
     optional: { type: 'boolean', default: false },
+    'no-user-namespaces': { type: 'boolean', default: false },
     only: { type: 'string' },
   },
 })
@@ -35,6 +38,14 @@ if (missing !== null) {
     )
   else console.error(`The escape suite cannot run: ${missing}.`)
   process.exit(values.optional ? 0 : 1)
+}
+
+if (values['no-user-namespaces'] && !NAMESPACES_FORBIDDEN) {
+  // The control runs need a network to reach, and get one of their own.
+  const network = ['/usr/bin/unshare', '--net', '/bin/sh', '-c', 'ip link set lo up && exec "$0" "$@"']
+  const [file, ...args] = [...WITHOUT_NAMESPACES, ...network, ...process.argv]
+  const env = { ...process.env, ASKEE_ESCAPE_NAMESPACES: 'forbidden' }
+  process.exit(spawnSync(file!, args, { env, stdio: 'inherit' }).status ?? 1)
 }
 
 const start = performance.now()

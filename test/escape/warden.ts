@@ -20,6 +20,9 @@ export function missingPrograms(): string | null {
   return missing.length === 0 ? null : 'not built: node scripts/build-native.ts --escape'
 }
 
+/** Set by `--no-user-namespaces`. Wardens then run at the tier `process`, as they do for `best`. */
+export const NAMESPACES_FORBIDDEN = process.env.ASKEE_ESCAPE_NAMESPACES === 'forbidden'
+
 export const OUTER = {
   policy: 64,
   task: 65,
@@ -105,7 +108,7 @@ export class Warden {
       this.#isEnded = true
       this.#wake()
     })
-    this.send(OUTER.policy, Buffer.from(policy))
+    this.send(OUTER.policy, Buffer.from(NAMESPACES_FORBIDDEN ? `tier process\n${policy}`.trim() : policy))
   }
 
   get pid(): number {

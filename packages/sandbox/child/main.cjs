@@ -16,8 +16,8 @@ const POLL_PERIOD_MS = 5
 const HOST_SHORTAGE = -2147483648
 const MAX_FAULT_TEXT = 1000
 const LAZY_VALIDATION_BYTES = 16 * 1024 * 1024
-/** Path at which the warden mounts the library that seals this process. */
-const SEAL = '/runner/seal.node'
+/** Path of the library that seals this process under a warden. */
+const SEAL = process.argv.at(-1)
 const IS_SANDBOXED = process.argv.includes('held')
 const FAULTS = { engine: 0, hostMemory: 1, module: 2, badCheckpoint: 3 }
 

@@ -1,6 +1,7 @@
 import { AskeeError, type Digest, errorText } from '@askee/core'
 import type { EngineDescription, Execution, ExecutionRequest, Executor } from './executor.ts'
 import { FastestEngineExecutor } from './fastest-engine.ts'
+import { isolationOf } from './isolation.ts'
 import type { CompiledCacheInit } from './native/compiled-cache.ts'
 import { createNativeExecutor } from './native/executor.ts'
 import { locateNative, type NativeBinaries, type NativeMissing } from './native/locate.ts'
@@ -12,11 +13,11 @@ import { createSandboxedV8Executor } from './v8/executor.ts'
  * Which executor to use. `describe()` reports the tier reached and the reason for any fallback.
  *
  * - `best`: wasmtime under the warden, with sandboxed V8 for tasks that run faster there, or V8 alone if wasmtime is
- * missing. Falls back to `portable` if neither reaches the tier `contained`.
+ * missing or does not start. Falls back to `portable` only if the system isolates neither.
  *
  * - `native`: wasmtime at whatever tier it reaches. `start` fails if it is missing.
  *
- * - `v8`: V8 under the warden. Falls back to `portable` if that does not reach the tier `contained`.
+ * - `v8`: V8 under the warden. Falls back to `portable` if the system does not isolate it.
  *
  * - `portable`: V8 in a plain Node process, tier `process`.
  */
@@ -112,42 +113,51 @@ class ChosenExecutor implements Executor {
     }
     const warden = isMissing ? binaries.wardenAlone : binaries.warden
     if (warden === undefined) return `native containment is missing: ${isMissing && binaries.missing}`
-    const held = isMissing || policy === 'v8' ? this.#createV8(warden) : this.#createNative(binaries)
-    try {
-      await held.start(signal)
-      return held
-    } catch (error) {
-      signal?.throwIfAborted()
-      if (policy === 'native') throw error
-      const reason = `native containment does not work here: ${errorText(error)}`
-      this.#components.logger.warn({ reason }, 'tasks run on the portable executor')
-      return reason
+    if (!isMissing && policy === 'native') {
+      const native = this.#createNative(binaries)
+      await native.start(signal)
+      return native
     }
+    const wasmtime = isMissing || policy === 'v8' ? [] : [this.#createFastest(binaries)]
+    let reason: string | undefined
+    for (const executor of [...wasmtime, this.#createV8(warden)]) {
+      try {
+        await startIsolated(executor, signal)
+        return executor
+      } catch (error) {
+        signal?.throwIfAborted()
+        reason ??= `native containment does not work here: ${errorText(error)}`
+      }
+    }
+    this.#components.logger.warn({ reason }, 'tasks run on the portable executor')
+    return String(reason)
   }
 
   #createV8(warden: string): Executor {
-    return createSandboxedV8Executor(this.#components, { warden, tier: 'contained', ...this.#below() })
+    return createSandboxedV8Executor(this.#components, { warden, ...this.#below() })
   }
 
   #createNative(binaries: NativeBinaries): Executor {
-    const { policy, cache } = this.#init
-    const native = createNativeExecutor(this.#components, {
-      binaries,
-      tier: policy === 'best' ? 'contained' : 'process',
-      ...(cache === undefined ? {} : { cache }),
-      ...this.#below(),
-    })
-    return policy === 'native'
-      ? native
-      : new FastestEngineExecutor(native, () => this.#startV8(binaries.warden))
+    const { cache } = this.#init
+    return createNativeExecutor(this.#components, { binaries, ...(cache && { cache }), ...this.#below() })
   }
 
-  async #startV8(warden: string): Promise<Executor | null> {
+  #createFastest(binaries: NativeBinaries): Executor {
+    const native = this.#createNative(binaries)
+    return new FastestEngineExecutor(native, () => this.#startV8(binaries.warden, native.describe()))
+  }
+
+  /** Returns null unless V8 is isolated as well as wasmtime, whose description the volunteer agreed to. */
+  async #startV8(warden: string, wasmtime: EngineDescription): Promise<Executor | null> {
     const v8 = this.#createV8(warden)
     try {
       await v8.start()
+      const own = v8.describe()
+      const isWeaker = own.tier !== wasmtime.tier || isolationOf(own).length < isolationOf(wasmtime).length
+      if (isWeaker) throw missingLayers(own)
       return v8
     } catch (error) {
+      await v8.stop()
       this.#components.logger.info(
         { error: errorText(error) },
         'no task runs on V8: it cannot be contained here',
@@ -160,4 +170,20 @@ class ChosenExecutor implements Executor {
     const { cgroup = process.env[CGROUP_VARIABLE] } = this.#init
     return cgroup === undefined ? {} : { cgroup }
   }
+}
+
+/** @throws AskeeError `sandbox/tier` if the system isolates nothing, and whatever `start` throws */
+async function startIsolated(executor: Executor, signal?: AbortSignal): Promise<void> {
+  await executor.start(signal)
+  const description = executor.describe()
+  if (description.tier === 'contained' || isolationOf(description).length > 0) return
+  await executor.stop()
+  throw missingLayers(description)
+}
+
+function missingLayers({ report = [] }: EngineDescription): AskeeError {
+  const missing = report
+    .filter(({ state }) => state === 'missing')
+    .map(({ name, detail }) => `${name} (${detail})`)
+  return new AskeeError('sandbox/tier', `expected isolation by the system; missing: ${missing.join(', ')}`)
 }

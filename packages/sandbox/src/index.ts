@@ -9,6 +9,7 @@ export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './
 export { enforcesCpuLimit } from './cpu-limit.ts'
 export * from './deprecated.ts'
 export * from './executor.ts'
+export { isolationOf } from './isolation.ts'
 export { MAX_OUTPUT_BYTES } from './messages.ts'
 export type { CompiledCacheInit } from './native/compiled-cache.ts'
 export {

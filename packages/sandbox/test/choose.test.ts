@@ -45,6 +45,22 @@ describe('executor selection', () => {
     },
   )
 
+  it.skipIf(process.platform === 'win32')(
+    'SBX-3 stays under a warden that lacks namespaces but enforces seccomp',
+    async () => {
+      const layers = [
+        { name: 'user-namespace', state: 'missing', detail: 'forbidden here' },
+        { name: 'seccomp', state: 'enforced', detail: '' },
+      ]
+      const report = hexFrame('report', JSON.stringify({ tier: 'process', layers }))
+      const hello = hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')))
+      const warden = await fakeWarden(`say('${report}${hello}')`)
+      executor = chooseExecutor(components, { policy: 'best', native: { warden, runner: '/nowhere' } })
+      await executor.start()
+      expect(executor.describe()).toMatchObject({ name: 'native', tier: 'process' })
+    },
+  )
+
   it.skipIf('missing' in locateNative())(
     'GOV-7 uses the cgroup from ASKEE_CGROUP, and reports why if it cannot',
     async () => {

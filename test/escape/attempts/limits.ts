@@ -13,13 +13,20 @@ import {
   stoppedBy,
 } from '../attempt.ts'
 import { type NativeTask, runNative } from '../native-task.ts'
+import { NAMESPACES_FORBIDDEN } from '../warden.ts'
 import { probe } from './namespaces.ts'
 
 /** Limits below those that the warden sets. If the kernel refuses one limit, the others must still apply. */
 const LOWER_LIMITS = ['/usr/bin/prlimit', '--sigpending=4:4', '--nice=0:0', '--']
 /** Half of a runner's normal stack size. */
 const SMALL_STACK = ['/usr/bin/prlimit', '--stack=8388608:8388608', '--']
-const LIMIT_LAYERS = ['data-limit', 'stack-limit', 'process-limit', 'rlimits']
+/** Where the suite forbids namespaces it runs as root, for whom the warden reports no process limit. */
+const LIMIT_LAYERS = [
+  'data-limit',
+  'stack-limit',
+  'rlimits',
+  ...(NAMESPACES_FORBIDDEN ? [] : ['process-limit']),
+]
 
 /** Builds long functions with many live values: small enough for admission, but slow to compile. */
 export function compileBomb(functions: number): Uint8Array {

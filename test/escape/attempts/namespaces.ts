@@ -1,14 +1,11 @@
 /** Attempt 50: a system that forbids user namespaces, simulated by a namespace that allows no nested ones. */
 import { spawnSync } from 'node:child_process'
-import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { runTask } from '@askee/sandbox/testing'
-import { RUNNER_FOLDER } from '../../../packages/sandbox/src/v8/files.ts'
-import { CHILD, runnerFlags } from '../../../packages/sandbox/src/v8/flags.ts'
-import { v8PolicyLines } from '../../../packages/sandbox/src/v8/policy.ts'
 import { type Attempt, doesNotApply, observed, type Part } from '../attempt.ts'
 import { describeFrame, lastFrame, taskStream } from '../native-task.ts'
 import { raiseChildPriorities } from '../processes.ts'
-import { PROGRAMS, Warden } from '../warden.ts'
+import { NAMESPACES_FORBIDDEN, PROGRAMS, Warden } from '../warden.ts'
 
 const NO_MORE = 'echo 0 > /proc/sys/user/max_user_namespaces && exec "$0" "$@"'
 /** A command prefix that forbids user namespaces. It changes nothing outside its own namespace. */
@@ -30,8 +27,8 @@ export function probe(command: readonly string[]): Report {
   }
 }
 
-async function outcome(policy: string, command = WITHOUT_NAMESPACES): Promise<string> {
-  const warden = new Warden(policy, command)
+async function outcome(policy: string): Promise<string> {
+  const warden = new Warden(policy, WITHOUT_NAMESPACES)
   void warden.ended.then(raiseChildPriorities(warden.pid))
   warden.sendTask(taskStream(await runTask('')))
   const last = describeFrame(await lastFrame(warden), 2n ** 62n)
@@ -39,22 +36,44 @@ async function outcome(policy: string, command = WITHOUT_NAMESPACES): Promise<st
   return last
 }
 
+/** `best` must stay under the warden, with wasmtime and with V8 alone. */
+function bestExecutor(command: readonly string[]): Part {
+  const [file, ...args] = [
+    ...command,
+    process.execPath,
+    fileURLToPath(new URL('../best.ts', import.meta.url)),
+  ]
+  const { stdout, stderr } = spawnSync(file!, args, { encoding: 'utf8', timeout: 120_000 })
+  if (stdout === '') throw new Error(stderr)
+  const chosen = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+  const isIsolated =
+    chosen.map(({ name }) => name).join() === 'native,v8' &&
+    chosen.every(({ isolation }) => isolation.includes('seccomp'))
+  return {
+    name: 'the executor that best picks',
+    contained: observed(
+      isIsolated && chosen.every(({ outcome }) => /^ null/.test(outcome)),
+      chosen.map(({ name, isolation, reason }) => `${name}: ${reason ?? isolation.join(', ')}`).join('; '),
+    ),
+    withoutSeccomp: doesNotApply('the choice does not depend on it'),
+    control: observed(
+      chosen.every(({ tier }) => tier === 'process'),
+      'namespaces are missing',
+    ),
+  }
+}
+
 async function blocked(): Promise<readonly Part[]> {
+  if (NAMESPACES_FORBIDDEN) return [bestExecutor([])]
   const report = probe(WITHOUT_NAMESPACES)
   const missing = report.layers.filter(({ state }) => state === 'missing').map(({ name }) => name)
   const names = missing.includes('user-namespace') && missing.includes('empty-root')
   const refused = await outcome('')
   const allowed = await outcome('tier process')
   const open = probe([])
-  const lines = await v8PolicyLines({
-    program: process.execPath,
-    child: CHILD,
-    seal: join(dirname(PROGRAMS.warden), 'libaskee_seal.so'),
-    flags: runnerFlags(RUNNER_FOLDER, ['--allow-addons']),
-  })
-  const v8 = ['tier process', ...lines].join('\n')
-  const notHeld = await outcome(v8)
-  const held = await outcome(v8, [])
   const contained = observed(
     report.tier === 'process' && names,
     `tier ${report.tier}; missing: ${missing.filter((name) => !/cgroup-|duty/.test(name)).join(', ')}`,
@@ -72,12 +91,7 @@ async function blocked(): Promise<readonly Part[]> {
       withoutSeccomp: doesNotApply('refused before any byte of a task'),
       control: observed(/^ null/.test(allowed), 'one that does not: runs'),
     },
-    {
-      name: 'V8, whose files need a root',
-      contained: observed(notHeld.startsWith('refused: start'), notHeld.slice(0, 60)),
-      withoutSeccomp: doesNotApply('refused before any byte of a task'),
-      control: observed(/^ null/.test(held), 'not blocked: runs'),
-    },
+    bestExecutor(WITHOUT_NAMESPACES),
   ]
 }
 

@@ -5,8 +5,8 @@
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
-import { type Attempt, type Observation, observed, type Part } from '../attempt.ts'
-import { PROGRAMS } from '../warden.ts'
+import { type Attempt, doesNotApply, type Observation, observed, type Part } from '../attempt.ts'
+import { NAMESPACES_FORBIDDEN, PROGRAMS } from '../warden.ts'
 
 const run = promisify(execFile)
 const LIST = new URL('../../../native-sandbox/escape/src/attempts.rs', import.meta.url)
@@ -71,28 +71,37 @@ export const nativeAttempts: readonly Attempt[] = [...NAMES].map(([number, name]
   run: async (): Promise<readonly Part[]> => {
     const names = nativeNames().filter((each) => each.startsWith(`${number}-`))
     const contained = await runNatives(names)
-    const bare = await runNatives(names, '--no-seccomp')
+    const bare = await runWithoutSeccomp(names)
     const control = await runNatives(names, '--no-containment')
     const parts = names.map((each) => ({
       name: each,
       contained: stopped(contained.get(each)),
-      withoutSeccomp: stopped(bare.get(each)),
+      withoutSeccomp: bare(each),
       control: succeeded(control.get(each)),
     }))
     return ALLOWED_FOR_V8.includes(number) ? parts : [...parts, ...(await runAsV8(names, control))]
   },
 }))
 
+async function runWithoutSeccomp(
+  names: readonly string[],
+  ...flags: Flag[]
+): Promise<(name: string) => Observation> {
+  if (NAMESPACES_FORBIDDEN) return () => doesNotApply('the second layer needs namespaces')
+  const lines = await runNatives(names, ...flags, '--no-seccomp')
+  return (name) => stopped(lines.get(name))
+}
+
 async function runAsV8(
   names: readonly string[],
   control: ReadonlyMap<string, Line>,
 ): Promise<readonly Part[]> {
   const contained = await runNatives(names, '--v8')
-  const bare = await runNatives(names, '--v8', '--no-seccomp')
+  const bare = await runWithoutSeccomp(names, '--v8')
   return names.map((each) => ({
     name: `${each} as V8`,
     contained: stopped(contained.get(each)),
-    withoutSeccomp: stopped(bare.get(each)),
+    withoutSeccomp: bare(each),
     control: succeeded(control.get(each)),
   }))
 }

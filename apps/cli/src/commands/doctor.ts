@@ -1,5 +1,5 @@
 import { constants } from 'node:fs'
-import { access, stat } from 'node:fs/promises'
+import { access, realpath, stat } from 'node:fs/promises'
 import type { PreflightProblem } from '@askee/agent'
 import type { StatusView } from '@askee/client'
 import {
@@ -19,6 +19,7 @@ import { asTyped } from '../terminal/hints.ts'
 import { printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { remedyFor } from './doctor/remedies.ts'
+import { type SignalSupport, signalLines, signalSupport } from './doctor/signals.ts'
 import { firstPeerLines } from './first-peers.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
@@ -39,6 +40,9 @@ interface Diagnosis {
   readonly problem: string | null
   /** Missing containment layers, each with a remedy. */
   readonly missing: readonly { readonly name: string; readonly detail: string; readonly remedy: string }[]
+  /** Whether the system keeps tasks from the user's files, which it may do below the tier `contained` too. */
+  readonly isolated: boolean
+  readonly signals: SignalSupport
   readonly dataDirectory: { readonly path: string; readonly state: string }
   readonly agent: {
     readonly node: string
@@ -59,9 +63,10 @@ interface EngineStatus {
   readonly problem: string | null
 }
 
-/** A one-line summary of each containment tier. */
+/** A one-line summary of each containment tier, and of a warden below the tier `contained`. */
 const PROTECTION: Readonly<Record<string, string>> = {
   contained: 'the operating system keeps tasks from your files and from the network',
+  isolated: 'the kernel keeps tasks from your files and from the network, but some layers are missing',
   process: 'only the JavaScript engine keeps tasks from your files: agree only for people you trust',
 }
 
@@ -98,12 +103,21 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const probed = status === null ? await probe(options.executor) : status.executor
   const executor = typeof probed === 'string' ? null : probed
   const missing = (executor?.report ?? []).filter((layer) => layer.state === 'missing')
+  const { isolationOf } = await import('@askee/sandbox')
+  const context = { warden: await wardenPath(), missing: missing.map(({ name }) => name) }
+  const signals =
+    status &&
+    (await controlClient(options)
+      .signals()
+      .catch(() => null))
   return {
     node: { version: process.version, platform: process.platform, arch: process.arch },
     executor,
     engines: await probeEngines(),
     problem: typeof probed === 'string' ? probed : null,
-    missing: missing.map(({ name, detail }) => ({ name, detail, remedy: remedyFor(name) })),
+    missing: missing.map(({ name, detail }) => ({ name, detail, remedy: remedyFor(name, context) })),
+    isolated: executor !== null && isolationOf(executor).length > 0,
+    signals: await signalSupport(signals),
     dataDirectory: { path: options.data, state: await stateOf(options.data) },
     agent:
       status === null
@@ -111,6 +125,13 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
         : { node: status.node, peers: status.peers.length, firstPeers: status.firstPeers },
     hindrances: refusal === undefined ? found : [refusal, ...found],
   }
+}
+
+async function wardenPath(): Promise<string | null> {
+  const { locateNative } = await import('@askee/sandbox')
+  const found = locateNative()
+  const warden = 'missing' in found ? found.wardenAlone : found.warden
+  return warden === undefined ? null : realpath(warden)
 }
 
 /** Starts an executor and returns its description, or the reason why it failed. */
@@ -175,7 +196,9 @@ function printDiagnosis(diagnosis: Diagnosis): void {
     printData(`executor    none: ${diagnosis.problem}`)
     return
   }
-  printData(`protection  ${PROTECTION[executor.tier]}`)
+  for (const line of signalLines(diagnosis.signals)) printData(line)
+  const protection = executor.tier === 'process' && diagnosis.isolated ? 'isolated' : executor.tier
+  printData(`protection  ${PROTECTION[protection]}`)
   printData(`executor    ${executor.name}: ${executor.engine} ${executor.engineVersion}`)
   printData(`tier        ${executor.tier}`)
   for (const line of engineLines(diagnosis.engines)) printData(asTyped(line))

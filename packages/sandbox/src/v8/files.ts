@@ -25,7 +25,7 @@ export interface V8FilesInit {
   readonly seal: string
 }
 
-/** Directory of the script and the seal library inside the sandbox root. `child/main.cjs` relies on this path. */
+/** Directory of the script and the seal library inside the sandbox root. */
 export const RUNNER_FOLDER = '/runner/'
 const USUAL_FOLDERS = ['/lib64', '/usr/lib64', '/lib', '/usr/lib'] as const
 const MOST_LIBRARIES = 24

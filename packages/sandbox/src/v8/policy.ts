@@ -22,7 +22,8 @@ export function policyLines(
   flags: readonly string[],
   { interpreter, files }: V8Files,
 ): string[] {
-  const args = [...flags, `${RUNNER_FOLDER}main.cjs`, 'held']
+  // Without a root of its own, the warden replaces the paths of listed files by those on the host.
+  const args = [...flags, `${RUNNER_FOLDER}main.cjs`, 'held', `${RUNNER_FOLDER}seal.node`]
   return [
     'profile v8',
     `runner ${program}`,

@@ -1,3 +1,11 @@
+import { namespaceRemedy } from './namespaces.ts'
+
+/** The remedy for the limits of the portable executor. */
+const BY_SYSTEM_CALLS =
+  process.platform === 'linux'
+    ? 'mount /proc where the agent runs'
+    : 'install Askee again with its optional packages: it needs koffi for the system calls'
+
 /** The remedy for layers that V8 cannot provide. */
 const BY_WASMTIME =
   'not possible with V8; wasmtime has this layer: npm run build:native in the checkout builds it'
@@ -18,10 +26,6 @@ const REMEDIES: readonly (readonly [string, string])[] = [
     'with cgroup v2, start the agent under the user manager with Delegate=yes (systemd-run --user -p Delegate=yes askee agent); without it the duty cycle and the memory watch are the fallback',
   ],
   [
-    'user-namespace',
-    'allow unprivileged user namespaces (on Ubuntu 24.04 and later by an AppArmor profile for the warden)',
-  ],
-  [
     'apparmor',
     'load installers/linux/apparmor/askee if the system has AppArmor; the other layers work without it',
   ],
@@ -31,14 +35,27 @@ const REMEDIES: readonly (readonly [string, string])[] = [
   ['compiling-apart', BY_WASMTIME],
   ['one-thread', BY_WASMTIME],
   ['no-clock', BY_WASMTIME],
+  ['duty-cycle', BY_SYSTEM_CALLS],
+  ['memory-watch', BY_SYSTEM_CALLS],
+  ['freeze', BY_SYSTEM_CALLS],
+  ['syscall-filter', 'nothing to do: this system has none'],
   ['autogroup', 'nothing to do: the kernel allows one change in 100 ms, the next task tries again'],
 ]
-const NAMESPACES = /-namespace$|^(empty|listed)-root$|^no-capabilities$|^host-name$|^process-limit$/
+const NAMESPACES = /-namespaces?$|^(empty|listed)-root$|^no-capabilities$|^host-name$|^process-limit$/
+
+export interface RemedyContext {
+  /** Path of the warden; null if it is not installed. */
+  readonly warden: string | null
+  /** All missing layers. */
+  readonly missing: readonly string[]
+}
 
 /** How to add a containment layer that an executor reports as missing. */
-export function remedyFor(layer: string): string {
-  const known = REMEDIES.find(([start]) => layer.startsWith(start))
-  if (known !== undefined) return known[1]
-  if (NAMESPACES.test(layer)) return 'it comes with user namespaces: allow unprivileged ones'
-  return 'see docs/security/containment.md'
+export function remedyFor(layer: string, { warden, missing }: RemedyContext): string {
+  if (warden !== null && layer === 'kernel isolation') {
+    return 'the warden is installed, but not in use: the line "why" gives the reason'
+  }
+  const lacksNamespaces = missing.some((name) => name === 'user-namespace' || name.endsWith('-root'))
+  if (warden !== null && lacksNamespaces && NAMESPACES.test(layer)) return namespaceRemedy(warden)
+  return REMEDIES.find(([start]) => layer.startsWith(start))?.[1] ?? 'see docs/security/containment.md'
 }

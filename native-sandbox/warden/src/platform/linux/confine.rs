@@ -100,7 +100,7 @@ const MAX_VARIABLES: usize = 7;
 
 pub fn become_runner(child: &Child) -> ! {
     let error = match confine(child) {
-        Ok(()) => execute(child),
+        Ok(has_root) => execute(child, has_root),
         Err(error) => error,
     };
     report(child, Step::Start, Err(error));
@@ -108,7 +108,8 @@ pub fn become_runner(child: &Child) -> ! {
     unsafe { sys::_exit(126) }
 }
 
-fn confine(child: &Child) -> io::Result<()> {
+/// Returns whether the process now has a root of its own.
+fn confine(child: &Child) -> io::Result<bool> {
     sys::call(i64::from(askee_filter::sysno::CLOSE), child.other_gate_end as u64, 0, 0)?;
     #[cfg(feature = "escape")]
     if child.confinement == Confinement::None {
@@ -116,19 +117,19 @@ fn confine(child: &Child) -> io::Result<()> {
         set_up_descriptors(child)?;
         // Leak a file descriptor on purpose, for the control run to find.
         // SAFETY: integer arguments only.
-        return sys::check(i64::from(unsafe { sys::dup2(child.errors, CONTROL) })).map(drop);
+        return sys::check(i64::from(unsafe { sys::dup2(child.errors, CONTROL) })).map(|_| false);
     }
     report(child, Step::OwnKeyring, namespaces::leave_keyring());
-    let is_mapped = wait_at_gate(child)?;
-    let detached = mounts::open_mounts(child.root)?;
-    if child.separate && is_mapped {
+    let has_namespaces = wait_at_gate(child)? && child.separate;
+    let files = mounts::open_files(child.root, has_namespaces)?;
+    if has_namespaces {
         namespaces::switch_to_mapped_user()?;
         report(child, Step::HostName, sys::set_host_name("sandbox"));
         report(child, Step::NoNestedNamespaces, namespaces::forbid_nesting());
-        report(child, Step::EmptyRoot, mounts::enter_root(child.root, &detached));
-    } else {
-        report(child, Step::EmptyRoot, Err(io::Error::from_raw_os_error(1)));
     }
+    let entered = mounts::enter_root(child.root, &files);
+    let has_root = entered.is_ok();
+    report(child, Step::EmptyRoot, entered);
     set_up_descriptors(child)?;
     report(child, Step::NoCapabilities, capabilities::drop_all());
     report(child, Step::NoNewPrivileges, capabilities::no_new_privileges());
@@ -138,14 +139,14 @@ fn confine(child: &Child) -> io::Result<()> {
     // Lower the priority late: on a busy machine it would slow the earlier steps, and the reaper, which can raise
     // it again, exists only now.
     report(child, Step::IdlePriority, priority::set_idle_priority());
-    report(child, Step::Rlimits, rlimits::apply(child.bounds));
-    report(child, Step::Landlock, landlock::deny_all(child.program, detached.files(child.root)).map(drop));
+    report(child, Step::Rlimits, rlimits::apply(child.bounds, has_namespaces));
+    report(child, Step::Landlock, landlock::deny_all(child.program, files.files(child.root)).map(drop));
     #[cfg(feature = "escape")]
     if child.confinement == Confinement::WithoutSeccomp {
-        return Ok(());
+        return Ok(has_root);
     }
     report(child, Step::Seccomp, seccomp::install(child.filter));
-    Ok(())
+    Ok(has_root)
 }
 
 /// Sets up stdin, stdout, a discarded stderr, the control page and the executable. Exec closes every other
@@ -201,11 +202,12 @@ fn report(child: &Child, step: Step, result: io::Result<()>) {
     };
 }
 
-/// Executes the runner. Returns only on failure.
-fn execute(child: &Child) -> io::Error {
+/// Executes the runner. Without a root of its own, it gets the host's paths of the listed files. Returns only on
+/// failure.
+fn execute(child: &Child, has_root: bool) -> io::Error {
     let mut arguments = [std::ptr::null(); MAX_ARGUMENTS + 1];
     for (slot, text) in arguments.iter_mut().take(MAX_ARGUMENTS).zip(child.arguments) {
-        *slot = text.as_ptr();
+        *slot = if has_root { text.as_ptr() } else { child.root.on_host(text).as_ptr() };
     }
     let mut environment = [std::ptr::null(); MAX_VARIABLES + 1];
     for (slot, text) in environment.iter_mut().take(MAX_VARIABLES).zip(child.environment) {

@@ -21,6 +21,8 @@ const RESTRICTIONS: u64 = MS_NOSUID | MS_NODEV | MS_NOEXEC;
 const MOUNT_POINTS: [&CStr; 4] = [c"/tmp", c"/dev", c"/proc", c"/usr"];
 const OPEN_TREE_CLONE: u64 = 1;
 const O_CLOEXEC: u64 = 0o2_000_000;
+const O_PATH: u64 = 0o10_000_000;
+const EPERM: i32 = 1;
 const AT_FDCWD: i64 = -100;
 const AT_EMPTY_PATH: u64 = 0x1000;
 const MOVE_MOUNT_F_EMPTY_PATH: u64 = 4;
@@ -34,6 +36,7 @@ pub struct Root {
     options: CString,
     /// Relative paths, with parents before their children.
     directories: Vec<CString>,
+    /// Each file's path on the host, and its relative path in the root.
     files: Vec<(CString, CString)>,
     is_executable: Vec<bool>,
 }
@@ -69,25 +72,48 @@ impl Root {
             is_executable: listed.iter().map(|file| file.is_executable).collect(),
         })
     }
+
+    /// The host's path of the listed file that `argument` names, or else `argument` itself.
+    pub fn on_host<'a>(&'a self, argument: &'a CStr) -> &'a CStr {
+        let relative = argument.to_bytes().strip_prefix(b"/");
+        let listed = self.files.iter().find(|(_, inside)| Some(inside.to_bytes()) == relative);
+        listed.map_or(argument, |(outside, _)| outside)
+    }
 }
 
-/// A detached bind mount for each listed file. Exec closes their descriptors.
-pub struct DetachedMounts {
+/// A descriptor for each listed file. Exec closes them.
+pub struct OpenFiles {
     trees: [RawFd; MAX_FILES],
     count: usize,
+    /// Whether they are detached bind mounts, from which a root can be built.
+    is_detached: bool,
 }
 
-impl DetachedMounts {
+impl OpenFiles {
     /// Descriptors of the files, and whether each may be executed.
     pub fn files<'a>(&'a self, root: &'a Root) -> impl Iterator<Item = (RawFd, bool)> + 'a {
         self.trees[..self.count].iter().copied().zip(root.is_executable.iter().copied())
     }
 }
 
-/// Opens the listed files as detached mounts. This runs before the user id changes, so root can list files in
-/// directories that only root may enter.
-pub fn open_mounts(root: &Root) -> io::Result<DetachedMounts> {
-    let mut detached = DetachedMounts { trees: [-1; MAX_FILES], count: 0 };
+/// Opens the listed files as detached mounts or, without the right to mount, where they are. This runs before the
+/// user id changes, so root can list files in directories that only root may enter.
+pub fn open_files(root: &Root, may_mount: bool) -> io::Result<OpenFiles> {
+    // AppArmor may grant a user namespace and deny the capabilities in it.
+    if may_mount && let Ok(detached) = open_mounts(root) {
+        return Ok(detached);
+    }
+    let mut opened = OpenFiles { trees: [-1; MAX_FILES], count: root.files.len(), is_detached: false };
+    for ((outside, _), slot) in root.files.iter().zip(&mut opened.trees) {
+        let (openat, flags) = (i64::from(askee_filter::sysno::OPENAT), O_PATH | O_CLOEXEC);
+        // SAFETY: a C string that outlives the call, and numbers.
+        *slot = sys::check(unsafe { sys::syscall(openat, AT_FDCWD, outside.as_ptr(), flags) })? as RawFd;
+    }
+    Ok(opened)
+}
+
+fn open_mounts(root: &Root) -> io::Result<OpenFiles> {
+    let mut detached = OpenFiles { trees: [-1; MAX_FILES], count: 0, is_detached: true };
     let attributes = [MOUNT_ATTRIBUTES, 0, 0, 0];
     for (outside, _) in &root.files {
         // SAFETY: a C string that outlives the call, and numbers.
@@ -112,7 +138,10 @@ pub fn open_mounts(root: &Root) -> io::Result<DetachedMounts> {
     Ok(detached)
 }
 
-pub fn enter_root(root: &Root, detached: &DetachedMounts) -> io::Result<()> {
+pub fn enter_root(root: &Root, detached: &OpenFiles) -> io::Result<()> {
+    if !detached.is_detached {
+        return Err(io::Error::from_raw_os_error(EPERM));
+    }
     sys::mount_at(c"none", c"/", c"none", MS_REC | MS_PRIVATE, c"")?;
     let mut result = Err(io::Error::from(io::ErrorKind::NotFound));
     let mut mount_point = MOUNT_POINTS[0];
@@ -165,6 +194,7 @@ mod tests {
         assert_eq!(root.directories, [c"lib64", c"lib", c"lib/deep"].map(CStr::to_owned));
         assert_eq!(root.options.as_c_str(), c"size=64k,nr_inodes=9,mode=0755");
         assert_eq!(root.is_executable, [true, false, false, false]);
+        assert_eq!([c"/c", c"c", c"/lib"].map(|text| root.on_host(text)), [c"/usr/lib/x", c"c", c"/lib"]);
         let empty = Root::of(&[]).unwrap();
         assert_eq!(empty.options.as_c_str(), c"size=64k,nr_inodes=2,mode=0555");
         assert!(Root::of(&vec![listed[0].clone(); MAX_FILES + 1]).is_err());

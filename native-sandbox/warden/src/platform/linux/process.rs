@@ -141,7 +141,15 @@ fn fork(confinement: Confinement, group: Option<i32>) -> io::Result<(Result<(), 
     let _ = confinement;
     match namespaces::fork(true, group) {
         Ok(forked) => Ok((Ok(()), forked)),
-        Err(reason) => namespaces::fork(false, group).map(|forked| (Err(reason), forked)),
+        Err(reason) => namespaces::fork(false, group).map(|forked| (Err(explain(reason)), forked)),
+    }
+}
+
+/// The kernel reports an exhausted limit of namespaces as a full disk.
+fn explain(reason: io::Error) -> io::Error {
+    match reason.kind() {
+        io::ErrorKind::StorageFull => io::Error::other("forbidden by a limit in /proc/sys/user"),
+        _ => reason,
     }
 }
 
@@ -159,9 +167,6 @@ fn complete_handshake(
     };
     // Open this now: it cannot be opened once the process is not dumpable.
     let opened = Autogroup::of(child.pid).map(|autogroup| child.autogroup = Some(autogroup));
-    if let (Err(reason), Profile::V8) = (&identity, spec.profile) {
-        return Err(io::Error::other(format!("V8 needs namespaces, for a root with files of its own: {reason}")));
-    }
     gate.write_all(&[u8::from(identity.is_ok())])?;
     let mut record = [0u8; 5];
     let mut layers = Vec::new();

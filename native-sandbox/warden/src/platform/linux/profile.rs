@@ -28,11 +28,17 @@ impl Profile {
     }
 
     /// The runner's environment. For V8, the dynamic loader finds all listed libraries in /lib. One malloc arena
-    /// and one libuv thread keep Node's memory small and stop the allocator from reading /proc.
+    /// and one libuv thread keep Node's memory small and stop the allocator from reading /proc. Node
+    /// does not start if OpenSSL's configuration exists and Landlock denies it.
     pub fn environment(self) -> &'static [&'static CStr] {
         match self {
             Self::Wasmtime => &[],
-            Self::V8 => &[c"LD_LIBRARY_PATH=/lib", c"MALLOC_ARENA_MAX=1", c"UV_THREADPOOL_SIZE=1"],
+            Self::V8 => &[
+                c"LD_LIBRARY_PATH=/lib",
+                c"MALLOC_ARENA_MAX=1",
+                c"UV_THREADPOOL_SIZE=1",
+                c"OPENSSL_CONF=/nonexistent",
+            ],
         }
     }
 

@@ -107,9 +107,14 @@ pub fn limit_warden_memory(compile_memory_bytes: u64) -> io::Result<()> {
 
 /// Applies the limits in the child. A lower inherited hard limit is kept. Every limit is attempted even if one
 /// fails, and the first error is returned.
-pub fn apply(bounds: ResourceLimits) -> io::Result<()> {
+pub fn apply(bounds: ResourceLimits, has_user_namespace: bool) -> io::Result<()> {
     let mut result = Ok(());
     for Limit { resource, max, .. } in bounds.limits() {
+        // Without a user namespace all of the user's processes count, so V8 could not start its threads. Its seal
+        // sets this limit to 0 before a task arrives.
+        if resource == bounds.processes().resource && max > 0 && !has_user_namespace {
+            continue;
+        }
         let set = sys::hard_limit(resource).and_then(|hard| sys::limit(resource, max.min(hard)));
         result = result.and(set);
     }

@@ -1,4 +1,4 @@
-//! Quotes arguments into a Windows command line that the C runtime and Rust parse back unchanged.
+//! The command line and the environment of a Windows process. The C runtime and Rust parse the line back unchanged.
 
 /// The line for `CreateProcessW`, without the final NUL.
 pub fn join(arguments: &[&str]) -> String {
@@ -29,6 +29,16 @@ fn quote(argument: &str) -> String {
 pub fn wide(text: &str) -> Option<Vec<u16>> {
     let is_whole = !text.contains('\0');
     is_whole.then(|| text.encode_utf16().chain([0]).collect())
+}
+
+/// The environment block for `CreateProcessW`, with only the variables that Windows itself needs, in sorted order.
+/// Without `LOCALAPPDATA`, starting a process in an AppContainer fails with error 203.
+pub fn environment(lookup: impl Fn(&str) -> Option<String>) -> Option<Vec<u16>> {
+    let root = lookup("SystemRoot").unwrap_or_else(|| r"C:\Windows".to_owned());
+    // The agent starts the warden with few variables, but USERPROFILE is always among them.
+    let local = lookup("LOCALAPPDATA")
+        .unwrap_or_else(|| format!(r"{}\AppData\Local", lookup("USERPROFILE").as_ref().unwrap_or(&root)));
+    Some([wide(&format!("LOCALAPPDATA={local}"))?, wide(&format!("SystemRoot={root}"))?, vec![0]].concat())
 }
 
 #[cfg(test)]
@@ -81,6 +91,20 @@ mod tests {
                 assert_eq!(split(&join(&[first, second])), [first, second]);
             }
         }
+    }
+
+    #[test]
+    fn sbx_2_the_environment_has_only_what_an_app_container_needs() {
+        let block =
+            |lookup: fn(&str) -> Option<String>| String::from_utf16(&environment(lookup).unwrap()).unwrap();
+        assert_eq!(
+            block(|name| Some(name.to_lowercase())),
+            "LOCALAPPDATA=localappdata\0SystemRoot=systemroot\0\0"
+        );
+        assert_eq!(
+            block(|name| (name == "USERPROFILE").then(|| "U:".to_owned())),
+            "LOCALAPPDATA=U:\\AppData\\Local\0SystemRoot=C:\\Windows\0\0"
+        );
     }
 
     #[test]

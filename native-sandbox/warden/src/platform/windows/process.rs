@@ -3,7 +3,7 @@
 
 use super::app_container::AppContainer;
 use super::attributes::{AttributeList, Values};
-use super::command_line::{join, wide};
+use super::command_line::{environment, join, wide};
 use super::job::{IDLE_PRIORITY_CLASS, Job};
 use super::limits::JobLimits;
 use super::{ffi, inspect, suspend, sys};
@@ -89,9 +89,7 @@ fn create(
     let text = |text: &str| wide(text).ok_or_else(|| io::Error::from(io::ErrorKind::InvalidInput));
     let application = text(program.to_str().ok_or(io::ErrorKind::InvalidInput)?)?;
     let mut command_line = text(&join(arguments))?;
-    let root = std::env::var("SystemRoot").unwrap_or_else(|_| r"C:\Windows".to_owned());
-    // Pass none of the agent's environment. Each variable ends with NUL, and so does the block.
-    let environment = [text(&format!("SystemRoot={root}"))?, vec![0]].concat();
+    let environment = environment(|name| std::env::var(name).ok()).ok_or(io::ErrorKind::InvalidInput)?;
     let directory = sys::system_directory()?;
     let mut attributes = AttributeList::new(values)?;
     let startup = ffi::StartupInfoEx {

@@ -1,0 +1,37 @@
+import type { SignalsView } from '@askee/client'
+import { systemClock, systemTimers } from '@askee/core'
+
+/** Which of the signals behind the user's rules this machine provides. */
+export interface SignalSupport {
+  /** Whether the user's input is detected; `nobody` if no one is logged in at a screen. */
+  readonly input: 'detected' | 'unknown' | 'nobody'
+  /** The signals that are unknown here, so that rules on them have no effect. */
+  readonly unknown: readonly string[]
+}
+
+/** @param agent the running agent's reading, which is preferred because it may run in another session */
+export async function signalSupport(agent: SignalsView | null): Promise<SignalSupport> {
+  const { input, battery, temperature, metered, memory } = agent?.sources.length ? agent : await readSignals()
+  const signals = { battery, temperature, 'metered network': metered, 'other programs': memory }
+  return {
+    input: typeof input === 'number' ? 'detected' : (input ?? 'unknown'),
+    unknown: Object.entries(signals).flatMap(([name, value]) => (value === null ? [name] : [])),
+  }
+}
+
+async function readSignals(): Promise<Omit<SignalsView, 'sources'>> {
+  const { createSignalWatch } = await import('@askee/profile')
+  const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
+  return watch.read([]).finally(() => watch.close())
+}
+
+const INPUT_TEXT: Readonly<Record<SignalSupport['input'], string>> = {
+  detected: 'your input is detected',
+  unknown: 'your input cannot be detected, so by default nothing is computed',
+  nobody: 'nobody is logged in at a screen',
+}
+
+export function signalLines({ input, unknown }: SignalSupport): string[] {
+  const rules = `rules       not enforced, because this computer does not report them: ${unknown.join(', ')}`
+  return [`idleness    ${INPUT_TEXT[input]}`, ...(unknown.length > 0 ? [rules] : [])]
+}

@@ -1,0 +1,20 @@
+import { describe, expect, it } from 'vitest'
+import { namespaceRemedy } from '../src/commands/doctor/namespaces.ts'
+import { remedyFor } from '../src/commands/doctor/remedies.ts'
+
+describe("doctor's remedies", () => {
+  it.each([
+    [{ 'kernel.apparmor_restrict_unprivileged_userns': '1' }, 'profile askee-local "/opt/my askee/warden"'],
+    [{ 'kernel.unprivileged_userns_clone': '0' }, 'kernel.unprivileged_userns_clone=1'],
+    [{ 'user.max_user_namespaces': '0' }, 'user.max_user_namespaces=10000'],
+    [{ 'user.max_user_namespaces': '60000' }, 'container'],
+  ])('SBX-3 names what forbids user namespaces with %o', (settings: Record<string, string>, expected) => {
+    expect(namespaceRemedy('/opt/my askee/warden', (name) => settings[name] ?? null)).toContain(expected)
+  })
+
+  it('SBX-3 advises installing Rust only where the warden is missing', () => {
+    const remedy = (warden: string | null) => remedyFor('kernel isolation', { warden, missing: [] })
+    expect(remedy(null)).toContain('Rust')
+    expect(remedy('/opt/warden')).not.toContain('Rust')
+  })
+})
