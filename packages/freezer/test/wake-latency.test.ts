@@ -22,4 +22,20 @@ describe('wake-up latency', () => {
     await time.advance(20_000)
     expect(reports, 'while all tasks stand still').toHaveLength(2)
   })
+
+  it('GOV-6 does not count the coarse timers of Windows as latency', async () => {
+    const time = new VirtualTime()
+    const timers = {
+      every: time.every.bind(time),
+      sleep: time.sleep.bind(time),
+      after: (delay: number, callback: () => void) =>
+        time.after(Math.ceil(delay / 15.625) * 15.625, callback),
+    }
+    const reports: number[] = []
+    monitorWakeLatency({ clock: time, timers, tasksMayRun: () => true, slack: 16 }, (late) =>
+      reports.push(late),
+    )
+    await time.advance(6000)
+    expect(reports).toEqual([0])
+  })
 })

@@ -119,8 +119,9 @@ class ChosenExecutor implements Executor {
       return native
     }
     const wasmtime = isMissing || policy === 'v8' ? [] : [this.#createFastest(binaries)]
+    const v8 = process.platform === 'linux' ? [this.#createV8(warden)] : []
     let reason: string | undefined
-    for (const executor of [...wasmtime, this.#createV8(warden)]) {
+    for (const executor of [...wasmtime, ...v8]) {
       try {
         await startIsolated(executor, signal)
         return executor
@@ -129,8 +130,9 @@ class ChosenExecutor implements Executor {
         reason ??= `native containment does not work here: ${errorText(error)}`
       }
     }
+    reason ??= `only Linux can seal V8${isMissing ? `, and ${binaries.missing}` : ''}`
     this.#components.logger.warn({ reason }, 'tasks run on the portable executor')
-    return String(reason)
+    return reason
   }
 
   #createV8(warden: string): Executor {

@@ -15,7 +15,7 @@ import {
 } from '../messages.ts'
 import { InputMonitor } from './input-monitor.ts'
 import { TaskProcesses } from './tasks.ts'
-import { monitorWakeLatency } from './wake-latency.ts'
+import { monitorWakeLatency, TIMER_SLACK } from './wake-latency.ts'
 
 /** Delay before opening a lost or missing source again. The user may log in, or plug a device in. */
 const REOPEN_MS = 10_000
@@ -39,8 +39,9 @@ process.once('disconnect', () => {
   // A normal exit would wait for the threads that are blocked reading devices.
   process.kill(process.pid, 'SIGKILL')
 })
-monitorWakeLatency({ clock: systemClock, timers: systemTimers, tasksMayRun: () => !tasks.frozen }, (late) =>
-  emit({ type: 'late', late }),
+monitorWakeLatency(
+  { clock: systemClock, timers: systemTimers, tasksMayRun: () => !tasks.frozen, slack: TIMER_SLACK },
+  (late) => emit({ type: 'late', late }),
 )
 await Promise.all(OPENERS.map((_, index) => openAt(index)))
 

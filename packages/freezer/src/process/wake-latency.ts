@@ -8,11 +8,17 @@ const SAMPLES = 50
 /** The reported latency is this percentile of the samples. */
 const PERCENTILE = 0.9
 
+/** How late timers fire on an idle machine: Windows ticks every 15.6 ms, and macOS coalesces timers. */
+export const TIMER_SLACK: Milliseconds =
+  process.platform === 'win32' || process.platform === 'darwin' ? 16 : 0
+
 export interface WakeLatencyComponents {
   readonly clock: Clock
   readonly timers: Timers
   /** Whether tasks may run now. Latency while they are frozen is not caused by them and is not counted. */
   readonly tasksMayRun: () => boolean
+  /** Lateness that is normal for this system, and is not counted. Default: 0. */
+  readonly slack?: Milliseconds
 }
 
 /**
@@ -20,13 +26,13 @@ export interface WakeLatencyComponents {
  * @param report called every five seconds with the latency in milliseconds
  */
 export function monitorWakeLatency(
-  { clock, timers, tasksMayRun }: WakeLatencyComponents,
+  { clock, timers, tasksMayRun, slack = 0 }: WakeLatencyComponents,
   report: (late: Milliseconds) => void,
 ): void {
   let samples: Milliseconds[] = []
   const sleep = (): void => {
     const period = tasksMayRun() ? PERIOD : FROZEN_PERIOD
-    const due = clock.monotonic() + period
+    const due = clock.monotonic() + period + slack
     timers.after(period, () => {
       if (period === PERIOD && tasksMayRun()) samples.push(Math.max(0, clock.monotonic() - due))
       if (samples.length === SAMPLES) {

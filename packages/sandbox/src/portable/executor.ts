@@ -20,7 +20,7 @@ export interface PortableExecutorInit {
   readonly spares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
-  /** Timeout for a runner's HELLO. Default 10 s. */
+  /** Timeout for a runner's HELLO. Default 30 s, because it starts at the lowest priority. */
   readonly startTimeout?: Milliseconds
   /** Resident memory a runner may have beyond memory, input and output of its task. Default 256 MiB. */
   readonly overheadBytes?: number
@@ -146,7 +146,7 @@ class PortableExecutor implements Executor {
     const [file, ...args] = [...wrapper.command, process.execPath, ...flags, ...script]
     const command = { file: file!, args, niceness: this.#init.niceness ?? 19 }
     const configuration = runnerConfiguration(flags)
-    const startTimeout = this.#init.startTimeout ?? 10_000
+    const startTimeout = this.#init.startTimeout ?? 30_000
     const pool = new SparePool(timers, {
       launch: () => startRunner(timers, { command, configuration, startTimeout }),
       spares: this.#init.spares ?? 1,
