@@ -1,0 +1,70 @@
+/**
+ * `npm run test:arm`: an ARM64 volunteer under qemu computes floating-point workloads together with one x64 volunteer
+ * for each engine. A result needs two equal votes, so a campaign completes only if the two agree on every byte and on the fuel.
+ */
+import assert from 'node:assert/strict'
+import { locateNative } from '@askee/sandbox'
+import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
+import { grant, type HostedAgent, PURPOSE, TestMesh, until } from '../e2e/mesh.ts'
+import { raiseChildPriorities } from '../escape/processes.ts'
+import { installArmAskee, missingForArm } from './qemu.ts'
+
+const missing = missingForArm()
+if (missing !== null) {
+  console.error(`This test needs qemu: ${missing}`)
+  process.exit(1)
+}
+process.env.ASKEE_UNATTENDED = '1'
+
+const mesh = new TestMesh()
+try {
+  const requester = await mesh.host('requester', [], { executor: 'portable' })
+  const arm = await mesh.start('arm64', requester.addresses, ['--executor', 'portable'], installArmAskee())
+  // At the lowest priority, an emulated runner would not start in time on a busy machine.
+  for (const pid of [arm.pid, process.pid]) raiseChildPriorities(pid)
+  await grant(arm, requester)
+  for (const executor of 'missing' in locateNative()
+    ? (['portable'] as const)
+    : (['portable', 'native'] as const)) {
+    const x64 = await mesh.host(executor, requester.addresses, { executor })
+    const { engine } = (await x64.client.status()).executor
+    await grant(x64, requester)
+    for (const name of ['lennard-jones', 'softmax-regression']) {
+      const workload = WORKLOADS.get(name)!
+      const answer = await runPlan(workload.plan('small'), (inputs) =>
+        compute(requester, workload, inputs, [arm.node, x64.node]),
+      )
+      assert.equal(answer, workload.expected('small'))
+      console.log(`${name}: V8 on arm64 and ${engine} on x64 agree on ${answer}`)
+    }
+    await x64.stop()
+  }
+} finally {
+  await mesh.stop()
+}
+process.exit(0)
+
+async function compute(
+  { client }: HostedAgent,
+  { moduleName, resources }: Workload,
+  inputs: readonly Uint8Array[],
+  volunteers: readonly string[],
+): Promise<Uint8Array[]> {
+  const { id } = await client.submit({
+    purpose: PURPOSE,
+    kind: 'scientific-compute',
+    module: await client.putBlock(await loadModule(moduleName)),
+    inputs: await Promise.all(inputs.map((input) => client.putBlock(input))),
+    resources: { ...resources, fuel: String(resources.fuel), wallTimeMs: 300_000 },
+    f: 1,
+    deadlineMs: 600_000,
+    minReputation: 0,
+  })
+  await until(`campaign ${id}`, async () => (await client.campaign(id)).state !== 'running', 600)
+  const { tasks, credit, accused } = await client.campaign(id)
+  const fuel = String(tasks.reduce((sum, { result }) => sum + BigInt(result?.fuel ?? 0), 0n))
+  assert.deepEqual(accused, [])
+  // Each volunteer is credited with all the fuel, so each one voted for every accepted result.
+  assert.deepEqual(credit, Object.fromEntries(volunteers.map((node) => [node, fuel])))
+  return tasks.map(({ result }) => Buffer.from(result?.output ?? '', 'base64'))
+}
