@@ -10,7 +10,7 @@ import {
   type Server,
 } from 'node:net'
 import { promisify } from 'node:util'
-import type { ProtocolName } from '@askee/core'
+import { type ProtocolName, systemTimers } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { type Libp2pMesh, type Libp2pMeshInit, mayBePrivate, proxyFromEnvironment } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -18,6 +18,7 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { connectTcp } from '../src/transports/connect.ts'
 import { usesProxy } from '../src/transports/proxy-settings.ts'
+import { HANDSHAKE_TIMEOUT_MS } from '../src/transports/websocket.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
 
 // No test here may reach a resolver: names under inside.example lead to this machine, and others do not exist.
@@ -95,6 +96,37 @@ describe('WebSockets', () => {
     expect(await (await started()).dial(server.addresses()[0] as string)).toBe(server.self)
   })
 
+  /** Opens a socket that sends nothing. A peer connects after it, so the server has accepted both. */
+  async function withSilentSocket(server: Libp2pMesh) {
+    const silent = connect(portOf(server), '127.0.0.1').resume()
+    onTestFinished(() => void silent.destroy())
+    await once(silent, 'connect')
+    const client = await started()
+    await client.dial(server.addresses()[0] as string)
+    return { client, closed: once(silent, 'close', { signal: AbortSignal.timeout(20_000) }) }
+  }
+
+  it('NET-5 closes a socket that does not finish its handshake in time, and keeps the others', async () => {
+    const server = await started(WEBSOCKET)
+    const after = vi.spyOn(systemTimers, 'after')
+    onTestFinished(() => after.mockRestore())
+    const { client, closed } = await withSilentSocket(server)
+    for (const [delay, expire] of [...after.mock.calls]) if (delay === HANDSHAKE_TIMEOUT_MS) expire()
+    await closed
+    expect(server.peers()).toEqual([client.self])
+  })
+
+  it('NET-1 stops without waiting for a silent socket', async () => {
+    const server = await started(WEBSOCKET)
+    const { after } = systemTimers
+    const withoutDeadline = vi
+      .spyOn(systemTimers, 'after')
+      .mockImplementation((delay, run) => (delay === HANDSHAKE_TIMEOUT_MS ? () => {} : after(delay, run)))
+    onTestFinished(() => withoutDeadline.mockRestore())
+    const { closed } = await withSilentSocket(server)
+    await expect(Promise.all([server.stop(), closed])).resolves.toBeDefined()
+  })
+
   it('NET-5 rate-limits the clients of a local reverse proxy by their forwarded addresses', async () => {
     const server = await started({ ...WEBSOCKET, allowInbound: [] })
     const isAccepted = async (client: string): Promise<boolean> => {
@@ -140,6 +172,31 @@ describe('an HTTP proxy', () => {
       ])
     },
   )
+
+  it('NET-1 accepts a login with unescaped URL delimiters, and never takes it for the host', async () => {
+    const proxy = await startProxy(407)
+    for (const login of ['ada:1234#secret', 'ada:80/se?c@ret', String.raw`CAMPUS\ada:secret`]) {
+      const settings = { url: `http://${login}@${proxy.at}/`, noProxy: '' }
+      const signal = new AbortController().signal
+      await expect(
+        connectTcp({ host: 'relay.example', port: 443, allowPrivate: false, proxy: settings, signal }),
+      ).rejects.toThrow(`the proxy ${proxy.at} requires`)
+      expect(proxy.requests.at(-1)?.login).toBe(`Basic ${btoa(login)}`)
+    }
+  })
+
+  it('NET-1 that never answers does not prevent a direct TCP connection', async () => {
+    const silent = createTcpServer((socket) => socket.resume())
+    const asked = once(silent, 'connection')
+    const proxy = { url: `127.0.0.1:${await listening(silent)}`, noProxy: '' }
+    const [server, client] = [await started(), await started({ proxy })]
+    // The first lookup fails, so that the peer does not count as local.
+    const notFound: LookupFunction = (host, _options, done) => done(new Error(host), [])
+    vi.mocked(dns.lookup).mockImplementationOnce(notFound as never)
+    const address = `/dns4/lab.inside.example/tcp/${portOf(server)}/p2p/${server.self}`
+    expect(await client.dial(address)).toBe(server.self)
+    await asked
+  })
 
   it.each(['/ip4/127.0.0.1', '/dns4/lab.inside.example'])(
     'NET-1 is not used for the local peer %s',

@@ -19,7 +19,9 @@ export function proxyFromEnvironment(
 
 /** Parses the proxy's URL. A bare `host:port` means HTTP. Returns undefined for other schemes, such as SOCKS. */
 export function parseProxyUrl({ url }: ProxySettings): URL | undefined {
-  const parsed = URL.parse(url.includes('://') ? url : `http://${url}`)
+  const [, scheme = 'http://', login = '', host] = /^(\w+:\/\/)?(.*@)?(.*)$/s.exec(url) ?? []
+  // These characters would end the URL's authority, and a part of the login would be dialled and reported as the host.
+  const parsed = URL.parse(scheme + login.replace(/[/\\?#]/g, encodeURIComponent) + host)
   return parsed?.protocol === 'http:' || parsed?.protocol === 'https:' ? parsed : undefined
 }
 

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { systemTimers } from '@askee/core'
 import type { Transport } from '@libp2p/interface'
 import { type TCPComponents, tcp } from '@libp2p/tcp'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -6,14 +7,19 @@ import { connectTcp } from './connect.ts'
 import { connectOptionsFor, type DialPolicy } from './dial-options.ts'
 import { usesProxy } from './proxy-settings.ts'
 
+/** How long the proxy is tried alone. It must leave most of an address's dial timeout to the direct attempt. */
+const PROXY_HEAD_START_MS = 1000
+
+type Connect = (signal: AbortSignal) => Promise<Socket>
+
 /** The transport's method that opens the socket. It is not part of libp2p's types. */
 interface Connecting {
   _connect(address: Multiaddr, options: { signal: AbortSignal }): Promise<Socket>
 }
 
 /**
- * libp2p's TCP transport with proxy support. Most proxies tunnel only to port 443, so if the proxy fails the address is
- * dialled directly, as it is without a proxy.
+ * libp2p's TCP transport with proxy support. Most proxies tunnel only to port 443, and a laptop may have left its proxy's
+ * network. So if the proxy fails or is silent, the address is dialled directly, as it is without a proxy.
  */
 export function tcpTransport(policy: DialPolicy): (components: TCPComponents) => Transport {
   return (components) => {
@@ -23,10 +29,32 @@ export function tcpTransport(policy: DialPolicy): (components: TCPComponents) =>
       const options = connectOptionsFor(address, policy, dial.signal)
       const { proxy, host, port } = options
       if (proxy === undefined || !usesProxy(proxy, host, port)) return connectDirectly(address, dial)
-      return connectTcp(options).catch((proxyError: unknown) =>
-        connectDirectly(address, dial).catch(() => Promise.reject(proxyError)),
+      return connectEither(
+        (signal) => connectTcp({ ...options, signal }),
+        (signal) => connectDirectly(address, { ...dial, signal }),
+        dial.signal,
       )
     }
     return transport
   }
+}
+
+/** Returns the socket that opens first, and aborts the other attempt. If both fail, it throws the proxy's error. */
+async function connectEither(viaProxy: Connect, directly: Connect, signal: AbortSignal): Promise<Socket> {
+  const [stopTunnel, stopDirect] = [new AbortController(), new AbortController()]
+  const headStart = Promise.withResolvers<void>()
+  const cancel = systemTimers.after(PROXY_HEAD_START_MS, headStart.resolve)
+  const tunnel = viaProxy(AbortSignal.any([signal, stopTunnel.signal]))
+  const direct = headStart.promise.then(() => directly(AbortSignal.any([signal, stopDirect.signal])))
+  tunnel.then(
+    () => stopDirect.abort(),
+    () => headStart.resolve(),
+  )
+  direct.then(
+    () => stopTunnel.abort(),
+    () => {},
+  )
+  return Promise.any([tunnel, direct])
+    .catch(() => tunnel)
+    .finally(cancel)
 }

@@ -15,6 +15,8 @@ import { connectOptionsFor, type DialPolicy } from './dial-options.ts'
 const MAX_MESSAGE_BYTES = 1024 * 1024
 /** An inbound socket that receives nothing for a whole interval is closed. Live connections are pinged far more often. */
 const IDLE_INTERVAL_MS = 120_000
+/** Time for TLS and the HTTP upgrade. Node's own limits do not apply, because libp2p's HTTP server never listens itself. */
+export const HANDSHAKE_TIMEOUT_MS = 15_000
 const ABNORMAL_CLOSURE = 1006
 const LOOPBACK = /^(127\.|::1$)/
 
@@ -85,9 +87,29 @@ function prepare(websocket: WebSocket): void {
 /** Adds the limits that a public listener needs. */
 function harden(listener: Listener & ListenerInternals): Listener {
   listener.wsServer.options.maxPayload = MAX_MESSAGE_BYTES
-  listener.server.on('connection', closeWhenIdle)
+  /** Sockets that are not WebSockets yet. TLS wraps a socket, so they are found by their addresses. */
+  const pending = new Map<string, Socket>()
+  const keyOf = (socket: Socket): string =>
+    `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`
+  listener.server.on('connection', (socket) => {
+    const key = keyOf(socket)
+    pending.set(key, socket)
+    const cancel = systemTimers.after(HANDSHAKE_TIMEOUT_MS, () => pending.get(key)?.destroy())
+    socket.once('close', () => {
+      cancel()
+      if (pending.get(key) === socket) pending.delete(key)
+    })
+    closeWhenIdle(socket)
+  })
+  // libp2p does not close a socket that has sent nothing, but waits for it.
+  const close = listener.close.bind(listener)
+  listener.close = () => {
+    for (const socket of pending.values()) socket.destroy()
+    return close()
+  }
   const accept = listener.onWsServerConnection.bind(listener)
   listener.onWsServerConnection = (websocket, request) => {
+    pending.delete(keyOf(request.socket))
     prepare(websocket)
     const socket = { remoteAddress: clientAddress(request), remotePort: request.socket.remotePort }
     accept(websocket, Object.create(request, { socket: { value: socket } }))
