@@ -162,7 +162,11 @@ class NodeInvitations implements Invitations {
   }
 
   async open(text: string, signal?: AbortSignal): Promise<Opened> {
-    const [page, found] = [findPage(text), findLink(text)]
+    const page = findPage(text)
+    // Some scanners and messengers percent-encode the fragment. Its digest must still be checked.
+    const found = findLink(
+      text.replace(/#askee%3A[\w/%]*/i, (code) => code.replace(/%3A/i, ':').replace(/%2F/gi, '/')),
+    )
     if (page !== undefined && found === undefined) return this.#readPage(page, signal)
     const link = readLink(found ?? text)
     if (link.form === 'whole') return link

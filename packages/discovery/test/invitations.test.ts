@@ -106,7 +106,8 @@ describe('invitations', () => {
     // Any QR code may contain a web address, and scanning it must not cause a request.
     expect(await codeOf(reader.open(page))).toBe('invitation/not-askee')
     pages.set(page, other.link)
-    expect(await codeOf(reader.open(scanned))).toBe('invitation/forged')
+    for (const text of [scanned, `${page}#${encodeURIComponent(code)}`])
+      expect(await codeOf(reader.open(text))).toBe('invitation/forged')
   })
 
   it('DIS-4 CON-1 dials bootstrap peers only after the user agrees, and retries until they are online', async () => {
