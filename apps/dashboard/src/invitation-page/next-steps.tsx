@@ -54,6 +54,7 @@ export function NextSteps({
             {text.npm} <code>npm install -g ./{offered[0].name}</code>
           </p>
         )}
+        {installers.length > 0 && <p class="quiet small">{text.unsigned}</p>}
         {others.length > 0 && (
           <details>
             <summary>{text.others}</summary>

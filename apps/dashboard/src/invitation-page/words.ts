@@ -12,6 +12,8 @@ const en = {
   get: 'If you do not have it yet',
   download: (system: string) => `Download for ${system}`,
   afterwards: 'Install it, come back to this page, and press “Open in Askee”.',
+  unsigned:
+    'The signature does not cover installers. Whoever published this page chose them: install one only if you trust this website.',
   npm: 'This package needs Node.js. Install it with:',
   missing: (system: string) => `This page has no installer for ${system}. Ask whoever invited you for Askee.`,
   others: 'Installers for other systems',
@@ -23,7 +25,7 @@ const en = {
   durationNote: 'Then it expires, unless you renew it',
   validUntil: (day: string) => `You can accept until ${day}.`,
   signed:
-    'Your browser checked the signature: these words are from the owner of this key, and nobody changed them.',
+    'Your browser checked the signature: the name, the purpose and the limits are from the owner of this key, and nobody changed them.',
   replaced: [
     'This is not the invitation that your code was made for.',
     'It was replaced or forged. Ask the sender for the current code.',
@@ -43,6 +45,8 @@ const de: typeof en = {
   get: 'Wenn Sie es noch nicht haben',
   download: (system) => `Für ${system} herunterladen`,
   afterwards: 'Installieren Sie es, kehren Sie zu dieser Seite zurück und drücken Sie „In Askee öffnen“.',
+  unsigned:
+    'Die Signatur gilt nicht für Installationsprogramme. Sie stammen von dem, der diese Seite veröffentlicht hat: Installieren Sie nur, wenn Sie dieser Website vertrauen.',
   npm: 'Dieses Paket braucht Node.js. Installieren Sie es mit:',
   missing: (system) =>
     `Diese Seite hat kein Installationsprogramm für ${system}. Bitten Sie die Einladenden um Askee.`,
@@ -55,7 +59,7 @@ const de: typeof en = {
   durationNote: 'Dann endet sie, wenn Sie sie nicht verlängern',
   validUntil: (day) => `Sie können bis ${day} annehmen.`,
   signed:
-    'Ihr Browser hat die Signatur geprüft: Diese Worte stammen vom Besitzer dieses Schlüssels und sind unverändert.',
+    'Ihr Browser hat die Signatur geprüft: Name, Zweck und Grenzen stammen vom Besitzer dieses Schlüssels und sind unverändert.',
   replaced: [
     'Das ist nicht die Einladung, für die Ihr Code gemacht wurde.',
     'Sie wurde ersetzt oder gefälscht. Bitten Sie die Einladenden um den aktuellen Code.',

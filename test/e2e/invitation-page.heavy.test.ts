@@ -166,6 +166,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
     const hrefOf = (name: string) => page.getByRole('link', { name }).getAttribute('href')
     expect(await hrefOf('Download for Windows')).toBe('installers/Askee%20Setup.exe')
     expect(readFileSync(path('site', 'installers', 'Askee Setup.exe'), 'utf8')).toBe('installer')
+    expect(await page.textContent('main')).toContain('The signature does not cover installers.')
     expect(await hrefOf('Open in Askee')).toBe(created.link)
     await expectAccessible(page, 'page-desktop')
 
