@@ -27,7 +27,7 @@ export class AppPage {
             JSON.stringify({
               id: 1,
               method: 'Runtime.evaluate',
-              params: { expression, returnByValue: true },
+              params: { expression, returnByValue: true, awaitPromise: true },
             }),
           )
         socket.onmessage = ({ data }) => resolve(JSON.parse(String(data)).result?.result?.value)

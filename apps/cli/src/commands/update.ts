@@ -31,9 +31,10 @@ export function updateCommand(): Command {
 }
 
 async function update(options: UpdateOptions): Promise<void> {
-  const { VERSION, agentPaths } = await import('@askee/agent')
+  const { VERSION, agentPaths, applyProxyToFetch } = await import('@askee/agent')
   const { compareVersions, openReleases } = await import('@askee/updates')
   const { writeDurably } = await import('@askee/store')
+  applyProxyToFetch()
   const installation = installationOf(process.argv[1] ?? '')
   const { deviceKey } = agentPaths(options.data, options.control)
   // Another user's agent could not read files that root wrote into its directory, so root uses its own.

@@ -1,0 +1,267 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { setPriority } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import type { ControlClient } from '@askee/client'
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { bundledCommand } from '../../apps/desktop/src/agent/command.ts'
+import { AppPage } from '../desktop/page.ts'
+import { PURPOSE, type RunningAgent, submitPrimes, TestMesh, until } from '../e2e/mesh.ts'
+import { compileModules } from '../e2e/modules.ts'
+import { isReachable, windowsClient } from './control.ts'
+import { INSTALLER } from './prepare.ts'
+import { adaptNode, boot, DRIVE, HOME, run, shutDown, start, windowsPath } from './wine.ts'
+
+const SCREENSHOTS = fileURLToPath(new URL('../../dist/screenshots/', import.meta.url))
+const APP = join(HOME, 'AppData/Local/Programs/Askee')
+const DATA = join(HOME, 'AppData/Local/askee/Data')
+const SHORTCUT = join(HOME, 'AppData/Roaming/Microsoft/Windows/Start Menu/Programs/Askee.lnk')
+const SCHEME_KEY = 'HKCU\\Software\\Classes\\askee'
+const [NODE] = bundledCommand(join(APP, 'resources'), { platform: 'win32', arch: 'x64' })
+const AGENT = /node\.exe.*askee\.js.agent/
+const PORT = 9222
+const MEASURED_MS = 20_000
+/** Tasks run at once, freeze on input and resume after three quiet seconds. The test machine's own load is ignored. */
+const RULES =
+  'away: full\nhere: quiet\nmetered: work\nprocessor: off\nnetwork: off\nmemory: off\nbattery: off\ntemperature: off'
+/** Moves the mouse every 100 ms, after printing the time of the first move. */
+const MOVE_MOUSE = `const move = require('koffi').load('user32.dll').func('void mouse_event(uint32_t, int, int, uint32_t, uintptr_t)')
+let step = 3
+console.log(Date.now())
+move(1, step, 0, 0, 0)
+setInterval(() => move(1, (step = -step), 0, 0, 0), 100)`
+
+describe('the Windows app under Wine', () => {
+  const mesh = new TestMesh()
+  const page = new AppPage(PORT)
+  let requester: RunningAgent
+  let client: ControlClient
+  let hasFailed = false
+
+  const askee = (args: string, input = '') => run(['cmd', '/c', `askee ${args}`], { input })
+  const startApp = () =>
+    start(
+      [
+        windowsPath(join(APP, 'Askee.exe')),
+        '--no-sandbox',
+        '--disable-gpu',
+        `--remote-debugging-port=${PORT}`,
+      ],
+      {
+        env: { ASKEE_AGENT_OPTIONS: JSON.stringify(['--network', 'local', '--no-mdns', '--slots', '1']) },
+      },
+    )
+  const state = async () => (await client.state().catch(() => undefined))?.state
+  const install = async (): Promise<void> => {
+    await run([windowsPath(INSTALLER), '/S'])
+    adaptNode(NODE)
+  }
+  const shows = async (text: RegExp, screenshot: string): Promise<void> => {
+    await expect.poll(() => page.text()).toMatch(text)
+    await page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
+    takeScreenshot(screenshot)
+  }
+  const acceptInvitation = async (name: string): Promise<void> => {
+    const { link } = await requester.client.createInvitation({
+      purpose: PURPOSE,
+      kinds: ['scientific-compute'],
+      name,
+      validForMs: 3_600_000,
+      lifetimeMs: 3_600_000,
+      cpuPercentMax: 25,
+      ramMbMax: 512,
+      storageGbMax: 1,
+      bandwidthMbpsMax: 100,
+      maxDurationHours: 1,
+      minReputation: 0,
+    })
+    start(await linkHandler(link))
+    await shows(new RegExp(`${name}[^]*Agree`), 'consent')
+    expect(await client.consents()).toEqual([])
+    // The button ignores clicks for the first second.
+    await until('the consent', async () => {
+      await page.press('Agree')
+      return (await client.consents()).length === 1
+    })
+  }
+
+  beforeAll(async () => {
+    for (const folder of [APP, DATA, SHORTCUT]) rmSync(folder, { recursive: true, force: true })
+    await boot()
+    requester = await mesh.start('requester')
+    client = await windowsClient(DATA)
+  })
+  // Each step builds on the one before it.
+  beforeEach(({ skip, onTestFailed }) => {
+    skip(hasFailed)
+    onTestFailed(() => {
+      hasFailed = true
+      takeScreenshot('failure')
+    })
+  })
+  afterAll(async () => {
+    shutDown()
+    await mesh.stop()
+  })
+
+  it('DSK-2 installs silently for the user, with the agent, its Node, the warden, a shortcut and the command', async () => {
+    await install()
+    const warden = join(APP, 'resources/askee/node_modules/askee/lib/native/win32-x64/askee-warden.exe')
+    expect([NODE, warden, SHORTCUT].filter((path) => !existsSync(path))).toEqual([])
+    expect(await linkHandler('LINK')).toEqual([windowsPath(join(APP, 'Askee.exe')), 'LINK'])
+    expect(await askee('--version')).toMatch(/^\d+\.\d+\.\d+/)
+  })
+
+  it('DSK-1 starts the agent and shows its window', async () => {
+    startApp()
+    await shows(/Nobody may use/, 'first-start')
+    await askee('rules set -', RULES)
+  })
+
+  it('DSK-1 opens an askee:// link, and grants the consent only when the user agrees', async () => {
+    await acceptInvitation('Prime School')
+  })
+
+  it('DSK-1 computes for a requester on Linux', async () => {
+    const { tasks } = await requester.client.wait(await submitPrimes(requester))
+    expect(new Set(tasks.map((task) => task.state))).toEqual(new Set(['accepted']))
+    expect((await client.status()).worker.completed).toBe(tasks.length)
+  })
+
+  it('GOV-7 holds a busy task to 25 ± 5 % of a CPU, and reports its usage', async () => {
+    const modules = await compileModules(['endless'])
+    await requester.client.submit({
+      purpose: PURPOSE,
+      kind: 'scientific-compute',
+      module: await requester.client.putBlock(readFileSync(modules.path('endless'))),
+      inputs: [await requester.client.putBlock(Uint8Array.of(0))],
+      resources: { fuel: '9000000000000000', memoryBytes: 65_536, outputBytes: 16, wallTimeMs: 900_000 },
+      f: 0,
+      deadlineMs: 3_600_000,
+      minReputation: 0,
+    })
+    modules.remove()
+    await expect.poll(async () => (await client.status()).worker.leases[0]?.state).toBe('running')
+    await expect.poll(() => cpuPercent(2000)).toBeGreaterThan(5)
+    for (const pid of processes(/node\.exe|wineserver/)) prioritize(pid)
+    const percent = await cpuPercent(MEASURED_MS)
+    process.stdout.write(`CPU share over ${MEASURED_MS / 1000} s: ${percent.toFixed(1)} %\n`)
+    expect(Math.abs(percent - 25)).toBeLessThan(5)
+    expect((await client.status()).worker.processor?.used).toBeGreaterThan(0)
+    await page.evaluate('location.hash = "now"')
+    await shows(/Prime School/, 'working')
+  })
+
+  it('GOV-2 freezes the task while the mouse moves, and resumes the same task afterwards', async () => {
+    const leases = async () => (await client.status()).worker.leases.map(({ lease }) => lease)
+    const before = await leases()
+    const mouse = start([windowsPath(NODE), '-e', MOVE_MOUSE], {
+      cwd: join(APP, 'resources/askee/node_modules/askee'),
+    })
+    await expect.poll(state).toBe('waiting')
+    expect(await cpuPercent(3000)).toBeLessThan(1)
+    takeScreenshot('frozen')
+    mouse.child.kill()
+    await expect.poll(state).toBe('working')
+    await expect.poll(() => cpuPercent(2000)).toBeGreaterThan(10)
+    expect(await leases()).toEqual(before)
+  })
+
+  it('CON-4 ends the task when the consent is revoked', async () => {
+    await askee('consent revoke --all')
+    await shows(/Nobody may use/, 'revoked')
+    expect((await client.status()).worker.leases).toEqual([])
+    expect(await cpuPercent(2000)).toBeLessThan(1)
+  })
+
+  it('UPD-1 restarts the agent twice under one supervisor, and the window follows', async () => {
+    const { node } = await client.status()
+    for (let round = 0; round < 2; round++) {
+      const before = processes(AGENT)
+      await client.restart()
+      await until('a new agent', async () => processes(AGENT).some((pid) => !before.includes(pid)))
+      await expect.poll(state).toBe('unused')
+    }
+    expect(processes(AGENT)).toHaveLength(2)
+    expect(await client.status()).toMatchObject({ node })
+    await shows(/Nobody may use/, 'restarted')
+  })
+
+  it('DSK-2 keeps the consents when it is installed over a running app', async () => {
+    await acceptInvitation('Second School')
+    await install()
+    expect(processes(/Programs.Askee/)).toEqual([])
+    startApp()
+    await until('the agent', () => isReachable(client))
+    expect(await client.consents()).toHaveLength(1)
+  })
+
+  it('DSK-2 ends the consents and notifies the requester when it is uninstalled, and keeps the data', async () => {
+    await expect.poll(async () => (await client.status()).peers).toContain(requester.node)
+    // The uninstaller continues in a copy of itself.
+    await run([windowsPath(join(APP, 'Uninstall.exe')), '/S'])
+    await expect.poll(() => existsSync(APP) || processes(/Un_A\.exe|Programs.Askee/).length > 0).toBe(false)
+    expect([existsSync(SHORTCUT), existsSync(DATA)]).toEqual([false, true])
+    await expect(run(['reg', 'query', SCHEME_KEY])).rejects.toThrow(/exited with 1/)
+
+    // Only an agent can read the data.
+    await install()
+    start(['cmd', '/c', 'askee agent --network local --no-mdns'])
+    await expect.poll(state).toBe('unused')
+    const confirmed = (await client.consentHistory()).filter(({ act }) => act === 'told')
+    expect(new Set(confirmed.map(({ consent }) => consent)).size).toBe(2)
+  })
+})
+
+/** The command that the registry names for a link. Wine's own `start` ignores the handlers of a single user. */
+async function linkHandler(link: string): Promise<string[]> {
+  await run(['reg', 'export', SCHEME_KEY, 'streams\\scheme.reg', '/y'])
+  const entries = readFileSync(join(DRIVE, 'streams/scheme.reg'), 'utf16le')
+  expect(entries).toContain('"URL Protocol"=""')
+  const command: string = JSON.parse(/\\command\]\s+@=(".*")/.exec(entries)?.[1] ?? '""')
+  return [...command.matchAll(/"(.*?)"/g)].map(([, word = '']) => (word === '%1' ? link : word))
+}
+
+function takeScreenshot(name: string): void {
+  mkdirSync(SCREENSHOTS, { recursive: true })
+  execFileSync('import', ['-window', 'root', join(SCREENSHOTS, `windows-${name}.png`)])
+}
+
+/** The Linux pids of the processes whose command line matches. */
+function processes(pattern: RegExp): string[] {
+  return readdirSync('/proc').filter((pid) => /^\d+$/.test(pid) && pattern.test(readProc(`${pid}/cmdline`)))
+}
+
+/** The CPU use of all task runners, as the Linux kernel accounts it: independent of what the agent measures. */
+async function cpuPercent(periodMs: number): Promise<number> {
+  const runners = processes(/sandbox.child/)
+  // Fields 14 and 15 of stat, in ticks of 10 ms.
+  const usedMs = () =>
+    runners
+      .flatMap((pid) => readProc(`${pid}/stat`).split(') ')[1]?.split(' ').slice(11, 13) ?? [])
+      .reduce((sum, ticks) => sum + 10 * Number(ticks), 0)
+  const [begun, before] = [performance.now(), usedMs()]
+  await sleep(periodMs)
+  return (100 * (usedMs() - before)) / (performance.now() - begun)
+}
+
+/** Raises a process's priority if allowed, so that only the limit, and not other load on this machine, holds it back. */
+function prioritize(pid: string): void {
+  try {
+    writeFileSync(`/proc/${pid}/autogroup`, '-10')
+    for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), -10)
+  } catch {
+    // Only root may do this. An idle machine does not need it.
+  }
+}
+
+function readProc(path: string): string {
+  try {
+    return readFileSync(`/proc/${path}`, 'utf8')
+  } catch {
+    // The process has exited.
+    return ''
+  }
+}

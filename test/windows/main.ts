@@ -1,0 +1,53 @@
+/**
+ * `npm run test:windows [-- app|command|packages [FILE…]]`: tests Askee for Windows under Wine. The default is `app` and `command`.
+ * - `app`: the installer and the desktop app, from installation to removal. Screenshots go to `dist/screenshots`.
+ * - `command`: the README's first command, and the installed command line.
+ * - `packages`: the packages' own tests, except those in `wine-gaps.ts`.
+ *
+ * After the downloads, everything runs on a virtual screen and in a network namespace that has only loopback.
+ */
+import { spawnSync } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { prepareCheckout, prepareInstaller } from './prepare.ts'
+import { DRIVE } from './wine.ts'
+
+const TOOLS = ['wine', 'makensis', 'x86_64-w64-mingw32-gcc', 'xvfb-run', 'openbox', 'import', 'ip']
+const PACKAGES = 'wine wine64 fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2'
+const [part, ...files] = process.argv.slice(2)
+const parts = part === undefined ? ['app', 'command'] : [part]
+
+if (!parts.every((name) => ['app', 'command', 'packages'].includes(name)))
+  fail(`expected app, command or packages, received ${part}`)
+const missing = TOOLS.filter((name) => spawnSync('which', [name]).status !== 0)
+if (missing.length > 0) fail(`${missing.join(', ')} missing. On Debian: apt install ${PACKAGES}`)
+
+mkdirSync(DRIVE, { recursive: true, mode: 0o700 })
+prepareCheckout()
+if (parts.includes('app')) prepareInstaller()
+
+const config = fileURLToPath(new URL('vitest.config.ts', import.meta.url))
+const tests = ['vitest', 'run', '--config', config, ...parts.map((name) => `${name}.wine`)]
+const screen = ['xvfb-run', '--auto-servernum', '--server-args=-screen 0 1280x800x24']
+// A new pid namespace ends every process with the tests.
+const namespaces = [
+  '--net',
+  '--pid',
+  '--fork',
+  '--mount-proc',
+  '--kill-child',
+  ...(process.getuid?.() === 0 ? [] : ['--map-root-user']),
+]
+// xvfb-run hangs as process 1.
+const init = ['sh', '-c', '"$@"; exit', 'init']
+const session = ['sh', '-c', 'ip link set lo up; openbox 2>/dev/null & "$@"', 'session']
+const { status } = spawnSync('unshare', [...namespaces, ...init, ...screen, ...session, ...tests], {
+  stdio: 'inherit',
+  env: { ...process.env, ASKEE_WINE_DIR: DRIVE, ASKEE_WINE_TESTS: JSON.stringify(files) },
+})
+process.exit(status ?? 1)
+
+function fail(message: string): never {
+  process.stderr.write(`${message}\n`)
+  process.exit(1)
+}

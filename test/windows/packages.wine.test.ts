@@ -1,0 +1,57 @@
+import { readFileSync, rmSync } from 'node:fs'
+import { join, win32 } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { CHECKOUT } from './prepare.ts'
+import { boot, DRIVE, NODE, run, shutDown, start, windowsPath } from './wine.ts'
+import { WINE_GAPS } from './wine-gaps.ts'
+
+interface Report {
+  readonly numPassedTests: number
+  readonly numPendingTests: number
+  readonly testResults: readonly {
+    readonly name: string
+    readonly message: string
+    readonly assertionResults: readonly { fullName: string; status: string; failureMessages: string[] }[]
+  }[]
+}
+
+const REPORT = join(DRIVE, 'packages.json')
+const named: readonly string[] = JSON.parse(process.env.ASKEE_WINE_TESTS ?? '[]')
+
+afterAll(shutDown)
+
+it("CLI-1 passes the packages' tests under Wine, except for Wine's own gaps", {
+  timeout: 4 * 3_600_000,
+}, async () => {
+  rmSync(REPORT, { force: true })
+  await boot()
+  await run([NODE, 'scripts/build.ts', '--quiet', '--no-window'], { cwd: CHECKOUT })
+  const vitest = [
+    NODE,
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    '--maxWorkers=2',
+    '--reporter=verbose',
+    '--reporter=json',
+  ]
+  const filters = named.length > 0 ? named : ['packages/']
+  const { stderr } = await start([...vitest, `--outputFile.json=${windowsPath(REPORT)}`, ...filters], {
+    cwd: CHECKOUT,
+  }).exited
+  const report: Report = JSON.parse(readFileSync(REPORT, 'utf8'))
+  const failures = report.testResults.flatMap(({ name, message, assertionResults }) => {
+    const file = win32.relative(windowsPath(CHECKOUT), name).replaceAll('\\', '/')
+    const failed = assertionResults.filter(({ status }) => status === 'failed')
+    return [
+      ...(message === '' ? [] : [`${file}: ${message}`]),
+      ...failed.map(
+        ({ fullName, failureMessages }) => `${file}: ${fullName}: ${failureMessages[0]?.split('\n')[0]}`,
+      ),
+    ]
+  })
+  process.stdout.write(
+    `${report.numPassedTests} passed, ${report.numPendingTests} skipped, ${failures.length} failed\n`,
+  )
+  expect(report.numPassedTests, stderr).toBeGreaterThan(0)
+  expect(failures.filter((failure) => !WINE_GAPS.some((gap) => gap.test(failure)))).toEqual([])
+})

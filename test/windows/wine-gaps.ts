@@ -1,0 +1,1 @@
+export const WINE_GAPS: readonly RegExp[] = []

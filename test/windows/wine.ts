@@ -1,0 +1,146 @@
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  closeSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, relative } from 'node:path'
+
+/** Drive W:, where the tests work: on Z:, programs would find Linux's /proc and /dev. It is kept between runs. */
+export const DRIVE = process.env.ASKEE_WINE_DIR ?? join(tmpdir(), `askee-wine-${process.getuid?.()}`)
+/** Windows' Node and npm, on the PATH as after installing Node. */
+export const NODE_FOLDER = join(DRIVE, 'nodejs')
+const PREFIX = join(DRIVE, 'prefix')
+/** Paths with a space and a letter outside ASCII are common on Windows. */
+const USER = 'Zoë Test'
+export const NODE = windowsPath(join(NODE_FOLDER, 'node.exe'))
+export const HOME = join(PREFIX, 'drive_c/users', USER)
+
+/** Programs built with Rust 1.78 or newer import this function, which Wine 8 lacks. */
+const PROCESS_PRNG = `char SystemFunction036(void *, unsigned long);
+__declspec(dllexport) int ProcessPrng(void *to, unsigned long long size) { return SystemFunction036(to, size); }`
+/** Chromium exits unless it finds Windows' standard fonts. */
+const FONTS = String.raw`REGEDIT4
+
+[HKEY_LOCAL_MACHINE\Software\Microsoft\Windows NT\CurrentVersion\Fonts]
+"Tahoma (TrueType)"="tahoma.ttf"
+"Tahoma Bold (TrueType)"="tahomabd.ttf"
+
+[HKEY_CURRENT_USER\Software\Wine\Fonts\Replacements]
+"Arial"="Tahoma"
+"Segoe UI"="Tahoma"
+`
+
+export interface Options {
+  readonly cwd?: string
+  readonly env?: Readonly<Record<string, string>>
+  readonly input?: string
+}
+
+export interface Result {
+  readonly status: number | null
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/** A running Windows program. */
+export interface WindowsProcess {
+  readonly child: ChildProcess
+  /** Its output so far. */
+  output(): Result
+  readonly exited: Promise<Result>
+}
+
+/** The Windows path of a file below {@link DRIVE}. */
+export function windowsPath(path: string): string {
+  const onC = relative(join(PREFIX, 'drive_c'), path)
+  return (onC.startsWith('..') ? `W:/${relative(DRIVE, path)}` : `C:/${onC}`).replaceAll('/', '\\')
+}
+
+/** Starts a Windows program. Its standard streams are files, because Node under Wine cannot use Unix pipes. */
+export function start(
+  command: readonly string[],
+  { cwd = DRIVE, env, input = '' }: Options = {},
+): WindowsProcess {
+  const folder = mkdtempSync(join(DRIVE, 'streams/run-'))
+  const [stdin = '', stdout = '', stderr = ''] = ['in', 'out', 'err'].map((name) => join(folder, name))
+  writeFileSync(stdin, input)
+  const stdio = [openSync(stdin, 'r'), openSync(stdout, 'a'), openSync(stderr, 'a')]
+  const child = spawn('wine', command, { cwd, stdio, env: { ...environment(), ...env } })
+  for (const descriptor of stdio) closeSync(descriptor)
+  const output = () => ({
+    status: child.exitCode,
+    stdout: readFileSync(stdout, 'utf8'),
+    stderr: readFileSync(stderr, 'utf8'),
+  })
+  return { child, output, exited: once(child, 'exit').then(output) }
+}
+
+/** Runs a Windows program and returns its standard output. @throws Error with its output if it fails */
+export async function run(command: readonly string[], options?: Options): Promise<string> {
+  const { status, stdout, stderr } = await start(command, options).exited
+  if (status !== 0) throw new Error(`${command.join(' ')} exited with ${status}\n${stdout}${stderr}`)
+  return stdout
+}
+
+/** Starts Wine's server, and sets up Windows on the first run. */
+export async function boot(): Promise<void> {
+  rmSync(join(DRIVE, 'streams'), { recursive: true, force: true })
+  for (const folder of [PREFIX, join(DRIVE, 'streams')]) mkdirSync(folder, { recursive: true })
+  execFileSync('wineserver', ['--persistent'], { env: environment(), stdio: 'ignore' })
+  await run(['wineboot'])
+  const library = join(PREFIX, 'drive_c/windows/system32/bcryptprimitives.dll')
+  if (existsSync(join(PREFIX, 'dosdevices/w:'))) return
+  await run(['winecfg', '-v', 'win10'])
+  cpSync('/usr/share/wine/fonts', join(PREFIX, 'drive_c/windows/Fonts'), { recursive: true })
+  writeFileSync(join(PREFIX, 'drive_c/fonts.reg'), FONTS)
+  await run(['regedit', '/S', 'C:\\fonts.reg'])
+  if (!existsSync(library))
+    execFileSync('x86_64-w64-mingw32-gcc', ['-shared', '-xc', '-', '-ladvapi32', '-o', library], {
+      input: PROCESS_PRNG,
+    })
+  symlinkSync('../..', join(PREFIX, 'dosdevices/w:'))
+}
+
+/** Ends every program of this Wine prefix. */
+export function shutDown(): void {
+  for (const option of ['--kill', '--wait'])
+    spawnSync('wineserver', [option], { env: environment(), stdio: 'ignore' })
+}
+
+/** Wine 8 implements VirtualAlloc2 only in part, which crashes V8. A Node that cannot find the function does without it. */
+export function adaptNode(path: string): void {
+  const program = readFileSync(path)
+  const at = program.indexOf('\0VirtualAlloc2\0')
+  if (at < 0) return
+  program.write('\0VirtualAlloc_\0', at)
+  writeFileSync(`${path}.adapted`, program, { mode: 0o755 })
+  renameSync(`${path}.adapted`, path)
+}
+
+function environment(): Record<string, string | undefined> {
+  const { PATH, DISPLAY, XAUTHORITY, HOME: home } = process.env
+  return {
+    PATH,
+    DISPLAY,
+    XAUTHORITY,
+    HOME: home,
+    USER,
+    LC_ALL: 'C.UTF-8',
+    NO_COLOR: '1',
+    WINEPREFIX: PREFIX,
+    WINEDEBUG: '-all',
+    WINEDLLOVERRIDES: 'mscoree,mshtml,winedbg.exe,winemenubuilder.exe=d',
+    WINEPATH: [NODE_FOLDER, join(HOME, 'AppData/Local/Microsoft/WindowsApps')].map(windowsPath).join(';'),
+  }
+}
