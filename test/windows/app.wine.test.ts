@@ -169,7 +169,7 @@ describe('the Windows app under Wine', () => {
     expect(await leases()).toEqual(before)
   })
 
-  it('CON-4 ends the task when the consent is revoked', async () => {
+  it('CON-5 ends the task when the consent is revoked', async () => {
     await askee('consent revoke --all')
     await shows(/Nobody may use/, 'revoked')
     expect((await client.status()).worker.leases).toEqual([])
