@@ -9,6 +9,7 @@ from concurrent.futures import Future
 from typing import Any, TypeVar
 
 from ._calls import Calls, Item, Options
+from ._campaign import Result
 from ._errors import AskeeError, TaskFailed
 from ._progress import Progress
 
@@ -16,6 +17,8 @@ _LOG = logging.getLogger("askee")
 _T = TypeVar("_T")
 #: Calls share a campaign until none was submitted for the first of these times, or for at most the second.
 _QUIET_SECONDS, _GATHER_SECONDS = 0.1, 2.0
+#: Longer than an upgrade or a reboot takes.
+_RESTART_SECONDS = 300
 #: What one call can cause, and what must not fail the calls that were submitted with it.
 _CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send")
 
@@ -123,7 +126,7 @@ class Executor(concurrent.futures.Executor):
         try:
             if self._is_cancelled:
                 calls.cancel("its executor was shut down")
-            while (results := calls.next_results()) is not None:
+            while (results := _through_restarts(calls)) is not None:
                 for result in results:
                     future = futures[result.index]
                     if future.done():
@@ -141,6 +144,22 @@ class Executor(concurrent.futures.Executor):
         finally:
             with self._changed:
                 self._running.discard(calls)
+
+
+def _through_restarts(calls: Calls) -> list[Result] | None:
+    """The agent keeps its campaigns when it restarts, and a failed future could not take up the wait again."""
+    end = None
+    while True:
+        try:
+            return calls.next_results()
+        except AskeeError as error:
+            end = end or time.monotonic() + _RESTART_SECONDS
+            if error.code not in ("client/cut", "client/unreachable") or time.monotonic() > end:
+                raise
+            if error.code == "client/cut":
+                end = time.monotonic() + _RESTART_SECONDS
+                _LOG.warning("The agent has stopped. The calls continue if you restart it within five minutes")
+            time.sleep(1)
 
 
 def _fail(pending: _Pending, error: Exception, progress: Progress) -> None:

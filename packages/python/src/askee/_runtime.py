@@ -123,7 +123,7 @@ def _staged(files: Files) -> Iterator[Path]:
 
 
 def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:
-    """:param relays: shows its messages as they come, also in a notebook"""
+    """:param relays: shows all its messages as they come, also in a notebook. Otherwise only those about long preparations show"""
     # The pip of this environment downloads the runtime, with its settings.
     env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
     command = [*_command(), *words]
@@ -135,7 +135,7 @@ def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> s
         try:
             for line in process.stderr or ():
                 messages.append(line.decode(errors="replace"))
-                if relays:
+                if relays or line.startswith(b"Preparing "):
                     sys.stderr.write(messages[-1])
         except BaseException:
             process.terminate()

@@ -8,6 +8,7 @@ import dis
 import functools
 import linecache
 import os
+import re
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -33,7 +34,7 @@ class Source:
 
 def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
     """:raises AskeeError: `askee/no-source`"""
-    text = _text_of(code.co_filename, scope)
+    text = _timed_text(code) if code.co_filename.startswith("<timed ") else _text_of(code.co_filename, scope)
     found = _definitions(text).get((code.co_name, code.co_firstlineno), [])
     if len(found) > 1:
         found = [node for node in found if _is_source_of(node, code)]
@@ -79,6 +80,16 @@ def _text_of(filename: str, scope: dict[str, Any]) -> str:
         with contextlib.suppress(OSError, AttributeError, UnicodeError):
             return os.pread(0, os.fstat(0).st_size, 0).decode()
     return "".join(linecache.getlines(filename, scope))
+
+
+def _timed_text(code: CodeType) -> str:
+    """IPython keeps the text under `%time` and `%%time` only in its history. The newest one that compiles to this code is it."""
+    for cell in reversed(sys.modules["IPython"].get_ipython().history_manager.input_hist_raw):
+        for text in re.findall(r"\A\s*%%time.*\n+((?s:.*))", cell) + re.findall(r"%time +(.*)", cell):
+            with contextlib.suppress(SyntaxError):
+                if _signature(code) in map(_signature, codes_in(compile(text, "", "exec", dont_inherit=True))):
+                    return str(text)
+    return ""
 
 
 @functools.lru_cache(maxsize=32)
