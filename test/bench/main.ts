@@ -18,6 +18,7 @@ import { measureNativeRatio } from './native-ratio.ts'
 import { pageMeasures } from './page.ts'
 import { passMeasure } from './pass-overhead.ts'
 import { groupingMeasure, relationshipCacheMeasure } from './personality.ts'
+import { pythonMeasures } from './python.ts'
 import { simulatorMeasures } from './simulator.ts'
 import { auditLogMeasure, encryptionMeasure } from './storage.ts'
 import { thirdPartyMeasures } from './third-party.ts'
@@ -35,7 +36,7 @@ const { values, positionals: selected } = parseArgs({
     nodes: { type: 'string', default: '200' },
     // M-17 and CMP-10: size of the campaign.
     tasks: { type: 'string', default: '10000' },
-    // M-19: runs of each program, size of the inputs, and a comma-separated subset of the programs.
+    // M-19 and M-23: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
     rounds: { type: 'string', default: '3' },
     scale: { type: 'string', default: '4' },
     programs: { type: 'string' },
@@ -76,6 +77,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-20': [(log) => interruptionMeasures(log, minutes)],
   'M-21': [(log) => transferMeasures(log, positiveNumber('megabytes'))],
   'M-22': [(log) => collusionMeasures(log, nodes)],
+  'M-23': [(log) => pythonMeasures(log, rounds)],
   'CMP-10': [(log) => largeInputMeasures(log, tasks)],
   'STO-1': [encryptionMeasure],
   'MSG-1': [envelopeMeasure],
