@@ -10,6 +10,7 @@ import { grant, PURPOSE, type RunningAgent, TestMesh } from '../e2e/mesh.ts'
 import { compileModules, type Modules } from '../e2e/modules.ts'
 import { cpuTimeOf } from './cpu-time.ts'
 import type { Log, Measure } from './measure.ts'
+import { receivedBytes, SOCKET_STATISTICS } from './tcp-bytes.ts'
 import { memory, memoryToReadAll } from './volunteer.ts'
 
 const run = promisify(execFile)
@@ -202,11 +203,9 @@ function writeRandom(path: string, bytes: number): string {
   return path
 }
 
-/** The kernel's count of the bytes that the agent's open TCP connections have received. */
-export async function receivedBy({ pid }: { readonly pid: number }): Promise<number> {
-  const { stdout } = await run('ss', ['--tcp', '--info', '--numeric', '--processes', '--oneline'])
-  const own = stdout.split('\n').filter((line) => line.includes(`pid=${pid},`))
-  return own.reduce((sum, line) => sum + Number(/bytes_received:(\d+)/.exec(line)?.[1] ?? 0), 0)
+async function receivedBy({ pid }: RunningAgent): Promise<number> {
+  const [command, ...options] = SOCKET_STATISTICS
+  return receivedBytes((await run(command, options)).stdout, pid)
 }
 
 /** Null if rsync is not installed. */
