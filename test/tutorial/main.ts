@@ -28,7 +28,9 @@ writeFileSync(file('tutorial.sh'), prelude + blocks.map((block, i) => block + pr
 /** The bytes that the two honest volunteers have received by the end of the block with this text. */
 function receivedAfter(text: string): number[] {
   const i = blocks.findIndex((block) => block.includes(text))
-  const volunteers = readFileSync(file(`jobs-${i}`), 'utf8').split('\n').slice(1, 3)
+  const volunteers = readFileSync(file(`jobs-${i}`), 'utf8')
+    .split('\n')
+    .slice(1, 3)
   return volunteers.map((pid) => receivedBytes(readFileSync(file(`sockets-${i}`), 'utf8'), Number(pid)))
 }
 
@@ -43,19 +45,27 @@ try {
   terminal.stdout.setEncoding('utf8').on('data', (text: string) => {
     process.stdout.write(text)
     screen += text
-    for (const asked = screen.match(/PROMPT/g)?.length ?? 0; answered < asked; answered++) terminal.stdin.write('yes\n')
+    for (const asked = screen.match(/Type yes to grant/g)?.length ?? 0; answered < asked; answered++)
+      terminal.stdin.write('yes\n')
   })
   assert.equal(await new Promise((resolve) => terminal.once('close', resolve)), 0, 'a command failed')
   assert.equal(answered, 3)
   assert.match(screen, /all mutations found/)
   const [first, second] = [receivedAfter('--output-dir results'), receivedAfter('--output-dir first-reads')]
   const later = second.map((bytes, i) => bytes - (first[i] as number))
-  process.stdout.write(`\nBytes received by the honest volunteers: ${first.join(', ')}; then ${later.join(', ')}\n`)
-  for (const bytes of first) assert.ok(bytes > REFERENCE_BYTES && bytes < 1.1 * REFERENCE_BYTES, 'one copy each')
+  process.stdout.write(
+    `\nBytes received by the honest volunteers: ${first.join(', ')}; then ${later.join(', ')}\n`,
+  )
+  for (const bytes of first)
+    assert.ok(bytes > REFERENCE_BYTES && bytes < 1.1 * REFERENCE_BYTES, 'one copy each')
   // The reads of the second campaign have 2 MB.
   for (const bytes of later) assert.ok(Math.abs(bytes) < 0.02 * REFERENCE_BYTES, 'no second copy')
   const stored = [...screen.matchAll(/^storage +([\d.]+) of/gm)].map(([, megabytes]) => Number(megabytes))
-  assert.deepEqual(stored.map((megabytes) => Math.round(megabytes / 200)), [1, 0], 'cached, then erased')
+  assert.deepEqual(
+    stored.map((megabytes) => Math.round(megabytes / 200)),
+    [1, 0],
+    'cached, then erased',
+  )
 } finally {
   rmSync(directory, { recursive: true, force: true })
 }

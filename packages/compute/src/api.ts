@@ -276,7 +276,11 @@ export interface Requester extends Startable {
    */
   task(id: CampaignId, index: number): TaskOverview
   /** The bytes of an accepted result, or undefined when the campaign has none of that digest. */
-  output(id: CampaignId, digest: Digest): Promise<Uint8Array | undefined>
+  output(
+    id: CampaignId,
+    digest: Digest,
+    range?: { readonly offset: number; readonly length: number },
+  ): Promise<Uint8Array | undefined>
   /** The fraud proof with this digest, which any third party can verify, or undefined if there is none. */
   proof(id: CampaignId, digest: Digest): Uint8Array | undefined
   /** The size of an accepted output in bytes, without reading it. */

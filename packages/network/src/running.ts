@@ -3,7 +3,12 @@ import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { Blocks } from './blocks/fetching.ts'
-import { BLOCK_LIMITS, BLOCK_PROTOCOL } from './blocks/protocol.ts'
+import {
+  BLOCK_LIMITS,
+  BLOCK_PROTOCOL,
+  COMPRESSED_BLOCK_LIMITS,
+  COMPRESSED_BLOCK_PROTOCOL,
+} from './blocks/protocol.ts'
 import { BlockServer } from './blocks/serving.ts'
 import { closestKnown, closestPeers } from './closest-peers.ts'
 import { monitorConnections, probeConnection } from './connection-monitor.ts'
@@ -167,8 +172,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       clock,
       timers,
       logger,
-      request: (to, body, options) =>
-        requests.request(to, BLOCK_PROTOCOL, body, { ...options, repeatable: true }),
+      request: (to, body, options, protocol) =>
+        requests.request(to, protocol, body, { ...options, repeatable: true }),
     })
     const blockServer = new BlockServer({
       blocks: blockStore,
@@ -259,6 +264,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     stops.push(
       dispatcher.handle(BLOCK_PROTOCOL, BLOCK_LIMITS, ({ from, body, signal }) =>
         blockServer.serve(from, body, signal),
+      ),
+      dispatcher.handle(COMPRESSED_BLOCK_PROTOCOL, COMPRESSED_BLOCK_LIMITS, ({ from, body, signal }) =>
+        blockServer.serve(from, body, signal, 'compressed'),
       ),
     )
     stops.push(() => requests.stop())

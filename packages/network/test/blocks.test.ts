@@ -10,7 +10,12 @@ import {
 import { createMemoryBlockStore, eventually, VirtualTime } from '@askee/core/testing'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Blocks } from '../src/blocks/fetching.ts'
-import { decodeBlockRequest, encodeBlockAnswer } from '../src/blocks/protocol.ts'
+import {
+  compressChunk,
+  decodeBlockRequest,
+  decompressChunk,
+  encodeBlockAnswer,
+} from '../src/blocks/protocol.ts'
 import { BLOCK_CHUNK_BYTES, BLOCK_CHUNK_TIMEOUT_MS, BLOCK_RETRY_PERIOD_MS } from '../src/defaults.ts'
 import { TokenBuckets } from '../src/limits.ts'
 import { Offences } from '../src/offences.ts'
@@ -60,6 +65,30 @@ describe('fetching blocks', () => {
     // The fetched block is stored locally, so no provider is needed.
     await honest.stop()
     expect(digestOf(await client.getBlock(digest))).toBe(digest)
+  })
+
+  it('CMP-11 charges both sides only for the compressed size of a block', async () => {
+    let [sent, received] = [0, 0]
+    const paceServing = async (_peer: unknown, _digest: unknown, bytes: number) => {
+      sent += bytes
+    }
+    const [provider, client] = [await started(undefined, { paceServing }), await started()]
+    await client.dial(provider.addresses()[0] as string)
+    const half = Buffer.concat([
+      block.subarray(0, BLOCK_CHUNK_BYTES),
+      Buffer.alloc(BLOCK_CHUNK_BYTES + 9, 'ACGT'),
+    ])
+    const pace = async () => (bytes: number) => {
+      received += bytes
+    }
+    const options = { providers: [provider.self], compressed: true, pace }
+    expect(half.equals(await client.getBlock(await provider.putBlock(half), options))).toBe(true)
+    expect([sent, received].map((bytes) => Math.round(bytes / BLOCK_CHUNK_BYTES))).toEqual([1, 1])
+  })
+
+  it('NET-5 refuses a compressed chunk that is invalid or expands too far', async () => {
+    expect(await decompressChunk(await compressChunk(new Uint8Array(BLOCK_CHUNK_BYTES + 1)))).toBeUndefined()
+    expect(await decompressChunk(block.subarray(0, 100))).toBeUndefined()
   })
 
   it('NET-5 blocks a provider that repeatedly sends wrong data', async () => {

@@ -14,6 +14,11 @@ interface StoredOutput {
   readonly release: () => void
 }
 
+export interface ByteRange {
+  readonly offset: number
+  readonly length: number
+}
+
 /** Stores the outputs of all campaigns: small ones in the journal, large ones as files. */
 export class OutputStore {
   readonly #journal: Journal
@@ -44,9 +49,11 @@ export class OutputStore {
     }
   }
 
-  async read(campaign: CampaignId, digest: Digest): Promise<Uint8Array | undefined> {
-    if (this.#journal.hasFile(campaign, digest)) return this.#files?.get(digest)
-    return this.#journal.blob(campaign, digest)
+  async read(campaign: CampaignId, digest: Digest, range?: ByteRange): Promise<Uint8Array | undefined> {
+    if (this.#journal.hasFile(campaign, digest))
+      return range ? this.#files?.readRange(digest, range.offset, range.length) : this.#files?.get(digest)
+    const bytes = this.#journal.blob(campaign, digest)
+    return range ? bytes?.subarray(range.offset, range.offset + range.length) : bytes
   }
 
   /** Size of an output in bytes, without reading it. */

@@ -35,7 +35,7 @@ import { type RequesterInit, resolveRequesterInit } from './init.ts'
 import { createJournal, type Journal, type JournaledCampaign } from './journal.ts'
 import { CoordinatorLoop } from './loop.ts'
 import { JOURNAL_MIGRATIONS } from './migrations.ts'
-import { OutputStore } from './outputs.ts'
+import { type ByteRange, OutputStore } from './outputs.ts'
 import { Referee } from './referee.ts'
 import { accusationOf, overviewOf, type ReportSource, reportOf, taskOf } from './report.ts'
 import { createJournalReputation } from './reputation.ts'
@@ -209,8 +209,8 @@ class JournalingRequester implements Requester {
     return taskOf(campaign, task, index)
   }
 
-  async output(id: CampaignId, digest: Digest): Promise<Uint8Array | undefined> {
-    return this.#started().outputs.read(this.find(id), digest)
+  async output(id: CampaignId, digest: Digest, range?: ByteRange): Promise<Uint8Array | undefined> {
+    return this.#started().outputs.read(this.find(id), digest, range)
   }
 
   proof(id: CampaignId, digest: Digest): Uint8Array | undefined {

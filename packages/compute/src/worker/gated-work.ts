@@ -22,7 +22,7 @@ import {
 import type { Claim, Prover } from '@askee/proofs'
 import { type Execution, type ExecutionRequest, type Executor, MIN_PROCESS_BYTES } from '@askee/sandbox'
 import { putPinned } from '../pinned-block.ts'
-import { enginesOf, type Manifest } from '../protocol/manifest.ts'
+import { enginesOf, type Manifest, needsOf } from '../protocol/manifest.ts'
 import { requiredLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage } from './consent-storage.ts'
@@ -31,6 +31,10 @@ import { taskCpuPercent } from './task-cpu-percent.ts'
 
 const MIB = 1024 * 1024
 const HOUR = 3_600_000
+/** Up to this bandwidth, in Mbit/s, compression saves more time than it takes. */
+const MAX_COMPRESSED_MBPS = 200
+/** Nodes that know one of these features also serve compressed blocks. */
+const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
 /** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
 
@@ -133,6 +137,7 @@ export class GatedWork {
         maxBytes,
         signal,
         keep,
+        compressed: this.#shouldCompress(permit),
         admit: async (bytes) => {
           if (keep)
             reservation ??= await storage.fetched(consent, digest, bytes, reservedOutputBytes(manifest))
@@ -318,6 +323,11 @@ export class GatedWork {
   /** Stops the idle processes that are kept for reuse under an ended consent. */
   ended(consent: string): void {
     this.#components.executor.endSeries?.(consent)
+  }
+
+  #shouldCompress(permit: Permit): boolean {
+    const isSupported = needsOf(permit.manifest).some((name) => COMPRESSING_FEATURES.includes(name))
+    return isSupported && this.check(permit).resources.bandwidthMbpsMax <= MAX_COMPRESSED_MBPS
   }
 
   /** Never rejects: an I/O error during accounting must not lose finished work or crash the agent. */

@@ -8,6 +8,7 @@ import {
   errorText,
   type Logger,
   type NodeId,
+  type ProtocolName,
   type RequestOptions,
   type Timers,
 } from '@askee/core'
@@ -25,7 +26,15 @@ import {
 } from '../defaults.ts'
 import type { Offences } from '../offences.ts'
 import { PeerSemaphore, type RunExclusively } from './peer-semaphore.ts'
-import { BLOCK_LIMITS, decodeBlockAnswer, encodeBlockRequest } from './protocol.ts'
+import {
+  BLOCK_LIMITS,
+  BLOCK_PROTOCOL,
+  COMPRESSED_BLOCK_LIMITS,
+  COMPRESSED_BLOCK_PROTOCOL,
+  decodeBlockAnswer,
+  decompressChunk,
+  encodeBlockRequest,
+} from './protocol.ts'
 
 export interface BlocksComponents {
   readonly blocks: BlockStore
@@ -33,7 +42,12 @@ export interface BlocksComponents {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  readonly request: (to: NodeId, body: Uint8Array, options: RequestOptions) => Promise<Uint8Array>
+  readonly request: (
+    to: NodeId,
+    body: Uint8Array,
+    options: RequestOptions,
+    protocol: ProtocolName,
+  ) => Promise<Uint8Array>
 }
 
 /** Error codes that mean that the provider sent no block data. */
@@ -147,7 +161,7 @@ export class Blocks {
     digest: Digest,
     offset: number,
     maxChunkBytes: number,
-    { signal, pace }: FetchOptions,
+    { signal, pace, compressed = false }: FetchOptions,
   ): Promise<{ total: number; chunk: Uint8Array }> {
     const body = encodeBlockRequest(digest, offset)
     // Throttle before acquiring the semaphore, so that a throttled fetch does not block the others.
@@ -155,7 +169,7 @@ export class Blocks {
     let answer: Uint8Array
     try {
       answer = await this.#semaphore.run(from, signal, (runExclusively) =>
-        this.#requestChunk(from, digest, body, { signal, runExclusively }),
+        this.#requestChunk(from, digest, body, { signal, runExclusively, compressed }),
       )
     } catch (error) {
       // The size of an interrupted response is unknown, so the full chunk is charged.
@@ -164,8 +178,9 @@ export class Blocks {
     }
     onReceived?.(answer.byteLength)
     const decoded = decodeBlockAnswer(answer)
-    if (decoded === undefined) throw this.#badBlock(from, digest)
-    return decoded
+    const chunk = decoded && compressed ? await decompressChunk(decoded.chunk) : decoded?.chunk
+    if (decoded === undefined || chunk === undefined) throw this.#badBlock(from, digest)
+    return { total: decoded.total, chunk }
   }
 
   /**
@@ -180,17 +195,21 @@ export class Blocks {
     {
       signal,
       runExclusively,
-    }: { readonly signal: AbortSignal | undefined; readonly runExclusively: RunExclusively },
+      compressed,
+    }: {
+      readonly compressed: boolean
+      readonly signal: AbortSignal | undefined
+      readonly runExclusively: RunExclusively
+    },
   ): Promise<Uint8Array> {
     const { request, clock, timers } = this.#components
+    const protocol = compressed ? COMPRESSED_BLOCK_PROTOCOL : BLOCK_PROTOCOL
+    const { maxResponseBytes } = compressed ? COMPRESSED_BLOCK_LIMITS : BLOCK_LIMITS
     let deadline = clock.monotonic() + BLOCK_RETRY_PERIOD_MS
     for (let wait = BLOCK_RETRY_MS; ; wait = Math.min(2 * wait, BLOCK_RETRY_MAX_MS)) {
       try {
-        return await request(from, body, {
-          timeout: Math.min(BLOCK_CHUNK_TIMEOUT_MS, deadline - clock.monotonic()),
-          maxResponseBytes: BLOCK_LIMITS.maxResponseBytes,
-          ...(signal === undefined ? {} : { signal }),
-        })
+        const timeout = Math.min(BLOCK_CHUNK_TIMEOUT_MS, deadline - clock.monotonic())
+        return await request(from, body, { timeout, maxResponseBytes, ...(signal && { signal }) }, protocol)
       } catch (error) {
         const failure = providerError(from, digest, error)
         if (!isCoded(failure, 'mesh/rate-limited') || clock.monotonic() + wait >= deadline) throw failure

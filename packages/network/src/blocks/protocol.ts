@@ -1,3 +1,5 @@
+import { promisify } from 'node:util'
+import { constants, zstdCompress, zstdDecompress } from 'node:zlib'
 import {
   AskeeError,
   type Digest,
@@ -21,6 +23,30 @@ export const BLOCK_LIMITS: ProtocolLimits = {
   ratePerSecond: 1000,
   burst: 4000,
   concurrency: 2 * MAX_CONCURRENT_CHUNKS,
+}
+
+/** The same, but the chunk in a response is a Zstandard frame, which can be slightly larger than its content. */
+export const COMPRESSED_BLOCK_PROTOCOL: ProtocolName = '/askee/block/2'
+export const COMPRESSED_BLOCK_LIMITS: ProtocolLimits = {
+  ...BLOCK_LIMITS,
+  maxResponseBytes: BLOCK_CHUNK_BYTES + 8192,
+}
+
+/** Output buffers this large save round trips through the thread pool. */
+const ZSTD_OPTIONS = { chunkSize: 256 * 1024 }
+
+export function compressChunk(chunk: Uint8Array): Promise<Uint8Array> {
+  return promisify(zstdCompress)(chunk, ZSTD_OPTIONS)
+}
+
+/** Returns undefined if the frame is invalid, or expands to more than a chunk. */
+export function decompressChunk(frame: Uint8Array): Promise<Uint8Array | undefined> {
+  const params = { [constants.ZSTD_d_windowLogMax]: 23 }
+  return promisify(zstdDecompress)(frame, {
+    ...ZSTD_OPTIONS,
+    params,
+    maxOutputLength: BLOCK_CHUNK_BYTES,
+  }).catch(() => undefined)
 }
 
 export function encodeBlockRequest(digest: Digest, offset: number): Uint8Array {

@@ -9,7 +9,7 @@ import {
 } from '../defaults.ts'
 import { TokenBuckets } from '../limits.ts'
 import type { Offences } from '../offences.ts'
-import { decodeBlockRequest, encodeBlockAnswer } from './protocol.ts'
+import { compressChunk, decodeBlockRequest, encodeBlockAnswer } from './protocol.ts'
 
 export interface BlockServerComponents {
   readonly blocks: BlockStore
@@ -49,7 +49,12 @@ export class BlockServer {
    * unauthorized peer gets the same error as for a missing block.
    * @throws AskeeError `blocks/malformed` | `mesh/not-found` | `mesh/rate-limited`
    */
-  async serve(from: NodeId, body: Uint8Array, signal?: AbortSignal): Promise<Uint8Array> {
+  async serve(
+    from: NodeId,
+    body: Uint8Array,
+    signal?: AbortSignal,
+    encoding: 'plain' | 'compressed' = 'plain',
+  ): Promise<Uint8Array> {
     const { blocks, offences, mayFetch, pace } = this.#components
     const { digest, offset } = decodeBlockRequest(body)
     if (!mayFetch(from, digest)) throw notHere()
@@ -64,12 +69,16 @@ export class BlockServer {
       offences.penalize(from, OFFENCE_OVER_BYTES, 'more bytes of blocks than allowed')
       throw new AskeeError('mesh/rate-limited', 'slow down')
     }
-    await pace?.(from, digest, length, signal)
+    const read = async (): Promise<Uint8Array> => {
+      const chunk = await blocks.readRange(digest, offset, length)
+      if (chunk === undefined) throw notHere()
+      return chunk
+    }
+    const compressed = encoding === 'compressed' ? await compressChunk(await read()) : undefined
+    await pace?.(from, digest, compressed?.byteLength ?? length, signal)
     // Access may have been revoked during the wait.
     if (!mayFetch(from, digest)) throw notHere()
-    const chunk = await blocks.readRange(digest, offset, length)
-    if (chunk === undefined) throw notHere()
-    return encodeBlockAnswer(total, chunk)
+    return encodeBlockAnswer(total, compressed ?? (await read()))
   }
 }
 

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream'
 import type { campaignRoutes } from '@askee/client'
 import { type Requester, storeImage } from '@askee/compute'
 import { AskeeError, type BlockStore, type Digest, type Fuel, isDigest } from '@askee/core'
@@ -8,6 +9,8 @@ import { sendCampaign, sendResults } from './results.ts'
 
 /** The largest task input or module that can be streamed. */
 const MAX_STREAM_BYTES = 256 * 1024 * 1024
+/** An output is sent in pieces of this size, because it can have a gigabyte. */
+const OUTPUT_PIECE_BYTES = 4 * 1024 * 1024
 
 export function campaignHandlers(parts: {
   requester: Requester
@@ -97,12 +100,22 @@ export function campaignHandlers(parts: {
     },
     overview: ({ params }, reply) => sendCampaign(reply, requester, requester.find(params.id), 'omitted'),
     results: ({ params }, reply) => sendResults(reply, requester, requester.find(params.id)),
-    output: async ({ params }) => {
-      const bytes = await requester.output(requester.find(params.id), params.digest as Digest)
-      if (bytes === undefined) {
-        throw new AskeeError('control/not-found', `the campaign has no output ${params.digest}`)
+    output: async ({ params }, reply) => {
+      const [id, digest] = [requester.find(params.id), params.digest as Digest]
+      const pieceAt = async (offset: number): Promise<Uint8Array> => {
+        const piece = await requester.output(id, digest, { offset, length: OUTPUT_PIECE_BYTES })
+        if (piece !== undefined) return piece
+        throw new AskeeError('control/not-found', `the campaign has no output ${digest}`)
       }
-      return bytes
+      const first = await pieceAt(0)
+      const size = (await requester.outputSize(id, digest)) ?? 0
+      if (first.byteLength >= size) return first
+      async function* pieces(): AsyncGenerator<Uint8Array> {
+        yield first
+        for (let at = first.byteLength; at < size; at += OUTPUT_PIECE_BYTES) yield await pieceAt(at)
+      }
+      const stream = Readable.from(pieces(), { objectMode: false })
+      return reply.type('application/octet-stream').header('content-length', size).send(stream)
     },
     prepareProgram: async (request) => {
       const { body } = request
