@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { PROTOCOLS } from '@askee/compute'
 import { describe, expect, it } from 'vitest'
+import { campaignStatusQuestionSchema } from '../../packages/compute/src/protocol/campaign-status.ts'
 import * as imageSources from '../../packages/compute/src/protocol/image-sources.ts'
 import * as messages from '../../packages/compute/src/protocol/messages.ts'
 import { FILE, vectors, write } from '../vectors/protocol/make.ts'
@@ -32,6 +33,7 @@ describe('the protocol test vectors', () => {
       claims: messages.claimsQuestionSchema,
       sources: imageSources.sourcesQuestionSchema,
       chunks: imageSources.chunksQuestionSchema,
+      campaignStatus: campaignStatusQuestionSchema,
     } satisfies Record<keyof typeof PROTOCOLS, unknown>
     for (const [name, schema] of Object.entries(requests)) {
       const protocol = PROTOCOLS[name as keyof typeof PROTOCOLS].replace('/askee/', '')

@@ -130,21 +130,21 @@ describe.skipIf(!isChromiumHere)('the window of a requester (needs Chromium at /
 
   it('DSH-1 shows failed tasks with their cause and the option that helps', async () => {
     const [{ id } = { id: '' }] = await requester.client.campaigns()
-    const campaign = await requester.client.campaign(id)
+    const campaign = await requester.client.overview(id)
     const failed = (index: number, state: string, cause: string, code: string, cpuTimeMs?: number) => ({
       ...campaign.tasks[0],
       ...{ index, state, result: null, failure: { cause, code, message: code, cpuTimeMs, volunteers: 2 } },
     })
     const tasks = [
-      campaign.tasks[0],
+      { ...campaign.tasks[0], corrected: true },
       failed(1, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
       failed(2, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
       failed(3, 'running', 'volunteer-memory', 'fault/memory'),
-      { ...campaign.tasks[0], index: 4, result: { output: '', trap: 'out-of-fuel', fuel: '1' } },
+      { ...campaign.tasks[0], index: 4, result: { ...campaign.tasks[0]?.result, trap: 'out-of-fuel' } },
     ]
     const volunteers = { ...campaign.volunteers, ready: 0, gone: 1, paused: 1 }
     const page = await windowOf(requester, browser, 'campaigns')
-    await page.route(`**/v1/campaigns/${id}`, (route) =>
+    await page.route(`**/v1/campaigns/${id}/overview`, (route) =>
       route.fulfill({ json: { ...campaign, state: 'running', tasks, volunteers } }),
     )
     await page.evaluate(`location.hash = 'campaign/${id}'`)
@@ -155,6 +155,7 @@ describe.skipIf(!isChromiumHere)('the window of a requester (needs Chromium at /
       expect.stringMatching(/^Out of time.*--fuel.*Task 5\./),
     ])
     expect(await page.textContent('main')).toContain('Your volunteers are paused')
+    expect(await page.textContent('.task-list li')).toContain('a wrong result was corrected')
     expect(await hindrances(page)).toEqual([])
     await picture(page, 'campaign-failed')
   })

@@ -22,11 +22,13 @@ import { openDomainWatch } from './features/domains/service.ts'
 import { createActivity, storedActivitySchema } from './features/governor/activity.ts'
 import { createGovernorService } from './features/governor/service.ts'
 import { openInvitations } from './features/invitations/service.ts'
+import { JobService } from './features/jobs/service.ts'
 import { openKeys } from './features/keys/open.ts'
 import { openKeyUsageMonitor } from './features/keys/usage-monitor.ts'
 import { createBlockAccess } from './features/network/block-access.ts'
 import { createKnownPeers } from './features/network/known-peers.ts'
 import { createAgentMesh } from './features/network/mesh.ts'
+import { openThroughputLog } from './features/progress/throughput.ts'
 import { createTrustRouting, openTrust, PROOF_KINDS } from './features/trust/service.ts'
 import { openUpdateService } from './features/updates/service.ts'
 import { createControlServer, type StopRequest } from './http/server.ts'
@@ -240,6 +242,8 @@ async function compose(
   const backups = openBackupService(context, stores, requester, mesh, leaderLease, () => requestStop('stop'))
 
   // The control API.
+  const jobs = new JobService(context, requester)
+  const throughput = openThroughputLog(context, requester)
   const control = createControlServer(
     {
       identity: secrets.node,
@@ -283,6 +287,8 @@ async function compose(
       logger,
       storageBytes: init.storageBytes,
       runtime: paths.runtime,
+      jobs,
+      throughput,
       simulator: init.simulator,
       version: VERSION,
     },
@@ -315,6 +321,7 @@ async function compose(
     proofs,
     reports,
     personality,
+    throughput,
     requester,
     worker,
     // Started after the listeners for the revocations that it receives.
@@ -329,6 +336,8 @@ async function compose(
     backups,
     membership,
     control,
+    // Its commands connect to the control server.
+    jobs,
   ]
   return {
     node: secrets.node.id,

@@ -6,7 +6,7 @@ import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 /** Order matters: among rules of equal specificity, the later one wins. */
-const STYLES = ['tokens', 'text', 'frame', 'controls', 'lists', 'plots', 'join', 'consent', 'asking']
+const STYLES = ['tokens', 'text', 'frame', 'controls', 'lists', 'plots', 'join', 'consent', 'asking', 'jobs']
 
 /** Only the API's documentation reads the summaries of its routes, so the page need not download them. */
 const dropRouteSummaries: Plugin = {

@@ -1,7 +1,9 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useConnection, useLoaded } from './agent/connection.ts'
+import { usePolled } from './agent/polling.ts'
 import { Icon, type Shape } from './parts/basics.tsx'
+import { PREFERENCE_CHANGED, preference } from './preferences.ts'
 import { type Route, useRoute } from './routes.ts'
 import { AuditScreen } from './screens/audit.tsx'
 import { CampaignScreen } from './screens/campaign.tsx'
@@ -12,8 +14,10 @@ import { DiagnosticsScreen } from './screens/diagnostics.tsx'
 import { Disconnected, LoggedOut, Stopped } from './screens/disconnected.tsx'
 import { ImpactScreen } from './screens/impact.tsx'
 import { InviteScreen } from './screens/invite.tsx'
+import { JobScreen } from './screens/job.tsx'
 import { JoinScreen } from './screens/join.tsx'
 import { NetworkScreen } from './screens/network.tsx'
+import { NewJobScreen } from './screens/new-job.tsx'
 import { NowScreen } from './screens/now.tsx'
 import { RulesScreen } from './screens/rules.tsx'
 import { SettingsScreen } from './screens/settings.tsx'
@@ -24,7 +28,7 @@ import { words } from './words/index.ts'
 
 const GROUPS = [
   ['help', ['now', 'why', 'rules', 'join', 'consents', 'impact']],
-  ['ask', ['campaigns', 'invite', 'simulation']],
+  ['ask', ['new-job', 'campaigns', 'invite', 'simulation']],
   ['machine', ['network', 'audit', 'diagnostics', 'settings']],
 ] as const
 
@@ -38,6 +42,8 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
   impact: ImpactScreen,
   campaigns: CampaignsScreen,
   campaign: CampaignScreen,
+  'new-job': NewJobScreen,
+  job: JobScreen,
   invite: InviteScreen,
   simulation: SimulationScreen,
   network: NetworkScreen,
@@ -50,6 +56,7 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
 const LISTED: Readonly<Record<string, string>> = {
   consent: 'consents',
   campaign: 'campaigns',
+  job: 'campaigns',
   volunteer: 'network',
 }
 
@@ -83,6 +90,10 @@ function Screen({ route }: { route: Route }): JSX.Element {
 function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
   const [open, setOpen] = useState(false)
   const current = LISTED[route.screen] ?? route.screen
+  const isAsking = useAsking(current)
+  const groups = GROUPS.filter(
+    ([group, screens]) => group !== 'ask' || isAsking || screens.some((screen) => screen === current),
+  )
   useEffect(() => {
     setOpen(false)
     scrollTo(0, 0)
@@ -108,7 +119,7 @@ function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
         {open ? words.close : words.menu}
       </button>
       <nav id="screens" class={open ? 'open' : ''} aria-label={words.screens}>
-        {GROUPS.map(([group, screens]) => (
+        {groups.map(([group, screens]) => (
           <div key={group}>
             <p>{words.nav[group]}</p>
             {screens.map((screen) => (
@@ -121,6 +132,22 @@ function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
       </nav>
     </header>
   )
+}
+
+/** Whether the user wants the researcher's entries in the menu. By default, a user who has an invitation or a campaign does. */
+function useAsking(screen: string): boolean {
+  const [chosen, setChosen] = useState(preference('asking'))
+  const { value } = usePolled(
+    async (agent) => (await agent.invitations()).length > 0 || (await agent.campaigns()).length > 0,
+    screen,
+    () => false,
+  )
+  useEffect(() => {
+    const follow = (): void => setChosen(preference('asking'))
+    addEventListener(PREFERENCE_CHANGED, follow)
+    return () => removeEventListener(PREFERENCE_CHANGED, follow)
+  }, [])
+  return chosen === null ? value === true : chosen === 'always'
 }
 
 /** The logo's shape shows this computer's state, like the tray icon. */

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
-import { errorText } from '@askee/core'
+import { errorText, systemTimers } from '@askee/core'
 import type { MenuItemConstructorOptions } from 'electron'
 import { monitorAgent } from './agent/monitor.ts'
 import type { AgentProgram } from './agent/process.ts'
@@ -9,13 +9,15 @@ import { findLinkArgument, isLink } from './deep-link.ts'
 import type { Electron } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { HIDDEN, loginItem } from './login-item.ts'
-import { type TrayAction, type TrayItem, trayModel } from './tray/model.ts'
+import { renewalRequests, type TrayAction, type TrayItem, trayModel } from './tray/model.ts'
 import { describeStatus } from './tray/sentence.ts'
 import { loadMessages } from './tray/words.ts'
 import { agentWindow, PARTITION } from './window.ts'
 
 /** Duration of "run anyway". It must match the menu's label. */
 const ANYWAY_MS = 30 * 60_000
+/** How often the menu is checked for consents that have become due for renewal. */
+const RENEWAL_PERIOD_MS = 60_000
 /** The option that ends a running app, which the Windows installer uses. The agent keeps running. */
 const QUIT = '--quit'
 
@@ -83,9 +85,14 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   let words = await loadMessages(cookies, app.getLocale())
   // A checkout is started through npm, which a login item cannot do.
   const atLogin = app.isPackaged ? loginItem(app, init.self) : null
-  const tell = (title: string, body: string): void => {
+  let notification: InstanceType<typeof Notification> | undefined
+  const tell = (title: string, body: string, onClick?: () => void): void => {
     process.stderr.write(`${title} ${body}\n`)
-    if (Notification.isSupported()) new Notification({ title, body }).show()
+    if (!Notification.isSupported()) return
+    // The reference keeps the click handler alive.
+    notification = new Notification({ title, body })
+    if (onClick !== undefined) notification.on('click', onClick)
+    notification.show()
   }
   const picture = (name: string) => {
     const image = nativeImage.createFromPath(join(init.pictures, `${name}.png`))
@@ -95,9 +102,15 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   const icon = new Tray(picture('stopped'))
   icon.on('click', () => openApp(null))
   let drawn = ''
+  const announced = new Set<string>()
   const draw = (status: AgentStatus): void => {
     // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
     if (process.env.TZ === undefined) delete process.env.TZ
+    for (const { consent, text, key } of renewalRequests(status, words)) {
+      if (announced.has(key)) continue
+      announced.add(key)
+      tell(text, words.renewal.because, () => void perform({ type: 'open', screen: `consent/${consent}` }))
+    }
     const model = trayModel(status, { words, startsAtLogin: atLogin?.isSet() ?? null })
     // Replacing the menu would close it if it is open.
     if (JSON.stringify(model) === drawn) return
@@ -110,6 +123,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
     words = await loadMessages(cookies, app.getLocale())
     draw(agent.status())
   })
+  const stopRedrawing = systemTimers.every(RENEWAL_PERIOD_MS, () => draw(agent.status()))
   let before: AgentStatus['agent'] = 'starting'
   agent.onChange((status) => {
     draw(status)
@@ -140,6 +154,9 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
         case 'revoke':
           await client.revoke(act.consent, 'ended from the tray')
           break
+        case 'renew':
+          await client.renew(act.consent, {})
+          break
         case 'start':
           return agent.start()
         case 'stop':
@@ -150,6 +167,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
           atLogin?.set(act.isWanted)
           return draw(agent.status())
         case 'quit':
+          stopRedrawing()
           agent.close()
           return app.quit()
       }

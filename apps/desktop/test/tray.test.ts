@@ -131,3 +131,23 @@ describe('the tray', () => {
     )
   })
 })
+
+describe('a consent that is about to expire', () => {
+  const HOUR = 3_600_000
+  const renewals = (hoursLeft: number, hoursInAll: number, renewalsLeft = 1): TrayItem[] => {
+    const expires = Date.now() + hoursLeft * HOUR
+    const expiring = { ...consent, expires, changed: expires - hoursInAll * HOUR, renewalsLeft }
+    const { items } = trayModel(answers({}, [expiring]), context)
+    return items.filter((item) => item.type === 'act' && item.act.type === 'renew')
+  }
+
+  it('DSH-1 asks for renewal in its last three days, or in the last quarter of a short term', () => {
+    expect(renewals(71, 720)).toMatchObject([{ act: { consent: 'c1' } }])
+    expect(renewals(1, 8)).toHaveLength(1)
+    expect([...renewals(73, 720), ...renewals(3, 8)]).toEqual([])
+  })
+
+  it('DSH-1 does not ask if no renewal is left', () => {
+    expect(renewals(1, 720, 0)).toEqual([])
+  })
+})

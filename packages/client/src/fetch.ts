@@ -32,9 +32,10 @@ function fetchTransport(token: string): Transport {
   }
 }
 
-/** Collects a streamed body, because not every browser can send a stream. */
+/** Collects a streamed body, because not every browser can send a stream. One that has a `blob` is sent from the disk. */
 async function bodyOf(body: NonNullable<HttpCall['body']>): Promise<Uint8Array<ArrayBuffer> | Blob> {
   if (body instanceof Uint8Array) return new Uint8Array(body)
+  if ('blob' in body && body.blob instanceof Blob) return body.blob
   const parts: Uint8Array<ArrayBuffer>[] = []
   for await (const piece of body.pieces) parts.push(new Uint8Array(piece))
   return new Blob(parts)

@@ -6,9 +6,11 @@ import { consentRoutes } from './api/consents.ts'
 import { domainRoutes } from './api/domains.ts'
 import { fleetRoutes } from './api/fleet.ts'
 import { invitationRoutes } from './api/invitations.ts'
+import { jobRoutes } from './api/jobs.ts'
 import { keyRoutes } from './api/keys.ts'
 import { nodeRoutes } from './api/node.ts'
 import { personalityRoutes } from './api/personality.ts'
+import { progressRoutes } from './api/progress.ts'
 import { recoveryRoutes } from './api/recovery.ts'
 import { rulesRoutes } from './api/rules.ts'
 import { simulationRoutes } from './api/simulation.ts'
@@ -25,6 +27,8 @@ export const ROUTES_BY_FEATURE = {
   Invitations: invitationRoutes,
   Domains: domainRoutes,
   Campaigns: campaignRoutes,
+  Jobs: jobRoutes,
+  Progress: progressRoutes,
   Trust: trustRoutes,
   Behavior: behaviorRoutes,
   Personality: personalityRoutes,

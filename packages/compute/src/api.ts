@@ -312,6 +312,8 @@ export interface Worker extends Startable {
    * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
    */
   paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void>
+  /** How far the running tasks are. It asks their requesters, and waits a few seconds at most. */
+  progress(): Promise<RunningProgress[]>
   /** Whether the requester recently announced a campaign that no local consent covers. */
   hasUncovered(requester: NodeId): boolean
   /** Current and allowed CPU use of all tasks together, as a percentage of all CPUs. */
@@ -391,4 +393,15 @@ export interface WorkerStatus {
   readonly worked: ReadonlyMap<NodeId, Milliseconds>
   /** Fuel credited by each requester in its signed settlements. */
   readonly credit: ReadonlyMap<NodeId, Fuel>
+}
+
+/** How far a running task and its campaign are. */
+export interface RunningProgress {
+  readonly lease: LeaseId
+  readonly campaign: CampaignId
+  readonly cpuTimeMs: Milliseconds
+  readonly limitMs: Milliseconds | undefined
+  /** The task's fuel as a multiple of the median of the campaign's finished tasks; null if either is unknown. */
+  readonly estimate: number | null
+  readonly status: { readonly tasks: number; readonly decided: number } | null
 }

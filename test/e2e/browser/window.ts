@@ -14,6 +14,7 @@ export const SCREENS = [
   'join',
   'consents',
   'impact',
+  'new-job',
   'campaigns',
   'invite',
   'simulation',
@@ -64,7 +65,10 @@ export async function leaveWindows(browser: Browser): Promise<void> {
 }
 
 export async function picture(page: Page, name: string): Promise<void> {
-  if (PICTURES !== undefined) await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: true })
+  if (PICTURES === undefined) return
+  // The menu is pinned to the visible part of the page.
+  await page.evaluate('scrollTo(0, 0)')
+  await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: true })
 }
 
 /** Visits every screen. @returns accessibility violations and page errors */

@@ -16,6 +16,8 @@ const STATUS: readonly [prefix: string, status: number][] = [
   ['domain/', 422],
   ['audit/range', 404],
   ['audit/unknown-profile', 404],
+  ['job/unknown', 404],
+  ['job/', 422],
   ['mesh/', 502],
   ['blocks/full', 507],
   ['file/disk-full', 507],

@@ -15,11 +15,13 @@ import { type DomainRouteParts, domainHandlers } from '../features/domains/route
 import { type FleetRouteParts, fleetHandlers } from '../features/fleet/routes.ts'
 import { type WorkRouteParts, workHandlers } from '../features/governor/routes.ts'
 import { type InvitationRouteParts, invitationHandlers } from '../features/invitations/routes.ts'
+import { type JobRouteParts, jobHandlers } from '../features/jobs/routes.ts'
 import { type KeyRouteParts, keyHandlers } from '../features/keys/routes.ts'
 import { reportKeyUsage } from '../features/keys/usage-hook.ts'
 import { metricsHandler } from '../features/metrics/routes.ts'
 import { type NodeRouteParts, nodeHandlers } from '../features/node/routes.ts'
 import { type PersonalityRouteParts, personalityHandlers } from '../features/personality/routes.ts'
+import { type ProgressRouteParts, progressHandlers } from '../features/progress/routes.ts'
 import { type RecoveryRouteParts, recoveryHandlers } from '../features/recovery/routes.ts'
 import { simulationHandlers } from '../features/simulation/routes.ts'
 import { type TrustRouteParts, trustHandlers } from '../features/trust/routes.ts'
@@ -45,8 +47,10 @@ export interface ControlServerParts
     EventRouteParts,
     FleetRouteParts,
     InvitationRouteParts,
+    JobRouteParts,
     KeyRouteParts,
     PersonalityRouteParts,
+    ProgressRouteParts,
     RecoveryRouteParts,
     BehaviorRouteParts,
     TrustRouteParts,
@@ -99,8 +103,10 @@ export function createControlServer(
     ...domainHandlers(parts),
     ...fleetHandlers(parts),
     ...invitationHandlers(parts),
+    ...jobHandlers(parts),
     ...keyHandlers(parts),
     ...personalityHandlers(parts),
+    ...progressHandlers(parts),
     ...recoveryHandlers(parts),
     ...simulationHandlers(parts),
     ...trustHandlers(parts),

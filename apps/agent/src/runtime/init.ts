@@ -44,6 +44,8 @@ export interface AgentInit {
   readonly fleetCodeFile?: string
   /** The command line that starts a local simulation. Without it the window offers none. */
   readonly simulator?: readonly string[]
+  /** The command line of `askee run`. Without it the window cannot start jobs. */
+  readonly runner?: readonly string[]
   /** The command line of `askee update`. Without it the agent does not check for updates. */
   readonly updater?: readonly string[]
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent'

@@ -150,7 +150,12 @@ async function runAgent(options: RunOptions): Promise<void> {
     deviceKey: deviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
     logLevel: options.logLevel ?? (process.stderr.isTTY ? 'warn' : 'info'),
     ...(options.fleetCodeFile === undefined ? {} : { fleetCodeFile: options.fleetCodeFile }),
-    ...(process.argv[1] === undefined ? {} : { simulator: [process.execPath, process.argv[1], 'simulate'] }),
+    ...(process.argv[1] === undefined
+      ? {}
+      : {
+          simulator: [process.execPath, process.argv[1], 'simulate'],
+          runner: [process.execPath, process.argv[1], 'run'],
+        }),
     ...updaterOf(process.argv[1]),
   }
   if (options.try !== undefined) {

@@ -2,6 +2,8 @@ import type { JSX } from 'preact'
 import { count } from '../words/format.ts'
 
 const HEIGHT = 64
+/** More bars are too narrow for their values. */
+const MAX_LABELED = 16
 
 /** A bar chart with a text alternative for each value. */
 export function Bars({
@@ -12,9 +14,13 @@ export function Bars({
   const most = Math.max(1, ...bars.map(({ value }) => value))
   return (
     <ol class="bars">
-      {bars.map(({ name, value }) => (
-        <li key={name} title={`${name}: ${count(value)}`}>
-          <span class="number small">{value === 0 ? '' : count(value)}</span>
+      {bars.map(({ name, value }, index) => (
+        <li key={String(index)} title={`${name}: ${count(value)}`}>
+          {value > 0 && bars.length <= MAX_LABELED && (
+            <span class="number small" aria-hidden="true">
+              {count(value)}
+            </span>
+          )}
           <i style={{ height: `${(HEIGHT * value) / most}px` }} />
           <span class="unseen">
             {name}: {count(value)}

@@ -107,6 +107,17 @@ export function Command({ children }: { children: string }): JSX.Element {
   )
 }
 
+/** Text that a program wrote. */
+export function Output({ title, text }: { title: string; text: string }): JSX.Element {
+  return (
+    <figure class="output">
+      <figcaption class="quiet small">{title}</figcaption>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so the keyboard must reach it */}
+      <pre tabIndex={0}>{text.trimEnd()}</pre>
+    </figure>
+  )
+}
+
 /** Offers `content` as a download. */
 export function saveFile(name: string, content: BlobPart, type: string): void {
   const link = document.createElement('a')

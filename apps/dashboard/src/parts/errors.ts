@@ -4,5 +4,7 @@ import { words } from '../words/index.ts'
 /** The explanation and next step for a known error; undefined for an unexpected one. */
 export function explainError(error: unknown): readonly [what: string, next: string] | undefined {
   const code = errorCode(error) ?? ''
+  const [what, next] = words.jobs.faults[code] ?? []
+  if (what !== undefined) return [what, next ?? (error as Error).message]
   return words.join.faults[code] ?? words.join.faults[code.replace('picture/', '')]
 }

@@ -1,12 +1,22 @@
+import type { CampaignSummaryView, JobSummaryView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useLoaded } from '../agent/connection.ts'
-import { Command, Headline, Loading, Section } from '../parts/basics.tsx'
-import { count } from '../words/format.ts'
+import { usePolled } from '../agent/polling.ts'
+import { Headline, Loading, Section } from '../parts/basics.tsx'
+import { count, moment } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
-/** The list of this node's campaigns. */
+interface Entry {
+  readonly link: string
+  readonly name: string
+  readonly state: keyof typeof words.campaigns.state
+  readonly since: number
+  readonly done: number
+  readonly tasks: number
+}
+
+/** The list of this node's jobs, and of the campaigns that belong to none. */
 export function CampaignsScreen(): JSX.Element {
-  const { value, error } = useLoaded((agent) => agent.campaigns())
+  const { value, error } = usePolled(async (agent) => entriesOf(await agent.jobs(), await agent.campaigns()))
   if (value === undefined) return <Loading error={error} />
   const text = words.campaigns
   return (
@@ -16,30 +26,61 @@ export function CampaignsScreen(): JSX.Element {
         because={text.because}
       />
       <div class="acts">
-        <a class="button" href="#invite">
-          {words.invite.say.replace(/\.$/, '')}
+        <a class="button" href="#new-job">
+          {words.nav['new-job']}
+        </a>
+        <a class="plain" href="#invite">
+          {words.jobs.invite}
         </a>
       </div>
       {value.length > 0 && (
         <Section title={words.nav.campaigns}>
-          <ul class="tasks">
-            {value.map(({ id, purpose, state, accepted, tasks }) => (
-              <li key={id}>
+          <ul class="tasks meters">
+            {value.map(({ link, name, state, since, done, tasks }) => (
+              <li key={link}>
                 <span>
-                  <a href={`#campaign/${id}`}>{words.quoted(purpose)}</a>
-                  <span class="quiet">{text.state[state]}</span>
+                  <a href={link}>{words.quoted(name)}</a>
+                  <span class="quiet">
+                    {moment(since)}, {text.state[state]}
+                  </span>
                 </span>
-                <progress max={tasks} value={accepted} aria-label={words.quoted(purpose)} />
+                <progress max={Math.max(1, tasks)} value={done} aria-label={words.quoted(name)} />
                 <span class="number">
-                  {count(accepted)} / {count(tasks)}
+                  {count(done)} / {count(tasks)}
                 </span>
               </li>
             ))}
           </ul>
         </Section>
       )}
-      <p class="part">{text.start}</p>
-      <Command>askee submit --help</Command>
     </>
   )
+}
+
+/** Newest first. */
+function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly CampaignSummaryView[]): Entry[] {
+  const states = new Map(campaigns.map(({ id, state }) => [id, state]))
+  const ofJobs = new Set(jobs.flatMap((job) => job.campaigns))
+  const jobEntries = jobs.map(({ id, program, state, created, collected, tasks, campaigns: own }): Entry => {
+    const last = states.get(own[own.length - 1] ?? '') ?? 'unsent'
+    return {
+      link: `#job/${id}`,
+      name: program ?? '',
+      state: state === 'running' ? state : last,
+      since: created,
+      done: collected,
+      tasks,
+    }
+  })
+  const others = campaigns
+    .filter(({ id }) => !ofJobs.has(id))
+    .map(({ id, purpose, state, submitted, accepted, tasks }) => ({
+      link: `#campaign/${id}`,
+      name: purpose,
+      state,
+      since: submitted,
+      done: accepted,
+      tasks,
+    }))
+  return [...jobEntries, ...others].sort((a, b) => b.since - a.since)
 }

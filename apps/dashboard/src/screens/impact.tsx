@@ -1,6 +1,6 @@
-import type { HistoryEntryView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useLoaded } from '../agent/connection.ts'
+import { campaignsByDay } from '../impact.ts'
 import { Bars } from '../parts/bars.tsx'
 import { Headline, Loading, Section } from '../parts/basics.tsx'
 import { day, duration, energy, work } from '../words/format.ts'
@@ -60,23 +60,14 @@ export function ImpactScreen(): JSX.Element {
       )}
       {history.value?.some(({ act }) => act === 'used') && (
         <Section title={text.activity} note={text.activityNote}>
-          <Bars bars={daysOf(history.value, Date.now())} />
+          <Bars
+            bars={campaignsByDay(history.value, Date.now(), DAYS).map(({ at, campaigns }) => ({
+              name: day(at),
+              value: campaigns,
+            }))}
+          />
         </Section>
       )}
     </>
   )
-}
-
-/** Uses of consents by day, oldest first. */
-export function daysOf(entries: readonly HistoryEntryView[], now: number): { name: string; value: number }[] {
-  const days = Array.from({ length: DAYS }, (_, back) => {
-    const date = new Date(now)
-    date.setDate(date.getDate() - (DAYS - 1 - back))
-    return date
-  })
-  const used = entries.filter(({ act }) => act === 'used').map(({ at }) => new Date(at).toDateString())
-  return days.map((date) => ({
-    name: day(date.getTime(), now),
-    value: used.filter((one) => one === date.toDateString()).length,
-  }))
 }

@@ -20,8 +20,8 @@ export function InviteScreen(): JSX.Element {
   const text = words.invite
   const create = async (): Promise<void> => {
     if (purpose.trim() === '' || kinds.length === 0) throw new Error(text.missing)
-    const who = name.trim() === '' ? {} : { name: name.trim() }
-    await client().createInvitation({ purpose: purpose.trim(), kinds: [...kinds], ...who })
+    if (name.trim() === '') throw new Error(text.missingName)
+    await client().createInvitation({ purpose: purpose.trim(), kinds: [...kinds], name: name.trim() })
     setPurpose('')
     invitations.reload()
   }

@@ -1,12 +1,14 @@
-import type { RunningTaskView, StateView } from '@askee/client'
+import type { StateView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { client, useLoaded } from '../agent/connection.ts'
 import { ActionButton, type Actions, useActions } from '../parts/actions.tsx'
 import { Command, ErrorAlert, Headline, Loading, Row, Section } from '../parts/basics.tsx'
 import { Choice } from '../parts/choice.tsx'
+import { Renewals } from '../parts/renewals.tsx'
+import { RunningTasks } from '../parts/running-tasks.tsx'
 import { Timeline } from '../parts/timeline.tsx'
-import { count, duration } from '../words/format.ts'
+import { count } from '../words/format.ts'
 import { words } from '../words/index.ts'
 import { sentenceOf } from '../words/sentence.ts'
 import { NewVersion } from './new-version.tsx'
@@ -18,8 +20,6 @@ const PAUSES = {
   three: { forMs: 180 * MINUTE },
   tomorrow: { until: 'tomorrow' },
 } as const
-/** Refresh interval of the progress bars. */
-const PROGRESS_PERIOD = 5000
 type Pause = keyof typeof PAUSES
 
 export function NowScreen(): JSX.Element {
@@ -53,10 +53,16 @@ export function NowScreen(): JSX.Element {
           <Command>askee recovery status</Command>
         </div>
       )}
+      {status.value?.peers.length === 0 && status.value.firstPeers?.some((peer) => peer.state === 'failed') && (
+        <p class="error" role="status">
+          {words.now.unreachable} <a href="#network">{words.nav.network}</a>.
+        </p>
+      )}
       <StateActions state={state.value} actions={act} then={then} />
       <ErrorAlert error={act.error} />
       <NewVersion />
-      {state.value.running.length > 0 && <Running tasks={state.value.running} />}
+      <Renewals actions={act} />
+      {state.value.running.length > 0 && <RunningTasks tasks={state.value.running} />}
       {activity.value !== undefined && (
         <Section title={words.timeline.title}>
           <Timeline quarters={activity.value.quarters} now={Date.now()} />
@@ -77,11 +83,6 @@ export function NowScreen(): JSX.Element {
   )
 }
 
-/** The requester's self-declared, unverified name. */
-function nameOf({ name }: RunningTaskView): string {
-  return name === null ? words.now.somebody : words.quoted(name)
-}
-
 function StateActions({
   state,
   actions,
@@ -98,6 +99,9 @@ function StateActions({
       <div class="acts">
         <a class="button" href="#join">
           {words.now.open}
+        </a>
+        <a class="plain" href="#campaigns">
+          {words.now.ask}
         </a>
       </div>
     )
@@ -142,56 +146,5 @@ function StateActions({
         </span>
       </span>
     </div>
-  )
-}
-
-/** The current time, updated while the window is visible. */
-function useTime(period: number): number {
-  const [now, setNow] = useState(Date.now())
-  useEffect(() => {
-    const timer = setInterval(() => {
-      if (!document.hidden) setNow(Date.now())
-    }, period)
-    return () => clearInterval(timer)
-  }, [period])
-  return now
-}
-
-function Running({ tasks }: { tasks: readonly RunningTaskView[] }): JSX.Element {
-  const now = useTime(PROGRESS_PERIOD)
-  return (
-    <Section title={words.now.running}>
-      <ul class="tasks">
-        {tasks.map((task) => (
-          <li key={task.lease}>
-            <span>
-              <a href={`#consent/${task.consent}`}>{nameOf(task)}</a>
-              <span class="quiet">{words.quoted(task.purpose)}</span>
-            </span>
-            <TimeUsed task={task} now={now} />
-          </li>
-        ))}
-      </ul>
-    </Section>
-  )
-}
-
-/** The share of its time limit that a task has used. Its actual progress is unknown. */
-function TimeUsed({
-  task: { since, limitMs, ends },
-  now,
-}: {
-  task: RunningTaskView
-  now: number
-}): JSX.Element {
-  if (limitMs === undefined || ends === undefined || ends === null) {
-    return <span class="number quiet">{words.now.since(since)}</span>
-  }
-  const left = Math.min(limitMs, Math.max(0, ends - now))
-  return (
-    <>
-      <progress max={limitMs} value={limitMs - left} aria-label={words.now.used} />
-      <span class="number quiet">{words.now.most(duration(left))}</span>
-    </>
   )
 }

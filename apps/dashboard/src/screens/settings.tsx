@@ -11,11 +11,13 @@ import { language, setLanguage } from '../words/language.ts'
 import { LANGUAGES, type Language } from '../words/languages.ts'
 
 type Look = keyof typeof words.settings.looks
+type Asking = keyof typeof words.settings.askingChoices
 type Keeping = keyof typeof words.settings.keeping
 type Looking = keyof typeof words.settings.looking
 
 export function SettingsScreen(): JSX.Element {
   const [look, setLook] = useState<Look>((preference('look') as Look | null) ?? 'system')
+  const [asking, setAsking] = useState<Asking>((preference('asking') as Asking | null) ?? 'used')
   const { value } = useLoaded((agent) => agent.status())
   const personality = useLoaded((agent) => agent.personality())
   const updates = useLoaded((agent) => agent.updates())
@@ -50,6 +52,18 @@ export function SettingsScreen(): JSX.Element {
             value={look}
             options={Object.entries(text.looks) as [Look, string][]}
             onChange={chooseLook}
+          />
+        </li>
+        <li class="pick">
+          <label for="asking">{text.asking}</label>
+          <Choice
+            id="asking"
+            value={asking}
+            options={Object.entries(text.askingChoices) as [Asking, string][]}
+            onChange={(next) => {
+              setAsking(next)
+              setPreference('asking', next === 'used' ? null : next)
+            }}
           />
         </li>
         {personality.value !== undefined && (

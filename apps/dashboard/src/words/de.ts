@@ -1,6 +1,7 @@
 import { asking } from './de/asking.ts'
 import { common } from './de/common.ts'
 import { helping } from './de/helping.ts'
+import { jobs } from './de/jobs.ts'
 import { joining } from './de/joining.ts'
 import { machine } from './de/machine.ts'
 import { rules } from './de/rules.ts'
@@ -17,4 +18,5 @@ export const de: Words = {
   ...rules,
   ...tray,
   trust,
+  jobs,
 }

@@ -1,4 +1,5 @@
 import { formatsIn } from './formats.ts'
 import { language } from './language.ts'
 
-export const { clockTime, count, day, duration, energy, megabytes, moment, span, work } = formatsIn(language)
+export const { bytes, clockTime, count, day, duration, energy, megabytes, moment, span, work } =
+  formatsIn(language)

@@ -104,6 +104,12 @@ export function formatsIn(language: Language) {
     return value >= 1024 && value % 1024 === 0 ? `${count(value / 1024)} GB` : `${count(value)} MB`
   }
 
+  /** "12 kB", "1.5 GB". */
+  function bytes(value: number): string {
+    const power = Math.min(3, Math.floor(Math.log10(Math.max(1, value)) / 3))
+    return `${count(Number((value / 1000 ** power).toPrecision(3)))} ${['B', 'kB', 'MB', 'GB'][power]}`
+  }
+
   const large = new Intl.NumberFormat(language, {
     notation: 'compact',
     compactDisplay: 'long',
@@ -114,7 +120,21 @@ export function formatsIn(language: Language) {
   function work(fuel: string): string {
     return large.format(Number(fuel))
   }
-  return { count, several, moment, clockTime, day, span, duration, hours, delay, energy, megabytes, work }
+  return {
+    count,
+    several,
+    moment,
+    clockTime,
+    day,
+    span,
+    duration,
+    hours,
+    delay,
+    energy,
+    megabytes,
+    bytes,
+    work,
+  }
 }
 
 /** An `Intl.DateTimeFormat` keeps the time zone of its creation, so this one is replaced when the zone changes. */

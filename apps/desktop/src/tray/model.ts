@@ -1,4 +1,5 @@
-import type { ConsentView, PauseRequest } from '@askee/client'
+import { type ConsentView, isDueForRenewal, type PauseRequest } from '@askee/client'
+import { systemClock } from '@askee/core'
 import type { Words } from '@askee/dashboard/words'
 import type { AgentStatus } from '../agent/status.ts'
 import { describeStatus, quoted } from './sentence.ts'
@@ -11,7 +12,7 @@ export type TrayAction =
   | { readonly type: 'pause'; readonly request: PauseRequest }
   | { readonly type: 'resume' | 'run-anyway' | 'finish' | 'start' | 'stop' | 'quit' }
   | { readonly type: 'open'; readonly screen: string }
-  | { readonly type: 'revoke'; readonly consent: string }
+  | { readonly type: 'revoke' | 'renew'; readonly consent: string }
   | { readonly type: 'at-login'; readonly isWanted: boolean }
 
 export type TrayItem =
@@ -42,6 +43,7 @@ export function trayModel(status: AgentStatus, { words, startsAtLogin }: TrayCon
     { type: 'text', label: say },
     { type: 'text', label: because },
     { type: 'line' },
+    ...renewalRequests(status, words).flatMap((request) => renewalItems(request, words)),
     ...actionItems(status, words),
     { type: 'line' },
   ]
@@ -60,6 +62,33 @@ export function trayModel(status: AgentStatus, { words, startsAtLogin }: TrayCon
   items.push({ type: 'act', label: runs ? words.tray.quit : words.tray.quitAlone, act: { type: 'quit' } })
   if (status.agent === 'answers') items.push({ type: 'act', label: words.tray.stop, act: { type: 'stop' } })
   return { icon: iconOf(status), tip: `${say}\n${because}`, items }
+}
+
+/** A request to renew a consent that is about to expire. */
+export interface RenewalRequest {
+  readonly consent: string
+  readonly text: string
+  /** Differs for each term of each consent, so that each is announced once. */
+  readonly key: string
+}
+
+export function renewalRequests(status: AgentStatus, words: Words): RenewalRequest[] {
+  if (status.agent !== 'answers') return []
+  return status.consents
+    .filter((consent) => isDueForRenewal(consent, systemClock.now()))
+    .map(({ id, name, purpose, expires }) => ({
+      consent: id,
+      text: words.renewal.say(quoted(name ?? purpose, words), expires),
+      key: `${id} ${expires}`,
+    }))
+}
+
+function renewalItems({ consent, text }: RenewalRequest, words: Words): TrayItem[] {
+  return [
+    { type: 'act', label: text, act: { type: 'open', screen: `consent/${consent}` } },
+    { type: 'act', label: words.renewal.renew, act: { type: 'renew', consent } },
+    { type: 'line' },
+  ]
 }
 
 function iconOf(status: AgentStatus): TrayIcon {

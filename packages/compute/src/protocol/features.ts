@@ -32,6 +32,8 @@ export const FEATURES = [
   'large-modules',
   /** Outputs of up to 1 GiB instead of 16 MiB. */
   'large-outputs',
+  /** The requester reports a campaign's progress to its volunteers. */
+  'campaign-status',
 ] as const satisfies readonly string[]
 
 export type Feature = (typeof FEATURES)[number]

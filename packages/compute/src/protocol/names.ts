@@ -37,6 +37,8 @@ export const PROTOCOLS = {
   claims: '/askee/compute/claims/1',
   /** worker → requester: a request for other volunteers that have the shared data. Feature `shared-data`. */
   sources: '/askee/compute/sources/1',
+  /** worker → requester: a request for the campaign's progress, to show to the volunteer. Feature `campaign-status`. */
+  campaignStatus: '/askee/compute/campaign-status/1',
   /** worker → worker: a request for the chunks of shared data that may be fetched. Feature `shared-data`. */
   chunks: '/askee/compute/chunks/1',
 } as const satisfies Record<string, ProtocolName>
@@ -108,6 +110,13 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof PROTOCOLS, ProtocolLi
     concurrency: 2,
   },
   sources: { maxRequestBytes: 256, maxResponseBytes: 2048, ratePerSecond: 5, burst: 50, concurrency: 8 },
+  campaignStatus: {
+    maxRequestBytes: 256,
+    maxResponseBytes: 256,
+    ratePerSecond: 5,
+    burst: 20,
+    concurrency: 8,
+  },
   chunks: { maxRequestBytes: 1024, maxResponseBytes: 4096, ratePerSecond: 10, burst: 50, concurrency: 8 },
   claims: { maxRequestBytes: 256, maxResponseBytes: 2048, ratePerSecond: 5, burst: 50, concurrency: 8 },
 }

@@ -21,6 +21,7 @@ import { type Announcement, announce } from './announcer.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
 import { CampaignBlocks } from './campaign-blocks.ts'
 import { toCampaignEvent } from './campaign-events.ts'
+import { registerCampaignStatus } from './campaign-status.ts'
 import { Campaigns } from './campaigns.ts'
 import { ResultChecker } from './checking.ts'
 import { LegacyCheckpoints } from './checkpoints.ts'
@@ -129,6 +130,7 @@ class JournalingRequester implements Requester {
         version: this.#init.version,
         isRegistered,
       }),
+      registerCampaignStatus({ mesh, clock, find }),
       registerImageTracker({ ...this.#components, loop, find }),
       checkpoints.open(),
       agreedCheckpoints.open(),

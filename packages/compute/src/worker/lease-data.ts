@@ -1,4 +1,4 @@
-import type { Digest, Fuel, Timestamp } from '@askee/core'
+import type { Digest, Fuel, Milliseconds, Timestamp } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 import type { SignedManifest } from '../protocol/manifest.ts'
 import type { ChunkedCheckpoint, SavedProgress } from '../protocol/messages.ts'
@@ -22,6 +22,8 @@ export interface LeaseData {
   suspension: AbortController | null
   /** When the running task will reach its time limit. */
   ends: Timestamp | null
+  /** The running task's fuel and CPU time at the last poll, and its CPU time limit here. */
+  position?: { readonly fuel: Fuel; readonly cpuTime: Milliseconds; readonly limit: Milliseconds }
   result: CommittedResult | null
 }
 

@@ -188,6 +188,7 @@ export class TaskRun {
     onStart()
     const poll = async (): Promise<void> => {
       const { cpuTime, peakMemoryBytes } = await execution.usage()
+      data.position = { fuel: this.#fuel, cpuTime: before + cpuTime, limit: limits.cpuTime }
       const current = gated.limitsOf(permit)
       // Limits that the owner has lowered meanwhile apply from the next process on.
       const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes

@@ -1,5 +1,5 @@
 import { AskeeError, type Digest, errorText, type LeaseId, type NodeId, type Timestamp } from '@askee/core'
-import type { AdmittedWork, ConsentUse, StorageUse, Worker, WorkerStatus } from '../api.ts'
+import type { AdmittedWork, ConsentUse, RunningProgress, StorageUse, Worker, WorkerStatus } from '../api.ts'
 import type { Settlement } from '../protocol/documents.ts'
 import type { Feature } from '../protocol/features.ts'
 import { CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC } from '../protocol/topic.ts'
@@ -33,6 +33,7 @@ import { createNonceSource } from './nonces.ts'
 import { OfferService } from './offer-service.ts'
 import { Outboxes } from './outboxes.ts'
 import { RevealService } from './reveal-service.ts'
+import { runningProgress } from './running-progress.ts'
 import { SavedTasks } from './saved-tasks.ts'
 import { SharedImages } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
@@ -240,6 +241,12 @@ class VolunteerWorker implements Worker {
       (lease) => this.#leaseData.get(lease),
       this.#cpuTimeTracker.sums(),
     )
+  }
+
+  progress(): Promise<RunningProgress[]> {
+    const supports = (requester: NodeId, feature: Feature) => this.#offerService.supports(requester, feature)
+    const parts = { ...this.#components, bandwidth: this.#bandwidth, leaseData: this.#leaseData, supports }
+    return runningProgress(parts, this.#leases.all())
   }
 
   hasUncovered(requester: NodeId): boolean {

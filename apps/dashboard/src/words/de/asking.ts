@@ -1,3 +1,4 @@
+import type { ConfidenceView } from '@askee/client'
 import type { asking as english } from '../en/asking.ts'
 import { formatsIn } from '../formats.ts'
 
@@ -11,17 +12,16 @@ export const asking: typeof english = {
         : `${several(running, 'Kampagne läuft', 'Kampagnen laufen')}.`,
     because:
       'Eine Kampagne ist ein Programm mit seinen Eingaben. Freiwillige rechnen, und gleiche Antworten gelten.',
-    start: 'Um eine zu starten, geben Sie ein:',
-    name: 'Kampagne',
     state: {
       running: 'läuft',
       finished: 'fertig',
       expired: 'Zeit abgelaufen',
       cancelled: 'von Ihnen beendet',
+      unsent: 'konnte nicht starten',
     },
-    accepted: 'Bestätigt',
+    finished: 'Fertige Aufgaben',
     done: (name: string, percent: number) => `${name} ist zu ${count(percent)} % fertig.`,
-    left: (time: string) => `Beim bisherigen Tempo dauert es noch etwa ${time}.`,
+    left: (time: string) => `Beim jetzigen Tempo dauert es noch etwa ${time}.`,
     noPace: 'Wie lange es dauert, zeigt sich mit den ersten Ergebnissen.',
     over: {
       finished: 'Alle Aufgaben sind entschieden.',
@@ -31,10 +31,54 @@ export const asking: typeof english = {
     waits:
       'Kein Freiwilliger kann gerade helfen. Vielleicht sind sie offline oder pausieren. Mit einer Einladung finden Sie weitere.',
     waitsForPaused: 'Ihre Freiwilligen pausieren oder nutzen ihre Computer. Danach geht die Arbeit weiter.',
+    waitsForMore: (more: number) =>
+      `Es ${more === 1 ? 'fehlt' : 'fehlen'} noch ${several(more, 'Computer', 'Computer')}.`,
+    auditing: 'Die letzten Ergebnisse werden geprüft.',
+    reading: 'Askee sucht in den Ergebnissen noch nach Fehlern.',
+    throughput: 'Ergebnisse im Verlauf',
+    peak: (results: number, interval: string) => `Höchstens ${count(results)} je ${interval}`,
+    verification: 'Prüfung',
+    confidence: ({ audited, results, lies, recomputed, wrongAtMost, refereed }: ConfidenceView) => {
+      const done = `Stichproben: ${count(audited)} von ${count(results)}. Falsche Antworten: ${count(lies)}. Neu berechnet: ${count(recomputed)}.`
+      const wrong = `höchstens ${several(wrongAtMost, 'Ergebnis', 'Ergebnisse')} falsch`
+      if (wrongAtMost === 0 && refereed >= results) return `${done} Kein Ergebnis kann falsch sein.`
+      return wrongAtMost >= results - refereed
+        ? `${done} So wenige Stichproben schließen Absprachen nicht aus; dann wären ${wrong}.`
+        : `${done} Mit 95 % Sicherheit sind ${wrong}, selbst wenn sich die Hälfte der Freiwilligen abspricht.`
+    },
+    saveAgain: (results: number) =>
+      `${several(results, 'Ergebnis wurde', 'Ergebnisse wurden')} berichtigt oder zurückgezogen. Falls Sie schon gesichert haben, sichern Sie erneut.`,
+    list: {
+      title: 'Aufgaben',
+      filter: 'Gezeigte Aufgaben',
+      corrected: 'Berichtigt',
+      none: 'Es gibt keine solche Aufgabe.',
+      more: (next: number, all: number) =>
+        `${count(next)}${next < all ? ` von ${count(all)}` : ''} weitere zeigen`,
+      wasCorrected: 'falsches Ergebnis berichtigt',
+      wasWithdrawn: 'falsches Ergebnis zurückgezogen',
+      provisional: 'vorläufiges Ergebnis',
+    },
+    idle: {
+      none: 'Niemand hat geantwortet. Die Freiwilligen sind offline, oder ihre Zusage deckt diese Arbeit nicht.',
+      few: (needed: number) => `Jede Aufgabe braucht ${count(needed)}. Mit der Einladung finden Sie weitere.`,
+      handedOut: 'Alle Aufgaben sind verteilt, darum haben einige nichts zu tun.',
+      frozen: 'Ihre Aufgaben laufen weiter, sobald der Computer wieder frei ist.',
+      limited: 'Sie erlauben weniger Speicher oder Zeit, als eine übrige Aufgabe braucht.',
+      paused: 'Von Hand, oder durch Regeln wie Zeiten und Akku.',
+      gone: 'Ausgeschaltet, im Ruhezustand oder ohne Verbindung.',
+      accused: 'Sie erhalten keine Aufgaben dieser Kampagne mehr.',
+      ending: 'Sie endet, bevor eine Aufgabe fertig wäre, lässt sich aber verlängern.',
+      cramped: 'Das Programm und seine Dateien passen nicht.',
+      disreputable: 'Unter dem Minimum, das die Kampagne verlangt.',
+      unattested: 'Die Kampagne verlangt diese Version von Askee und ihre Sandbox.',
+    },
     failures: {
+      exit: (code: string) => `Das Programm endete mit dem Exit-Code ${code}`,
+      stderr: (task: string) => `Fehlerausgabe von ${task}`,
       title: 'Gescheiterte Aufgaben',
       total: (tasks: number) => `${several(tasks, 'Aufgabe ist', 'Aufgaben sind')} gescheitert.`,
-      tasks: (numbers: readonly number[], all: number) =>
+      tasks: (numbers: readonly (number | string)[], all: number) =>
         `${all === 1 ? 'Aufgabe' : 'Aufgaben'} ${numbers.join(', ')}${all > numbers.length ? ` und ${count(all - numbers.length)} weitere` : ''}.`,
       used: (time: string) => `Abgebrochen nach ${time} Prozessorzeit.`,
       retried: 'Ein weiterer Versuch steht aus.',
@@ -76,12 +120,14 @@ export const asking: typeof english = {
       accepted: 'Bestätigt',
       running: 'In Arbeit',
       pending: 'Nicht begonnen',
+      failed: 'Gescheitert',
       undecidable: 'Nicht entschieden',
     },
     notes: {
       accepted: 'Genug Computer fanden dasselbe Ergebnis',
       undecidable: 'Keine Antwort wurde oft genug gefunden',
-      failed: 'Gescheitert, oder zu wenige Computer waren sich einig',
+      ended: 'Die Kampagne endete vorher',
+      single: 'Je ein Computer fand das Ergebnis',
       trusted: 'Genug Computer fanden dasselbe Ergebnis, oder einer, der bei späteren Prüfungen richtig lag',
       checked: 'Das Prüfprogramm dieser Kampagne fand das Ergebnis richtig',
       provisional: (results: number) =>
@@ -99,8 +145,6 @@ export const asking: typeof english = {
     cramped: 'Zu wenig Platte erlaubt',
     disreputable: 'Ansehen zu gering',
     unattested: 'Askee zu alt, oder Aufgaben nicht eingesperrt',
-    liars: 'Falsche Antworten',
-    results: 'Ergebnisse',
     task: (index: number) => `Aufgabe ${count(index + 1)}`,
   },
   invite: {
@@ -123,6 +167,7 @@ export const asking: typeof english = {
     copied: 'Kopiert',
     save: 'Bild sichern',
     code: 'Code der Einladung',
+    missingName: 'Schreiben Sie, wer Sie sind. Das lesen Freiwillige zuerst.',
     missing: 'Schreiben Sie, wofür es ist, und wählen Sie eine Art von Arbeit.',
   },
   simulation: {

@@ -22,6 +22,7 @@ export const common: typeof english = {
     join: 'Mitmachen',
     consents: 'Zusagen',
     impact: 'Wirkung',
+    'new-job': 'Neuer Auftrag',
     campaigns: 'Kampagnen',
     invite: 'Einladen',
     simulation: 'Simulation',

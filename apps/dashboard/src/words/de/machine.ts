@@ -98,6 +98,8 @@ export const machine: typeof english = {
     say: 'Dieses Fenster.',
     because: 'Was Askee darf, entscheiden Ihre Zusagen, nicht diese Seite.',
     language: 'Sprache',
+    asking: 'Menü für Forschende zeigen',
+    askingChoices: { used: 'Sobald ich es nutze', always: 'Immer', never: 'Nie' },
     look: 'Aussehen',
     looks: { system: 'Wie das System', light: 'Hell', dark: 'Dunkel' },
     fragments: (most: string) =>

@@ -1,3 +1,4 @@
+import type { ConfidenceView } from '@askee/client'
 import { formatsIn } from '../formats.ts'
 
 const { count, day, several } = formatsIn('en')
@@ -10,17 +11,16 @@ export const asking = {
         : `${several(running, 'campaign is running', 'campaigns are running')}.`,
     because:
       'A campaign is a program and its inputs. Volunteers compute them, and matching answers are accepted.',
-    start: 'To start one, type:',
-    name: 'Campaign',
     state: {
       running: 'running',
       finished: 'finished',
       expired: 'ran out of time',
       cancelled: 'ended by you',
+      unsent: 'could not start',
     },
-    accepted: 'Confirmed',
+    finished: 'Finished tasks',
     done: (name: string, percent: number) => `${name} is ${count(percent)} % done.`,
-    left: (time: string) => `It needs about ${time} more at the pace so far.`,
+    left: (time: string) => `It needs about ${time} more at the current pace.`,
     noPace: 'The time left is unknown until the first results arrive.',
     over: {
       finished: 'All tasks are decided.',
@@ -29,10 +29,45 @@ export const asking = {
     },
     waits: 'No volunteer can help now. They may be offline or paused. Hand out an invitation to find more.',
     waitsForPaused: 'Your volunteers are paused or in use. The work continues when they resume.',
+    waitsForMore: (more: number) => `It needs ${several(more, 'more volunteer', 'more volunteers')}.`,
+    auditing: 'The last results are being verified.',
+    reading: 'Askee is still checking the results for errors.',
+    throughput: 'Results over time',
+    peak: (results: number, interval: string) => `At most ${count(results)} in ${interval}`,
+    verification: 'Verification',
+    confidence: ({ summary }: ConfidenceView) => summary,
+    saveAgain: (results: number) =>
+      `${several(results, 'result was', 'results were')} corrected or withdrawn. If you saved the results earlier, save them again.`,
+    list: {
+      title: 'Tasks',
+      filter: 'Tasks to show',
+      corrected: 'Corrected',
+      none: 'There is no such task.',
+      more: (next: number, all: number) => `Show ${count(next)}${next < all ? ` of ${count(all)}` : ''} more`,
+      wasCorrected: 'a wrong result was corrected',
+      wasWithdrawn: 'a wrong result was withdrawn',
+      provisional: 'provisional result',
+    },
+    idle: {
+      none: 'Nobody has answered. Volunteers may be offline, or their consent may not cover this work.',
+      few: (needed: number) => `Each task needs ${count(needed)}. Hand out the invitation to find more.`,
+      handedOut: 'All tasks are handed out, so some of them have nothing to do.',
+      frozen: 'Their tasks continue when the computer is idle again.',
+      limited: 'They allow less memory or time than a remaining task needs.',
+      paused: 'By their owners, or by rules such as hours and battery.',
+      gone: 'Switched off, asleep or disconnected.',
+      accused: 'They get no more tasks of this campaign.',
+      ending: 'It expires before a task could finish. They can renew it.',
+      cramped: 'The program and its files do not fit.',
+      disreputable: 'Below the minimum that the campaign requires.',
+      unattested: 'The campaign requires this version of Askee and its sandbox.',
+    },
     failures: {
+      exit: (code: string) => `The program ended with exit code ${code}`,
+      stderr: (task: string) => `Error output of ${task}`,
       title: 'Failed tasks',
       total: (tasks: number) => `${several(tasks, 'task', 'tasks')} failed.`,
-      tasks: (numbers: readonly number[], all: number) =>
+      tasks: (numbers: readonly (number | string)[], all: number) =>
         `${all === 1 ? 'Task' : 'Tasks'} ${numbers.join(', ')}${all > numbers.length ? ` and ${count(all - numbers.length)} more` : ''}.`,
       used: (time: string) => `Stopped after ${time} of processor time.`,
       retried: 'Waiting for another attempt.',
@@ -59,12 +94,14 @@ export const asking = {
       accepted: 'Confirmed',
       running: 'Being computed',
       pending: 'Not started',
+      failed: 'Failed',
       undecidable: 'Not decided',
     },
     notes: {
       accepted: 'Enough computers found the same result',
       undecidable: 'Too few computers agreed on an answer',
-      failed: 'Failed, or too few computers agreed on an answer',
+      ended: 'The campaign ended first',
+      single: 'One computer found each result',
       trusted: 'Enough computers found the same result, or one computer found it and passed later checks',
       checked: 'The campaign’s checker accepted the result',
       provisional: (results: number) =>
@@ -82,8 +119,6 @@ export const asking = {
     cramped: 'Too little disk allowed',
     disreputable: 'Reputation too low',
     unattested: 'Askee too old, or tasks not contained',
-    liars: 'Wrong answers',
-    results: 'Results',
     task: (index: number) => `Task ${count(index + 1)}`,
   },
   invite: {
@@ -106,6 +141,7 @@ export const asking = {
     copied: 'Copied',
     save: 'Save picture',
     code: 'Code of the invitation',
+    missingName: 'Write who you are. Volunteers read it first.',
     missing: 'Write what it is for, and choose a kind of work.',
   },
   simulation: {

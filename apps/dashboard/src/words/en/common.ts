@@ -21,6 +21,7 @@ export const common = {
     join: 'Join',
     consents: 'Consents',
     impact: 'Impact',
+    'new-job': 'New job',
     campaigns: 'Campaigns',
     invite: 'Invite',
     simulation: 'Simulation',

@@ -68,6 +68,8 @@ export const machine = {
     say: 'This window.',
     because: 'Your consents decide what Askee may do. These settings do not.',
     language: 'Language',
+    asking: 'Show the menu for researchers',
+    askingChoices: { used: 'Once I use it', always: 'Always', never: 'Never' },
     look: 'Look',
     looks: { system: 'Same as the system', light: 'Light', dark: 'Dark' },
     fragments: (most: string) => `Keep encrypted notes for other computers, ${most} of memory at most`,

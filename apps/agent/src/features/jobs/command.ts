@@ -1,0 +1,77 @@
+import { spawn } from 'node:child_process'
+import { mkdir } from 'node:fs/promises'
+import { join, posix } from 'node:path'
+import { AskeeError } from '@askee/core'
+import type { JobFolder } from './folder.ts'
+
+const MAX_OUTPUT_LENGTH = 16 * 1024
+const MAX_LOG_LENGTH = 8 * 1024
+/**
+ * Warnings that are left out of the log. The first would reveal whether a file that an argument names exists on this machine.
+ * The second does not apply, because every folder of inputs is named.
+ */
+const HIDDEN_WARNINGS = /^warning: (?:the tasks do not have the file |skipped \d+ folders?:).*\n/gm
+
+export interface RunRequest {
+  /** The program and first arguments of `askee run`. */
+  readonly runner: readonly string[]
+  readonly folder: JobFolder
+  readonly outputDir: 'results' | 'trial'
+  /** Options of the command, each as one word. None may name a path that a client chose. */
+  readonly options: readonly string[]
+  /** The arguments of the job's program. */
+  readonly args: readonly string[]
+  /** Ends the command. */
+  readonly signal: AbortSignal
+}
+
+export interface RunOutcome {
+  readonly succeeded: boolean
+  /** The start of the standard output. */
+  readonly output: string
+  /** The end of the error output. */
+  readonly log: string
+}
+
+/**
+ * Runs `askee run` on a job's files. It starts in the folder of the shared files, so that tasks find them at their own paths.
+ * @throws AskeeError `job/no-program`
+ */
+export async function runCommand(request: RunRequest): Promise<RunOutcome> {
+  const { folder, signal } = request
+  const [command = '', ...first] = request.runner
+  const words = [...first, ...(await fileArguments(request)), ...request.options, '--', ...request.args]
+  const cwd = join(folder.path, 'shared')
+  await mkdir(cwd, { recursive: true })
+  const child = spawn(command, words, { cwd, signal, stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true })
+  let output = ''
+  let log = ''
+  const append = (text: string): void => {
+    log = `${log}${text}`.replace(HIDDEN_WARNINGS, '').slice(-MAX_LOG_LENGTH)
+  }
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    output += text.slice(0, MAX_OUTPUT_LENGTH - output.length)
+  })
+  child.stderr.setEncoding('utf8').on('data', append)
+  child.on('error', (error) => signal.aborted || append(error.message))
+  const code = await new Promise((resolve) => child.once('close', resolve))
+  for (const role of ['program', 'inputs', 'shared'])
+    log = log.replaceAll(join(folder.path, role, '/'), '').replaceAll(`../${role}/`, '')
+  return { succeeded: code === 0, output, log }
+}
+
+/** Every path starts with a dot, so that none is taken for an option. */
+async function fileArguments({ folder, outputDir }: RunRequest): Promise<string[]> {
+  const [program] = await folder.list('program')
+  if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
+  const inputFolders = new Set(
+    (await folder.list('inputs')).map((path) => posix.dirname(`../inputs/${path}`)),
+  )
+  const shared = new Set((await folder.list('shared')).map((path) => `./${path.split('/')[0]}`))
+  return [
+    `../program/${program}`,
+    ...[...inputFolders].map((path) => `--input-dir=${path}`),
+    ...(shared.size === 0 ? [] : ['--files', ...shared]),
+    `--output-dir=../${outputDir}`,
+  ]
+}

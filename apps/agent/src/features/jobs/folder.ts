@@ -1,0 +1,74 @@
+import { createWriteStream, existsSync } from 'node:fs'
+import { mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { dirname, join, relative, sep } from 'node:path'
+import type { Readable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import type { JobFileRole } from '@askee/client'
+import { AskeeError } from '@askee/core'
+import { ZipFile } from 'yazl'
+
+/** Names that open a device or an alternate data stream on Windows, or that it shortens. */
+const RESERVED_ON_WINDOWS =
+  /[:*?"<>|]|[ .]$|^(?:con|prn|aux|nul|conin\$|conout\$|com[\d¹²³]|lpt[\d¹²³]) *(?:\.|$)/i
+/** The prefix of the files in which `askee run` keeps its own state. */
+const RUN_STATE = '.askee-'
+
+type Subfolder = JobFileRole | 'results' | 'trial'
+
+/** The files of one job: a subfolder for each role, and the output folders of `askee run`. */
+export class JobFolder {
+  readonly path: string
+  #uploads = 0
+
+  constructor(path: string) {
+    this.path = path
+  }
+
+  /**
+   * Stores a file whole or not at all.
+   * @param path checked by the route's schema
+   * @throws AskeeError `job/file`
+   */
+  async add(role: JobFileRole, path: string, content: Readable): Promise<void> {
+    const names = path.split('/')
+    const target = join(this.path, role, ...names)
+    if (process.platform === 'win32' && names.some((name) => RESERVED_ON_WINDOWS.test(name)))
+      throw new AskeeError('job/file', `Windows does not allow the name ${path}`)
+    if (role === 'program' && (names.length > 1 || (await this.list(role)).length > 0))
+      throw new AskeeError('job/file', 'a job has one program, which is in no folder')
+    if (existsSync(target)) throw new AskeeError('job/file', `two files are called ${path}`)
+    const part = join(this.path, `upload-${this.#uploads++}.part`)
+    try {
+      await pipeline(content, createWriteStream(part))
+      await mkdir(dirname(target), { recursive: true })
+      await rename(part, target)
+    } finally {
+      await rm(part, { force: true })
+    }
+  }
+
+  clear(subfolder: Subfolder): Promise<void> {
+    return rm(join(this.path, subfolder), { recursive: true, force: true })
+  }
+
+  /** The regular files below a subfolder, sorted, with `/` separators. */
+  async list(subfolder: Subfolder): Promise<string[]> {
+    const root = join(this.path, subfolder)
+    const entries = existsSync(root) ? await readdir(root, { recursive: true, withFileTypes: true }) : []
+    return entries
+      .filter((entry) => entry.isFile() && !entry.name.startsWith(RUN_STATE))
+      .map(({ parentPath, name }) => relative(root, join(parentPath, name)).replaceAll(sep, '/'))
+      .filter((path) => !path.startsWith(RUN_STATE))
+      .sort()
+  }
+
+  /** A ZIP archive of the results. The stream fails if a file cannot be read. */
+  async archive(): Promise<Readable> {
+    const zip = new ZipFile()
+    const stream = zip.outputStream as Readable
+    zip.on('error', (error: Error) => stream.destroy(error))
+    for (const path of await this.list('results')) zip.addFile(join(this.path, 'results', path), path)
+    zip.end()
+    return stream
+  }
+}

@@ -1,0 +1,187 @@
+import { readFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import type { Readable } from 'node:stream'
+import {
+  type JobFileRole,
+  type JobSettings,
+  type JobSummaryView,
+  type JobView,
+  jobSettingsSchema,
+  type TrialView,
+} from '@askee/client'
+import type { Requester } from '@askee/compute'
+import { AskeeError, errorText, type Logger, utf8 } from '@askee/core'
+import { writeDurably } from '@askee/store'
+import { z } from 'zod'
+import { type RunOutcome, type RunRequest, runCommand } from './command.ts'
+import { JobFolder } from './folder.ts'
+import { RunRecordReader } from './run-record.ts'
+
+/** Written at the first start, so a draft has none. */
+export const JOB_FILE = 'job.json'
+const MAX_TRIAL_FILES = 20
+
+const storedSchema = z.object({
+  created: z.number(),
+  state: z.enum(['draft', 'running', 'ended']),
+  program: z.string().nullable(),
+  settings: jobSettingsSchema.nullable(),
+  log: z.string(),
+})
+type Stored = z.output<typeof storedSchema>
+
+export interface JobComponents {
+  /** The program and first arguments of `askee run`. */
+  readonly runner: readonly string[]
+  /** The agent's control socket. */
+  readonly socket: string
+  readonly requester: Pick<Requester, 'list' | 'cancel'>
+  readonly logger: Logger
+}
+
+/** A program with its files, and the one `askee run` that may be working on them. */
+export class Job {
+  readonly folder: JobFolder
+  readonly #components: JobComponents
+  readonly #record: RunRecordReader
+  #stored: Stored
+  #command: { readonly abort: AbortController; readonly ended: Promise<unknown> } | undefined
+
+  private constructor(components: JobComponents, path: string, stored: Stored) {
+    this.#components = components
+    this.#stored = stored
+    this.folder = new JobFolder(path)
+    this.#record = new RunRecordReader(join(path, 'results'))
+  }
+
+  static draft(components: JobComponents, path: string, created: number): Job {
+    return new Job(components, path, { created, state: 'draft', program: null, settings: null, log: '' })
+  }
+
+  /** Opens a started job, and resumes it if it was running. Throws if its file is damaged. */
+  static load(components: JobComponents, path: string): Job {
+    const stored = storedSchema.parse(JSON.parse(readFileSync(join(path, JOB_FILE), 'utf8')))
+    const job = new Job(components, path, stored)
+    if (stored.state === 'running' && stored.settings !== null) job.#collect(stored.settings)
+    return job
+  }
+
+  summary(): JobSummaryView {
+    const { log: _, ...stored } = this.#stored
+    return { id: basename(this.folder.path), ...stored, ...this.#record.summary() }
+  }
+
+  view(): JobView {
+    return { ...this.summary(), names: this.#record.names(), log: this.#stored.log }
+  }
+
+  async addFile(role: JobFileRole, path: string, content: Readable): Promise<void> {
+    await this.#prepareChange()
+    await this.folder.add(role, path, content)
+  }
+
+  async clear(role: JobFileRole): Promise<void> {
+    await this.#prepareChange()
+    await this.folder.clear(role)
+  }
+
+  /** Runs the first input on this machine. */
+  async try(args: readonly string[], signal: AbortSignal): Promise<TrialView> {
+    await this.#assertIdle()
+    await this.folder.clear('trial')
+    const outcome = await this.#run({ outputDir: 'trial', options: ['--local'], args }, signal)
+    const files = (await this.folder.list('trial')).flatMap((path) => /\.files\/(.+)/s.exec(path)?.[1] ?? [])
+    return { ...outcome, files: files.slice(0, MAX_TRIAL_FILES) }
+  }
+
+  /** Returns at once. If the command fails, the job ends and its log has the reason. */
+  async start(settings: JobSettings): Promise<void> {
+    const [program] = await this.folder.list('program')
+    if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
+    await this.#assertIdle()
+    this.#save({ state: 'running', program, settings, log: '' })
+    this.#collect(settings)
+  }
+
+  /** Ends the command, but leaves the job and its campaigns running, to be resumed by {@link Job.load}. */
+  async suspend(): Promise<void> {
+    this.#command?.abort.abort()
+    await this.#command?.ended
+  }
+
+  async stop(): Promise<void> {
+    await this.suspend()
+    if (this.#stored.state === 'running') this.#save({ state: 'ended' })
+    await this.#cancelCampaigns()
+  }
+
+  async delete(): Promise<void> {
+    await this.suspend()
+    await this.#cancelCampaigns()
+    await rm(this.folder.path, { recursive: true, force: true })
+  }
+
+  async #cancelCampaigns(): Promise<void> {
+    const { requester } = this.#components
+    const { campaigns } = this.#record.summary()
+    for (const { id, state } of requester.list())
+      if (state === 'running' && campaigns.includes(id)) await requester.cancel(id, 'ended in the window')
+  }
+
+  #collect({ args, purpose, kind, f }: JobSettings): void {
+    const { socket, logger } = this.#components
+    const options = [`--control=${socket}`, `--purpose=${purpose}`, `--kind=${kind}`, `--f=${f}`]
+    const running = this.#run({ outputDir: 'results', options, args })
+    const signal = this.#command?.abort.signal
+    running
+      .catch((error: unknown) => ({ log: errorText(error) }))
+      .then(({ log }) => signal?.aborted || this.#save({ state: 'ended', log }))
+      .catch((error: unknown) => {
+        this.#stored = { ...this.#stored, state: 'ended', log: errorText(error) }
+        logger.warn({ error: errorText(error) }, 'the end of a job could not be saved')
+      })
+  }
+
+  async #run(
+    request: Pick<RunRequest, 'outputDir' | 'options' | 'args'>,
+    signal?: AbortSignal,
+  ): Promise<RunOutcome> {
+    if (this.#command !== undefined) throw busyError()
+    const abort = new AbortController()
+    signal?.throwIfAborted()
+    signal?.addEventListener('abort', () => abort.abort(), { once: true })
+    const { runner } = this.#components
+    const outcome = runCommand({ ...request, runner, folder: this.folder, signal: abort.signal }).finally(
+      () => {
+        this.#command = undefined
+      },
+    )
+    this.#command = { abort, ended: outcome.catch(() => undefined) }
+    return outcome
+  }
+
+  /** @throws AskeeError `job/busy` */
+  async #assertIdle(): Promise<void> {
+    // A cancelled trial needs a moment to exit.
+    if (this.#command?.abort.signal.aborted === true) await this.#command.ended
+    if (this.#command !== undefined) throw busyError()
+  }
+
+  /** @throws AskeeError `job/busy`, `job/sent` */
+  async #prepareChange(): Promise<void> {
+    await this.#assertIdle()
+    if (this.#record.summary().campaigns.length > 0)
+      throw new AskeeError('job/sent', 'the job was sent, so its files cannot change')
+  }
+
+  #save(change: Partial<Stored>): void {
+    const stored = { ...this.#stored, ...change }
+    writeDurably(join(this.folder.path, JOB_FILE), utf8(JSON.stringify(stored)))
+    this.#stored = stored
+  }
+}
+
+function busyError(): AskeeError {
+  return new AskeeError('job/busy', 'the job is running: stop it first')
+}

@@ -1,0 +1,28 @@
+import { Readable } from 'node:stream'
+import type { jobRoutes } from '@askee/client'
+import { disconnectSignal } from '../../http/disconnect-signal.ts'
+import type { Handlers } from '../../http/register-routes.ts'
+import type { JobService } from './service.ts'
+
+export interface JobRouteParts {
+  readonly jobs: JobService
+}
+
+export function jobHandlers({ jobs }: JobRouteParts): Handlers<typeof jobRoutes> {
+  return {
+    createJob: async () => ({ id: await jobs.create() }),
+    jobs: () => jobs.list(),
+    job: ({ params }) => jobs.get(params.id).view(),
+    addJobFile: async ({ params, query, body }) => {
+      // An empty file has no body.
+      await jobs.get(params.id).addFile(query.role, query.path, body ?? Readable.from([]))
+    },
+    clearJobFiles: async ({ params, body }) => void (await jobs.get(params.id).clear(body.role)),
+    tryJob: ({ params, body }, reply) => jobs.get(params.id).try(body.args, disconnectSignal(reply)),
+    startJob: async ({ params, body }) => void (await jobs.get(params.id).start(body)),
+    stopJob: async ({ params }) => void (await jobs.get(params.id).stop()),
+    deleteJob: async ({ params }) => void (await jobs.delete(params.id)),
+    jobResults: async ({ params }, reply) =>
+      reply.type('application/zip').send(await jobs.get(params.id).folder.archive()),
+  }
+}

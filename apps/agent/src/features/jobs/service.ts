@@ -1,0 +1,82 @@
+import { existsSync } from 'node:fs'
+import { mkdir, readdir, rm } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import type { JobSummaryView } from '@askee/client'
+import { AskeeError, errorText, type Startable, toHex } from '@askee/core'
+import type { AgentContext } from '../../runtime/context.ts'
+import { JOB_FILE, Job, type JobComponents } from './job.ts'
+
+/** A draft this old is deleted when the next one is created. A restart deletes all drafts. */
+const DRAFT_LIFETIME_MS = 24 * 3_600_000
+
+/** The jobs in the data directory. A client names a job only by an ID that this service issued. */
+export class JobService implements Startable {
+  readonly #context: AgentContext
+  readonly #components: JobComponents
+  readonly #root: string
+  readonly #jobs = new Map<string, Job>()
+
+  constructor(context: AgentContext, requester: JobComponents['requester']) {
+    const { init, paths, logger } = context
+    // The command starts in another folder. A Windows pipe's name is absolute already.
+    const socket = process.platform === 'win32' ? paths.socket : resolve(paths.socket)
+    this.#context = context
+    this.#components = { runner: init.runner ?? [], socket, requester, logger }
+    this.#root = resolve(init.dataDirectory, 'jobs')
+  }
+
+  /** Call it after the control server has started, because running jobs resume. */
+  async start(): Promise<void> {
+    if (this.#components.runner.length === 0 || !existsSync(this.#root)) return
+    for (const id of await readdir(this.#root)) {
+      const path = join(this.#root, id)
+      if (this.#jobs.has(id) || !/^[0-9a-f]{16}$/.test(id)) continue
+      try {
+        if (existsSync(join(path, JOB_FILE))) this.#jobs.set(id, Job.load(this.#components, path))
+        else await rm(path, { recursive: true, force: true })
+      } catch (error) {
+        this.#context.logger.warn({ path, error: errorText(error) }, 'a job cannot be read')
+      }
+    }
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([...this.#jobs.values()].map((job) => job.suspend()))
+  }
+
+  /** @returns the ID of a new draft */
+  async create(): Promise<string> {
+    const { clock, random } = this.#context
+    if (this.#components.runner.length === 0)
+      throw new AskeeError('job/no-runner', 'this agent cannot run jobs: start it with askee agent')
+    for (const [id, job] of this.#jobs) {
+      const { state, created } = job.summary()
+      if (state === 'draft' && clock.now() - created > DRAFT_LIFETIME_MS) await this.delete(id)
+    }
+    const id = toHex(random.bytes(8))
+    const path = join(this.#root, id)
+    await mkdir(path, { recursive: true, mode: 0o700 })
+    this.#jobs.set(id, Job.draft(this.#components, path, clock.now()))
+    return id
+  }
+
+  /** @throws AskeeError `job/unknown` */
+  get(id: string): Job {
+    const job = this.#jobs.get(id)
+    if (job === undefined) throw new AskeeError('job/unknown', 'there is no such job')
+    return job
+  }
+
+  /** The jobs that were started, newest first. */
+  list(): JobSummaryView[] {
+    return [...this.#jobs.values()]
+      .map((job) => job.summary())
+      .filter(({ state }) => state !== 'draft')
+      .sort((a, b) => b.created - a.created)
+  }
+
+  async delete(id: string): Promise<void> {
+    await this.get(id).delete()
+    this.#jobs.delete(id)
+  }
+}

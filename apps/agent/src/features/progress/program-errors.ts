@@ -1,0 +1,59 @@
+import type { CampaignProgressView } from '@askee/client'
+import type { Requester } from '@askee/compute'
+import { BoundedMap, type CampaignId, type Digest, errorCode } from '@askee/core'
+import { readOutput } from '@askee/wasi'
+
+/** How much output one call reads. Each output counts as at least `MIN_OUTPUT_BYTES`. */
+const BUDGET_BYTES = 64 * 1024 * 1024
+const MIN_OUTPUT_BYTES = 32 * 1024
+const MAX_STDERR_BYTES = 2000
+/** The number of tasks of each cause whose error output is returned. */
+const SAMPLES = 5
+
+/** Finds the accepted results whose program failed. Only a WASI program's output has an exit code and error output. */
+export class ProgramErrors {
+  readonly #requester: Pick<Requester, 'overview' | 'output'>
+  readonly #exitCodes = new BoundedMap<Digest, number | null>(250_000)
+  readonly #samples = new BoundedMap<Digest, string>(2000)
+
+  constructor(requester: Pick<Requester, 'overview' | 'output'>) {
+    this.#requester = requester
+  }
+
+  async of(campaign: CampaignId): Promise<Omit<CampaignProgressView, 'throughput'>> {
+    const errors: CampaignProgressView['errors'] = []
+    const counts = new Map<string | number | null, number>()
+    let budget = BUDGET_BYTES
+    const read = async (digest: Digest): Promise<{ exitCode: number | null; stderr: string }> => {
+      const output = (await this.#requester.output(campaign, digest)) ?? new Uint8Array()
+      budget -= Math.max(MIN_OUTPUT_BYTES, output.byteLength)
+      return endingOf(output)
+    }
+    for (const { index, result } of (await this.#requester.overview(campaign)).tasks) {
+      if (result === null) continue
+      if (budget <= 0) return { errors, isComplete: false }
+      const { output: digest, trap } = result
+      const ending = this.#exitCodes.has(digest) ? undefined : await read(digest)
+      if (ending !== undefined) this.#exitCodes.set(digest, ending.exitCode)
+      const exitCode = this.#exitCodes.get(digest) ?? null
+      if (trap === null && (exitCode ?? 0) === 0) continue
+      const earlier = counts.get(trap ?? exitCode) ?? 0
+      counts.set(trap ?? exitCode, earlier + 1)
+      const stderr =
+        earlier < SAMPLES ? (this.#samples.get(digest) ?? (ending ?? (await read(digest))).stderr) : undefined
+      if (stderr !== undefined) this.#samples.set(digest, stderr)
+      errors.push({ index, exitCode, stderr })
+    }
+    return { errors, isComplete: true }
+  }
+}
+
+function endingOf(output: Uint8Array): { exitCode: number | null; stderr: string } {
+  try {
+    const { exitCode, stderr } = readOutput(output)
+    return { exitCode, stderr: new TextDecoder().decode(stderr.subarray(-MAX_STDERR_BYTES)) }
+  } catch (error) {
+    if (errorCode(error) === 'wasi/output') return { exitCode: null, stderr: '' }
+    throw error
+  }
+}

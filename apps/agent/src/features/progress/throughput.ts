@@ -1,0 +1,65 @@
+import { mergeThroughput, type ThroughputView, throughputSchema } from '@askee/client'
+import type { Requester } from '@askee/compute'
+import { errorText, type Startable } from '@askee/core'
+import { stateFile } from '@askee/data-directory'
+import { z } from 'zod'
+import type { AgentContext } from '../../runtime/context.ts'
+
+const MAX_CAMPAIGNS = 500
+/** A crash loses the counts of at most this long. */
+const SAVE_PERIOD_MS = 60_000
+const NONE: ThroughputView = { bucketMs: 1000, buckets: [] }
+
+export interface ThroughputLog extends Startable {
+  of(campaign: string): ThroughputView
+}
+
+/** Records when the results of the newest campaigns were accepted. */
+export function openThroughputLog(
+  context: AgentContext,
+  requester: Pick<Requester, 'onEvent'>,
+): ThroughputLog {
+  const { clock, timers, logger } = context
+  const file = stateFile(context, 'throughput', z.array(z.tuple([z.string(), throughputSchema])))
+  const stored = file.read()
+  const campaigns = new Map(stored === 'damaged' ? [] : stored)
+  const cleanup: (() => void)[] = []
+  /** The counted tasks of running campaigns. A task is accepted again when its result is recomputed. */
+  const counted = new Map<string, Set<string>>()
+  let isSaved = true
+
+  const count = (campaign: string, task: string): void => {
+    const tasks = counted.get(campaign) ?? new Set()
+    if (tasks.has(task)) return
+    counted.set(campaign, tasks.add(task))
+    const result: ThroughputView = { ...NONE, buckets: [[clock.now(), 1]] }
+    campaigns.set(campaign, mergeThroughput([campaigns.get(campaign) ?? NONE, result]))
+    const [oldest = ''] = campaigns.keys()
+    if (campaigns.size > MAX_CAMPAIGNS) campaigns.delete(oldest)
+    isSaved = false
+  }
+  const save = (): void => {
+    try {
+      if (!isSaved) file.write([...campaigns])
+      isSaved = true
+    } catch (error) {
+      logger.warn({ error: errorText(error) }, 'the throughput of campaigns could not be saved')
+    }
+  }
+  return {
+    of: (campaign) => campaigns.get(campaign) ?? NONE,
+    async start() {
+      cleanup.push(
+        requester.onEvent((event) => {
+          if (event.type === 'accepted') count(event.campaign, event.task)
+          else if (event.type === 'finished') counted.delete(event.campaign)
+        }),
+        timers.every(SAVE_PERIOD_MS, save),
+      )
+    },
+    async stop() {
+      for (const clean of cleanup.splice(0)) clean()
+      save()
+    },
+  }
+}

@@ -1,0 +1,41 @@
+import type { ControlClient } from '@askee/client'
+import { useEffect, useState } from 'preact/hooks'
+import { client, type Loaded, useConnection } from './connection.ts'
+
+const MIN_PAUSE_MS = 1000
+/** The pause as a multiple of the time that a response took, so that a large campaign does not keep the agent busy. */
+const PAUSE_FACTOR = 4
+
+/** Fetches data that changes without events, or too often to follow them: one request at a time, while the window is visible. */
+export function usePolled<T>(
+  load: (agent: ControlClient) => Promise<T>,
+  key = '',
+  mayChange: (value: T) => boolean = () => true,
+): Loaded<T> {
+  const isUp = useConnection().kind === 'up'
+  const [loaded, setLoaded] = useState<{ value?: T; error?: unknown }>({})
+  const [reloads, setReloads] = useState(0)
+  useEffect(() => {
+    let isWanted = isUp
+    const poll = async (): Promise<void> => {
+      while (isWanted) {
+        const started = performance.now()
+        if (!document.hidden) {
+          const next = await load(client()).then(
+            (value) => ({ value }),
+            (error: unknown) => ({ error }),
+          )
+          if (isWanted) setLoaded(next)
+          if ('value' in next && !mayChange(next.value)) return
+        }
+        const pause = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - started))
+        await new Promise((resolve) => setTimeout(resolve, pause))
+      }
+    }
+    void poll()
+    return () => {
+      isWanted = false
+    }
+  }, [key, isUp, reloads])
+  return { value: loaded.value, error: loaded.error, reload: () => setReloads((count) => count + 1) }
+}

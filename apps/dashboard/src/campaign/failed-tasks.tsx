@@ -1,0 +1,99 @@
+import type { JSX } from 'preact'
+import { Output, Section } from '../parts/basics.tsx'
+import { duration } from '../words/format.ts'
+import { words } from '../words/index.ts'
+import { taskName } from './task-list.tsx'
+import type { Task, TaskFailure } from './work.ts'
+
+/** Tasks listed for each cause. */
+const LISTED = 8
+
+interface Group {
+  /** That of the task with the most CPU time. */
+  failure: TaskFailure
+  readonly isFinal: boolean
+  readonly tasks: Task[]
+}
+
+/** The tasks that failed, grouped by cause, each group with its error output and what helps. */
+export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element | null {
+  const groups = new Map<string, Group>()
+  for (const task of tasks) {
+    const { failure } = task
+    if (failure === undefined) continue
+    const isFinal = task.state === 'failed'
+    const key = `${failure.cause} ${failure.code} ${isFinal}`
+    const group = groups.get(key) ?? { failure, isFinal, tasks: [] }
+    if ((failure.cpuTimeMs ?? 0) > (group.failure.cpuTimeMs ?? 0)) group.failure = failure
+    group.tasks.push(task)
+    groups.set(key, group)
+  }
+  if (groups.size === 0) return null
+  return (
+    <Section title={words.campaigns.failures.title}>
+      <ul class="rows failures">
+        {[...groups].map(([key, group]) => (
+          <FailureGroup key={key} {...group} />
+        ))}
+      </ul>
+    </Section>
+  )
+}
+
+function causeText({ cause, code }: TaskFailure): string {
+  const text = words.campaigns.failures
+  return cause === 'exit' ? text.exit(code) : (text.causes[cause][0] ?? '')
+}
+
+function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
+  const text = words.campaigns.failures
+  // The first task with each distinct error output.
+  const samples = new Map<string, Task>()
+  for (const task of tasks) {
+    const stderr = task.failure?.stderr?.trimEnd()
+    if (stderr && !samples.has(stderr)) samples.set(stderr, task)
+  }
+  const listed = tasks.slice(0, LISTED).map(({ name, index }) => name ?? index + 1)
+  return (
+    <li>
+      <b>{causeText(failure)}</b>
+      <Advice failure={failure} isJob={tasks[0]?.name !== undefined} />
+      <span class="quiet">
+        {[
+          text.tasks(listed, tasks.length),
+          ...(failure.cpuTimeMs === undefined ? [] : [text.used(duration(failure.cpuTimeMs))]),
+          ...(isFinal ? [] : [text.retried]),
+        ].join(' ')}{' '}
+        {failure.cause !== 'exit' && <code>{failure.code}</code>}
+      </span>
+      {[...samples].map(([stderr, task]) => (
+        <Output key={stderr} title={text.stderr(taskName(task))} text={stderr} />
+      ))}
+    </li>
+  )
+}
+
+function Advice({ failure, isJob }: { failure: TaskFailure; isJob: boolean }): JSX.Element | null {
+  if (failure.cause === 'exit') return null
+  const option = optionFor(failure)
+  // A job has no command line to add an option to.
+  if (isJob && option !== undefined)
+    return <span>{option.startsWith('--') ? words.jobs.split : words.jobs.tryAgain}</span>
+  return (
+    <span>
+      {words.campaigns.failures.causes[failure.cause][1]} {option !== undefined && <code>{option}</code>}
+    </span>
+  )
+}
+
+/** The option or command to try; undefined when none helps. */
+function optionFor({ cause, code, cpuTimeMs }: TaskFailure): string | undefined {
+  if (code === 'out-of-fuel') return '--fuel'
+  if (cause === 'memory') return '--memory-mb'
+  if (cause === 'output') return '--output-kb'
+  if (cause === 'module' || cause === 'engine' || cause === 'trap') return 'askee run --local'
+  if (cause !== 'time') return undefined
+  if (cpuTimeMs === undefined) return '--time'
+  const minutes = Math.ceil((2 * cpuTimeMs) / 60_000)
+  return `--time ${minutes < 120 ? `${minutes}m` : `${Math.ceil(minutes / 60)}h`}`
+}

@@ -1,0 +1,66 @@
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { Choice } from '../parts/choice.tsx'
+import { duration } from '../words/format.ts'
+import { words } from '../words/index.ts'
+import { TASK_STATES, type Task, type TaskState } from './work.ts'
+
+const FIRST_ROWS = 10
+const MORE_ROWS = 200
+
+type Filter = TaskState | 'corrected' | null
+
+export function taskName({ name, index }: Task): string {
+  return name ?? words.campaigns.task(index)
+}
+
+/** Each task's state, with a filter. */
+export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
+  const [filter, setFilter] = useState<Filter>(null)
+  const [rows, setRows] = useState(FIRST_ROWS)
+  const text = words.campaigns
+  const filters: [Filter, string][] = [
+    [null, text.all],
+    ...TASK_STATES.map((state): [Filter, string] => [state, text.states[state]]),
+    ['corrected', text.list.corrected],
+  ]
+  const shown = tasks.filter((task) =>
+    filter === 'corrected' ? task.corrected || task.withdrawn : filter === null || task.state === filter,
+  )
+  return (
+    <section class="part">
+      <div class="head">
+        <h2>{text.list.title}</h2>
+        <span class="pick filter">
+          <label class="unseen" for="filter">
+            {text.list.filter}
+          </label>
+          <Choice id="filter" value={filter} options={filters} onChange={setFilter} />
+        </span>
+      </div>
+      {shown.length === 0 && <p class="quiet">{text.list.none}</p>}
+      <ul class="rows task-list">
+        {shown.slice(0, rows).map((task) => (
+          <li key={taskName(task)}>
+            <span class="only">{taskName(task)}</span>
+            <span class="quiet">{noteOf(task)}</span>
+            <span class="number">{text.states[task.state]}</span>
+          </li>
+        ))}
+      </ul>
+      {shown.length > rows && (
+        <button type="button" class="link" onClick={() => setRows(rows + MORE_ROWS)}>
+          {text.list.more(Math.min(MORE_ROWS, shown.length - rows), shown.length - rows)}
+        </button>
+      )}
+    </section>
+  )
+}
+
+function noteOf({ corrected, withdrawn, provisional, cpuTimeMs }: Task): string {
+  const { list } = words.campaigns
+  if (corrected) return list.wasCorrected
+  if (withdrawn) return list.wasWithdrawn
+  if (provisional) return list.provisional
+  return cpuTimeMs ? duration(cpuTimeMs) : ''
+}

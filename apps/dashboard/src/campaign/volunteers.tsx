@@ -1,0 +1,56 @@
+import type { CampaignOverviewView } from '@askee/client'
+import type { JSX } from 'preact'
+import { Section } from '../parts/basics.tsx'
+import { count } from '../words/format.ts'
+import { words } from '../words/index.ts'
+import { volunteersNeeded } from './work.ts'
+
+const REASONS = [
+  'frozen',
+  'limited',
+  'paused',
+  'gone',
+  'accused',
+  'ending',
+  'cramped',
+  'disreputable',
+  'unattested',
+] as const
+
+/** How many volunteers can work for a running campaign, and why the others are idle. */
+export function Volunteers({ campaign }: { campaign: CampaignOverviewView }): JSX.Element {
+  const { paused = 0, frozen = 0, limited = 0, gone, ...others } = campaign.volunteers
+  // The agent counts paused volunteers among those that are gone.
+  const volunteers = { ...others, paused, frozen, limited, gone: gone - paused }
+  const text = words.campaigns
+  const reasons = REASONS.filter((reason) => volunteers[reason] > 0)
+  const needed = volunteersNeeded(campaign)
+  const isSurplus = volunteers.ready > needed && campaign.tasks.every(({ state }) => state !== 'pending')
+  let note: string | undefined
+  if (volunteers.ready < needed)
+    note = reasons.length + volunteers.ready > 0 ? text.idle.few(needed) : text.idle.none
+  else if (isSurplus) note = text.idle.handedOut
+  const rows: [name: string, note: string | undefined, number: number][] = [
+    [text.ready, note, volunteers.ready],
+    ...reasons.map((reason): [string, string, number] => [
+      text[reason],
+      text.idle[reason],
+      volunteers[reason],
+    ]),
+  ]
+  return (
+    <Section title={text.volunteers}>
+      <ul class="tasks volunteers">
+        {rows.map(([name, note, number]) => (
+          <li key={name}>
+            <span>
+              {name}
+              {note !== undefined && <span class="quiet">{note}</span>}
+            </span>
+            <span class="number">{count(number)}</span>
+          </li>
+        ))}
+      </ul>
+    </Section>
+  )
+}

@@ -1,0 +1,124 @@
+import {
+  type CampaignOverviewView,
+  type CampaignProgressView,
+  type ControlClient,
+  mergeThroughput,
+  type TaskFailureView,
+} from '@askee/client'
+
+type TaskOverview = CampaignOverviewView['tasks'][number]
+
+export const TASK_STATES = ['accepted', 'running', 'pending', 'failed', 'undecidable'] as const
+export type TaskState = (typeof TASK_STATES)[number]
+
+export interface TaskFailure {
+  readonly cause: TaskFailureView['cause'] | 'output' | 'trap' | 'exit'
+  /** The error code, the trap or the exit code. */
+  readonly code: string
+  readonly cpuTimeMs?: number | undefined
+  readonly stderr?: string | undefined
+}
+
+export interface Task extends Pick<TaskOverview, 'index' | 'provisional' | 'corrected' | 'withdrawn'> {
+  /** The name of its result. Only the tasks of a job have one. */
+  readonly name: string | undefined
+  readonly state: TaskState
+  /** Not final while the task is pending or running. */
+  readonly failure: TaskFailure | undefined
+  readonly cpuTimeMs: number | undefined
+}
+
+/** One campaign, or all campaigns of a job. */
+export interface Work {
+  /** Oldest first. */
+  readonly campaigns: readonly (CampaignOverviewView & CampaignProgressView)[]
+  readonly tasks: readonly Task[]
+}
+
+const TRAP_CAUSES: Readonly<Record<string, TaskFailure['cause']>> = {
+  'out-of-fuel': 'time',
+  'output-too-large': 'output',
+}
+/** The number of latest buckets from which the time left is estimated. */
+const PACE_BUCKETS = 12
+
+/** @param names of a job's tasks, by campaign and index. Tasks without a name were sent again, and are left out. */
+export async function loadWork(
+  agent: Pick<ControlClient, 'overview' | 'campaignProgress'>,
+  ids: readonly string[],
+  names?: Readonly<Record<string, Readonly<Record<string, string>>>>,
+): Promise<Work> {
+  const campaigns: Work['campaigns'][number][] = []
+  // The overview comes first, so that the errors cover all of its results.
+  for (const id of ids)
+    campaigns.push({ ...(await agent.overview(id)), ...(await agent.campaignProgress(id)) })
+  const tasks = campaigns.flatMap(({ id, tasks, errors }) => {
+    const errorOf = new Map(errors.map((error) => [error.index, error]))
+    return tasks.map((task) => taskOf(task, errorOf.get(task.index), names?.[id]?.[task.index]))
+  })
+  return { campaigns, tasks: tasks.filter(({ name }) => names === undefined || name !== undefined) }
+}
+
+function taskOf(
+  task: TaskOverview,
+  error: CampaignProgressView['errors'][number] | undefined,
+  name: string | undefined,
+): Task {
+  const trap = task.result?.trap ?? null
+  const cpuTimeMs = task.cpuTimeMs ?? task.progress?.cpuTimeMs
+  let failure: TaskFailure | undefined = task.failure
+  if (trap !== null)
+    failure = { cause: TRAP_CAUSES[trap] ?? 'trap', code: trap, cpuTimeMs, stderr: error?.stderr }
+  else if (error !== undefined)
+    failure = { cause: 'exit', code: String(error.exitCode), stderr: error.stderr }
+  const isDecided = task.state === 'accepted' || task.state === 'undecidable'
+  return { ...task, name, failure, cpuTimeMs, state: isDecided && failure ? 'failed' : task.state }
+}
+
+export function mayChange({ campaigns }: Work): boolean {
+  return campaigns.some(({ state, isComplete }) => state === 'running' || !isComplete)
+}
+
+export function countOf({ tasks }: Work, ...states: TaskState[]): number {
+  return tasks.filter(({ state }) => states.includes(state)).length
+}
+
+/** The campaign whose state and volunteers stand for all: the first that runs, or else the last. */
+export function currentCampaign({ campaigns }: Work): Work['campaigns'][number] | undefined {
+  return campaigns.find(({ state }) => state === 'running') ?? campaigns[campaigns.length - 1]
+}
+
+/** How many volunteers must be ready for a task to be decided. */
+export function volunteersNeeded({ f, assurance }: Pick<CampaignOverviewView, 'f' | 'assurance'>): number {
+  return { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
+}
+
+/** The results of every interval from the submission until now, or until the last result if the work is over. */
+export function resultsOverTime(
+  { campaigns }: Work,
+  now: number,
+): { bucketMs: number; bars: { at: number; results: number }[] } {
+  const start = Math.min(...campaigns.map(({ submitted }) => submitted))
+  const covering = campaigns.some(({ state }) => state === 'running') ? [start, now] : [start]
+  const { bucketMs, buckets } = mergeThroughput(
+    campaigns.map(({ throughput }) => throughput),
+    covering,
+  )
+  const results = new Map(buckets)
+  const times = [...covering, ...results.keys()]
+  const first = Math.floor(Math.min(...times) / bucketMs)
+  const length = buckets.length === 0 ? 0 : Math.floor(Math.max(...times) / bucketMs) - first + 1
+  const bars = Array.from({ length }, (_, i) => (first + i) * bucketMs)
+  return { bucketMs, bars: bars.map((at) => ({ at, results: results.get(at) ?? 0 })) }
+}
+
+/** Estimated from the recent pace, or from the average one if no result came recently. Undefined before the first result. */
+export function timeLeft(work: Work, now: number): number | undefined {
+  const open = countOf(work, 'running', 'pending')
+  const start = Math.min(...work.campaigns.map(({ submitted }) => submitted))
+  const recent = resultsOverTime(work, now).bars.slice(-PACE_BUCKETS)
+  const results = recent.reduce((sum, bar) => sum + bar.results, 0)
+  if (results > 0) return (open * (now - Math.max(start, recent[0]?.at ?? start))) / results
+  const done = countOf(work, 'accepted', 'failed')
+  return done === 0 ? undefined : (open * (now - start)) / done
+}

@@ -1,0 +1,20 @@
+/** A run of unquoted characters, or a quoted text. Quotes that a word processor has curled count too. */
+const PART = /["“„]([^"“”]*)["“”]|'([^']*)'|[^\s"“„']+|(\s+)/y
+
+/**
+ * Splits a line into arguments at white space outside quotes. Nothing else has a meaning: a backslash, `$` or `*` stays as it is.
+ * @returns undefined if a quote is not closed
+ */
+export function splitArguments(line: string): string[] | undefined {
+  const args: string[] = []
+  let isInWord = false
+  for (let at = 0; at < line.length; at = PART.lastIndex) {
+    PART.lastIndex = at
+    const part = PART.exec(line)
+    if (part === null) return undefined
+    const [whole, double, single, space] = part
+    if (space === undefined) args.push((isInWord ? args.pop() : '') + (double ?? single ?? whole))
+    isInWord = space === undefined
+  }
+  return args
+}

@@ -1,0 +1,84 @@
+import type { JobFileRole } from '@askee/client'
+import type { JSX } from 'preact'
+import { useRef } from 'preact/hooks'
+import { bytes } from '../words/format.ts'
+import { words } from '../words/index.ts'
+import { type Selection, withFiles } from './draft.ts'
+
+/** File names shown for a selection. */
+const LISTED = 3
+
+/** Chooses the program, or adds files and folders to the inputs or the shared files. */
+export function FileRow(props: {
+  role: JobFileRole
+  selection: Selection
+  onChange: (selection: Selection) => void
+}): JSX.Element {
+  const { role, selection, onChange } = props
+  const text = words.jobs
+  const { title, hint } = text.roles[role]
+  const isProgram = role === 'program'
+  const add = (files: File[]): void => onChange(withFiles(isProgram ? new Map() : selection, files))
+  const size = bytes([...selection.values()].reduce((sum, file) => sum + file.size, 0))
+  const names = [...selection.keys()].slice(0, LISTED).join(', ') + (selection.size > LISTED ? ', …' : '')
+  return (
+    <li>
+      <span class="name">{title}</span>
+      <span class="chosen" aria-live="polite">
+        {selection.size > 0 && <span>{names}</span>}
+        <span class="quiet">
+          {selection.size === 0 ? hint : isProgram ? size : text.files(selection.size, size)}
+        </span>
+      </span>
+      <span class="choose">
+        {selection.size > 0 && !isProgram && (
+          <button
+            type="button"
+            class="link"
+            aria-label={`${text.remove}: ${title}`}
+            onClick={() => onChange(new Map())}
+          >
+            {text.remove}
+          </button>
+        )}
+        <Picker kind={isProgram ? 'file' : 'files'} title={title} onPick={add} />
+        {!isProgram && <Picker kind="folder" title={title} onPick={add} />}
+      </span>
+    </li>
+  )
+}
+
+function Picker(props: {
+  kind: 'file' | 'files' | 'folder'
+  title: string
+  onPick: (files: File[]) => void
+}): JSX.Element {
+  const { kind, title, onPick } = props
+  const input = useRef<HTMLInputElement>(null)
+  const label = words.jobs.choose[kind]
+  const open = (): void => {
+    if (input.current === null) return
+    input.current.webkitdirectory = kind === 'folder'
+    input.current.click()
+  }
+  return (
+    <>
+      <button type="button" class="plain" aria-label={`${label}: ${title}`} onClick={open}>
+        {label}
+      </button>
+      <input
+        ref={input}
+        type="file"
+        hidden
+        multiple={kind === 'files'}
+        accept={kind === 'file' ? '.wasm,.py' : undefined}
+        onChange={({ currentTarget }) => {
+          const files = Array.from(currentTarget.files ?? [])
+          // Lets the user choose the same file again after editing it.
+          currentTarget.value = ''
+          if (files.length > 0) onPick(files)
+        }}
+      />
+    </>
+  )
+}

@@ -1,0 +1,240 @@
+import type { JobSettings, OwnInvitationView, TrialView } from '@askee/client'
+import { AskeeError } from '@askee/core'
+import type { JSX } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { client, useLoaded } from '../agent/connection.ts'
+import { splitArguments } from '../job/arguments.ts'
+import { Draft, type Selections } from '../job/draft.ts'
+import { FileRow } from '../job/file-row.tsx'
+import { ActionButton, useActions } from '../parts/actions.tsx'
+import { ErrorAlert, Headline, Output, Section } from '../parts/basics.tsx'
+import { Choice } from '../parts/choice.tsx'
+import { go } from '../routes.ts'
+import { words } from '../words/index.ts'
+
+/** Inputs that are offered for a trial. */
+const TRIAL_CHOICES = 500
+const START_POLL_MS = 300
+
+interface Form extends Selections {
+  readonly args: string
+  /** The label of the chosen purpose. */
+  readonly purpose: string
+  readonly f: number
+  readonly trialInput: string
+}
+
+type Outcome = { readonly trial: TrialView; readonly input: string } | { readonly refusal: string }
+
+/** Kept while the window is open, so that a visit to Invite loses nothing and a failed job is easy to correct. */
+let lastForm: Form = {
+  program: new Map(),
+  inputs: new Map(),
+  shared: new Map(),
+  args: '',
+  purpose: '',
+  f: 1,
+  trialInput: '',
+}
+const draft = new Draft()
+
+/** Chooses a program and its inputs, tries one of them here, and starts the job. */
+export function NewJobScreen(): JSX.Element {
+  const [form, setForm] = useState(lastForm)
+  const [status, setStatus] = useState('')
+  const [outcome, setOutcome] = useState<Outcome>()
+  const invitations = useLoaded((agent) => agent.invitations())
+  const act = useActions()
+  const cancel = useRef<AbortController | undefined>(undefined)
+  useEffect(() => () => cancel.current?.abort(), [])
+  const text = words.jobs
+  const change = (fields: Partial<Form>): void => {
+    lastForm = { ...lastForm, ...fields }
+    setForm(lastForm)
+  }
+  const purposes = purposesOf(invitations.value ?? [])
+  const purpose = purposes.has(form.purpose) ? form.purpose : [...purposes.keys()][0]
+  const inputs = [...form.inputs.keys()].slice(0, TRIAL_CHOICES)
+  const trialInput = form.inputs.has(form.trialInput) ? form.trialInput : inputs[0]
+  const isPython = [...form.program.keys()].some((name) => /\.py$/i.test(name))
+
+  /** Uploads the files and then runs `step`. Cancelling it is not an error. */
+  const withUpload = async (
+    selections: Selections,
+    step: (id: string, args: string[], signal: AbortSignal) => Promise<void>,
+  ): Promise<void> => {
+    if (act.busy) return
+    const args = splitArguments(form.args)
+    if (form.program.size === 0) throw new AskeeError('job/no-program', '')
+    if (args === undefined) throw new AskeeError('job/quote', '')
+    cancel.current = new AbortController()
+    const { signal } = cancel.current
+    setOutcome(undefined)
+    try {
+      const id = await draft.upload(client(), selections, signal, (done, all) =>
+        setStatus(text.copying(done, all)),
+      )
+      await step(id, args, signal)
+    } catch (error) {
+      if (!signal.aborted) throw error
+    } finally {
+      setStatus('')
+    }
+  }
+  const tryOne = (): Promise<void> => {
+    const one = new Map([...form.inputs].filter(([path]) => path === trialInput))
+    return withUpload({ ...form, inputs: one }, async (id, args, signal) => {
+      setStatus(`${text.trying}${isPython ? ` ${text.python}` : ''}`)
+      setOutcome({ trial: await client().tryJob(id, args, signal), input: trialInput ?? '' })
+    })
+  }
+  const start = async (): Promise<void> => {
+    const work = purposes.get(purpose ?? '')
+    if (work === undefined) throw new AskeeError('job/no-invitation', '')
+    await withUpload(form, async (id, args, signal) => {
+      setStatus(`${text.preparing}${isPython ? ` ${text.python}` : ''}`)
+      await client().startJob(id, { ...work, args, f: form.f })
+      // A job that is refused can be corrected here. One that the user does not wait for continues.
+      while (!signal.aborted) {
+        const { state, campaigns, log } = await client().job(id)
+        if (campaigns.length > 0) break
+        if (state !== 'running') return setOutcome({ refusal: log })
+        await new Promise((resolve) => setTimeout(resolve, START_POLL_MS))
+      }
+      if (!signal.aborted) go('job', id)
+      else if (location.hash === '#new-job') await client().deleteJob(id)
+    })
+  }
+
+  return (
+    <>
+      <Headline say={text.say} because={text.because} />
+      <ul class="part rows job-form">
+        {(['program', 'inputs', 'shared'] as const).map((role) => (
+          <FileRow
+            key={role}
+            role={role}
+            selection={form[role]}
+            onChange={(files) => change({ [role]: files })}
+          />
+        ))}
+        <li>
+          <label class="name" for="arguments">
+            {text.args}
+          </label>
+          <span class="chosen">
+            <input
+              id="arguments"
+              type="text"
+              value={form.args}
+              spellcheck={false}
+              autocapitalize="off"
+              aria-describedby="arguments-hint"
+              onInput={(event) => change({ args: event.currentTarget.value })}
+            />
+            <span id="arguments-hint" class="quiet small">
+              {text.argsHint}
+            </span>
+          </span>
+        </li>
+        {purpose === undefined ? (
+          <li>
+            <span class="name">{text.purpose}</span>
+            <span class="chosen quiet">{text.noInvitation}</span>
+            <a href="#invite">{text.invite}</a>
+          </li>
+        ) : (
+          <ChoiceRow
+            id="purpose"
+            name={text.purpose}
+            value={purpose}
+            options={[...purposes.keys()].map((one) => [one, one])}
+            onChange={(next) => change({ purpose: next })}
+          />
+        )}
+        <ChoiceRow
+          id="agreement"
+          name={text.agreement}
+          value={form.f}
+          options={text.agreements.map((one, f) => [f, one])}
+          onChange={(f) => change({ f })}
+        />
+        {trialInput !== undefined && inputs.length > 1 && (
+          <ChoiceRow
+            id="trial-input"
+            name={text.trialInput}
+            value={trialInput}
+            options={inputs.map((one) => [one, one])}
+            onChange={(next) => change({ trialInput: next })}
+          />
+        )}
+      </ul>
+      <div class="acts">
+        <ActionButton class="button" actions={act} act={start}>
+          {text.start(Math.max(1, form.inputs.size))}
+        </ActionButton>
+        <ActionButton class="plain" actions={act} act={tryOne}>
+          {text.try}
+        </ActionButton>
+        {status !== '' && (
+          <button type="button" class="plain" onClick={() => cancel.current?.abort()}>
+            {text.cancel}
+          </button>
+        )}
+      </div>
+      <p class="quiet" role="status">
+        {status || text.visible}
+      </p>
+      <ErrorAlert error={act.error} />
+      {outcome !== undefined && <OutcomeSection outcome={outcome} />}
+    </>
+  )
+}
+
+/** The work that volunteers were invited to, by its label. */
+function purposesOf(
+  invitations: readonly OwnInvitationView[],
+): Map<string, Pick<JobSettings, 'purpose' | 'kind'>> {
+  return new Map(
+    invitations.flatMap(({ purpose, kinds }) =>
+      kinds.map((kind) => [`${words.quoted(purpose)} (${words.kinds[kind]})`, { purpose, kind }] as const),
+    ),
+  )
+}
+
+function ChoiceRow<T extends string | number>({
+  name,
+  ...choice
+}: Parameters<typeof Choice<T>>[0] & { name: string }): JSX.Element {
+  return (
+    <li class="pick">
+      <label class="name" for={choice.id}>
+        {name}
+      </label>
+      <Choice {...choice} />
+    </li>
+  )
+}
+
+function OutcomeSection({ outcome }: { outcome: Outcome }): JSX.Element {
+  const text = words.jobs
+  const section = useRef<HTMLDivElement>(null)
+  useEffect(() => section.current?.scrollIntoView({ block: 'nearest' }), [outcome])
+  return (
+    <div role="alert" ref={section}>
+      {'refusal' in outcome ? (
+        <Section title={text.notStarted}>
+          <Output title={text.log} text={outcome.refusal} />
+        </Section>
+      ) : (
+        <Section title={outcome.trial.succeeded ? text.worked : text.failed} note={outcome.input}>
+          {outcome.trial.output !== '' && <Output title={text.output} text={outcome.trial.output} />}
+          {outcome.trial.files.length > 0 && (
+            <Output title={text.created} text={outcome.trial.files.join('\n')} />
+          )}
+          <Output title={text.log} text={outcome.trial.log} />
+        </Section>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,24 @@
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { splitArguments } from '../src/job/arguments.ts'
+
+describe('splitArguments', () => {
+  it.each([
+    ['', []],
+    ['  -k 3\t{} ', ['-k', '3', '{}']],
+    [`--name="a b" '' 'say "x"' “c d”`, ['--name=a b', '', 'say "x"', 'c d']],
+    ['\\d+ $HOME *', ['\\d+', '$HOME', '*']],
+    ['"open', undefined],
+  ])('DSH-1 splits %j', (line, args) => {
+    expect(splitArguments(line)).toEqual(args)
+  })
+
+  it('DSH-1 returns any quoted words unchanged', () => {
+    const words = fc.array(fc.string().filter((word) => !word.includes("'")))
+    fc.assert(
+      fc.property(words, (args) => {
+        expect(splitArguments(args.map((word) => `'${word}'`).join(' '))).toEqual(args)
+      }),
+    )
+  })
+})

@@ -1,0 +1,30 @@
+import { mergeThroughput, type ThroughputView } from '@askee/client'
+import { describe, expect, it } from 'vitest'
+import { resultsOverTime, timeLeft, type Work } from '../src/campaign/work.ts'
+
+const MINUTE = 60_000
+
+/** A running campaign that was submitted at time 0, with a result at each of the times and ten open tasks. */
+function workOf(times: readonly number[]): Work {
+  const throughput = times.reduce<ThroughputView>(
+    (sum, at) => mergeThroughput([sum, { bucketMs: 1000, buckets: [[at, 1]] }]),
+    { bucketMs: 1000, buckets: [] },
+  )
+  const tasks = [...times.map(() => ({ state: 'accepted' })), ...Array(10).fill({ state: 'pending' })]
+  return { campaigns: [{ state: 'running', submitted: 0, throughput }], tasks } as unknown as Work
+}
+
+const everyMinute = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => (from + i) * MINUTE)
+
+describe('the progress of a campaign', () => {
+  it('DSH-1 keeps every result in about forty bars, however long the campaign runs', () => {
+    const { bucketMs, bars } = resultsOverTime(workOf(everyMinute(0, 3000)), 3000 * MINUTE)
+    expect(bucketMs).toBe(180 * MINUTE)
+    expect(bars.map(({ results }) => results)).toEqual([...Array(16).fill(180), 120])
+  })
+
+  it('DSH-1 estimates the time left from the recent pace, not from the wait for volunteers', () => {
+    expect(timeLeft(workOf(everyMinute(600, 1200)), 1200 * MINUTE)).toBe(10 * MINUTE)
+    expect(timeLeft(workOf([]), MINUTE)).toBeUndefined()
+  })
+})

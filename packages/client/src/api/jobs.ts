@@ -1,0 +1,132 @@
+import { purposeSchema, TASK_KINDS } from '@askee/consent/terms'
+import { z } from 'zod'
+import { get, post } from '../route.ts'
+
+const UPLOAD_PIECE_BYTES = 4 * 1024 * 1024
+
+/** `inputs`: one task for each file. `shared`: files that every task can read. */
+const role = z.enum(['program', 'inputs', 'shared'])
+export type JobFileRole = z.output<typeof role>
+
+/** A relative path with `/` separators. No name may start with a dot, so it cannot leave its folder. */
+const jobFilePath = z
+  .string()
+  .max(1024)
+  .refine(
+    (path) => path.split('/').every((name) => /^[^.\\\p{Cc}][^\\\p{Cc}]*$/u.test(name)),
+    'expected a relative path without hidden names, backslashes or control characters',
+  )
+
+/** The arguments of the program, with the placeholders of `askee run`. They are never options of that command. */
+const args = z
+  .array(
+    z
+      .string()
+      .max(4096)
+      .refine((word) => !word.includes('\0'), 'expected no NUL character'),
+  )
+  .max(256)
+
+export const jobSettingsSchema = z.strictObject({
+  args,
+  purpose: purposeSchema,
+  kind: z.enum(TASK_KINDS),
+  f: z.number().int().min(0).max(10),
+})
+export type JobSettings = z.output<typeof jobSettingsSchema>
+
+const jobSummarySchema = z.object({
+  id: z.string(),
+  created: z.number(),
+  /** `running` while `askee run` sends tasks and collects their results. */
+  state: z.enum(['draft', 'running', 'ended']),
+  /** The file name of the program, and the settings of the last start. Both are null in a draft. */
+  program: z.string().nullable(),
+  settings: jobSettingsSchema.nullable(),
+  /** The campaigns that it has sent, oldest first. */
+  campaigns: z.array(z.string()),
+  tasks: z.number().int(),
+  /** Tasks whose output is stored, and how many of those failed. */
+  collected: z.number().int(),
+  failed: z.number().int(),
+})
+export type JobSummaryView = z.output<typeof jobSummarySchema>
+
+const jobSchema = jobSummarySchema.extend({
+  /** The result name of each task by campaign and index. A task that was sent again is listed only in its last campaign. */
+  names: z.record(z.string(), z.record(z.string(), z.string())),
+  /** The last messages of `askee run`. */
+  log: z.string(),
+})
+export type JobView = z.output<typeof jobSchema>
+
+const trialSchema = z.object({
+  succeeded: z.boolean(),
+  /** The start of the standard output. */
+  output: z.string(),
+  /** The end of the error output, with the messages of `askee run`. */
+  log: z.string(),
+  /** The first files that the program created. */
+  files: z.array(z.string()),
+})
+export type TrialView = z.output<typeof trialSchema>
+
+/**
+ * Jobs: `askee run` on uploaded files, for clients such as the window that must not name paths of this machine.
+ * A job's files can change until it has sent a campaign.
+ */
+export const jobRoutes = {
+  createJob: post('/v1/jobs', {
+    summary: 'Creates an empty draft of a job',
+    response: z.object({ id: z.string() }),
+  }),
+  jobs: get('/v1/jobs', {
+    summary: 'Jobs that were started, newest first',
+    response: z.array(jobSummarySchema),
+  }),
+  job: get('/v1/jobs/:id', {
+    summary: 'One job with the names of its tasks',
+    response: jobSchema,
+  }),
+  /** @throws AskeeError `job/busy`, `job/sent`, `job/file` */
+  addJobFile: post('/v1/jobs/:id/files', {
+    summary: 'Adds a streamed file to a job',
+    query: z.strictObject({ role, path: jobFilePath }),
+    body: 'stream',
+    client: (send) => (id: string, role: JobFileRole, path: string, blob: Blob) => {
+      async function* pieces(): AsyncGenerator<Uint8Array> {
+        for (let at = 0; at < blob.size; at += UPLOAD_PIECE_BYTES)
+          yield new Uint8Array(await blob.slice(at, at + UPLOAD_PIECE_BYTES).arrayBuffer())
+      }
+      const body = { length: blob.size, pieces: pieces(), blob }
+      return send({ params: { id }, query: { role, path }, body })
+    },
+  }),
+  clearJobFiles: post('/v1/jobs/:id/clear', {
+    summary: "Removes a job's program, inputs or shared files",
+    body: z.strictObject({ role }),
+  }),
+  tryJob: post('/v1/jobs/:id/try', {
+    summary: "Runs a job's first input on this machine while the request lasts",
+    body: z.strictObject({ args }),
+    response: trialSchema,
+    client: (send) => (id: string, args: readonly string[], signal?: AbortSignal) =>
+      send({ params: { id }, body: { args: [...args] }, signal }),
+  }),
+  /** The job continues after a restart of the agent. */
+  startJob: post('/v1/jobs/:id/start', {
+    summary: 'Sends the tasks of a job that have no result, and collects the results',
+    body: jobSettingsSchema,
+  }),
+  stopJob: post('/v1/jobs/:id/stop', {
+    summary: 'Ends a job and its campaigns; collected results are kept',
+  }),
+  deleteJob: post('/v1/jobs/:id/delete', {
+    summary: 'Ends a job and deletes its files and results',
+  }),
+  jobResults: get('/v1/jobs/:id/results', {
+    summary: "A ZIP archive of a job's output folder",
+    response: 'bytes',
+    client: (send) => async (id: string) => (await send({ params: { id } })).parts(),
+  }),
+}

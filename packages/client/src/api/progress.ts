@@ -1,0 +1,71 @@
+import { z } from 'zod'
+import { get } from '../route.ts'
+
+/** In seconds. Each divides the next, so that narrow buckets add up to wider ones. */
+const BUCKET_WIDTHS = [1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400, 604_800]
+const MAX_BUCKETS = 40
+
+/** Results over time. Each bucket starts at a multiple of `bucketMs`; empty ones are omitted. */
+export const throughputSchema = z.object({
+  bucketMs: z.number(),
+  buckets: z.array(z.tuple([z.number(), z.number()])),
+})
+export type ThroughputView = z.output<typeof throughputSchema>
+
+/**
+ * Adds up series of results, in the narrowest buckets of which about forty cover them all.
+ * @param covering further times that the forty buckets must cover
+ */
+export function mergeThroughput(
+  series: readonly ThroughputView[],
+  covering: readonly number[] = [],
+): ThroughputView {
+  const all = series.flatMap(({ buckets }) => buckets)
+  const times = [...covering, ...all.map(([at]) => at)]
+  const span = Math.max(...times) - Math.min(...times)
+  const needed = Math.max(span / MAX_BUCKETS, ...series.map(({ bucketMs }) => bucketMs))
+  const bucketMs =
+    1000 * (BUCKET_WIDTHS.find((width) => 1000 * width >= needed) ?? Math.max(...BUCKET_WIDTHS))
+  const sums = new Map<number, number>()
+  for (const [at, results] of all) {
+    const start = at - (at % bucketMs)
+    sums.set(start, (sums.get(start) ?? 0) + results)
+  }
+  return { bucketMs, buckets: [...sums].sort(([a], [b]) => a - b) }
+}
+
+const campaignProgressSchema = z.object({
+  throughput: throughputSchema,
+  /** Accepted tasks whose program trapped or exited with an error. The first few of each cause have the end of their error output. */
+  errors: z.array(
+    z.object({ index: z.number().int(), exitCode: z.number().nullable(), stderr: z.string().optional() }),
+  ),
+  /** False if some outputs have not been read yet. The next request continues. */
+  isComplete: z.boolean(),
+})
+export type CampaignProgressView = z.output<typeof campaignProgressSchema>
+
+const runningProgressSchema = z.object({
+  lease: z.string(),
+  campaign: z.string(),
+  /** The task's CPU time on this machine, and its limit here. The limit is missing until the task has run for a second. */
+  cpuTimeMs: z.number(),
+  limitMs: z.number().optional(),
+  /** The task's work so far, as a multiple of the median of the campaign's finished tasks. Null without such tasks. */
+  estimate: z.number().nullable(),
+  /** The campaign's progress, as its requester reports it. Null if the requester is unreachable or too old. */
+  status: z.object({ tasks: z.number().int(), decided: z.number().int() }).nullable(),
+})
+export type RunningProgressView = z.output<typeof runningProgressSchema>
+
+/** How far campaigns and running tasks are. */
+export const progressRoutes = {
+  campaignProgress: get('/v1/campaigns/:id/progress', {
+    summary: "A campaign's results over time, and the error output of its failed tasks",
+    response: campaignProgressSchema,
+  }),
+  runningProgress: get('/v1/state/progress', {
+    summary: 'How far the tasks that run on this machine and their campaigns are',
+    response: z.array(runningProgressSchema),
+  }),
+}

@@ -1,0 +1,64 @@
+import { decode, encode, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
+import type { RunningProgress } from '../api.ts'
+import { type CampaignStatus, campaignStatusSchema } from '../protocol/campaign-status.ts'
+import type { Feature } from '../protocol/features.ts'
+import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import type { ConsentBandwidth } from './consent-bandwidth.ts'
+import type { LeaseDataStore } from './lease-data-store.ts'
+import type { WorkerLease } from './state.ts'
+
+/** Approximate size of a question and its response. */
+const MESSAGE_BYTES = 256
+const TIMEOUT: Milliseconds = 3000
+
+export interface RunningProgressComponents {
+  readonly mesh: Mesh
+  readonly bandwidth: ConsentBandwidth
+  readonly leaseData: LeaseDataStore
+  /** Whether the requester advertised the feature. */
+  readonly supports: (requester: NodeId, feature: Feature) => boolean
+}
+
+/** Estimates how far the running tasks are. It asks each campaign's requester once. Never rejects. */
+export async function runningProgress(
+  components: RunningProgressComponents,
+  leases: readonly WorkerLease[],
+): Promise<RunningProgress[]> {
+  const running = leases.filter(({ stage }) => stage === 'running' || stage === 'fetching')
+  const byCampaign = [...Map.groupBy(running, ({ campaign }) => campaign).values()].map(async (own) => {
+    const status = await askStatus(components, own[0] as WorkerLease)
+    return own.map(({ id, campaign }): RunningProgress => {
+      const { fuel = 0n, cpuTime = 0, limit } = components.leaseData.get(id)?.position ?? {}
+      // A module without checkpoints reports no fuel while it runs.
+      const isKnown = status !== null && status.medianFuel > 0 && fuel > 0n
+      return {
+        lease: id,
+        campaign,
+        cpuTimeMs: cpuTime,
+        limitMs: limit,
+        estimate: isKnown ? Number(fuel) / status.medianFuel : null,
+        status: status && { tasks: status.tasks, decided: status.decided },
+      }
+    })
+  })
+  return (await Promise.all(byCampaign)).flat()
+}
+
+async function askStatus(
+  { mesh, bandwidth, supports }: RunningProgressComponents,
+  { requester, campaign, consent }: WorkerLease,
+): Promise<CampaignStatus | null> {
+  if (!supports(requester, 'campaign-status')) return null
+  const { maxResponseBytes } = PROTOCOL_LIMITS.campaignStatus
+  try {
+    await bandwidth.take(consent, MESSAGE_BYTES, 'message', { within: TIMEOUT })
+    const answer = await mesh.request(requester, PROTOCOLS.campaignStatus, encode({ v: 1, campaign }), {
+      timeout: TIMEOUT,
+      maxResponseBytes,
+    })
+    return decode(answer, campaignStatusSchema, maxResponseBytes)
+  } catch {
+    // The task runs on without its requester, and its CPU time is still shown.
+    return null
+  }
+}
