@@ -40,7 +40,8 @@ async function draftOf(inputs: Readonly<Record<string, string>>): Promise<string
   const { id } = await client.createJob()
   await client.addJobFile(id, 'program', 'prefix.wasm', new Blob([readFileSync(modules.path('prefix'))]))
   await client.addJobFile(id, 'shared', 'head.txt', new Blob(['> ']))
-  for (const [path, text] of Object.entries(inputs)) await client.addJobFile(id, 'inputs', path, new Blob([text]))
+  for (const [path, text] of Object.entries(inputs))
+    await client.addJobFile(id, 'inputs', path, new Blob([text]))
   return id
 }
 
@@ -51,7 +52,11 @@ describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin
     requester = await hostRequester()
     browser = await openChromium()
     const invitation = { purpose: PURPOSE, name: 'Reef Atlas', kinds: [SETTINGS.kind] }
-    const page = await windowOf(volunteer, browser, `join/${(await requester.client.createInvitation(invitation)).link}`)
+    const page = await windowOf(
+      volunteer,
+      browser,
+      `join/${(await requester.client.createInvitation(invitation)).link}`,
+    )
     await page.click('button:text-is("Agree")')
     await page.waitForSelector('h1:has-text("waits for work")')
     await leaveWindows(browser)
@@ -82,7 +87,9 @@ describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin
     await page.selectOption('#trial-input', { label: 'reefs/north.txt' })
     await page.click('button:text-is("Try on this computer")')
     await page.waitForSelector('.output')
-    expect(await page.textContent('[role=alert]')).toMatch(/^It works on this computer\..*Survey 7: 12 corals/)
+    expect(await page.textContent('[role=alert]')).toMatch(
+      /^It works on this computer\..*Survey 7: 12 corals/,
+    )
     expect(await requester.client.campaigns()).toEqual([])
     expect(await hindrances(page)).toEqual([])
     await picture(page, 'new-job')
@@ -90,19 +97,33 @@ describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin
     await page.click('button:text-is("Start 4 tasks")')
     await page.waitForSelector('button:text-is("Delete the job")')
     expect(await page.textContent('.say')).toBe('“prefix.wasm” is 100 % done. 1 task failed.')
-    expect(await page.textContent('.failures')).toMatch(/exit code 3.*torn\.txt.*<b>photograph<\/b> cannot be read/)
-    expect(await page.locator('.task-list .number').allTextContents()).toEqual(['Confirmed', 'Confirmed', 'Confirmed', 'Failed'])
+    expect(await page.textContent('.failures')).toMatch(
+      /exit code 3.*torn\.txt.*<b>photograph<\/b> cannot be read/,
+    )
+    expect(await page.locator('.task-list .number').allTextContents()).toEqual([
+      'Confirmed',
+      'Confirmed',
+      'Confirmed',
+      'Failed',
+    ])
     const bars = await page.locator('.bars .unseen').allTextContents()
     expect(bars.reduce((sum, text) => sum + Number(text.split(': ')[1]), 0)).toBe(4)
     expect(await hindrances(page)).toEqual([])
     await picture(page, 'job')
 
-    const [download] = await Promise.all([page.waitForEvent('download'), page.click('button:text-is("Save 3 results")')])
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.click('button:text-is("Save 3 results")'),
+    ])
     expect(download.suggestedFilename()).toBe('prefix-results.zip')
     const dir = join(mesh.directory, 'saved')
     await extract(await download.path(), { dir })
     const saved = readdirSync(dir, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
-    expect(Object.fromEntries(saved.map(({ parentPath, name }) => [name, readFileSync(join(parentPath, name), 'utf8')]))).toEqual({
+    expect(
+      Object.fromEntries(
+        saved.map(({ parentPath, name }) => [name, readFileSync(join(parentPath, name), 'utf8')]),
+      ),
+    ).toEqual({
       'north.txt.out': 'Survey 7: 12 corals\n',
       'empty.txt.out': 'Survey 7: ',
       'süd 2.txt.out': 'Survey 7: 7 corals\n',
@@ -118,6 +139,11 @@ describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin
     await requester.client.startJob(id, { ...SETTINGS, args: [...SETTINGS.args] })
     await expect.poll(async () => (await requester.client.job(id)).campaigns).toHaveLength(1)
     await requester.stop()
+    // The state that Ctrl-C leaves, which ends the job's command before the agent.
+    const file = join(mesh.directory, 'requester', 'jobs', id, 'job.json')
+    const stored = JSON.parse(readFileSync(file, 'utf8'))
+    expect(stored.state).toBe('running')
+    writeFileSync(file, JSON.stringify({ ...stored, state: 'ended' }))
     requester = await hostRequester()
     const page = await windowOf(requester, browser, `job/${id}`)
     await page.waitForSelector('.volunteers li:has-text("By their owners")')
@@ -158,7 +184,9 @@ describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin
     const id = await draftOf({ 'a.txt': 'one' })
     const outside = write('private.txt', 'private')
     for (const path of ['../x', 'a/../../x', outside, 'a\\..\\x', 'a//b', '.askee-run.jsonl', ''])
-      await expect(client.addJobFile(id, 'inputs', path, new Blob(['x']))).rejects.toMatchObject({ code: 'codec/schema' })
+      await expect(client.addJobFile(id, 'inputs', path, new Blob(['x']))).rejects.toMatchObject({
+        code: 'codec/schema',
+      })
     await expect(client.jobResults('../keys')).rejects.toMatchObject({ code: 'job/unknown' })
     const trial = await client.tryJob(id, [outside, '--files', outside])
     expect(trial).toMatchObject({ succeeded: false, output: '' })

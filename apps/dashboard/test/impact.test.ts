@@ -7,7 +7,15 @@ const used = (campaign: string, date: number) => ({ act: 'used', at: day(date), 
 describe('campaignsByDay', () => {
   it('DSH-1 counts a campaign once, on the day of its first task', () => {
     const granted = { act: 'granted', at: day(9), content: {} }
-    const entries = [used('old', 1), granted, used('a', 9), used('a', 9), used('old', 10), used('a', 11), used('b', 11)]
+    const entries = [
+      used('old', 1),
+      granted,
+      used('a', 9),
+      used('a', 9),
+      used('old', 10),
+      used('a', 11),
+      used('b', 11),
+    ]
     expect(campaignsByDay(entries, day(11), 3).map(({ campaigns }) => campaigns)).toEqual([1, 0, 1])
   })
 })

@@ -14,7 +14,8 @@ function workOf(times: readonly number[]): Work {
   return { campaigns: [{ state: 'running', submitted: 0, throughput }], tasks } as unknown as Work
 }
 
-const everyMinute = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => (from + i) * MINUTE)
+const everyMinute = (from: number, to: number): number[] =>
+  Array.from({ length: to - from }, (_, i) => (from + i) * MINUTE)
 
 describe('the progress of a campaign', () => {
   it('DSH-1 keeps every result in about forty bars, however long the campaign runs', () => {

@@ -65,7 +65,9 @@ function RunningTask(props: {
           </span>
         )}
       </span>
-      {estimate !== null && estimate <= 1 && <progress max={100} value={percent} aria-label={text.taskProgress} />}
+      {estimate !== null && estimate <= 1 && (
+        <progress max={100} value={percent} aria-label={text.taskProgress} />
+      )}
       <span class="number quiet">
         {estimate === null ? text.noEstimate : estimate > 1 ? text.longer : text.estimate(percent)}
       </span>

@@ -53,11 +53,12 @@ export function NowScreen(): JSX.Element {
           <Command>askee recovery status</Command>
         </div>
       )}
-      {status.value?.peers.length === 0 && status.value.firstPeers?.some((peer) => peer.state === 'failed') && (
-        <p class="error" role="status">
-          {words.now.unreachable} <a href="#network">{words.nav.network}</a>.
-        </p>
-      )}
+      {status.value?.peers.length === 0 &&
+        status.value.firstPeers?.some((peer) => peer.state === 'failed') && (
+          <p class="error" role="status">
+            {words.now.unreachable} <a href="#network">{words.nav.network}</a>.
+          </p>
+        )}
       <StateActions state={state.value} actions={act} then={then} />
       <ErrorAlert error={act.error} />
       <NewVersion />

@@ -11,7 +11,7 @@ import {
   type TrialView,
 } from '@askee/client'
 import type { Requester } from '@askee/compute'
-import { AskeeError, errorText, type Logger, utf8 } from '@askee/core'
+import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
 import { type RunOutcome, type RunRequest, runCommand } from './command.ts'
@@ -63,7 +63,11 @@ export class Job {
   static load(components: JobComponents, path: string): Job {
     const stored = storedSchema.parse(JSON.parse(readFileSync(join(path, JOB_FILE), 'utf8')))
     const job = new Job(components, path, stored)
-    if (stored.state === 'running' && stored.settings !== null) job.#collect(stored.settings)
+    // Ctrl-C and a shutdown signal the command too, so a job may have ended just before the agent.
+    if (stored.settings !== null && (stored.state === 'running' || job.#runningCampaigns().length > 0)) {
+      job.#save({ state: 'running', log: '' })
+      job.#collect(stored.settings)
+    }
     return job
   }
 
@@ -122,11 +126,15 @@ export class Job {
     await rm(this.folder.path, { recursive: true, force: true })
   }
 
-  async #cancelCampaigns(): Promise<void> {
-    const { requester } = this.#components
+  #runningCampaigns(): CampaignId[] {
     const { campaigns } = this.#record.summary()
-    for (const { id, state } of requester.list())
-      if (state === 'running' && campaigns.includes(id)) await requester.cancel(id, 'ended in the window')
+    const all = this.#components.requester.list()
+    return all.filter(({ id, state }) => state === 'running' && campaigns.includes(id)).map(({ id }) => id)
+  }
+
+  async #cancelCampaigns(): Promise<void> {
+    for (const id of this.#runningCampaigns())
+      await this.#components.requester.cancel(id, 'ended in the window')
   }
 
   #collect({ args, purpose, kind, f }: JobSettings): void {

@@ -45,6 +45,9 @@ export const trust: typeof english = {
     accepted: 'Sie sagten, dass er es selbst ist. Er bekommt wieder Arbeit.',
     pardoned: 'Wer ihm widersprochen hatte, lieferte selbst falsche Ergebnisse. Er bekommt wieder Arbeit.',
   } as Record<string, string>,
-  against: (others: number) => others === 0 ? 'Ihr Computer hat die Aufgabe nachgerechnet und ein anderes Ergebnis erhalten.' : `${several(others, 'anderer hatte', 'andere hatten')} ein anderes Ergebnis.`,
+  against: (others: number) =>
+    others === 0
+      ? 'Ihr Computer hat die Aufgabe nachgerechnet und ein anderes Ergebnis erhalten.'
+      : `${several(others, 'anderer hatte', 'andere hatten')} ein anderes Ergebnis.`,
   input: (index: number, purpose: string) => `Eingabe ${count(index)} von ${purpose}.`,
 }

@@ -43,6 +43,9 @@ export const trust = {
     accepted: 'You confirmed its identity. It gets work again.',
     pardoned: 'The computer that contradicted this one gave wrong results. This one gets work again.',
   } as Record<string, string>,
-  against: (others: number) => others === 0 ? 'Your computer ran the task and got another result.' : `${several(others, 'other', 'others')} agreed on another result.`,
+  against: (others: number) =>
+    others === 0
+      ? 'Your computer ran the task and got another result.'
+      : `${several(others, 'other', 'others')} agreed on another result.`,
   input: (index: number, purpose: string) => `Input ${count(index)} of ${purpose}.`,
 }
