@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { confidenceOf } from '../src/coordinator/confidence.ts'
-import { CoordinatorDriver, outputOf } from './support/coordinator-driver.ts'
+import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
 import { answer, campaign, play, RIGHT, referee, revealAll, TASK_TIME } from './support/refereed.ts'
 
 function accused({ state }: CoordinatorDriver): string {
@@ -37,6 +37,8 @@ describe('a disagreement', () => {
       driver,
       leases.filter(({ node }) => node !== 'c'),
     )
+    // The referee has already seen how long a task takes.
+    driver.state.referee.cpuTime = TASK_TIME
     driver.sweep(4 * TASK_TIME)
     revealAll(driver)
     expect(driver.task().outcome).toMatchObject({ vote: { output: outputOf('wrong') } })
@@ -47,6 +49,25 @@ describe('a disagreement', () => {
     referee(driver)
     expect(driver.task()).toMatchObject({ outcome: { vote: RIGHT }, isCorrected: true })
     expect(accused(driver)).toBe('AB')
+  })
+
+  it('CMP-12 is not avoided by answering before the honest replica of the only task', () => {
+    const driver = campaign('ABc')
+    answer(
+      driver,
+      driver.assign().filter(({ node }) => node !== 'c'),
+    )
+    driver.sweep(4 * TASK_TIME)
+    revealAll(driver)
+    referee(driver)
+    expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
+  })
+
+  it('CMP-12 is settled although an audit has used the whole budget of a small campaign', () => {
+    const driver = campaign('Abc', { count: 10 })
+    Object.assign(driver.state.referee, { computed: 1, audits: 1, cpuTime: 60_000 })
+    play(driver, undefined, 60_000)
+    expect([wrongResults(driver), accused(driver)]).toEqual([0, 'A'])
   })
 
   it('CMP-12 is given to the referee again after a restart', () => {
@@ -114,6 +135,22 @@ describe('colluders', () => {
     expect(driver.assign().map(({ task }) => task)).toContain(0)
   })
 
+  it('CMP-5 need an auditor if one of them was away and saw who replaced it', () => {
+    const driver = campaign('ABcd', { audited: true, count: 16 })
+    const [first] = driver.assign() as [Lease]
+    driver.feed({ type: 'lost', losses: [{ ...first, reason: 'frozen' }] })
+    answer(
+      driver,
+      [...driver.state.leases.values()]
+        .filter(({ task }) => task > 0)
+        .map(({ id, node, task }) => ({ lease: id, node, task })),
+      () => 'right',
+    )
+    const replacement = driver.assign().filter(({ task }) => task === 0)
+    answer(driver, [first, ...replacement], () => 'wrong')
+    expect(driver.task()).toMatchObject({ replicas: 2, outcome: null, needsAuditor: true })
+  })
+
   /** A and B have had their lies accepted, and A is now caught in another task. */
   function exposed(): CoordinatorDriver {
     const driver = campaign('AB', { audited: true, count: 3 }, 1 / 6)
@@ -158,5 +195,19 @@ describe('an audited campaign among honest nodes', () => {
     expect(replicas + refereed).toBeLessThanOrEqual(440)
     expect(refereed).toBeLessThanOrEqual(12)
     expect(wrongAtMost).toBeLessThan(200 - refereed)
+  })
+})
+
+describe('an audit', () => {
+  it('CMP-5 does not wait for a volunteer that another campaign has excluded', () => {
+    const driver = campaign('abc', { audited: true, count: 100 })
+    driver.feed({ type: 'assign', entropy: 'first', stopped: new Set(['c' as NodeId]) })
+    answer(
+      driver,
+      [...driver.state.leases.values()].map(({ id, node, task }) => ({ lease: id, node, task })),
+    )
+    play(driver)
+    expect(driver.state.referee.volunteerAudits).toBeGreaterThan(0)
+    expect(driver.state.credit).not.toHaveProperty('c')
   })
 })

@@ -15,7 +15,7 @@ import {
   unreplicatedToAccept,
   unreplicatedWork,
 } from './provisional.ts'
-import { doubtNode, reviewResults } from './review.ts'
+import { markStopped, reviewResults } from './review.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 import { missingReplicas } from './votes.ts'
@@ -56,7 +56,7 @@ export function assign(ctx: Context, event: Assign): void {
   if (state.phase !== 'running') return
   if (state.config.referee !== undefined) {
     // Another campaign may have caught a node that also worked for this one.
-    for (const node of event.stopped ?? []) doubtNode(ctx, node)
+    for (const node of event.stopped ?? []) markStopped(ctx, node)
     for (const index of reviewResults(ctx, MAX_WAITING_TASKS - state.retry.length)) evaluateTask(ctx, index)
   }
   const trusted = trustedNodes(state, event)
@@ -355,6 +355,8 @@ function lease(ctx: Context, pool: Pool, index: number, task: TaskRecord, node: 
   ctx.state.leases.set(record.id, record)
   task.leases.push(record.id)
   task.replicas++
+  if (config.referee !== undefined && task.agreedCheckpoint !== undefined && !record.isAuditor)
+    task.resumers = [...new Set([...(task.resumers ?? []), node.id])]
   task.stuckSince = null
   node.inFlight++
   // Rotates the pool, so that a sample of a large pool is a fresh one for each task.

@@ -17,7 +17,7 @@ const MAX_UNCONFIRMED = 1
 
 /**
  * Draws a node to check the answers to a task. Speed and routing scores play no part, because inventing an answer is the fastest
- * way to get one. Cleared nodes come first, then nodes of other owners that the requester has known for some time.
+ * way to get one. Nodes of other owners that the requester has known for some time come first.
  */
 export function drawAuditor(
   { state, now }: Context,
@@ -39,7 +39,7 @@ export function drawAuditor(
     if (node.inFlight >= Math.min(node.queue, node.window + AUDITOR_OVERLOAD)) continue
     if (!isEngineAllowed(node, barred) || !canTakeTaskNow(state, task, node.id, now)) continue
     const isSuspect = node.isDoubted || owners.has(node.operator)
-    const rank = isSuspect ? 3 : node.isCleared ? 0 : pool.isUnknown(node) ? 2 : 1
+    const rank = isSuspect ? 2 : pool.isUnknown(node) ? 1 : 0
     if (rank < lowest) [best, lowest] = [[], rank]
     if (rank === lowest) best.push(node)
   }
@@ -53,7 +53,9 @@ export function drawAuditor(
 export function isHeldBack({ config }: CoordinatorState, available: readonly NodeRecord[]): boolean {
   const replicas = plannedReplicas(config)
   if (config.referee === undefined || replicas < 2 || available.length <= replicas) return false
-  return config.count >= MIN_TASKS_PER_SLOT * available.reduce((sum, { slots }) => sum + slots, 0)
+  // The lower quartile, because nodes report their slots themselves.
+  const slots = Uint8Array.from(available, (node) => node.slots).sort()[available.length >> 2] ?? 1
+  return config.count >= MIN_TASKS_PER_SLOT * available.length * slots
 }
 
 /** The newcomers that must wait until others have confirmed their answers, however fast they are. */

@@ -1,19 +1,19 @@
 import { hash } from 'node:crypto'
 import type { Milliseconds } from '@askee/core'
 import type { Context } from './context.ts'
-import { plannedReplicas, refereeBudget, startReferee } from './referee.ts'
+import { AUDIT_PART, canAffordAudit, plannedReplicas, refereeBudget, startReferee } from './referee.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord, Witness } from './state.ts'
+import { leasesByStage } from './votes.ts'
 
 /** The share of results that a further volunteer computes in an `audited` campaign, and the most that chance may make of it. */
 const VOLUNTEER_RATE = 0.05
 const MAX_VOLUNTEER_RATE = 0.1
 /** The share in any campaign, once several nodes have lied together. */
 const CONSPIRACY_RATE = 0.2
-/** Audits use a third of the referee's budget on average and half at most. The rest is reserved for disputes. */
-const AUDIT_PART = 1 / 3
-const MAX_AUDIT_PART = 1 / 2
 /** A task that was answered within this time is either short or was not computed. */
 const QUICK_ANSWER: Milliseconds = 3000
+/** The same if another replica is still running, although it has had several times as long. */
+const EARLY_ANSWER: Milliseconds = 600_000
 
 /** The longest time that any of these leases took to commit. */
 export function slowestTurnaround(leases: readonly LeaseRecord[]): Milliseconds {
@@ -24,8 +24,14 @@ export function slowestTurnaround(leases: readonly LeaseRecord[]): Milliseconds 
  * Whether these answers came quickly, while the referee has not yet seen how long a task takes. It then computes one before any
  * is accepted: either that is cheap, or the answers were invented.
  */
-export function isUncalibrated(state: CoordinatorState, votes: readonly LeaseRecord[]): boolean {
-  return state.referee.cpuTime === 0 && refereeBudget(state) > 0 && slowestTurnaround(votes) < QUICK_ANSWER
+export function isUncalibrated(
+  state: CoordinatorState,
+  task: TaskRecord,
+  votes: readonly LeaseRecord[],
+): boolean {
+  if (state.referee.cpuTime > 0 || refereeBudget(state) === 0) return false
+  const hasStraggler = !state.config.audited && leasesByStage(state, task).live.length > 0
+  return slowestTurnaround(votes) < (hasStraggler ? EARLY_ANSWER : QUICK_ANSWER)
 }
 
 /**
@@ -46,11 +52,12 @@ export function drawAudit(
   const digest = hash('sha256', `${secret}/audit/${commitments.join()}`, 'buffer')
   const [forReferee = 1, forVolunteer = 1] = [0, 4].map((at) => digest.readUInt32LE(at) / 2 ** 32)
   const isIdle = referee.running === undefined
-  const isAffordable = referee.computed + 1 <= MAX_AUDIT_PART * refereeBudget(state)
-  const isDrawn = isAffordable && forReferee < AUDIT_PART * share * Math.max(2, plannedReplicas(config))
+  const isDrawn =
+    canAffordAudit(state) && forReferee < AUDIT_PART * share * Math.max(2, plannedReplicas(config))
   ctx.changes.add(`task/${index}`)
-  if (isIdle && (isDrawn || isUncalibrated(state, votes))) {
+  if (isIdle && (isDrawn || isUncalibrated(state, task, votes))) {
     task.audit = 'referee'
+    referee.audits = (referee.audits ?? 0) + 1
     startReferee(ctx, { task: index })
   } else if (forVolunteer < volunteerRate(state)) {
     task.audit = 'volunteer'
@@ -67,18 +74,19 @@ function volunteerRate({ config, referee }: CoordinatorState): number {
 }
 
 /**
- * Whether a result must be computed again because its witnesses are in doubt: one of them lied elsewhere or was outvoted, or
- * a conspiracy has been proven. A cleared node or an auditor among the witnesses removes the doubt.
+ * Whether a result must be computed again. That is so if one of its witnesses is a proven liar. Lesser doubts, such as a
+ * conspiracy among other nodes, are removed by a witness that is an auditor or has been cleared.
  */
 export function needsConfirmation(
-  { nodes, referee }: CoordinatorState,
+  { nodes, referee, accusations, config }: CoordinatorState,
   witnesses: readonly Witness[],
 ): boolean {
-  const isCredible = ({ node }: Witness): boolean => !nodes[node]?.accused && !nodes[node]?.isDoubted
-  const credible = witnesses.filter(isCredible)
-  // A node that resumed from a checkpoint vouches only for the part after it.
-  if (credible.some(({ node, isResumed }) => nodes[node]?.isCleared && !isResumed)) return false
   if (witnesses.some(({ node }) => nodes[node]?.accused)) return true
-  if (credible.some(({ isAuditor }) => isAuditor)) return false
+  // A node that resumed from a checkpoint vouches only for the part after it, and f+1 liars can forge a checkpoint.
+  const mayBeForged = referee.hasConspiracy || accusations.length > config.f
+  const credible = witnesses.filter(
+    ({ node, isResumed }) => !nodes[node]?.isDoubted && !(isResumed && mayBeForged),
+  )
+  if (credible.some(({ node, isAuditor }) => isAuditor || nodes[node]?.isCleared)) return false
   return referee.hasConspiracy === true || credible.length < witnesses.length
 }

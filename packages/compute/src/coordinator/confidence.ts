@@ -1,3 +1,4 @@
+import { SPOT_CHECK_ONE_IN } from './provisional.ts'
 import { refereeBudget } from './referee.ts'
 import type { CoordinatorState } from './state.ts'
 
@@ -32,7 +33,15 @@ const HONEST_SHARE = 0.5
  */
 export function confidenceOf(state: CoordinatorState): Confidence | undefined {
   if (state.config.referee === undefined) return undefined
-  const count = { results: 0, verified: 0, contested: 0, byReferee: 0, byVolunteer: 0, recomputed: 0 }
+  const count = {
+    results: 0,
+    verified: 0,
+    contested: 0,
+    byReferee: 0,
+    byVolunteer: 0,
+    spotChecked: 0,
+    recomputed: 0,
+  }
   const corrected: number[] = []
   for (const [index, task] of state.tasks.entries()) {
     const { outcome, reference, witnesses } = task
@@ -43,21 +52,24 @@ export function confidenceOf(state: CoordinatorState): Confidence | undefined {
     if (reference !== undefined) count.verified++
     if (outcome.contested) count.contested++
     if (task.audit === 'referee' && reference !== undefined) count.byReferee++
-    else if (task.isSpotChecked || (task.audit === 'volunteer' && isRepeated)) count.byVolunteer++
+    else if (task.audit === 'volunteer' && isRepeated) count.byVolunteer++
+    else if (task.isSpotChecked) count.spotChecked++
     if (task.isRecomputed && isRepeated) count.recomputed++
   }
-  const { results, verified, contested, byReferee, byVolunteer, recomputed } = count
+  const { results, verified, contested, byReferee, byVolunteer, spotChecked, recomputed } = count
+  // A liar can avoid all spot checks but those at the lowest rate.
+  const unforeseen = byVolunteer + Math.min(spotChecked, results / SPOT_CHECK_ONE_IN)
   // The referee's first audit may not have been drawn at random.
-  const exposure = (Math.max(0, byReferee - 1) + HONEST_SHARE * byVolunteer) / Math.max(1, results)
+  const exposure = (Math.max(0, byReferee - 1) + HONEST_SHARE * unforeseen) / Math.max(1, results)
   const escaping = exposure === 0 ? results : Math.floor(Math.log(ALPHA) / Math.log1p(-exposure))
   return {
     results,
-    audited: byReferee + byVolunteer,
+    audited: byReferee + byVolunteer + spotChecked,
     lies: state.accusations.length,
     recomputed,
     corrected,
     wrongAtMost: Math.min(results - verified, escaping + contested),
-    refereed: state.referee.computed,
+    refereed: state.referee.computed + (state.referee.failures ?? 0),
     refereeBudget: refereeBudget(state),
   }
 }

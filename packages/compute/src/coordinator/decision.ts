@@ -22,7 +22,14 @@ import { plannedReplicas } from './referee.ts'
 import { nextRefereedStep } from './refereed-decision.ts'
 import { isLate, maxReplicas, recordTurnaround, replicasForQuorum, wantReplicas } from './replicas.ts'
 import { considerReveal, requestReveal } from './reveals.ts'
-import { doubtNode, recordCorrection, recordLie, recordWitness, reopenTask } from './review.ts'
+import {
+  doubtNode,
+  recordConspiracy,
+  recordCorrection,
+  recordLie,
+  recordWitness,
+  reopenTask,
+} from './review.ts'
 import type { LeaseRecord, TaskOutcome, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 import { groupVotes, type LeasesByStage, leasesByStage, voteKey } from './votes.ts'
@@ -220,9 +227,10 @@ function creditAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong:
  * not even that if the node resumed from a checkpoint that others may have forged.
  */
 function rejectAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, against: readonly Digest[]): void {
-  const isMisled = task.checkpoint !== undefined || (task.agreedCheckpoint !== undefined && lease.isResumed)
+  const isMisled = task.checkpoint !== undefined || lease.isResumed
   if (ctx.state.config.referee !== undefined && (task.reference === undefined || isMisled)) {
     doubtNode(ctx, lease.node)
+    if (task.reference !== undefined) recordConspiracy(ctx)
     settleLease(ctx, lease, 'cancelled')
     return
   }

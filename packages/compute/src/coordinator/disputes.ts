@@ -10,6 +10,8 @@ function disputantsOf(
   groups: readonly (readonly LeaseRecord[])[],
 ): readonly [LeaseRecord, LeaseRecord] | undefined {
   if (config.disputes === undefined || task.dispute !== undefined) return undefined
+  // A node that resumed from one other node's checkpoint may have signed a result that its own trace refutes.
+  if (task.checkpoint !== undefined) return undefined
   const [one, other] = groups.flatMap((group) => {
     const able = group.find(({ node, isSettled, isResumed }) => {
       const { present, features } = nodes[node] ?? {}

@@ -158,7 +158,8 @@ function revealed(ctx: Context, event: CoordinatorEvent & { type: 'revealed' }):
     } else {
       lease.stage = 'revealed'
       lease.vote = reveal.vote
-      if (reveal.isResumed) lease.isResumed = true
+      if (reveal.isResumed && ctx.state.tasks[lease.task]?.resumers?.includes(lease.node))
+        lease.isResumed = true
       requestCheck(ctx, lease)
     }
   }

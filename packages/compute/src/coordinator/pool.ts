@@ -74,6 +74,7 @@ export function isEligible(state: CoordinatorState, node: NodeRecord, now: Times
   return (
     node.present &&
     !node.accused &&
+    !node.isStopped &&
     node.reputation >= state.config.minReputation &&
     node.consentExpires > now + (base === undefined ? wallTime : Math.min(wallTime, MIN_CONSENT_LEFT)) &&
     now < (baseTermsFor(state, node.id)?.deadline ?? Number.POSITIVE_INFINITY)

@@ -7,7 +7,7 @@ import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultOrder, Tas
  * One in this many results of a trusted node is spot-checked. A node that cheats occasionally gets fewer wrong results
  * than this accepted, on average, before it is caught.
  */
-const SPOT_CHECK_ONE_IN = 32
+export const SPOT_CHECK_ONE_IN = 32
 
 /**
  * At least one of this many consecutive results of a node is spot-checked, so a run of wrong results of this length is

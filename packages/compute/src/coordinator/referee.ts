@@ -23,6 +23,26 @@ export function refereeBudget({ config, referee }: CoordinatorState): number {
   return Math.max(1, Math.floor(share * Math.max(config.count * plannedReplicas(config), referee.answers)))
 }
 
+/** The part of the budget that is reserved for audits, and the most that they may take. Disputes have the rest. */
+export const AUDIT_PART = 1 / 3
+const MAX_AUDIT_PART = 1 / 2
+
+/** Whether the referee can afford another audit. Disputes cannot use up the reserved part, so liars cannot end the audits. */
+export function canAffordAudit(state: CoordinatorState): boolean {
+  const { computed, audits = 0, failures = 0 } = state.referee
+  const budget = refereeBudget(state)
+  const part = computed + failures < budget ? MAX_AUDIT_PART : AUDIT_PART
+  return audits + 1 <= part * budget
+}
+
+/** Whether the referee can afford another dispute. It always can for f+1 of them, each of which removes a liar. */
+function canAffordDispute(state: CoordinatorState): boolean {
+  const { computed, audits = 0, failures = 0, shortRuns = 0 } = state.referee
+  const budget = refereeBudget(state)
+  const allowed = budget - Math.max(audits, Math.floor(AUDIT_PART * budget))
+  return budget > 0 && computed + failures - audits - shortRuns < Math.max(state.config.f + 1, allowed)
+}
+
 /** A run within the minimum allowance, or undefined if that is used up. */
 export function shortRun(state: CoordinatorState, task: number): RefereeRun | undefined {
   const timeLimit = Math.ceil(MIN_ALLOWANCE - state.referee.cpuTime)
@@ -32,7 +52,7 @@ export function shortRun(state: CoordinatorState, task: number): RefereeRun | un
 /** The run with which the referee can settle a dispute, or undefined if it cannot afford one or has failed at the task. */
 export function disputeRun(state: CoordinatorState, index: number, task: TaskRecord): RefereeRun | undefined {
   if (task.hasRefereeFailed) return undefined
-  return state.referee.computed < refereeBudget(state) ? { task: index } : shortRun(state, index)
+  return canAffordDispute(state) ? { task: index } : shortRun(state, index)
 }
 
 /** Starts a run unless the referee is busy. */
@@ -62,12 +82,16 @@ export function recordRefereeRun(
   if (reference !== null) {
     task.reference = reference
     referee.computed++
+    if (running.timeLimit !== undefined) referee.shortRuns = (referee.shortRuns ?? 0) + 1
     state.slowestRight = Math.max(state.slowestRight ?? 0, cpuTime)
     referee.cpuTime += Math.max(MIN_CHARGE, cpuTime)
     return true
   }
   referee.cpuTime += running.timeLimit ?? Math.max(MIN_CHARGE, cpuTime)
-  if (running.timeLimit === undefined) task.hasRefereeFailed = true
+  if (running.timeLimit === undefined) {
+    task.hasRefereeFailed = true
+    referee.failures = (referee.failures ?? 0) + 1
+  }
   // A volunteer takes over an audit.
   task.needsAuditor = true
   if (task.audit === 'referee') task.audit = 'volunteer'

@@ -3,6 +3,7 @@ import { drawAudit, isUncalibrated, needsConfirmation, slowestTurnaround } from 
 import type { Context } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { contradictionReason, meetsEnginePolicy, missingEngineReason } from './engines.ts'
+import { MAX_ATTEMPTS } from './failures.ts'
 import { anyNode, isEligible, isEligibleForTask } from './pool.ts'
 import { disputeRun, refereeBudget, shortRun, startReferee } from './referee.ts'
 import { maxReplicas, wantReplicas } from './replicas.ts'
@@ -81,6 +82,8 @@ function releaseLastReplica(ctx: Context, { index, task, stages }: OpenTask): vo
   const isLong = stages.live.some(({ issued }) => ctx.now - issued >= MAX_HOLD)
   if (stages.revealed.length === 0 && !isLong) return
   task.lastReplica = 'released'
+  // A node that was away has seen who replaced it, so their answers are not independent.
+  if (!isLong && task.leases.length > task.wanted) task.needsAuditor = true
   wantReplicas(ctx, index, task, task.wanted + 1)
 }
 
@@ -118,13 +121,14 @@ function settleDispute(
     return WAITING
   }
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
-  const margin = task.hasRefereeFailed ? 1 : config.f + 2
+  const isUnable = task.hasRefereeFailed || (state.referee.failures ?? 0) > state.referee.computed
+  const margin = isUnable ? 1 : config.f + 2
   const isClear = leading.length > config.f && leading.length - second.length >= margin
   if (isClear && meetsEnginePolicy(config, leading)) return { kind: 'accepted', winners: leading }
   requireAuditor(ctx, open)
   const isHopeless = task.stuckSince !== null && now - task.stuckSince >= config.policy.misfitGrace
   if (!isHopeless && addReplica(ctx, open)) return WAITING
-  const cause = task.hasRefereeFailed
+  const cause = isUnable
     ? 'this computer could not run the task'
     : "the referee's budget is used up (--referee-budget)"
   return { kind: 'undecidable', reason: `${stages.revealed.length} answers do not all agree, and ${cause}` }
@@ -135,12 +139,19 @@ function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): R
   const { state } = ctx
   const { index, task, stages } = open
   if (awaitsReplicas(ctx, open)) return WAITING
-  if (state.referee.running !== undefined && isUncalibrated(state, votes)) return WAITING
+  if (state.referee.running !== undefined && isUncalibrated(state, task, votes)) return WAITING
   drawAudit(ctx, index, task, votes)
   if (state.referee.running?.task === index) return WAITING
   if (!task.needsAuditor && needsConfirmation(state, votes)) {
     task.isRecomputed = true
     requireAuditor(ctx, open)
+  }
+  // A small campaign has too few audits to expose the rest of a conspiracy, so short tasks go to the referee.
+  const isSmall = refereeBudget(state) <= state.config.f + 1
+  const short = task.isRecomputed && state.referee.hasConspiracy && isSmall && shortRun(state, index)
+  if (short) {
+    startReferee(ctx, short)
+    return WAITING
   }
   const accepted = { kind: 'accepted', winners: votes } as const
   if (!task.needsAuditor || votes.some(({ isAuditor }) => isAuditor)) return accepted
@@ -151,7 +162,8 @@ function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): R
     (node) => isEligible(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
   )
   const wanted = votes.length + stages.live.length + 1
-  if (hasCandidate && wanted <= maxReplicas(ctx)) {
+  // The only candidate may refuse every lease.
+  if (hasCandidate && wanted <= maxReplicas(ctx) && task.replicas < MAX_ATTEMPTS * maxReplicas(ctx)) {
     wantReplicas(ctx, index, task, wanted)
     return WAITING
   }

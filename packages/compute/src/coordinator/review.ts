@@ -6,7 +6,7 @@ import type { Vote } from './types.ts'
 import { leasesByStage, voteKey } from './votes.ts'
 
 /**
- * Records who gave the accepted result. A node is cleared if, without it, a lie would have passed.
+ * Records who gave the accepted result. A node is cleared if, without it, f+1 lies would have passed.
  * @param wrong the number of wrong answers to the task
  */
 export function recordWitness(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong: number): void {
@@ -28,7 +28,8 @@ export function recordWitness(ctx: Context, task: TaskRecord, lease: LeaseRecord
   }
   const record = state.nodes[node]
   // Once a task is recomputed or has another honest replica, a liar's partner loses nothing by telling the truth.
-  if (wrong === 0 || wrong + 1 !== task.replicas || task.isRecomputed || record === undefined) return
+  if (wrong <= state.config.f || wrong + 1 !== task.replicas || task.isRecomputed || record === undefined)
+    return
   record.isCleared = true
   changes.add(`node/${node}`)
 }
@@ -64,6 +65,15 @@ export function doubtNode(ctx: Context, id: NodeId): void {
   scheduleReview(ctx)
 }
 
+/** Marks a node that the requester has excluded from all campaigns. Its next accepted offer lifts the exclusion. */
+export function markStopped(ctx: Context, id: NodeId): void {
+  const node = ctx.state.nodes[id]
+  if (node === undefined || node.isStopped) return
+  node.isStopped = true
+  ctx.changes.add(`node/${id}`)
+  doubtNode(ctx, id)
+}
+
 /** Notes whether the result that is being accepted replaces another. */
 export function recordCorrection(ctx: Context, task: TaskRecord, vote: Vote): void {
   const { delivered } = task
@@ -74,7 +84,8 @@ export function recordCorrection(ctx: Context, task: TaskRecord, vote: Vote): vo
   if (delivered.witnesses > 1) recordConspiracy(ctx)
 }
 
-function recordConspiracy(ctx: Context): void {
+/** Puts every result in doubt that neither an auditor nor a cleared node confirms. */
+export function recordConspiracy(ctx: Context): void {
   if (ctx.state.referee.hasConspiracy) return
   ctx.state.referee.hasConspiracy = true
   scheduleReview(ctx)

@@ -185,6 +185,8 @@ export interface TaskRecord {
   /** Set while the task needs the answer of a node that is drawn at random. */
   needsAuditor?: true
   reference?: Reference
+  /** With a referee: the nodes that were offered the task's checkpoint. */
+  resumers?: readonly NodeId[]
   /** Set if the requester's machine could not compute the task. */
   hasRefereeFailed?: true
   /** The nodes that gave the accepted result, unless the referee computed it. */
@@ -273,7 +275,7 @@ export interface LeaseRecord {
   check?: { readonly verdict: CheckVerdict; readonly remark: string }
   /** The signed document with its receipt. */
   receipt: Digest | null
-  /** Set if the node says that it resumed from a checkpoint of other nodes. */
+  /** Set if the node was offered a checkpoint of other nodes, and says that it resumed from it. */
   isResumed?: true
   /** Set if the node was drawn at random to compute the task from its start, after others had answered. */
   isAuditor?: true
@@ -302,10 +304,12 @@ export interface NodeRecord {
   accused: boolean
   /** Set if a fraud proof shows that the node cheated in this campaign. */
   isProven?: true
-  /** Set if the node alone contradicted a lie, and the referee confirmed its answer. */
+  /** Set if the node alone contradicted f+1 lies, and the referee confirmed its answer. */
   isCleared?: true
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   isDoubted?: true
+  /** Set while the node is excluded for what it did outside this campaign. Only with a referee. */
+  isStopped?: true
   /** Set while the node computes a task that others have decided. It gets no new work meanwhile. */
   isBehind?: true
   /** Number of tasks that the node has answered alone since a trusted node was last caught. Only with a referee. */

@@ -45,6 +45,11 @@ export interface RefereeState {
   /** Number of tasks that the referee has computed, and the CPU time of all its runs. */
   computed: number
   cpuTime: Milliseconds
+  /** Number of runs that were audits, and of runs that this machine could not finish within the campaign's limits. */
+  audits?: number
+  failures?: number
+  /** Number of tasks that it computed within the minimum allowance. */
+  shortRuns?: number
   /** Number of leases that were committed. */
   answers: number
   /** Number of audits that were given to volunteers. */

@@ -75,7 +75,7 @@ function availabilityOf(
   now: Timestamp,
 ): Exclude<keyof Volunteers, 'engines' | 'paused' | 'frozen' | 'limited'> {
   if (isEligible(state, node, now)) return node.cramped === true ? 'cramped' : 'ready'
-  if (node.accused) return 'accused'
+  if (node.accused || node.isStopped) return 'accused'
   if (!node.present) return 'gone'
   return node.reputation < state.config.minReputation ? 'disreputable' : 'ending'
 }

@@ -150,8 +150,13 @@ export class EffectSender {
     const now = this.#components.clock.now()
     const isCurrent = campaign.state.nodes[node]?.features?.includes('long-tasks') === true
     const signed = isCurrent ? campaign.signed : baseOf(campaign.signed)
+    const isOffered = ({ task }: Assign): boolean =>
+      campaign.state.config.referee === undefined ||
+      campaign.state.tasks[task]?.resumers?.includes(node) === true
     const agreed = batch.map(({ effect }) =>
-      isCurrent && mayResume(effect) ? this.#components.agreedCheckpoints.lend(campaign, effect) : null,
+      isCurrent && mayResume(effect) && isOffered(effect)
+        ? this.#components.agreedCheckpoints.lend(campaign, effect)
+        : null,
     )
     const about = { manifest: signed.bytes, consent: first.effect.consent }
     const leases = batch.map(({ effect, bytes }) => ({
