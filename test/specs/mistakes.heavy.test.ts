@@ -22,7 +22,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     replace: 'if (second.length > 0) return',
     with: 'if (second.length >= leading.length && second.length > 0) return',
     ...{ module: './referee-recording.ts', record: 'recordReferee' },
-    refused: { event: 'accepted', answer: 'wrong' },
+    refused: { event: 'accepted' },
   },
   {
     mistake: 'the results of a proven liar are not computed again',

@@ -55,6 +55,11 @@ describe('a virtual mesh', () => {
     expect(accepted).toBe(tasks)
   })
 
+  it('SIM-2 lets a campaign take many hours while few honest volunteers make progress', () => {
+    const report = simulateMesh({ ...MESH, nodes: 20, faulty: 15, faults: ['silent'], span: 200 * MINUTE })
+    expect(report).toMatchObject({ accepted: report.tasks, tasks: 200 })
+  })
+
   it('CMP-12 TRU-5 accepts no wrong result and accuses no honest node when half of the nodes collude', () => {
     const report = simulateMesh({
       ...MESH,
@@ -62,6 +67,8 @@ describe('a virtual mesh', () => {
       faulty: 10,
       faults: ['colluder'],
       assurance: 'audited',
+      // The default share of 20 tasks would not cover the disputes with ten liars.
+      refereeBudget: 50,
     })
     expect(report).toMatchObject({
       accepted: report.tasks,
