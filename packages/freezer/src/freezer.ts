@@ -186,7 +186,8 @@ class ProcessFreezer implements Freezer {
     if (this.#allFrozen) this.#send({ type: 'stand' })
     for (const { process, isFrozen } of this.#tasks.values()) {
       this.#send({ type: 'hold', process })
-      if (isFrozen) this.#send({ type: 'freeze', pid: process.pid })
+      // A task is still suspended if it was thawed while no watcher ran.
+      this.#send({ type: isFrozen ? 'freeze' : 'thaw', pid: process.pid })
     }
   }
 

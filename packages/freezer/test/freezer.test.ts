@@ -12,6 +12,11 @@ const stateOf = ({ pid }: ChildProcess): string => {
 /** A signaled process stops only when it is next scheduled, which takes some 100 ms on a busy machine. */
 const isStopped = (child: ChildProcess): boolean => stateOf(child) === 'T'
 
+function watcher(): number {
+  const own = ['--parent', String(process.pid), '--exact', 'askee-freezer']
+  return Number(spawnSync('pgrep', own, { encoding: 'utf8' }).stdout)
+}
+
 describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
   let display: TestDisplay
   let freezer: Freezer
@@ -92,16 +97,25 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
   it('GOV-5 restarts a watcher process that dies and keeps tasks frozen', async () => {
     await touched()
     freezer.freeze()
-    const watcher = (): number => {
-      const own = ['--parent', String(process.pid), '--exact', 'askee-freezer']
-      return Number(spawnSync('pgrep', own, { encoding: 'utf8' }).stdout)
-    }
     const first = watcher()
     process.kill(first, 'SIGKILL')
     await expect.poll(() => [0, first].includes(watcher())).toBe(false)
     await expect.poll(() => freezer.sights()?.length).toBe(2)
     expect(tasks.every(isStopped)).toBe(true)
     freezer.thaw()
+    await expect.poll(() => tasks.some(isStopped)).toBe(false)
+  })
+
+  it('GOV-7 resumes a task that was thawed while the watcher process was dead', async () => {
+    const hold = freezer.hold({ pid: tasks[0]!.pid!, kind: 'runner' })
+    hold.freeze()
+    await expect.poll(() => tasks.some(isStopped)).toBe(true)
+    const pid = watcher()
+    expect(pid).toBeGreaterThan(0)
+    process.kill(pid, 'SIGKILL')
+    await expect.poll(() => freezer.sights()).toBeNull()
+    hold.thaw()
+    await expect.poll(() => freezer.sights()?.length).toBe(2)
     await expect.poll(() => tasks.some(isStopped)).toBe(false)
   })
 })
