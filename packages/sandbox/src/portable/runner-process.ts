@@ -27,8 +27,8 @@ export class RunnerProcess {
     this.#child = spawn(command.file, [...command.args], {
       env: {},
       cwd: '/',
-      // Use a separate session, so that the whole session can be niced.
-      detached: process.platform === 'linux',
+      // In a separate session, Ctrl-C does not kill the task before the agent saves it, and Linux can nice the session.
+      detached: process.platform !== 'win32',
       stdio: ['pipe', 'pipe', 'ignore'],
       windowsHide: true,
     })
