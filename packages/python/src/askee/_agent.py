@@ -1,4 +1,4 @@
-"""The agent's control API: HTTP over a unix socket, or a named pipe on Windows, that only its user can open."""
+"""The agent's control API: HTTP over a unix socket that only its user can open, or over a named pipe on Windows."""
 
 from __future__ import annotations
 
