@@ -37,8 +37,8 @@ export async function buildProgram(program: Program, log: (text: string) => void
     const path = join(BIN, `${program.name}-${cacheKey(command, tools)}${tools.isNative ? '' : '.wasm'}`)
     if (existsSync(path)) return path
     log(`  ${program.name}: ${command.replaceAll(BUILD_FOLDER, 'build')}`)
-    const work = join(BUILD_FOLDER, 'work', program.name)
-    await rm(work, { recursive: true, force: true })
+    // It stays after a failure, for inspection.
+    const work = join(BUILD_FOLDER, 'work', `${program.name}-${process.pid}`)
     await cp(source, work, { recursive: true, preserveTimestamps: true, verbatimSymlinks: true })
     await mkdir(BIN, { recursive: true })
     const askee = [process.execPath, join(CLI, 'bin/askee.js')].map(shellQuote).join(' ')

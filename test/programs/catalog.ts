@@ -154,7 +154,14 @@ const HMMER: Program = {
   name: 'hmmer',
   source: { name: 'hmmer' },
   buildCommand: ({ cc }) =>
-    `autoconf && ./configure CC="${cc}" --host=wasm32-wasi && make -C easel libeasel.a && make -C src hmmsearch`,
+    [
+      `autoconf && ./configure CC="${cc}" --host=wasm32`,
+      // This file detects the CPU in x86 assembly. hmmsearch does not use it.
+      `make -C easel esl_cpu.o CPPFLAGS="'-D__asm__(...)='"`,
+      'make -C easel libeasel.a',
+      // Debian links every program with libdivsufsort, which only makehmmerdb needs.
+      'make -C src hmmsearch LIBS="-lhmmer -leasel"',
+    ].join(' && '),
   executable: 'src/hmmsearch',
   debianBinary: 'usr/bin/hmmsearch',
   job: (_scale, source) => {
