@@ -91,7 +91,7 @@ describe('the layers', () => {
 
   it('CLI-1 the command line loads only light packages before it knows the command', () => {
     const light = /^@askee\/(core|client|agent\/version|consent\/terms|governor\/rules|simulator\/faults)$/
-    const found = new Set(['apps/cli/src/main.ts'])
+    const found = new Set(['apps/cli/src/main.ts', 'apps/cli/src/program.ts'])
     const heavy: string[] = []
     for (const file of found) {
       const imports = readFileSync(file, 'utf8').matchAll(/^(?:import|export|\}) (?!type)[^'\n]*'([^']+)'$/gm)
