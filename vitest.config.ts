@@ -8,6 +8,7 @@ const TASKS = [
 /** These use `vi.mock`, so they cannot share modules with other files. */
 const MOCKING = [
   'apps/agent/test/features/recovery/accept-restored.test.ts',
+  'apps/cli/test/{input-files,paths,python,run-inputs,run-jobs,run-limits,run-results,run-table}.test.ts',
   'packages/simulator/test/mistakes.test.ts',
 ]
 /** Each takes more than ten seconds. Plain `npm test` skips them; CI, `npm test -- --heavy` and `npx vitest` run them. */

@@ -14,6 +14,7 @@ const LONG = [
   'packages/store/test/hostile-disk.heavy.test.ts',
   'test/e2e/{interpreters,proofs,sleep,snakemake}.heavy.test.ts',
   'test/internet/own-traffic.heavy.test.ts',
+  'test/python/python.heavy.test.ts',
 ]
 const LONG_ALONE = ['test/e2e/{interference,standby}.heavy.test.ts']
 

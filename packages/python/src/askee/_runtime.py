@@ -126,6 +126,8 @@ def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> s
     """:param relays: shows all its messages as they come, also in a notebook. Otherwise only those about long preparations show"""
     # The pip of this environment downloads the runtime, with its settings.
     env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
+    # Notebooks set it, and Node then warns about NO_COLOR.
+    env.pop("FORCE_COLOR", None)
     command = [*_command(), *words]
     flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
     with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout, subprocess.Popen(

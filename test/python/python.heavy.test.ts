@@ -1,0 +1,116 @@
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { decorate } from '@askee/core/testing'
+import type { Executor } from '@askee/sandbox'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { askee } from '../e2e/askee.ts'
+import { grant, type HostedAgent, PURPOSE, TestMesh, until } from '../e2e/mesh.ts'
+import { PACKAGE, PythonEnvironment } from './environment.ts'
+
+const MEMORY = { ramMbMax: 2048 }
+const mesh = new TestMesh()
+const at = (name: string): string => join(mesh.directory, name)
+let python: PythonEnvironment
+let requester: HostedAgent
+let honest: HostedAgent[]
+let liar: HostedAgent
+
+describe('scientific Python on a mesh with a liar', () => {
+  beforeAll(async () => {
+    const packages = ['numpy', 'scipy', 'pandas', 'scikit-learn', 'dask', 'nbclient', 'ipykernel']
+    python = new PythonEnvironment(mesh.directory, packages)
+    requester = await mesh.host('requester')
+    honest = await Promise.all(['a', 'b'].map((name) => mesh.start(name, requester.addresses)))
+    liar = await mesh.hostLiar('liar', requester.addresses)
+    for (const volunteer of [...honest, liar]) await grant(volunteer, requester, MEMORY)
+    await requester.client.createInvitation({ purpose: PURPOSE, kinds: ['scientific-compute'] })
+  }, 900_000)
+  afterAll(() => mesh.stop())
+
+  it('WSM-8 decodes arrays and frames as data only', async () => {
+    await expect(
+      python.run('-m', 'unittest', 'discover', '-s', 'package/tests', '-p', 'test_answers.py'),
+    ).resolves.toBe('')
+  })
+
+  it("WSM-8 executes the notebook, whose results match CPython's and are identical between volunteers", async () => {
+    const code = `import nbclient, nbformat
+notebook = nbclient.execute(nbformat.read("package/examples/tour.ipynb", 4), timeout=None)
+print([cell.get("outputs") for cell in notebook.cells])`
+    const outputs = await python.run('-c', code)
+    expect(outputs).toContain('All results match.')
+    expect(outputs).toContain('<progress value="200" max="200">')
+    const campaigns = await Promise.all(
+      (await requester.client.campaigns()).map(({ id }) => requester.client.overview(id)),
+    )
+    // Votes are equal only if every byte of the output is.
+    const votes = campaigns.flatMap(({ tasks }) =>
+      tasks.map(({ engines }) => Object.values(engines).reduce((a, b) => a + b, 0)),
+    )
+    expect(new Set(votes)).toEqual(new Set([2]))
+    expect(new Set(campaigns.flatMap(({ accused }) => accused.map(({ node }) => node)))).toEqual(
+      new Set([liar.node]),
+    )
+  })
+
+  it('WSM-8 runs a script with its own module on each file', async () => {
+    mkdirSync(at('data'))
+    writeFileSync(at('data/a.csv'), '1,2\n3,4\n')
+    writeFileSync(
+      at('helper.py'),
+      'import numpy\ndef total(path): return numpy.loadtxt(path, delimiter=",").sum()',
+    )
+    writeFileSync(at('analysis.py'), 'import sys, helper\nprint(helper.total(sys.argv[1]))')
+    const run = await askee([
+      'run',
+      at('analysis.py'),
+      '--data',
+      at('requester'),
+      '--each',
+      at('data/*.csv'),
+      '--',
+      '{}',
+    ])
+    expect(run, run.stderr).toMatchObject({ code: 0, stdout: '10.0\n' })
+  })
+
+  it("WSM-8 runs the README's five lines on one volunteer", async () => {
+    await Promise.all([liar, ...honest.slice(1)].map((volunteer) => volunteer.stop()))
+    const [, code = ''] =
+      /```python\n(.*?)```/s.exec(readFileSync(join(PACKAGE, '../../README.md'), 'utf8')) ?? []
+    writeFileSync(at('readme.py'), code)
+    symlinkSync(at('requester'), at('researcher'))
+    const here = code.replace(/askee\.map\((.*), data=.*/, 'list(map($1))')
+    expect(here).not.toContain('askee.map')
+    expect(await python.run('readme.py')).toBe(await python.run('-c', here))
+  })
+
+  it('WSM-8 WSM-5 resumes a task after its volunteer has restarted', async () => {
+    const rounds = 15_000_000
+    const code = `import askee
+def count(rounds):
+    total = 0
+    for i in range(rounds):
+        total = (total * 31 + i) % 1_000_003
+    return total
+print(askee.map(count, [${rounds}], f=0).values())`
+    writeFileSync(at('long.py'), code)
+    const printed = python.run('long.py')
+    await until('some seconds of work', async () =>
+      (await requester.client.campaigns()).some(({ progress }) => (progress?.cpuTimeMs ?? 0) > 3000),
+    )
+    await honest[0]?.stop()
+    const resumed: boolean[] = []
+    const executor = (real: Executor): Executor =>
+      decorate(real, {
+        execute: (request) => {
+          resumed.push(request.resumeFrom !== undefined)
+          return real.execute(request)
+        },
+      })
+    await mesh.host('a', requester.addresses, {}, { executor })
+    let total = 0
+    for (let i = 0; i < rounds; i++) total = (total * 31 + i) % 1_000_003
+    expect([await printed, new Set(resumed)]).toEqual([`[${total}]\n`, new Set([true])])
+  })
+})
