@@ -15,7 +15,7 @@ let requester: HostedAgent
 let honest: HostedAgent[]
 let liar: HostedAgent
 
-describe('scientific Python on a mesh with a liar', () => {
+describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () => {
   beforeAll(async () => {
     const packages = ['numpy', 'scipy', 'pandas', 'scikit-learn', 'dask', 'nbclient', 'ipykernel']
     python = new PythonEnvironment(mesh.directory, packages)

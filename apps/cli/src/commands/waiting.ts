@@ -139,7 +139,7 @@ export function progressDescriber(): (campaigns: readonly CampaignSummaryView[],
         (n) => `${count(n, 'answer')} not right`,
       ),
       ifAny(
-        most((c) => c.progress?.cpuTimeMs),
+        Math.floor(most((c) => c.progress?.cpuTimeMs) / 1000) * 1000,
         (ms) => `longest task at ${durationText(ms)} of CPU time`,
       ),
       timeLeft(done, tasks - before, lastDoneAt, elapsed),

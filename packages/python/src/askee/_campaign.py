@@ -225,7 +225,7 @@ class Campaign(Iterator[Result]):
         if self.progress is not None and self.progress.is_shown:
             return
         text = f"{campaign['accepted'] + campaign['undecided']} of {campaign['tasks']} tasks decided"
-        if "progress" in campaign:
+        if campaign.get("progress", {}).get("cpuTimeMs", 0) >= 1000:
             text += f", longest task at {duration_text(campaign['progress']['cpuTimeMs'] / 1000)} of CPU time"
         yield text
 
