@@ -5,6 +5,7 @@ import { namedTests, projectFiles } from '../../scripts/test-names.ts'
 const MAX_LINES = 500
 /** The adapters of the ports, and code that times real processes or TLS connections. */
 const REAL_TIME = [
+  'packages/network/src/fast-noise.ts',
   'packages/core/src/adapters/',
   'packages/scenarios/src/foreground/',
   'packages/scenarios/src/interference/',

@@ -1,1 +1,0 @@
-export type { PersonalityService } from '@askee/personality/node'

@@ -1,1 +1,0 @@
-export type { BackupService } from '@askee/recovery/node'

@@ -1,1 +1,0 @@
-export { openSecrets } from '@askee/data-directory'

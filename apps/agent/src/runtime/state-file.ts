@@ -1,1 +1,0 @@
-export { type StateFile, stateFile } from '@askee/data-directory'
