@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
+import { matchesGlob } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { PARSER, PROFILE } from '../cgroup/apparmor.ts'
 
@@ -26,6 +27,14 @@ describe('the AppArmor profile', () => {
     const files = ['/', '/dev/null', '/runner/*.cjs', '/runner/seal.node']
     expect(kindsOf('askee-v8', rules)).toEqual(new Set([...files, 'ptrace', 'signal']))
   })
+})
+
+it("SBX-2 the .deb's profile grants user namespaces to the installed warden, and to no path that a user can write", () => {
+  const profile = readFileSync('installers/linux/deb/askee-userns.apparmor', 'utf8')
+  const [, glob = ''] = /^profile \S+ (\S+) flags=\(unconfined\) \{\s+userns,\s+\}/m.exec(profile) ?? []
+  const warden = 'node_modules/askee/lib/native/linux-x64/askee-warden'
+  const folders = ['/usr/lib/askee', '/usr/lib', '/usr/local/lib', '/home/ada', '/tmp']
+  expect(folders.filter((folder) => matchesGlob(`${folder}/${warden}`, glob))).toEqual(folders.slice(0, 3))
 })
 
 /** Returns the first word of each rule in a profile. A path is cut at its first alternation. */

@@ -26,11 +26,9 @@ const MEASURED_MS = 20_000
 /** Tasks run at once, freeze on input and resume after three quiet seconds. The test machine's own load is ignored. */
 const RULES =
   'away: full\nhere: quiet\nmetered: work\nprocessor: off\nnetwork: off\nmemory: off\nbattery: off\ntemperature: off'
-/** Moves the mouse every 100 ms, after printing the time of the first move. */
+/** Moves the mouse every 100 ms. */
 const MOVE_MOUSE = `const move = require('koffi').load('user32.dll').func('void mouse_event(uint32_t, int, int, uint32_t, uintptr_t)')
 let step = 3
-console.log(Date.now())
-move(1, step, 0, 0, 0)
 setInterval(() => move(1, (step = -step), 0, 0, 0), 100)`
 
 describe('the Windows app under Wine', () => {
@@ -40,7 +38,7 @@ describe('the Windows app under Wine', () => {
   let client: ControlClient
   let hasFailed = false
 
-  const askee = (args: string, input = '') => run(['cmd', '/c', `askee ${args}`], { input })
+  const askee = (args: string) => run(['cmd', '/c', `askee ${args}`])
   const startApp = () =>
     start(
       [
@@ -117,7 +115,8 @@ describe('the Windows app under Wine', () => {
   it('DSK-1 starts the agent and shows its window', async () => {
     startApp()
     await shows(/Nobody may use/, 'first-start')
-    await askee('rules set -', RULES)
+    writeFileSync(join(DRIVE, 'rules.txt'), RULES)
+    expect(await askee('rules set - < rules.txt')).toContain('away: full')
   })
 
   it('DSK-1 opens an askee:// link, and grants the consent only when the user agrees', async () => {

@@ -44,7 +44,6 @@ const FONTS = String.raw`REGEDIT4
 export interface Options {
   readonly cwd?: string
   readonly env?: Readonly<Record<string, string>>
-  readonly input?: string
 }
 
 export interface Result {
@@ -68,13 +67,10 @@ export function windowsPath(path: string): string {
 }
 
 /** Starts a Windows program. Its standard streams are files, because Node under Wine cannot use Unix pipes. */
-export function start(
-  command: readonly string[],
-  { cwd = DRIVE, env, input = '' }: Options = {},
-): WindowsProcess {
+export function start(command: readonly string[], { cwd = DRIVE, env }: Options = {}): WindowsProcess {
   const folder = mkdtempSync(join(DRIVE, 'streams/run-'))
   const [stdin = '', stdout = '', stderr = ''] = ['in', 'out', 'err'].map((name) => join(folder, name))
-  writeFileSync(stdin, input)
+  writeFileSync(stdin, '')
   const stdio = [openSync(stdin, 'r'), openSync(stdout, 'a'), openSync(stderr, 'a')]
   const child = spawn('wine', command, { cwd, stdio, env: { ...environment(), ...env } })
   for (const descriptor of stdio) closeSync(descriptor)
@@ -138,6 +134,7 @@ function environment(): Record<string, string | undefined> {
     USER,
     LC_ALL: 'C.UTF-8',
     NO_COLOR: '1',
+    npm_config_update_notifier: 'false',
     WINEPREFIX: PREFIX,
     WINEDEBUG: '-all',
     WINEDLLOVERRIDES: 'mscoree,mshtml,winedbg.exe,winemenubuilder.exe=d',

@@ -76,7 +76,7 @@ it('DSK-2 fails and names the target when the keys are behind a symbolic link', 
   mkdirSync(join(root, 'v/blocks'), { recursive: true })
   mkdirSync(join(root, 'stick'))
   symlinkSync('../stick', join(root, 'v/keys'))
-  expect(() => eraseData(join(root, 'v'))).toThrow(/was not erased: .*v\/keys\..* rm -r \S*stick$/)
+  expect(() => eraseData(join(root, 'v'))).toThrow(/was not erased: .*v[\\/]keys\..* rm -r \S*stick$/)
   expect(readdirSync(join(root, 'v'))).toEqual(['keys'])
 })
 

@@ -33,6 +33,9 @@ import { PeerStoreFile } from '../src/peer-store-file.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
 import { loopbackNode, randomNodeId, storageIn } from './nodes.ts'
 
+/** Windows has no permission bits, and reports every writable file as 0666. */
+const PRIVATE_MODE = process.platform === 'win32' ? 0o666 : 0o600
+
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 100,
   maxResponseBytes: 100,
@@ -122,7 +125,7 @@ describe('reconnecting to peers', () => {
     const directory = await folder()
     await writeFile(join(directory, 'ports.sealed'), bytes)
     expect((await started({ memory: storageIn(directory) })).addresses()).toHaveLength(1)
-    expect((await stat(join(directory, 'ports.sealed'))).mode & 0o777).toBe(0o600)
+    expect((await stat(join(directory, 'ports.sealed'))).mode & 0o777).toBe(PRIVATE_MODE)
     expect(new Uint8Array(await readFile(join(directory, 'ports.sealed.broken')))).toEqual(
       Uint8Array.from(bytes),
     )
@@ -229,7 +232,7 @@ describe('the peer store file', () => {
     store.put(new Key('/peers/one'), utf8('1'))
     store.put(new Key('/dht/record/x'), utf8('not this'))
     await memory.save(store, [[utf8('key'), utf8('record')]])
-    expect((await stat(join(directory, 'mesh.sealed'))).mode & 0o777).toBe(0o600)
+    expect((await stat(join(directory, 'mesh.sealed'))).mode & 0o777).toBe(PRIVATE_MODE)
     expect(await readdir(directory)).toEqual(['mesh.sealed'])
     const again = new MemoryDatastore()
     expect(await memory.load(again)).toEqual([[utf8('key'), utf8('record')]])

@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url'
 import { utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { type BuiltinProgramLimits, type ExecutionOutcome, runBuiltinProgram } from '../src/index.ts'
@@ -13,7 +14,11 @@ async function outcomeOf(
   command: string,
   limits: Partial<BuiltinProgramLimits> = {},
 ): Promise<ExecutionOutcome> {
-  const program = { module: new URL('builtin-program.ts', FOLDER).href, reads: [FOLDER.pathname], writes: [] }
+  const program = {
+    module: new URL('builtin-program.ts', FOLDER).href,
+    reads: [fileURLToPath(FOLDER)],
+    writes: [],
+  }
   const usual = { outputBytes: 1000, wallTime: TIMEOUT, cpuPercent: 100, processBytes: 256 * MIB }
   return (await runBuiltinProgram(components, program, utf8(command), { ...usual, ...limits })).outcome
 }

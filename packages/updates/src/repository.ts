@@ -83,7 +83,16 @@ async function readFile(path: string): Promise<AsyncIterable<Uint8Array> | undef
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw fileError(error, path) ?? error
   }
-  return file.createReadStream()
+  return chunksOf(file)
+}
+
+/** Closes the file before the iteration ends, because Windows cannot remove a folder with an open file. */
+async function* chunksOf(file: FileHandle): AsyncIterable<Uint8Array> {
+  try {
+    yield* file.createReadStream()
+  } finally {
+    await file.close()
+  }
 }
 
 /** The underlying cause of a `fetch failed` error. */

@@ -1,5 +1,5 @@
 import { open, readdir, stat } from 'node:fs/promises'
-import { join, relative } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { fileError, fileErrorReason, type Timestamp } from '@askee/core'
 import type { BehavioralEvent } from '../monitor/records.ts'
 import { DOCUMENT_ID, type FileState, type ParseError, readFile } from './file.ts'
@@ -48,7 +48,7 @@ export async function readFolder(
     const onError = (one: ParseError): void => {
       if (++errors.count <= MAX_SHOWN) errors.first.push(one)
     }
-    const source = relative(folder, path).replace(TELEMETRY, '')
+    const source = relative(folder, path).replaceAll(sep, '/').replace(TELEMETRY, '')
     const find = (id: string): FileState | undefined => {
       // Rotation renames and copies files, so the same first line means the same log.
       return byPathAndId.get(keyOf(path, id)) ?? (id === DOCUMENT_ID ? undefined : logs.get(id))
