@@ -116,6 +116,15 @@ __SSE_INT(packus_epi16, u8x16_narrow_i16x8)
 __SSE_INT(packs_epi32, i16x8_narrow_i32x4)
 __SSE_INT(packus_epi32, u16x8_narrow_i32x4)
 __SSE_2(__m128i, mul_epu32, wasm_i64x2_mul(a & wasm_i64x2_splat(0xffffffff), b & wasm_i64x2_splat(0xffffffff)))
+#define __SSE_HIGH_PRODUCTS(sign) \
+  wasm_i16x8_shuffle(wasm_##sign##32x4_extmul_low_##sign##16x8(a, b), wasm_##sign##32x4_extmul_high_##sign##16x8(a, b), 1, 3, 5, 7, 9, 11, 13, 15)
+__SSE_2(__m128i, mulhi_epi16, __SSE_HIGH_PRODUCTS(i))
+__SSE_2(__m128i, mulhi_epu16, __SSE_HIGH_PRODUCTS(u))
+__SSE_INLINE __m128i _mm_sad_epu8(__m128i x, __m128i y) {
+  v128_t distances = (v128_t)(_mm_subs_epu8(x, y) | _mm_subs_epu8(y, x));
+  v128_t sums = wasm_u32x4_extadd_pairwise_u16x8(wasm_u16x8_extadd_pairwise_u8x16(distances));
+  return (__m128i)wasm_u64x2_shr(wasm_i32x4_add(sums, wasm_i64x2_shl(sums, 32)), 32);
+}
 __SSE_2(__m128i, shuffle_epi8, wasm_i8x16_swizzle(a, b & wasm_u8x16_splat(0x8f)))
 __SSE_CONVERT(int, movemask_epi8, __m128i, wasm_i8x16_bitmask(a))
 __SSE_INLINE int _mm_testz_si128(__m128i x, __m128i y) { return !wasm_v128_any_true((v128_t)(x & y)); }

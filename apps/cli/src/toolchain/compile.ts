@@ -14,6 +14,8 @@ const DEFAULT_FLAGS = [
   // A makefile without -O would otherwise waste volunteers' time.
   '-O2',
   ...['-Qunused-arguments', '-Wno-unknown-warning-option', '-Wno-ignored-optimization-argument'],
+  // Portable programs choose their POSIX code by these.
+  ...['-D__unix__', '-D__unix'],
   // gcc up to 13 only warns about these.
   ...[
     'implicit-function-declaration',

@@ -46,6 +46,7 @@ int main(void) {
   INTEGERS(min_epi) INTEGERS(max_epi) INTEGERS(min_epu) INTEGERS(max_epu) INTEGERS(unpacklo_epi) INTEGERS(unpackhi_epi)
   NARROW(adds_epi) NARROW(subs_epi) NARROW(adds_epu) NARROW(subs_epu) NARROW(avg_epu)
   SHOW(mullo_epi16, a, b) SHOW(mullo_epi32, a, b) SHOW(madd_epi16, a, b) SHOW(mul_epu32, a, b) SHOW(shuffle_epi8, a, b)
+  SHOW(mulhi_epi16, a, b) SHOW(mulhi_epu16, a, b) SHOW(sad_epu8, a, b)
   SHOW(packs_epi16, a, b) SHOW(packus_epi16, a, b) SHOW(packs_epi32, a, b) SHOW(packus_epi32, a, b)
   SHOW(slli_epi16, a, round) SHOW(srli_epi16, a, round) SHOW(srai_epi16, a, round) SHOW(srli_epi64, a, round * 3)
   SHOW(slli_si128, a, 3) SHOW(srli_si128, a, 15) SHOW(srli_si128, a, 20) SHOW(alignr_epi8, a, b, 5)
