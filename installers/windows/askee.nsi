@@ -80,18 +80,22 @@ LangString NotEnded ${LANG_GERMAN} "Deine Zustimmungen ließen sich nicht beende
   ${Loop}
 !macroend
 
-; Stops the app and the agent, and deletes their files. Consents and data are not touched.
-!macro RemoveProgram
+; Ends and deletes the tray app, which could otherwise start the agent again.
+!macro RemoveApp
   SetOutPath "$TEMP"
   ${If} ${FileExists} "$INSTDIR\Askee.exe"
     ExecWait '"$INSTDIR\Askee.exe" --quit'
   ${EndIf}
+  !insertmacro DeleteProgram "$INSTDIR\Askee.exe"
+!macroend
+
+; Stops the agent and deletes the remaining files. Consents and data are not touched.
+!macro RemoveProgram
   ${If} ${FileExists} "$INSTDIR\${NODE}"
     nsExec::Exec '"$INSTDIR\${NODE}" "${LAUNCHER}" --stop-agent'
     Pop $0
   ${EndIf}
   !insertmacro DeleteProgram "$INSTDIR\${NODE}"
-  !insertmacro DeleteProgram "$INSTDIR\Askee.exe"
   RMDir /r "$INSTDIR"
 !macroend
 
@@ -127,10 +131,14 @@ Function .onInit
 FunctionEnd
 
 Section
+  !insertmacro RemoveApp
   !insertmacro RemoveProgram
   SetOutPath "$INSTDIR"
   File /r "${APP}\*"
   WriteUninstaller "$INSTDIR\Uninstall.exe"
+  ; The runner starts in a restricted AppContainer, which may otherwise read nothing in the user's profile.
+  nsExec::Exec '"$SYSDIR\icacls.exe" "$INSTDIR\resources\askee\node_modules\askee\lib\native" /grant *S-1-15-2-2:(OI)(CI)(RX)'
+  Pop $0
 
   CreateShortcut "${SHORTCUT}" "${PROGRAM}" '${ARGUMENTS}' "$INSTDIR\askee.ico"
   Call SetShortcutId
@@ -167,10 +175,14 @@ Function un.onInit
 FunctionEnd
 
 Section Uninstall
+  !insertmacro RemoveApp
+
   ; End all consents and notify the requesters. Data is deleted only if the user agrees.
   StrCpy $0 ""
   ${If} ${Cmd} `MessageBox MB_YESNO|MB_DEFBUTTON2 "$(Erase)" /SD IDNO IDYES`
     StrCpy $0 "--erase"
+    ; The window's settings and cookies.
+    RMDir /r "$APPDATA\Askee"
   ${EndIf}
   nsExec::ExecToStack '"$INSTDIR\${NODE}" "$INSTDIR\${SCRIPT}" leave $0'
   Pop $0

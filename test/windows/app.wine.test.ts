@@ -172,7 +172,8 @@ describe('the Windows app under Wine', () => {
     await askee('consent revoke --all')
     await shows(/Nobody may use/, 'revoked')
     expect((await client.status()).worker.leases).toEqual([])
-    expect(await cpuPercent(2000)).toBeLessThan(1)
+    // A spare runner may still be starting.
+    await expect.poll(() => cpuPercent(2000)).toBeLessThan(1)
   })
 
   it('UPD-1 restarts the agent twice under one supervisor, and the window follows', async () => {
