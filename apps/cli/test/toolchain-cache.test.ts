@@ -50,4 +50,13 @@ describe('the cache of tools', () => {
       message: expect.stringContaining('python3-pip'),
     })
   })
+
+  it.skipIf(process.platform === 'win32')('WSM-8 starts pip outside the current folder', async () => {
+    const log = join(cache, 'folders')
+    writeFileSync(join(cache, 'python3'), `#!/bin/sh\npwd -P >> '${log}'\n`, { mode: 0o755 })
+    vi.stubEnv('PATH', cache)
+    await fetchWheel({ name: 'tool', version: '1', sha256: [], description: 'the tool' })
+    const scratch = expect.stringContaining('tool-1.partial-')
+    expect(readFileSync(log, 'utf8').trim().split('\n')).toEqual([scratch, scratch])
+  })
 })

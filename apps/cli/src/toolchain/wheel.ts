@@ -32,7 +32,8 @@ const PIP_COMMANDS = [
  */
 export function fetchWheel({ name, version, sha256, description }: PinnedWheel): Promise<string> {
   return cached(`${name}-${version}`, async (folder) => {
-    const [command, ...pip] = PIP_COMMANDS.find(isInstalled) ?? []
+    // pip starts in the empty folder: Python would run a `pip.py` of the current one, which may hold uploaded files.
+    const [command, ...pip] = PIP_COMMANDS.find((one) => isInstalled(one, folder)) ?? []
     if (command === undefined) {
       const remedy = 'Install Python with pip (Debian, Ubuntu: sudo apt-get install python3-pip).'
       throw new AskeeError('cli/download', `cannot download ${description}: pip is missing. ${remedy}`)
@@ -49,7 +50,7 @@ export function fetchWheel({ name, version, sha256, description }: PinnedWheel):
     ]
     // These settings concern installations into a Python environment, and would refuse `--target`.
     const env = { ...process.env, PIP_USER: '0', PIP_REQUIRE_VIRTUALENV: '0', PIP_ROOT_USER_ACTION: 'ignore' }
-    const [code] = await once(spawn(command, args, { env, stdio: ['ignore', 2, 2] }), 'close')
+    const [code] = await once(spawn(command, args, { cwd: folder, env, stdio: ['ignore', 2, 2] }), 'close')
     if (code !== 0) {
       const text = `cannot download ${description}: pip could not install ${name} ${version}, for the reason above`
       throw new AskeeError('cli/download', text)
@@ -57,6 +58,6 @@ export function fetchWheel({ name, version, sha256, description }: PinnedWheel):
   })
 }
 
-function isInstalled([command = '', ...args]: readonly string[]): boolean {
-  return spawnSync(command, [...args, '--version'], { stdio: 'ignore' }).status === 0
+function isInstalled([command = '', ...args]: readonly string[], cwd: string): boolean {
+  return spawnSync(command, [...args, '--version'], { cwd, stdio: 'ignore' }).status === 0
 }

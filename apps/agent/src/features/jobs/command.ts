@@ -11,6 +11,12 @@ const MAX_LOG_LENGTH = 8 * 1024
  * The second does not apply, because every folder of inputs is named.
  */
 const HIDDEN_WARNINGS = /^warning: (?:the tasks do not have the file |skipped \d+ folders?:).*\n/gm
+const ENVIRONMENT = {
+  // Otherwise it would outlive a killed agent, and write the same results as the command of the next one.
+  ASKEE_ENDS_WITH_STARTER: '1',
+  // Windows looks for programs in the current folder first, which holds uploaded files.
+  NoDefaultCurrentDirectoryInExePath: '1',
+}
 
 export interface RunRequest {
   /** The program and first arguments of `askee run`. */
@@ -43,7 +49,18 @@ export async function runCommand(request: RunRequest): Promise<RunOutcome> {
   const words = [...first, ...(await fileArguments(request)), ...request.options, '--', ...request.args]
   const cwd = join(folder.path, 'shared')
   await mkdir(cwd, { recursive: true })
-  const child = spawn(command, words, { cwd, signal, stdio: ['ignore', 'pipe', 'pipe'], windowsHide: true })
+  const env = { ...process.env, ...ENVIRONMENT }
+  const child = spawn(command, words, {
+    cwd,
+    env,
+    signal,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    windowsHide: true,
+  })
+  // A download that the command started shares its pipes, and must not delay the end of the job or of the agent.
+  child.once('exit', () => {
+    if (signal.aborted) for (const pipe of [child.stdout, child.stderr]) pipe.destroy()
+  })
   let output = ''
   let log = ''
   const append = (text: string): void => {

@@ -67,7 +67,9 @@ export class JobFolder {
     const zip = new ZipFile()
     const stream = zip.outputStream as Readable
     zip.on('error', (error: Error) => stream.destroy(error))
-    for (const path of await this.list('results')) zip.addFile(join(this.path, 'results', path), path)
+    // ZIP allows no name that starts like a Windows drive, as the result of an input `a:1.csv` does.
+    for (const path of await this.list('results'))
+      zip.addFile(join(this.path, 'results', path), path.replace(/^([a-z]):/i, '$1%3A'))
     zip.end()
     return stream
   }
