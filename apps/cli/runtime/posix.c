@@ -151,6 +151,7 @@ WEAK int get_nprocs(void) { return 1; }
 WEAK void sync(void) {}
 WEAK void openlog(const char *name, int options, int facility) {}
 WEAK void syslog(int priority, const char *format, ...) {}
+WEAK void vsyslog(int priority, const char *format, va_list arguments) {}
 WEAK void closelog(void) {}
 
 // The time zone is UTC.

@@ -70,6 +70,17 @@ describe('askee cc and askee c++', () => {
     expect(askee('run', 'implicit.wasm', '--local').stdout).toBe('-4')
   })
 
+  it('WSM-6 with -fcommon, prefers the definition of a variable that has an initializer', () => {
+    writeFileSync(join(folder, 'a.c'), 'int n, zero; int get(void) { return n + zero; }')
+    writeFileSync(
+      join(folder, 'b.c'),
+      '#include <stdio.h>\nint n = 5, zero, get(void); int main(void) { printf("%d", get()); }',
+    )
+    askee('cc', '-fcommon', '-c', 'a.c', 'b.c')
+    expect(askee('cc', 'a.o', 'b.o', '-o', 'common.wasm').stderr).toBe('')
+    expect(askee('run', 'common.wasm', '--local').stdout).toBe('5')
+  })
+
   it('WSM-6 refuses an object file of this machine, and says what to do', () => {
     writeFileSync(join(folder, 'part.c'), 'int main(void) {}')
     run('gcc', '-c', 'part.c')

@@ -66,8 +66,6 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     else if (/^-[lL]/.test(word)) inputs.push(...(BUILT_IN_LIBRARIES.test(joined) ? [] : [joined]))
     else if (!IGNORED_FLAGS.test(word)) compilerFlags.push(word, ...(value === undefined ? [] : [value]))
   }
-  // WebAssembly has no common symbols, which old programs rely on.
-  if (args.includes('-fcommon')) inputs.push('--allow-multiple-definition')
   const links = hasFiles && !args.some((word) => STOPS_BEFORE_LINKING.test(word))
   return { links, compilerFlags: [...sseMacros(args), ...compilerFlags], inputs, output }
 }

@@ -1,8 +1,8 @@
 /** `askee cc` and `askee c++`. */
 import { spawnSync } from 'node:child_process'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, parse } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { isCxxSource, parseCommandLine, type Source } from './command-line.ts'
@@ -58,15 +58,36 @@ export async function compile(args: readonly string[], driverIsCxx: boolean): Pr
 
   const { links, inputs, output } = commandLine
   const sources = inputs.filter((input) => typeof input !== 'string')
-  const scratch = links ? await mkdtemp(join(tmpdir(), 'askee-cc-')) : undefined
+  const scratch = await mkdtemp(join(tmpdir(), 'askee-cc-'))
+  const wantsCommon = args.findLast((arg) => /^-f(?:no-)?common$/.test(arg)) === '-fcommon'
+  /** WebAssembly has no common symbols. This compiles the object again, with weak symbols in their place. */
+  const weakenCommons = async (source: Source, object: string): Promise<void> => {
+    if (!wantsCommon || !source.path.endsWith('.c')) return
+    const [path, quiet] = [join(scratch, 'common.ll'), ['-w', '-MF', join(scratch, 'dependencies')]]
+    await clang(source, ...quiet, '-fcommon', '-S', '-emit-llvm', '-o', path)
+    await writeFile(
+      path,
+      (await readFile(path, 'latin1')).replace(/^(@\S+ = )common /gm, '$1weak '),
+      'latin1',
+    )
+    await clang({ path, language: 'ir' }, ...quiet, '-c', '-o', object)
+  }
   try {
-    if (scratch === undefined) {
-      for (const source of sources.length > 0 ? sources : [undefined])
+    if (!links) {
+      const makesObjects =
+        args.includes('-c') && !args.some((arg) => /^-(?:[SEM]|MM|fsyntax-only)$/.test(arg))
+      for (const source of sources.length > 0 ? sources : [undefined]) {
         await clang(source, ...(output === undefined ? [] : ['-o', output]))
+        if (source !== undefined && makesObjects)
+          await weakenCommons(source, output ?? `${parse(source.path).name}.o`)
+      }
       return 0
     }
     const objectOf = (source: Source): string => join(scratch, `${sources.indexOf(source)}.o`)
-    for (const source of sources) await clang(source, '-c', '-o', objectOf(source))
+    for (const source of sources) {
+      await clang(source, '-c', '-o', objectOf(source))
+      await weakenCommons(source, objectOf(source))
+    }
     const files = inputs.map((input) => (typeof input === 'string' ? input : objectOf(input)))
     const isCxx = driverIsCxx || files.some(isLibcxx) || sources.some((source) => isCxxSource(source, false))
     const libraries = [
@@ -80,7 +101,7 @@ export async function compile(args: readonly string[], driverIsCxx: boolean): Pr
     if (error instanceof ToolFailure) return 1
     throw error
   } finally {
-    if (scratch !== undefined) await rm(scratch, { recursive: true })
+    await rm(scratch, { recursive: true })
   }
 }
 

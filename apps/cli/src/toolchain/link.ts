@@ -37,6 +37,10 @@ const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
     'libraries of this machine cannot be used. Build the library from source with askee cc, and pass its folder with -L.',
   ],
   [
+    /duplicate symbol/,
+    'old C programs that define a variable in a header need -fcommon among their compiler flags.',
+  ],
+  [
     /undefined symbol/,
     'an undefined symbol belongs to a missing library, or is a system function that a task does not have.',
   ],
