@@ -67,6 +67,7 @@ describe('the commands of askee run', () => {
     ['a,b\n1,2\n', '{c}', /\{c\} is no parameter; there are \{a\}, \{b\}/],
     ['a;b\n1;0,5\n', '{b}', /line 2, column b: 0,5 may have a decimal comma/],
     ['a\n"1,250.5"\n', '{a}', /line 2, column a: a program would misread 1,250.5/],
+    ['5,6\n1,2\n', '{1}', /starts with the value 5/],
     ['a\nx.fq\ny.fq\n', '{a}', /line 3, column a: there is no file y.fq/],
   ])('CMP-9 are refused for the table %j with %s', async (table, word, message) => {
     const { commands } = await inFolder({ 't.csv': table, 'x.fq': '' })
@@ -85,6 +86,20 @@ describe('the files of a task', () => {
     })
     await run('--params s/t.csv -- {r1} {r2}')
     expect(String(inputs())).toMatch(/r\/1\.fq.2\.fq.*ONETWO$/s)
+  })
+
+  it('CMP-9 keep a cell apart from an input of the same name, and omit what a word names by chance', async () => {
+    const { commands } = await inFolder({
+      'new/a.fa': '',
+      'a.fa': '',
+      'test/x': '',
+      't.csv': 'n,k\n5,6\n1,2\n',
+    })
+    expect(await commands('--each new/a.fa --sweep ref=a.fa -- {} {ref}')).toEqual([
+      'p a.fa 1/a.fa  # with new/a.fa a.fa',
+    ])
+    expect(await commands('--sweep mode=test,train -- {mode}')).toEqual(['p test', 'p train'])
+    expect(await commands('--params t.csv -- {1} {2}')).toEqual(['p 5 6', 'p 1 2'])
   })
 
   it('CMP-9 are a whole folder if --each names only folders', async () => {

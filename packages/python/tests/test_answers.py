@@ -143,4 +143,6 @@ class HostileAnswer(unittest.TestCase):
         self.assert_refused(message(["array", "|O", ["tuple", 1], ["bytearray", 8]], b"A" * 8))
         self.assert_refused(message(["array", "<f8", ["tuple", 10**12], ["bytearray", 8]], b"A" * 8))
         self.assert_refused(message(["series", ["range-index", ["range", 0, 10**12, 1], None], None, one], b"A" * 4))
+        self.assert_refused(message(["nullable", "Int64", ["list", ["range", 0, 10**6, 1]]]))
+        self.assert_refused(message(["intervals", *[["range-index", ["range", 0, 10**6, 1], None]] * 2, "right"]))
         self.assert_refused(message(["sparse", "csr_array", ["tuple", 1, 1], one, one, pair], b"A" * 8 + b"\0\0\0\0\1\0\0\0"))

@@ -20,7 +20,7 @@ class PlainRuntime(_runtime.Runtime):
             subprocess.run([sys.executable, "-BSE", _runtime.SCRIPT], cwd=folder, input=stdin, check=True)
             return {".askee-answer": (folder / ".askee-answer").read_bytes()}, ""
 
-modules = frozenset("collections copyreg dataclasses enum functools math operator os sys xml builtins".split())
+modules = frozenset("collections copyreg dataclasses enum functools math operator random os sys xml builtins".split())
 _runtime._runtimes[None] = PlainRuntime([], [], {}, modules, {})
 """
 
@@ -64,6 +64,22 @@ class Shipping(unittest.TestCase):
             print(values == [call() for call in calls], type(values[1]) is Pair)
         """
         self.assertEqual(run(script, helper="import other\nf = other.f", other="def f(): return 7"), ["True True"])
+
+    def test_tasks_draw_their_own_random_numbers_and_see_changed_class_attributes(self):
+        script = """
+            import dataclasses
+            from random import gauss, random
+            K = 1
+            @dataclasses.dataclass
+            class Config:
+                a: int = K
+                b: list = dataclasses.field(default_factory=list)
+                n = 1
+            K, Config.n = 2, 5
+            first, second = askee.map(lambda _: (random(), gauss(0, 1), Config(), Config.n), [0, 0], local=True, batch_size=1).values()
+            print(first[0] != second[0], first[1] != second[1], first[2:])
+        """
+        self.assertEqual(run(script), ["True True (Config(a=1, b=[]), 5)"])
 
     def test_an_exception_fails_one_item_and_has_its_traceback(self):
         script = """

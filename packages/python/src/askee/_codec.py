@@ -117,6 +117,8 @@ class Encoder:
         key = getattr(value, CLASS_KEY)
         if hasattr(value, "_name_"):
             return ["enum", key, value._name_]
+        if extra := set(getattr(value, "__dict__", ())) - set(field_names(type(value))):
+            raise NotData(f"{type(value).__name__}.{min(extra)} is no field of its class; declare it as one")
         return self.node("instance", key, *(getattr(value, name) for name in field_names(type(value))))
 
     def _other(self, value: Any) -> list[Any]:

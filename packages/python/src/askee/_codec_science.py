@@ -64,18 +64,18 @@ def _encode_pandas(encoder: Encoder, value: Any) -> list[Any] | None:
     if isinstance(value, pd.Interval):
         return encoder.node("interval", value.left, value.right, value.closed)
     if isinstance(value, pd.DataFrame):
-        return encoder.node("frame", value.index, value.columns, *(_values_of(column) for _, column in value.items()))
+        return encoder.node("frame", value.attrs, value.index if value.shape[1] else _listed(value.index), value.columns, *(_values_of(column) for _, column in value.items()))
     if isinstance(value, pd.Series):
         return encoder.node("series", value.index, value.name, _values_of(value))
     if isinstance(value, pd.RangeIndex):
         return encoder.node("range-index", range(value.start, value.stop, value.step), value.name)
     if isinstance(value, pd.MultiIndex):
-        return encoder.node("multi-index", list(value.levels), [np.asarray(codes) for codes in value.codes], list(value.names))
+        return encoder.node("multi-index", [*map(_listed, value.levels)], [np.asarray(codes) for codes in value.codes], list(value.names))
     if isinstance(value, pd.Index):
         frequency = value.freqstr if isinstance(value, (pd.DatetimeIndex, pd.TimedeltaIndex)) else None
         return encoder.node("index", _values_of(value), value.name, frequency)
     if isinstance(value, pd.Categorical):
-        return encoder.node("categorical", np.asarray(value.codes), value.categories, bool(value.ordered))
+        return encoder.node("categorical", np.asarray(value.codes), _listed(value.categories), bool(value.ordered))
     if isinstance(value, pd.arrays.IntervalArray):
         return encoder.node("intervals", value.left, value.right, value.closed)
     if isinstance(value, pd.arrays.PeriodArray):
@@ -87,6 +87,11 @@ def _encode_pandas(encoder: Encoder, value: Any) -> list[Any] | None:
     if _NULLABLE_DTYPE.fullmatch(value.dtype.name):
         return encoder.node("nullable", value.dtype.name, value.to_numpy(dtype=object, na_value=None).tolist())
     return _encode_array(encoder, np.asarray(value))
+
+
+def _listed(index: Any) -> Any:
+    """A range index as its numbers, for the places where `_labels` refuses one."""
+    return _pandas().Index(index.to_numpy(), name=index.name) if isinstance(index, _pandas().RangeIndex) else index
 
 
 def _values_of(column: Any) -> Any:
@@ -159,8 +164,8 @@ def _labels(index: Any, length: int | None = None) -> Any:
     pd = _pandas()
     if not isinstance(index, pd.Index) or (length is not None and len(index) != length):
         raise TypeError("expected an index that fits the data")
-    if length is None and isinstance(index, pd.RangeIndex) and len(index) > 10_000_000:
-        raise ValueError("the index is too long")
+    if length is None and isinstance(index, pd.RangeIndex) and len(index) > 0:
+        raise ValueError("expected an index with its labels")
     return index
 
 
@@ -168,13 +173,14 @@ def _series(index: Any, name: Any, values: Any) -> Any:
     return _pandas().Series(_column(values), index=_labels(index, len(values)), name=name, dtype=values.dtype)
 
 
-def _frame(index: Any, names: Any, *columns: Any) -> Any:
+def _frame(attrs: Any, index: Any, names: Any, *columns: Any) -> Any:
     pd = _pandas()
     if not columns:
         return pd.DataFrame(index=_labels(index), columns=_labels(names, 0))
     rows = pd.RangeIndex(len(_column(columns[0])))
     frame = pd.DataFrame({i: _series(rows, None, values) for i, values in enumerate(columns)})
     frame.index, frame.columns = _labels(index, len(rows)), _labels(names, len(columns))
+    frame.attrs = expect(attrs, dict)
     return frame
 
 
@@ -193,7 +199,7 @@ def _nullable(dtype: str, items: list[Any]) -> Any:
     # Before pandas 3, plain text was stored as objects.
     if dtype == "str" and int(pd.__version__.partition(".")[0]) < 3:
         return _objects((len(items),), [math.nan if item is None else item for item in items])
-    return pd.array(expect(items, list), dtype=_matching(_NULLABLE_DTYPE, dtype))
+    return pd.array([expect(item, str, int, float, bool, type(None)) for item in expect(items, list)], dtype=_matching(_NULLABLE_DTYPE, dtype))
 
 
 def _time_zone(zone: Any) -> Any:

@@ -123,9 +123,18 @@ def make_class(text: str, filename: str, line: int, scope: dict[str, Any], used:
     return scope[statement.name]
 
 
-def fill_class(kind: type, state: tuple[dict[str, Any], dict[str, Any], str | None]) -> None:
-    scope, used, key = state
+def fill_class(kind: type, state: tuple[Any, ...]) -> None:
+    scope, used, key, values, defaults = state
     scope.update(used)
+    for name, value in values.items():
+        setattr(kind, name, value)
+    for name, given in defaults.items():
+        method = vars(kind).get(name)
+        if given and isinstance(method, types.FunctionType):
+            old, code = method.__defaults__ or (), method.__code__
+            names = code.co_varnames[code.co_argcount - len(old) : code.co_argcount]
+            method.__defaults__ = tuple(given.get(one, default) for one, default in zip(names, old))
+            method.__kwdefaults__ = {one: given.get(one, default) for one, default in (method.__kwdefaults__ or {}).items()}
     if key is not None:
         setattr(kind, _codec.CLASS_KEY, key)
 
@@ -137,6 +146,10 @@ def make_module(name: str, submodules: list[str]) -> Any:
         with contextlib.suppress(ImportError):
             importlib.import_module(submodule)
     return importlib.import_module(name)
+
+
+def module_value(module: str, name: str) -> Any:
+    return getattr(make_module(module, []), name)
 
 
 def make_cached(function: Any, options: dict[str, Any]) -> Any:

@@ -58,6 +58,7 @@ def map(  # type: ignore[misc]
     Has volunteers run a function or a program once for each input, and returns an iterator of the results.
 
     A function's results come in the order of the inputs, each with its `value`. A program's come as they are accepted.
+    At volunteers NumPy's default integer has 32 bits and overflows silently: write `dtype=np.int64` for large counts and sums.
 
     :param program: a function of one argument, or the path or bytes of a program that was compiled for WASI preview 1
     :param inputs: for a function, any values. For a program, text and bytes as they are, and files as `pathlib.Path`;

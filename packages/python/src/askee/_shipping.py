@@ -17,6 +17,7 @@ import pathlib
 import pickle
 import sys
 import types
+import warnings
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -31,6 +32,8 @@ Call = tuple[Any, tuple[Any, ...], dict[str, Any]]
 
 #: Arrays and frames from this size on become files, so that each volunteer gets one copy however many tasks use it.
 _LARGE_BYTES = 256 * 1024
+#: A copy of one of these would give every task the same numbers, so a task uses its own.
+_GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"))
 _CACHED_FUNCTION = type(functools.lru_cache(len))
 
 
@@ -106,8 +109,13 @@ class _Pickler(pickle.Pickler):
         if isinstance(value, _Import):
             self._modules.require(value.name, "the function")
             return _guest.make_module, (value.name, value.submodules)
+        if isinstance(value, (types.MethodType, types.BuiltinFunctionType)) and _is_generator(value.__self__):
+            return getattr, (value.__self__, value.__name__)
         if isinstance(value, types.BuiltinFunctionType) and value.__module__:
             self._modules.require(value.__module__, "the function")
+        for module, name in _GLOBAL_GENERATORS:
+            if module in sys.modules and value is getattr(sys.modules[module], name, None):
+                return _guest.module_value, (module, name)
         if isinstance(value, pathlib.Path):
             return _guest.make_path, (value.as_posix(),)
         return self._data(value) if _is_table(value) else NotImplemented
@@ -143,6 +151,10 @@ class _Pickler(pickle.Pickler):
         attributes = {name: getattr(function, name) for name in ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")}
         used = self._used(list(codes_in(code)), function.__globals__)
         state = used, _closure_of(function), {**attributes, **vars(function)}
+        for name, value in {**used, **state[1]}.items():
+            if _is_generator(value):
+                text = f"every task gets a copy of {name}, and draws the same numbers from it. Create it in the function, with a seed for each item"
+                warnings.warn(f"{function.__name__}: {text}", stacklevel=2)
         owner = ["", *function.__qualname__.split(".")][-2]
         free = list(code.co_freevars)
         place = source.text, source.filename, source.line, source.span
@@ -155,7 +167,7 @@ class _Pickler(pickle.Pickler):
         source = class_source(kind, scope)
         if source is None and issubclass(kind, tuple) and hasattr(kind, "_fields"):
             make = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
-            return make, (kind.__name__, kind._fields), ({}, {}, self._shipment.allow(kind)), None, None, _guest.fill_class
+            return make, (kind.__name__, kind._fields), ({}, {}, self._shipment.allow(kind), {}, {}), None, None, _guest.fill_class
         if source is None:
             text = f"volunteers need the source text of the class {kind.__qualname__}: define it in a file or a notebook"
             raise AskeeError("askee/no-source", text)
@@ -171,7 +183,8 @@ class _Pickler(pickle.Pickler):
         # A class of a function must not change the globals of its module.
         shared = self._scope(scope) if "<locals>" not in kind.__qualname__ else {"__name__": "__main__"}
         args = source.text, source.filename, source.line, shared, now, flags
-        return _guest.make_class, args, (shared, later, self._shipment.allow(kind)), None, None, _guest.fill_class
+        state = shared, later, self._shipment.allow(kind), *_class_state(kind)
+        return _guest.make_class, args, state, None, None, _guest.fill_class
 
     def _scope(self, scope: dict[str, Any]) -> dict[str, Any]:
         return self._scopes.setdefault(id(scope), {"__name__": "__main__"})
@@ -196,6 +209,34 @@ class _Import:
 
 
 _global_names = functools.lru_cache(maxsize=1024)(global_names)
+
+
+def _class_state(kind: type) -> tuple[dict[str, Any], dict[str, Any]]:
+    """The attributes, and the defaults of the methods, as they are now. Running the `class` statement again may give others."""
+    if issubclass(kind, (enum.Enum, tuple)):
+        return {}, {}
+    members = vars(kind).items()
+    values = {
+        name: value
+        for name, value in members
+        if not (name.endswith("__") or name.startswith(("_abc_", "_is_", "_sklearn_")) or callable(value) or hasattr(value, "__get__"))
+    }
+    # A dataclass marks a default that a factory makes with an object which it compares by identity.
+    defaults = {
+        name: {key: one.default for key, one in inspect.signature(method, follow_wrapped=False).parameters.items() if _is_default(one)}
+        for name, method in members
+        if isinstance(method, types.FunctionType)
+    }
+    return values, defaults
+
+
+def _is_default(parameter: inspect.Parameter) -> bool:
+    return parameter.default is not parameter.empty and type(parameter.default).__module__ != "dataclasses"
+
+
+def _is_generator(value: Any) -> bool:
+    package = type(value).__module__.partition(".")[0]
+    return package in ("random", "numpy") and type(value).__name__ in ("Random", "RandomState", "Generator")
 
 
 def _submodules(name: str, attributes: set[str]) -> Iterable[str]:

@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto'
 import { basename, isAbsolute, posix, resolve, sep } from 'node:path'
+import { systemClock } from '@askee/core'
 import type { SharedData } from '@askee/sandbox'
 import type { ProgramFile } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
 import { printable } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { expandInputs, statOf } from '../input-files.ts'
-import { MAX_INPUT_BYTES } from '../inputs.ts'
+import { changedError, MAX_INPUT_BYTES } from '../inputs.ts'
 import { MIB } from '../limits.ts'
 import { readerOf } from './inputs.ts'
 import { filesAt, type MountedFile, sameNameError, taskPathOf } from './task-paths.ts'
@@ -36,6 +37,9 @@ export class CommonFiles {
   readonly inline: readonly ProgramFile[]
   /** The user's files, each once. */
   readonly files: readonly MountedFile[]
+  /** Whether to leave a file or folder out of a folder that is sent. */
+  readonly skips: (source: string) => boolean
+  readonly #created = systemClock.now()
   readonly #shared: readonly MountedFile[]
   /** The path in a task of each file and named folder, by its absolute path here. */
   readonly #paths = new Map<string, string>()
@@ -54,7 +58,7 @@ export class CommonFiles {
 
   private constructor(named: readonly string[], folders: readonly string[], init: CommonFilesInit) {
     const output = init.outputDir && resolve(init.outputDir)
-    const skips = (source: string): boolean => source === output || PRIVATE_FOLDERS.includes(basename(source))
+    this.skips = (source) => source === output || PRIVATE_FOLDERS.includes(basename(source))
     const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
     const piped: ProgramFile[] = []
     for (const typed of [...named, ...folders]) {
@@ -63,7 +67,7 @@ export class CommonFiles {
         this.#moved.push([typed.endsWith(sep) ? typed.slice(0, -1) : typed, path || '.'])
       const isPipe = statOf(source)?.isFIFO() === true
       if (isPipe && this.#add(path, source)) piped.push({ path, bytes: readerOf(source)() })
-      for (const file of isPipe ? [] : filesAt(source, path, skips))
+      for (const file of isPipe ? [] : filesAt(source, path, this.skips))
         if (this.#add(file.path, file.source)) files.push(file)
       this.#paths.set(source, path || '.')
     }
@@ -110,6 +114,21 @@ export class CommonFiles {
   /** Whether a task has a file at this path. */
   has(path: string): boolean {
     return this.#sources.has(path)
+  }
+
+  /** The absolute path here of the file that a task has at this path, if there is one. */
+  sourceOf(path: string): string | undefined {
+    return this.#sources.get(path)
+  }
+
+  /** @throws AskeeError `cli/usage` if a shared file was changed during this command, so that its digest is outdated */
+  assertUnchanged(): void {
+    const now = systemClock.now()
+    const changed = this.#shared.find(({ source }) => {
+      const modified = Math.floor(statOf(source)?.mtimeMs ?? now)
+      return modified > this.#created && modified <= now
+    })
+    if (changed !== undefined) throw changedError(changed.source)
   }
 
   /** Where a task finds the file or named folder with this absolute path, if it does. */

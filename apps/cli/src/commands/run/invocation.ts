@@ -93,10 +93,12 @@ export class Invocation {
     const name =
       input.path === null ? 'stdin' : (hasModifiers && taskPathOf(input.path)) || basename(input.path)
     const attached = new Map<string, string>()
+    const isInputName = (path: string, file: string): boolean =>
+      this.#inputFields.length > 0 && file !== input.path && [name, posix.basename(name)].includes(path)
     const values = {
       input: name,
       number,
-      parameters: cells.map((cell, i) => this.#attach(cell, i, attached)),
+      parameters: cells.map((cell, i) => this.#attach(cell, i, attached, isInputName)),
     }
     const args = this.#args.map((template) => fillTemplate(template, values))
     const env = Object.fromEntries(this.#env.map(([key, template]) => [key, fillTemplate(template, values)]))
@@ -114,14 +116,20 @@ export class Invocation {
   }
 
   /** Adds the file that a cell names to the task, unless all tasks have it. @returns the cell as the program sees it */
-  #attach({ text, file }: Cell, index: number, attached: Map<string, string>): string {
+  #attach(
+    { text, file }: Cell,
+    index: number,
+    attached: Map<string, string>,
+    isInputName: (path: string, file: string) => boolean,
+  ): string {
     if (file === undefined) return text
     const shared = this.common.pathOf(file)
     if (shared !== undefined) return shared
     const typed = posix.normalize(text.replaceAll(sep, '/')).replace(/\/$/, '')
     const isInner = !isAbsolute(text) && !typed.startsWith('../')
     const usual = isInner ? typed : taskPathOf(file)
-    const isTaken = (attached.get(usual) ?? file) !== file || this.common.has(usual)
+    const isTaken =
+      (attached.get(usual) ?? file) !== file || this.common.has(usual) || isInputName(usual, file)
     const path = isTaken ? `${index + 1}/${usual}` : usual
     attached.set(path, file)
     return isInner && !isTaken ? text.replaceAll(sep, '/') : path
@@ -139,10 +147,12 @@ export class Invocation {
   ): ProgramInput {
     const { args, env, isPiped, inputPaths, attached } = this.commandOf(job)
     const { path: source, isFolder } = job.input
-    const clash = inputPaths.find((path) => isFolder !== true && this.common.has(path))
-    if (clash !== undefined && this.common.pathOf(source ?? '') === undefined) throw sameNameError(clash)
+    const clash = inputPaths.find((path) => (this.common.sourceOf(path) ?? source) !== source)
+    if (clash !== undefined) throw sameNameError(clash)
     const folders = isFolder === true ? inputPaths.map((path) => [path, source as string] as const) : []
-    const brought = [...folders, ...attached].flatMap(([path, from]) => [...filesAt(from, path)])
+    const brought = [...folders, ...attached].flatMap(([path, from]) => [
+      ...filesAt(from, path, this.common.skips),
+    ])
     assertInputSize(
       `the task ${job.label || relative('.', source ?? '')} (name files that all tasks need with --files)`,
       brought.reduce((sum, { size }) => sum + size, bytes.byteLength),

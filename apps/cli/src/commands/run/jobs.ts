@@ -1,11 +1,12 @@
-import { basename, dirname, resolve } from 'node:path'
+import { basename, dirname, join, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
+import { count } from '../../terminal/count.ts'
 import { printable, printNote } from '../../terminal/output.ts'
 import { readNamedFile } from '../files.ts'
 import { statOf } from '../input-files.ts'
 import { findInputs, type InputFile, type InputOptions } from './inputs.ts'
 import { MAX_JOBS, type Sweep } from './sweep.ts'
-import { parseTable, type Table } from './table.ts'
+import { foldColumn, parseTable, type Table } from './table.ts'
 import { fieldsOf, namesIn, parseTemplate } from './template.ts'
 
 /** Has a separator or an extension, and is no number. */
@@ -63,6 +64,11 @@ export async function findJobs(options: JobOptions, words: readonly string[]): P
   const table =
     params === undefined ? undefined : parseTable(await readNamedFile(params), params, namesIn(words))
   const columns = table?.columns ?? []
+  if (
+    params !== undefined &&
+    !namesIn(words).some((name) => columns.map(foldColumn).includes(foldColumn(name)))
+  )
+    checkHeader(params, columns)
   const clash = sweeps.find(({ name }) => columns.includes(name))
   if (clash !== undefined) throw usageError(`${clash.name} is both a column of the table and a --sweep`)
   const parameters = [...columns, ...sweeps.map(({ name }) => name)]
@@ -77,7 +83,8 @@ export async function findJobs(options: JobOptions, words: readonly string[]): P
   const factors = sweeps.map(({ name, values }, i) => {
     const isUsed = used.has(columns.length + i)
     if (!isUsed) printNote(`warning: no argument has {${name}}, so it changes only the tasks' random numbers`)
-    const rows = values.map((text) => [{ text, file: isUsed ? fileNamed(text, ['.']) : undefined }])
+    const files = isUsed ? filesNamed(`--sweep ${name}`, values, ['.']) : []
+    const rows = values.map((text, k) => [{ text, file: files[k] }])
     return labelled(rows, ([cell]) => `${name}=${labelText(cell)}`)
   })
   if (table !== undefined) factors.unshift(choicesOf(table, options, used))
@@ -150,9 +157,10 @@ function usedColumn({ columns, rows, delimiter }: Table, index: number, options:
       `${where(formatted)}: a program would misread ${printable(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
     )
   }
-  const cells = texts.map((text) => ({
+  const files = filesNamed(`column ${printable(columns[index] ?? '')}`, texts, ['.', dirname(params)])
+  const cells = texts.map((text, row) => ({
     text: decimalComma === true && DECIMAL_COMMA.test(text) ? text.replace(',', '.') : text,
-    file: fileNamed(text, ['.', dirname(params)]),
+    file: files[row],
   }))
   const missing = cells.findIndex(({ text, file }) => file === undefined && LIKE_A_PATH.test(text))
   if (missing >= 0 && cells.some(({ text, file }) => file !== undefined && LIKE_A_PATH.test(text))) {
@@ -162,6 +170,49 @@ function usedColumn({ columns, rows, delimiter }: Table, index: number, options:
   const empty = texts.indexOf('')
   if (empty >= 0) printNote(`warning: ${where(empty)}: the cell is empty`)
   return cells
+}
+
+/** Where no argument names a column, nothing shows that the table has a header, and its first row would be lost. */
+function checkHeader(params: string, columns: readonly string[]): void {
+  const isFile = (cell: string): boolean =>
+    statOf(fileNamed(cell, ['.', dirname(params)]) ?? '')?.isFile() === true
+  const value = columns.find((cell) => !Number.isNaN(Number(cell)) || isFile(cell))
+  if (value !== undefined)
+    throw usageError(
+      `${printable(params)} starts with the value ${printable(value)}: add a first line with the names of the columns`,
+    )
+  printNote(`${printable(params)}: the columns are ${printable(columns.join(', '))}; that line is no task`)
+}
+
+/**
+ * The files and folders that the values of a parameter bring along. It reports them, because volunteers can read them.
+ * A bare word such as `test` counts only if all values name something, and a folder only below one of `folders`.
+ */
+function filesNamed(
+  parameter: string,
+  texts: readonly string[],
+  folders: readonly string[],
+): (string | undefined)[] {
+  const found = texts.map((text) => fileNamed(text, folders))
+  const isEach = found.every((path, i) => path !== undefined || texts[i] === '')
+  const isOutside = (path: string): boolean =>
+    !folders.some((folder) => path.startsWith(join(resolve(folder), sep)))
+  const outerFolders = new Set(
+    found.filter((path) => path !== undefined && isOutside(path) && statOf(path)?.isDirectory()),
+  )
+  const files = found.map((path, i) =>
+    (isEach || LIKE_A_PATH.test(texts[i] ?? '')) && !outerFolders.has(path) ? path : undefined,
+  )
+  const [folder] = outerFolders
+  if (folder !== undefined)
+    printNote(
+      `warning: ${parameter} names the folder ${printable(folder)}, which is not below the current one and is not sent. --files would send it`,
+    )
+  const brought = [...new Set(files.filter((path) => path !== undefined))]
+  const example = brought.find(isOutside) ?? brought[0]
+  if (example !== undefined)
+    printNote(`${parameter} brings ${count(brought.length, 'path')} along, such as ${printable(example)}`)
+  return files
 }
 
 /** The file or folder that a value names, looked up in each of `folders`. Values such as `.` and `/` are only text. */

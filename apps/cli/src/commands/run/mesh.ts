@@ -50,7 +50,7 @@ export async function runOnMesh(
   const tasks = await readTasks(jobs, invocation, plan, record, outputDir)
   const run = new MeshRun(client, plan, record, tasks)
   await run.resume()
-  await run.send()
+  await run.send(() => invocation.common.assertUnchanged())
   // Before the wait: an input that changes during it must stay newer than its result.
   if (outputDir !== undefined) {
     touchResults(
@@ -161,7 +161,8 @@ class MeshRun {
     return isCurrent ? [] : [[name, { ...entry, source, sourceDigest }]]
   }
 
-  async send(): Promise<void> {
+  /** @param assertUnchanged throws if the shared files are no longer those that the tasks' keys stand for */
+  async send(assertUnchanged: () => void): Promise<void> {
     const { limits, options } = this.#plan
     const { memoryBytes, outputBytes, wallTime } = limits
     const recorded = { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime }
@@ -172,10 +173,16 @@ class MeshRun {
     reserveResults(this.#unsent, this.#record, options.outputDir)
     for (const batch of batchesOf(this.#unsent)) {
       const campaign = await sendCampaign(this.#client, this.#plan, batch)
+      try {
+        assertUnchanged()
+      } catch (error) {
+        await this.#client.cancelCampaign(campaign, 'its shared files were changed while they were sent')
+        throw error
+      }
       this.#record.save(
         batch.map(({ name, source, sourceDigest, insteadOf, key }, index) => [
           name,
-          { source, sourceDigest, insteadOf, key, campaign, index, limits: recorded },
+          { source, sourceDigest, insteadOf, key, campaign, index, limits: recorded, keepsPaths: true },
         ]),
       )
       this.#awaited.set(campaign, new Map(batch.map(({ name }, index) => [index, name])))

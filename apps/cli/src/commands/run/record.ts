@@ -20,6 +20,8 @@ const entrySchema = z.object({
   insteadOf: z.string().optional(),
   /** Digest of everything that the result follows from. */
   key: z.string(),
+  /** Missing in entries of earlier versions, which put the files of `--files` into each input by base name. */
+  keepsPaths: z.boolean().optional(),
   /** Empty until the task is sent. */
   campaign: z.string(),
   /** The task's index in its campaign. */

@@ -45,7 +45,8 @@ export async function readTasks(
   const encode = await inputEncoder(plan.task.kind, invocation)
   const keysOf = keyMaker(plan)
   const image = plan.shared && (await digestOfImage(plan.shared))
-  const hasHistory = record.entries.size > 0 && invocation.parameters.length === 0
+  const isLegacy = ({ key, keepsPaths }: Entry): boolean => key !== '' && keepsPaths !== true
+  const hasHistory = record.entries.values().some(isLegacy) && invocation.parameters.length === 0
   const legacyFiles = hasHistory ? invocation.common.legacyInline() : undefined
   let kept = 0
   const tasks = await withProgress(async (progress) =>
@@ -65,7 +66,7 @@ export async function readTasks(
       const { key, isTaskOf } = keysOf(image === undefined ? digest : `${digest},${image}`)
       let legacy: ReturnType<typeof keysOf> | undefined
       const isLegacyTaskOf = (entry: Entry): boolean => {
-        if (legacyFiles === undefined) return false
+        if (legacyFiles === undefined || !isLegacy(entry)) return false
         legacy ??= keysOf(digestOf(encode(job, job.input.read(), legacyFiles)))
         return legacy.isTaskOf(entry)
       }

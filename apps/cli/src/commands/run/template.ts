@@ -38,7 +38,9 @@ export interface FieldValues {
 
 /** The names in braces, which are probably columns. */
 export function namesIn(words: readonly string[]): string[] {
-  return words.flatMap((word) => [...word.matchAll(FIELD)].flatMap(([, , name]) => name || []))
+  return words.flatMap((word) =>
+    [...word.matchAll(FIELD)].flatMap(([, , name]) => (/^(?:\d*|#)$/.test(name ?? '') ? [] : (name ?? []))),
+  )
 }
 
 /**
