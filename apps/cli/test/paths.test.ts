@@ -97,7 +97,7 @@ test('CLI-1 an empty path is a usage error instead of the current directory', as
 /** Placeholders of values that are never paths. A new placeholder belongs either here or in `src/paths.ts`. */
 const NOT_PATHS =
   `action address arguments campaign capabilities consent continent count domain hash host:port hours id
-  index key kind label language level list minutes multiaddr n name names node number policy provider reason region
+  index key kind label language level list minutes multiaddr n name names node number percent policy provider reason region
   seconds serial setting shell size subject text time units use MiB KiB GB Mbit/s % h`.split(/\s+/)
 
 test('CLI-1 every option and argument declares whether it is a path', () => {

@@ -9,12 +9,9 @@ import { guardedMemoryBytes } from '../src/protocol/memory-guard.ts'
 import { CheckpointStore } from '../src/worker/checkpoint-store.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
-import { prepareReplay } from '../src/worker/execution.ts'
-import { ModuleCache } from '../src/worker/module-cache.ts'
 import { SavedTasks } from '../src/worker/saved-tasks.ts'
 import { supervise, TaskRun } from '../src/worker/task-run.ts'
 import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
-import { EMPTY_MODULE } from './support/function-executor.ts'
 import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
 
 const MIB = 1024 ** 2
@@ -31,15 +28,6 @@ describe('modules in disputes', () => {
     }
     expect(guardedMemoryBytes(guarded('run'))).toBe(100 * 65_536)
     expect(guardedMemoryBytes(guarded('step'))).toBeUndefined()
-  })
-
-  it('CMP-8 refuses to replay a module that was converted from run to step', async () => {
-    const gated = { fetch: async () => EMPTY_MODULE }
-    const modules = new ModuleCache({ gated, ledger: () => null } as never, { modules: 1, moduleBytes: MIB })
-    const data = { signed: { manifest: { resources: RESOURCES } }, abort: new AbortController() }
-    await expect(
-      prepareReplay({ gated, modules } as never, {} as never, data as never, null),
-    ).rejects.toMatchObject({ code: 'wasm/missing-export' })
   })
 })
 
