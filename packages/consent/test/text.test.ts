@@ -108,6 +108,7 @@ describe('the consent text', () => {
       /^Storage: +up to 1 GB on disk .*more is refused$/m,
       /^ +\(logs are not counted; the agent also has its own limit for all consents together\)$/m,
       /^Network: +up to 10 Mbit\/s to and from that node together, .*more waits$/m,
+      /^ +\(shared files may also travel to and from its other volunteers, within this limit\)$/m,
       /^ +\(the upkeep of the mesh is not counted: connections, keys, news and records of others\)$/m,
       /^What leaves: +results and saved states of the tasks/m,
       /^Others learn: +the IP address of this machine/m,

@@ -6,10 +6,11 @@
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
-/** From today's wording to the one before it, which mentioned neither processor time nor saved tasks. */
+/** From today's wording to the one before it, which did not mention processor time, saved tasks or shared files. */
 const TO_PREVIOUS: Rewording = [
   [/^(Each task: .*) of processor time (and .*)\n +\(the engine .*\n +\(it is saved .*$/m, '$1 $2'],
   [/^(Storage: .*) results, saved tasks and/m, '$1 results and'],
+  [/^(Network: .*)\n +\(shared files .*$/m, '$1'],
   [/^(What leaves: +results) and saved states/m, '$1'],
 ]
 

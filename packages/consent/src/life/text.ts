@@ -145,6 +145,7 @@ function details(
     `Storage:        up to ${resources.storageGbMax} GB on disk for its programs, inputs, results, saved tasks and compiled code; more is refused`,
     '                (logs are not counted; the agent also has its own limit for all consents together)',
     `Network:        up to ${resources.bandwidthMbpsMax} Mbit/s to and from that node together, in bursts of 1.25 MiB or a tenth of a second; more waits`,
+    '                (shared files may also travel to and from its other volunteers, within this limit)',
     '                (the upkeep of the mesh is not counted: connections, keys, news and records of others)',
     `While you work: tasks give way to you; Askee measures the load of the machine${monitoring.resourceMonitoring ? '' : ' for that alone'}; it logs what it does`,
     'What leaves:    results and saved states of the tasks, how much work they took, and this consent. No files of yours.',
