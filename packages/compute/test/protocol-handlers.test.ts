@@ -420,6 +420,8 @@ describe('invalid messages', () => {
         'checkpoint',
         'progress',
         'paused',
+        'sources',
+        'campaignStatus',
       ].includes(name)
       const to = forRequester ? cluster.requesterIdentity.id : volunteer.id
       // Messages from an unknown peer are not even decoded.
@@ -428,8 +430,8 @@ describe('invalid messages', () => {
       )
       const expected = open ? /^codec\// : /^compute\/(not-registered|no-lease|not-offered)$/
       for (const body of bodies) expect(await refusal(mesh.request(to, protocol, body))).toMatch(expected)
-      // Software claims are requested only during an offer.
-      if (open || name === 'claims') continue
+      // Software claims are requested only during an offer, and chunks only from a node with shared data.
+      if (open || name === 'claims' || name === 'chunks') continue
       // Known peers get a specific error.
       const from = to === volunteer.id ? requester.mesh : volunteer.mesh
       for (const body of bodies) expect(await refusal(from.request(to, protocol, body))).toMatch(/^codec\//)

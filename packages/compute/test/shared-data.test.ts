@@ -57,9 +57,11 @@ const readRange: TaskFunction = async ({ shared }) => ({
 async function volunteer({
   storageGbMax = 1,
   task = readRange,
+  stored = [] as (Uint8Array | undefined)[],
   before = async (_from: NodeId, _count: number): Promise<void> => {},
 } = {}) {
   const blocks = createMemoryBlockStore()
+  for (const bytes of stored) await blocks.put(bytes as Uint8Array)
   const downloads: { digest: Digest; from: NodeId }[] = []
   const wrapMesh = (mesh: Mesh): Mesh =>
     decorate(mesh, {
@@ -235,6 +237,27 @@ describe('sending shared data', () => {
 })
 
 describe('cached shared data', () => {
+  it.each([0, 1])(
+    'CON-1 is not given to a requester that only names it (its block %i is lost)',
+    async (lost) => {
+      const [requester, shared] = [await cluster.requester(), await store()]
+      const digests = [shared.digest, ...(await storedChunks(cluster.blocks, shared))]
+      const id = await requester.submit(campaignOf(1, { shared, f: 0 }))
+      const { blocks } = cluster
+      const [get, asked] = [blocks.get.bind(blocks), [] as Digest[]]
+      // The volunteer stores the whole image for somebody else, and this requester cannot send one block of it.
+      const stored = await Promise.all(digests.map(get))
+      blocks.get = async (digest) =>
+        digest === digests[lost] && asked.push(digest) ? undefined : get(digest)
+      const task = vi.fn(readRange)
+      await volunteer({ task, stored })
+      await vi.waitFor(() => expect(asked.length).toBeGreaterThan(1), WAIT)
+      expect(task).not.toHaveBeenCalled()
+      blocks.get = get
+      expect(await outputsOf(requester, id)).toEqual([IMAGE.subarray(START, END)])
+    },
+  )
+
   it('CON-5 is erased as soon as the consent is revoked', async () => {
     const [requester, one] = [await cluster.requester(), await volunteer()]
     await requester.wait(await requester.submit(campaignOf(1, { shared: await store(), f: 0 })))

@@ -17,10 +17,11 @@ const CONCURRENT_FILES = 16
 
 /**
  * Presents parts that do not overlap as one image, with zeros between them. Files are read on demand; a read rejects with
- * `sandbox/shared-file` if a file is unreadable or its size has changed.
+ * `sandbox/shared-file` if a file is unreadable or has changed.
  */
 export function sharedDataOf(size: number, parts: readonly SharedPart[]): SharedData {
   const sorted = parts.filter((part) => sizeOf(part) > 0).sort((a, b) => a.offset - b.offset)
+  const modified = new Map<SharedPart, number>()
   return {
     size,
     async read(offset, length) {
@@ -31,7 +32,7 @@ export function sharedDataOf(size: number, parts: readonly SharedPart[]): Shared
         for (let part = sorted[next++]; part !== undefined && part.offset < end; part = sorted[next++]) {
           const start = Math.max(offset, part.offset)
           const range = target.subarray(start - offset, part.offset + sizeOf(part) - offset)
-          await copyPart(part, start - part.offset, range)
+          await copyPart(part, start - part.offset, range, modified)
         }
       }
       await Promise.all(Array.from({ length: CONCURRENT_FILES }, copyParts))
@@ -55,13 +56,21 @@ function firstEndingAfter(sorted: readonly SharedPart[], offset: number): number
   return low
 }
 
-async function copyPart(part: SharedPart, position: number, target: Uint8Array): Promise<void> {
+/** @param modified the modification time of each file at its first read */
+async function copyPart(
+  part: SharedPart,
+  position: number,
+  target: Uint8Array,
+  modified: Map<SharedPart, number>,
+): Promise<void> {
   if ('bytes' in part) return target.set(part.bytes.subarray(position, position + target.byteLength))
   try {
     const file = await open(part.path, 'r')
     try {
-      const { size } = await file.stat()
+      const { size, mtimeMs } = await file.stat()
       if (size !== part.size) throw new Error(`its size changed from ${part.size} to ${size} bytes`)
+      if (mtimeMs !== (modified.get(part) ?? mtimeMs)) throw new Error('it was changed meanwhile')
+      modified.set(part, mtimeMs)
       for (let at = 0; at < target.byteLength; ) {
         const { bytesRead } = await file.read(target, at, target.byteLength - at, position + at)
         if (bytesRead === 0) throw new Error('it became shorter')

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -29,6 +29,14 @@ describe('shared data from files', () => {
           image.subarray(offset, offset + length),
         )
     }
+  })
+
+  it('CMP-11 names a file that is rewritten between two reads', async () => {
+    const part = file('rewritten', 0, 'abc')
+    const shared = sharedDataOf(3, [part])
+    await shared.read(0, 1)
+    utimesSync(part.path, 1, 1)
+    await expect(shared.read(1, 1)).rejects.toThrow(/rewritten cannot be read: .*it was changed/)
   })
 
   it('CMP-11 names a file that has changed its size', async () => {

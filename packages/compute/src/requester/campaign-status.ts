@@ -6,6 +6,7 @@ import {
   encode,
   type Mesh,
   type Milliseconds,
+  type NodeId,
 } from '@askee/core'
 import type { TaskRecord } from '../coordinator/state.ts'
 import { type CampaignStatus, campaignStatusQuestionSchema } from '../protocol/campaign-status.ts'
@@ -23,12 +24,15 @@ const MAX_AGE: Milliseconds = 2000
 export function registerCampaignStatus(components: {
   readonly mesh: Mesh
   readonly clock: Clock
+  readonly isRegistered: (node: NodeId) => boolean
   readonly find: (id: CampaignId) => Campaign | undefined
 }): () => void {
   const { mesh, clock, find } = components
   const cache = new WeakMap<Campaign, { readonly at: Milliseconds; readonly status: CampaignStatus }>()
   const limits = PROTOCOL_LIMITS.campaignStatus
   return mesh.handle(PROTOCOLS.campaignStatus, limits, async ({ from, body }) => {
+    if (!components.isRegistered(from))
+      throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
     const campaign = find(decode(body, campaignStatusQuestionSchema, limits.maxRequestBytes).campaign)
     if (campaign === undefined || !isWorkingFor(campaign, from, clock.now()))
       throw new AskeeError('compute/not-registered', 'the node does not work for this campaign')

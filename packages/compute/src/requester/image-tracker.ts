@@ -24,6 +24,8 @@ export interface ImageTrackerComponents {
   readonly clock: Clock
   readonly random: Random
   readonly loop: CoordinatorLoop
+  /** Whether the node registered for any campaign here. Constant time. */
+  readonly isRegistered: (node: NodeId) => boolean
   readonly find: (id: CampaignId) => Campaign | undefined
 }
 
@@ -43,6 +45,9 @@ export function registerImageTracker(components: ImageTrackerComponents): () => 
   const { mesh, identity, clock, random, loop, find } = components
   const swarms = new WeakMap<Campaign, Swarm>()
   return mesh.handle(PROTOCOLS.sources, PROTOCOL_LIMITS.sources, async ({ from, body }) => {
+    if (!components.isRegistered(from)) {
+      throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
+    }
     const question = decode(body, sourcesQuestionSchema, PROTOCOL_LIMITS.sources.maxRequestBytes)
     const campaign = find(question.campaign)
     const now = clock.now()

@@ -84,6 +84,8 @@ export function consentQuestionOf(
  */
 export class GatedWork {
   readonly #components: GatedWorkComponents
+  /** Downloads in progress, by requester and digest. Their blocks are recorded before they have arrived. */
+  readonly #unproven = new Map<string, Set<object>>()
 
   constructor(components: GatedWorkComponents) {
     this.#components = components
@@ -130,9 +132,15 @@ export class GatedWork {
     const { mesh, storage, bandwidth } = this.#components
     const { consent, manifest } = permit
     const { maxBytes, signal, keep = true, from = manifest.requester } = options
+    const key = `${manifest.requester}/${digest}`
+    const skipLocal = !this.#owns(permit, digest)
+    const downloads = this.#unproven.get(key) ?? new Set()
+    const download = {}
+    if (skipLocal) this.#unproven.set(key, downloads.add(download))
     let reservation: Reservation | undefined
     try {
-      return await mesh.getBlock(digest, {
+      const block = await mesh.getBlock(digest, {
+        skipLocal,
         providers: [from],
         maxBytes,
         signal,
@@ -149,8 +157,16 @@ export class GatedWork {
           return (received) => bandwidth.correct(consent, bytes, received)
         },
       })
+      this.#unproven.delete(key)
+      return block
     } finally {
       await this.#release(reservation)
+      if (this.#unproven.get(key) === downloads) {
+        // The download failed. Its record must not remain, because the block may be stored for another requester.
+        await storage.discard(consent, digest).catch(() => undefined)
+        downloads.delete(download)
+        if (downloads.size === 0 && this.#unproven.get(key) === downloads) this.#unproven.delete(key)
+      }
       await this.#eraseIfEnded(permit)
     }
   }
@@ -168,8 +184,10 @@ export class GatedWork {
   ): Promise<(() => void) | undefined> {
     this.check(permit)
     const { blocks, storage, consents } = this.#components
-    const isStored = await blocks.has(digest)
-    if (!isStored && source === undefined) return undefined
+    if (!((await blocks.has(digest)) && this.#owns(permit, digest))) {
+      if (source === undefined) return undefined
+      await this.fetch(permit, digest, { ...source, maxBytes: bytes })
+    }
     const reservation = await storage.block(permit.consent, digest, bytes)
     let unpin = (): void => {}
     const release = (): void => {
@@ -177,7 +195,6 @@ export class GatedWork {
       void this.#release(reservation)
     }
     try {
-      if (!isStored && source) await this.fetch(permit, digest, { ...source, maxBytes: bytes })
       if (!consents.hasEnded(permit.consent)) unpin = blocks.pin(digest)
       await this.#eraseIfEnded(permit)
       if (await blocks.has(digest)) return release
@@ -188,10 +205,14 @@ export class GatedWork {
     }
   }
 
-  /** Records blocks that are about to be fetched, in one write instead of one each. @throws as `check` */
-  expect(permit: Permit, digests: readonly Digest[]): void {
-    this.check(permit)
-    this.#components.holdings.noteAll(permit.consent, digests)
+  /**
+   * Whether a stored block is the requester's: it sent the block, or its task made it. Digests are public, so a requester that
+   * merely names one must not get another's data from this node's store.
+   */
+  #owns({ manifest: { requester } }: Permit, digest: Digest): boolean {
+    const { holdings, consents } = this.#components
+    if (this.#unproven.has(`${requester}/${digest}`)) return false
+    return holdings.holdersOf(digest).some((token) => consents.limitsOf(token)?.requester === requester)
   }
 
   /** Reads a part of a block that `pin` pinned, unless it is damaged. */

@@ -39,6 +39,7 @@ export type Sources = z.output<typeof sourcesAnswerSchema>
 interface SeededImage {
   readonly permit: Permit
   readonly chunks: readonly Digest[]
+  /** The chunks that have been pinned for this campaign. Others may be stored for another requester. */
   readonly digests: ReadonlySet<Digest>
   /** Until when each peer may fetch, on the monotonic clock. */
   readonly peers: Map<NodeId, Milliseconds>
@@ -73,10 +74,10 @@ export class ImageSwarm {
     }
   }
 
-  /** From now on, other volunteers of the campaign may fetch those of these chunks that are stored here. */
-  seed(permit: Permit, chunks: readonly Digest[]): void {
+  /** From now on, other volunteers of the campaign may fetch the chunks in `digests`, a set that may grow. */
+  seed(permit: Permit, chunks: readonly Digest[], digests: ReadonlySet<Digest>): void {
     const peers = this.#seeded.get(permit.campaign)?.peers ?? new Map()
-    this.#seeded.set(permit.campaign, { permit, chunks, digests: new Set(chunks), peers })
+    this.#seeded.set(permit.campaign, { permit, chunks, digests, peers })
   }
 
   /** The consent under which the peer may fetch this block now, if any. */
@@ -127,6 +128,7 @@ export class ImageSwarm {
 
   async #answer(from: NodeId, body: Uint8Array): Promise<Uint8Array> {
     const { clock, blocks, bandwidth } = this.#components
+    if (this.#seeded.size === 0) throw new AskeeError('compute/not-offered', 'this node has no shared data')
     const question = decode(body, chunksQuestionSchema, PROTOCOL_LIMITS.chunks.maxRequestBytes)
     const { campaign, node, expires, signer } = verifyTicket(question.ticket)
     const image = this.#seeded.get(campaign)
@@ -134,7 +136,7 @@ export class ImageSwarm {
     if (image === undefined || !isValid || !this.#isServed(image)) {
       throw new AskeeError('compute/not-offered', 'no shared data is offered for this ticket')
     }
-    const { permit, chunks, peers } = image
+    const { permit, chunks, digests, peers } = image
     const now = clock.monotonic()
     for (const [peer, until] of peers) if (until <= now) peers.delete(peer)
     // A node whose bandwidth is used up offers nothing: serving would delay its own download, or another peer's.
@@ -142,7 +144,8 @@ export class ImageSwarm {
     if (isOffering || peers.has(from)) peers.set(from, now + ACCESS_LIFETIME)
     const bits = new Uint8Array(isOffering ? Math.ceil(chunks.length / 8) : 0)
     for (const [i, chunk] of isOffering ? chunks.entries() : []) {
-      if (await blocks.has(chunk)) bits[i >> 3] = (bits[i >> 3] as number) | (1 << (i & 7))
+      if (digests.has(chunk) && (await blocks.has(chunk)))
+        bits[i >> 3] = (bits[i >> 3] as number) | (1 << (i & 7))
     }
     bandwidth.received(permit.manifest.requester, permit.consent, MESSAGE_BYTES + bits.byteLength)
     return encode({ chunks: bits })

@@ -107,13 +107,17 @@ export class SharedImages {
   async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<SharedData> {
     const { gated, swarm } = this.#components
     const releases: (() => void)[] = []
+    const pinned = new Set<Digest>()
     const releaseAll = (): void => {
       for (const release of releases.splice(0)) release()
     }
     signal.addEventListener('abort', releaseAll, { once: true })
     const pin = async (digest: Digest, bytes: number, from?: NodeId, until = signal): Promise<boolean> => {
       const release = await gated.pin(permit, digest, bytes, from && { from, signal: until })
-      if (release !== undefined) releases.push(release)
+      if (release !== undefined) {
+        releases.push(release)
+        pinned.add(digest)
+      }
       if (signal.aborted) releaseAll()
       signal.throwIfAborted()
       return release !== undefined
@@ -121,13 +125,12 @@ export class SharedImages {
     const list = await gated.fetch(permit, ref.digest, { maxBytes: chunkListBytes(ref), signal })
     await pin(ref.digest, list.byteLength)
     const chunks = decodeChunkList(ref, list)
-    gated.expect(permit, chunks)
     // Cached chunks are pinned first, so that no download evicts one.
     const missing: number[] = []
     for (const [digest, index] of new Map(chunks.map((digest, index) => [digest, index]))) {
       if (!(await pin(digest, chunkBytes(ref, index)))) missing.push(index)
     }
-    swarm.seed(permit, chunks)
+    swarm.seed(permit, chunks, pinned)
     const fetch = async (index: number, from: NodeId, until: AbortSignal): Promise<void> => {
       await pin(chunks[index] as Digest, chunkBytes(ref, index), from, until)
     }

@@ -12,8 +12,8 @@ export interface ErasureResult {
 export interface ConsentInventory {
   /** Records a block. Call it before storing the block: a crash may then leave a record without data, but never the reverse. */
   note(token: string, digest: Digest): void
-  /** Like `note`, in one transaction. */
-  noteAll(token: string, digests: readonly Digest[]): void
+  /** The tokens under which the block is recorded. */
+  holdersOf(digest: Digest): readonly string[]
   /**
    * Erases the blocks that only these tokens use, continuing past failures. The next call erases whatever a crash left.
    * @param forget erases data derived from a block, such as compiled code
@@ -61,23 +61,19 @@ export function createConsentInventory(database: Database): ConsentInventory {
       noted.delete(`${token} ${digest}`)
     }
   })
-  const insertAll = database.transaction((token: string, digests: readonly Digest[]) => {
-    for (const digest of digests) insert.run(token, digest)
-  })
-  const noteAll = (token: string, digests: readonly Digest[]): void => {
-    // A campaign's module is recorded for each of its tasks.
-    const fresh = digests.filter((digest) => !noted.has(`${token} ${digest}`))
-    if (fresh.length === 0) return
-    insertAll(token, fresh)
-    if (noted.size >= CACHE_SIZE) noted.clear()
-    for (const digest of fresh) noted.add(`${token} ${digest}`)
-  }
   const isHeldElsewhere = (tokens: ReadonlySet<string>, digest: Digest): boolean =>
     (holders.all(digest) as string[]).some((holder) => !tokens.has(holder))
 
   return {
-    note: (token, digest) => noteAll(token, [digest]),
-    noteAll,
+    note(token, digest) {
+      // A campaign's module is recorded for each of its tasks.
+      const key = `${token} ${digest}`
+      if (noted.has(key)) return
+      insert.run(token, digest)
+      if (noted.size >= CACHE_SIZE) noted.clear()
+      noted.add(key)
+    },
+    holdersOf: (digest) => holders.all(digest) as string[],
     async erase(tokens, blocks, forget) {
       const ending = new Set(tokens)
       const erased: Digest[] = []

@@ -73,6 +73,8 @@ export interface BlockOptions {
   readonly signal?: AbortSignal
   /** Whether a fetched block is stored locally and served to peers. Default: true. */
   readonly keep?: boolean
+  /** Whether a local copy is ignored, so that a provider must prove that it has the block. Default: false. */
+  readonly skipLocal?: boolean
   /** Whether the block travels compressed. Only for providers that are known to support it. Default: false. */
   readonly compressed?: boolean
   /** Called with the block's size before any of it is stored. A rejection cancels the fetch and stores nothing. */

@@ -246,7 +246,7 @@ export class MemoryMeshNode implements Mesh {
   async getBlock(digest: Digest, options: BlockOptions = {}): Promise<Uint8Array> {
     this.#assertStarted()
     const maxBytes = options.maxBytes ?? DEFAULT_BLOCK_BYTES
-    let found = await this.#blocks.get(digest)
+    let found = options.skipLocal ? undefined : await this.#blocks.get(digest)
     if (found !== undefined && found.byteLength <= maxBytes) await options.admit?.(found.byteLength)
     let unreachable: NodeId | undefined
     for (const id of options.providers ?? []) {

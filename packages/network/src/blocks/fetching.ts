@@ -79,7 +79,7 @@ export class Blocks {
   /** See Mesh.getBlock. */
   async get(digest: Digest, options: BlockOptions = {}): Promise<Uint8Array> {
     const maxBytes = Math.min(options.maxBytes ?? DEFAULT_MAX_BLOCK_BYTES, LARGEST_BLOCK_BYTES)
-    const stored = await this.#components.blocks.get(digest)
+    const stored = options.skipLocal ? undefined : await this.#components.blocks.get(digest)
     if (stored !== undefined) {
       if (stored.byteLength > maxBytes) throw tooLarge(digest, maxBytes, stored.byteLength)
       await options.admit?.(stored.byteLength)
