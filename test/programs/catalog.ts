@@ -167,11 +167,12 @@ const HMMER: Program = {
   job: (_scale, source) => {
     const files = ['globins4.hmm', 'globins45.fa']
     return {
-      args: files,
+      // It starts its threads through a function pointer of another type, which traps in WebAssembly.
+      args: ['--cpu', '0', ...files],
       files: Object.fromEntries(
         files.map((name) => [name, readFileSync(join(source, 'tutorial', name), 'utf8')]),
       ),
-      varyingLines: /^# (?:CPU time|Mc\/sec)/,
+      varyingLines: /^# (?:CPU time|Mc\/sec|\S+ :: )/,
     }
   },
 }
