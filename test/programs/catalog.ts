@@ -179,7 +179,9 @@ const HMMER: Program = {
 
 /** The programs of M-19. */
 const BENCHMARKS: readonly Program[] = [FASTTREE, PRODIGAL, MINIMAP2, LUA, SQLITE]
-export const ALL_PROGRAMS: readonly Program[] = [...BENCHMARKS, SEQTK, BWA, CADICAL, HMMER]
+/** The programs that give the native output. */
+export const WORKING_PROGRAMS: readonly Program[] = [...BENCHMARKS, SEQTK, BWA, CADICAL]
+const ALL_PROGRAMS: readonly Program[] = [...WORKING_PROGRAMS, HMMER]
 
 /** Returns the named programs, or those of M-19 for an empty list. */
 export function selectPrograms(names: readonly string[]): readonly Program[] {

@@ -10,7 +10,7 @@ import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
 import { ended, MAIN } from '../e2e/askee.ts'
 import { grant, PURPOSE, TestMesh, until } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, missingTools } from './build.ts'
-import { ALL_PROGRAMS, type Job, selectPrograms } from './catalog.ts'
+import { type Job, selectPrograms, WORKING_PROGRAMS } from './catalog.ts'
 import { writeJobFiles } from './run.ts'
 
 const VOLUNTEERS = 3
@@ -28,7 +28,7 @@ function fail(name: string, error: unknown): void {
 }
 
 const programs: BuiltProgram[] = []
-for (const program of positionals.length > 0 ? selectPrograms(positionals) : ALL_PROGRAMS) {
+for (const program of positionals.length > 0 ? selectPrograms(positionals) : WORKING_PROGRAMS) {
   await buildProgram(program, console.log).then(
     (built) => programs.push(built),
     (error) => fail(program.name, error),
