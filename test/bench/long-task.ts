@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/hurry.ts'
 import { askee, type Ended, ended, MAIN } from '../e2e/askee.ts'
 import { type RunningAgent, TestMesh } from '../e2e/mesh.ts'
 import type { Job } from '../programs/catalog.ts'
@@ -144,7 +144,7 @@ export class LongTask {
     const volunteer = await this.#mesh.start('volunteer', [], ['--unattended'])
     // At idle priority the task would hardly advance on a busy machine.
     this.#stopHurrying()
-    this.#stopHurrying = hurryHeld(volunteer.pid)
+    this.#stopHurrying = raiseSandboxPriority(volunteer.pid)
     return volunteer
   }
 

@@ -11,7 +11,7 @@ import { createNativeExecutor, createSandboxedV8Executor, type Executor, locateN
 import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { COMPONENTS, quantile } from '../../packages/sandbox/bench/sample.ts'
-import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/hurry.ts'
 
 const MIB = 1024 * 1024
 const LIMITS = {
@@ -44,7 +44,7 @@ const engines: ReadonlyMap<string, Executor> = new Map([
   ['V8', createSandboxedV8Executor(COMPONENTS, { warden: binaries.warden, spares: 0 })],
 ])
 
-const stopHurrying = hurryHeld()
+const stopHurrying = raiseSandboxPriority()
 const times = new Map([...engines.keys()].map((name): [string, number[]] => [name, []]))
 for (const executor of engines.values()) await executor.start()
 // The first round only fills the cache.

@@ -10,7 +10,7 @@ import { chooseExecutor, createPortableExecutor, type Executor, locateNative } f
 import { encodeProgramInput, prepareTask, readOutput } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
-import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/hurry.ts'
 import { type BuiltProgram, buildProgram, missingTools } from '../programs/build.ts'
 import { type Job, selectPrograms } from '../programs/catalog.ts'
 import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
@@ -89,7 +89,7 @@ async function measureProgram(
 ): Promise<Map<Variant, number>> {
   const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   // At idle priority, tasks would hardly advance on a busy machine.
-  const stopHurrying = hurryHeld()
+  const stopHurrying = raiseSandboxPriority()
   try {
     writeJobFiles(job, folder)
     const runners = await createRunners(program, job, folder)

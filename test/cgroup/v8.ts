@@ -2,7 +2,7 @@
 import { readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { listV8Files, RUNNER_FOLDER } from '../../packages/sandbox/src/v8/files.ts'
-import { CHILD, heldFlags } from '../../packages/sandbox/src/v8/flags.ts'
+import { CHILD, sandboxedFlags } from '../../packages/sandbox/src/v8/flags.ts'
 import { policyLines } from '../../packages/sandbox/src/v8/policy.ts'
 import { PROGRAMS } from '../escape/warden.ts'
 import { type Entry, FILE, PROGRAM } from './cpio.ts'
@@ -30,7 +30,7 @@ export async function v8InGuest(): Promise<V8InGuest> {
     ...here.files.map(({ outside }, index) => ({ from: outside, to: there[index]!.outside })),
     ...(here.interpreter === null ? [] : [{ from: here.interpreter.outside, to: here.interpreter.outside }]),
   ]
-  const lines = policyLines(NODE, heldFlags([]), { interpreter: here.interpreter, files: there })
+  const lines = policyLines(NODE, sandboxedFlags([]), { interpreter: here.interpreter, files: there })
   return {
     entries: copies.map(({ from, to }) => ({
       path: to.slice(1),

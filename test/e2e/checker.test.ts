@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { askee, askeeAgain } from './askee.ts'
+import { askee, askeeWarm } from './askee.ts'
 import { grant, type HostedAgent, PURPOSE, TestMesh } from './mesh.ts'
 
 const NUMBER = 10_000_019n * 10_000_000_019n
@@ -26,14 +26,14 @@ it('CMP-7 askee submit --check accepts the result of a single volunteer and repo
   const at = ['--data', join(mesh.directory, 'requester')]
   const work = ['--purpose', PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '60']
   const checked = ['--input', input, '--check', built('check-factors'), '--wait', '--json']
-  const { code, stdout, stderr } = await askeeAgain(['submit', built('factors'), ...at, ...work, ...checked])
+  const { code, stdout, stderr } = await askeeWarm(['submit', built('factors'), ...at, ...work, ...checked])
   expect(code, stderr).toBe(0)
   const { id, assurance, tasks } = JSON.parse(stdout)
   expect(assurance).toBe('checked')
   expect(tasks).toMatchObject([
     { checked: true, replicas: 1, result: { output: Buffer.from('10000019').toString('hex') } },
   ])
-  expect((await askeeAgain(['results', id, ...at])).stdout).toMatch(/^ *0 +checked /m)
+  expect((await askeeWarm(['results', id, ...at])).stdout).toMatch(/^ *0 +checked /m)
 })
 
 it('CMP-7 askee run --check writes the results that the checker accepted', async () => {

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeAgain, startAskee } from './askee.ts'
+import { askee, askeeWarm, startAskee } from './askee.ts'
 import { grant, type HostedAgent, PURPOSE, type RunningAgent, TestMesh } from './mesh.ts'
 import { compileModules, type Modules } from './modules.ts'
 
@@ -31,27 +31,27 @@ describe('the askee command', () => {
   it('CLI-1 checks and instruments modules, and reports the violation and offset of a rejection', async () => {
     expect(await askee(['wasm', 'check', modules.path('echo')])).toMatchObject({ code: 0 })
     const out = join(directory, 'out.wasm')
-    expect(await askeeAgain(['wasm', 'instrument', modules.path('echo'), out])).toMatchObject({ code: 0 })
+    expect(await askeeWarm(['wasm', 'instrument', modules.path('echo'), out])).toMatchObject({ code: 0 })
     expect(readFileSync(out).includes('askee_fuel')).toBe(true)
 
     const bad = modules.file('bad.wasm', new Uint8Array([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0, 9, 200]))
-    const refused = await askeeAgain(['wasm', 'check', '--json', bad])
+    const refused = await askeeWarm(['wasm', 'check', '--json', bad])
     expect(refused.code).toBe(1)
     expect(JSON.parse(refused.stdout).error.code).toBe('wasm/malformed')
     expect(refused.stderr).toMatch(/at byte \d+/)
     // A module without the task interface is rejected as a task, but can still be instrumented.
     const plain = modules.file('plain.wasm', new Uint8Array([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]))
-    expect(await askeeAgain(['wasm', 'check', plain])).toMatchObject({ code: 1 })
-    expect(await askeeAgain(['wasm', 'check', '--no-abi', plain])).toMatchObject({ code: 0 })
-    expect(await askeeAgain(['wasm', 'instrument', '--no-abi', plain, out])).toMatchObject({ code: 0 })
+    expect(await askeeWarm(['wasm', 'check', plain])).toMatchObject({ code: 1 })
+    expect(await askeeWarm(['wasm', 'check', '--no-abi', plain])).toMatchObject({ code: 0 })
+    expect(await askeeWarm(['wasm', 'instrument', '--no-abi', plain, out])).toMatchObject({ code: 0 })
   })
 
   it('CLI-1 uses a distinct exit code for each kind of failure', async () => {
     expect((await askee(['nonsense'])).code).toBe(2)
-    expect((await askeeAgain(['simulate', '--nodes', 'many'])).code).toBe(2)
-    expect((await askeeAgain(['simulate', '--faulty', '9'])).code).toBe(2)
-    expect((await askeeAgain(['status', '--control', join(directory, 'nobody.sock')])).code).toBe(3)
-    expect((await askeeAgain(['--help'])).code).toBe(0)
+    expect((await askeeWarm(['simulate', '--nodes', 'many'])).code).toBe(2)
+    expect((await askeeWarm(['simulate', '--faulty', '9'])).code).toBe(2)
+    expect((await askeeWarm(['status', '--control', join(directory, 'nobody.sock')])).code).toBe(3)
+    expect((await askeeWarm(['--help'])).code).toBe(0)
   })
 
   it('CON-3 grants a consent only when given the hash of its exact terms', async () => {
@@ -68,7 +68,7 @@ describe('the askee command', () => {
       '--kinds',
       'data-processing',
     ]
-    const unasked = await askeeAgain(args('folding proteins'))
+    const unasked = await askeeWarm(args('folding proteins'))
     expect(unasked.code).toBe(5)
     for (const told of [
       requester.node,
@@ -83,9 +83,9 @@ describe('the askee command', () => {
     expect(await worker.client.consents()).toEqual([])
 
     const hash = /Hash of these terms: ([0-9a-f]{64})/.exec(unasked.stderr)?.[1] as string
-    expect((await askeeAgain([...args('folding umbrellas'), '--accept-terms', hash])).code).toBe(5)
+    expect((await askeeWarm([...args('folding umbrellas'), '--accept-terms', hash])).code).toBe(5)
     expect(await worker.client.consents()).toEqual([])
-    expect((await askeeAgain([...args('folding proteins'), '--accept-terms', hash])).code).toBe(0)
+    expect((await askeeWarm([...args('folding proteins'), '--accept-terms', hash])).code).toBe(0)
     expect(await worker.client.consents()).toMatchObject([{ requester: requester.node, live: true }])
   })
 
@@ -113,10 +113,10 @@ describe('the askee command', () => {
     const echoed = { state: 'accepted', result: { output: Buffer.from('hello').toString('hex'), trap: null } }
     expect(view.tasks).toMatchObject([echoed, echoed])
     expect(readFileSync(join(directory, 'out', '1.out'), 'utf8')).toBe('hello')
-    const table = await askeeAgain(args)
+    const table = await askeeWarm(args)
     expect(table.stdout).toMatch(/accepted +\d+ +3 .*hello/)
 
-    const refused = await askeeAgain([
+    const refused = await askeeWarm([
       'submit',
       modules.path('greedy'),
       '--control',
@@ -128,23 +128,23 @@ describe('the askee command', () => {
     expect(refused.code).toBe(1)
     expect(JSON.parse(refused.stdout).error.code).toBe('wasm/memory-limit')
 
-    const status = JSON.parse((await askeeAgain(['status', '--control', control, '--json'])).stdout)
+    const status = JSON.parse((await askeeWarm(['status', '--control', control, '--json'])).stdout)
     expect(status.node).toBe(requester.node)
     expect(['portable process', 'v8 contained', 'native contained']).toContain(
       `${status.executor.name} ${status.executor.tier}`,
     )
     const worker = JSON.parse(
-      (await askeeAgain(['status', '--data', join(mesh.directory, 'a'), '--json'])).stdout,
+      (await askeeWarm(['status', '--data', join(mesh.directory, 'a'), '--json'])).stdout,
     )
     expect(Object.keys(worker.worker.credit)).toEqual([requester.node])
     // The human-readable status shows the same: consents granted here and work requested from others.
     const volunteer = (await askee(['status', '--data', join(mesh.directory, 'a')])).stdout
     expect(volunteer).toMatch(/^consents {2}1 live, 0 over$/m)
     expect(volunteer).toMatch(new RegExp(`nothing runs for .*, "${PURPOSE}", until 2`))
-    expect((await askeeAgain(['status', '--control', control])).stdout).toMatch(
+    expect((await askeeWarm(['status', '--control', control])).stdout).toMatch(
       /^campaigns 0 running, 2 over$/m,
     )
-    expect((await askeeAgain(['status', '--control', control, '--id'])).stdout.trim()).toBe(requester.node)
+    expect((await askeeWarm(['status', '--control', control, '--id'])).stdout.trim()).toBe(requester.node)
   })
 })
 

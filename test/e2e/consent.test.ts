@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeAgain } from './askee.ts'
+import { askee, askeeWarm } from './askee.ts'
 import { grant, type HostedAgent, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
 import { compileModules, type Modules } from './modules.ts'
 
@@ -22,7 +22,7 @@ afterAll(async () => {
 describe('askee consent', () => {
   it('CON-3 grants a signed offer with narrower terms, then renews, suspends and revokes it', async () => {
     const data = ['--data', join(mesh.directory, 'worker')]
-    const consent = (...args: string[]) => askeeAgain(['consent', ...args, ...data])
+    const consent = (...args: string[]) => askeeWarm(['consent', ...args, ...data])
     const json = async (...args: string[]) => JSON.parse((await consent(...args, '--json')).stdout)
 
     const offered = [
@@ -57,7 +57,7 @@ describe('askee consent', () => {
     })
     const id = granted.id as string
 
-    const wider = await askeeAgain(['consent', 'grant', '--manifest', file, ...data])
+    const wider = await askeeWarm(['consent', 'grant', '--manifest', file, ...data])
     expect(wider.stderr).toContain('MORE than you allow now: ram_mb_max: 128 → 512')
     expect(wider.stderr).toContain('What you allow now stays valid alongside these terms')
     expect(await json('show', id.slice(0, 8))).toMatchObject({

@@ -6,7 +6,7 @@ import { locateNative } from '@askee/sandbox'
 import { lockDirectory } from '@askee/store'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { WITHOUT_NAMESPACES } from '../escape/attempts/namespaces.ts'
-import { askee, askeeAgain, MAIN } from './askee.ts'
+import { askee, askeeWarm, MAIN } from './askee.ts'
 import { TestMesh } from './mesh.ts'
 
 interface Layer {
@@ -40,7 +40,7 @@ async function diagnose(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): Promise<{ code: number | null; diagnosis: Diagnosis }> {
-  const { code, stdout, stderr } = await askeeAgain(['doctor', '--json', ...args], environment)
+  const { code, stdout, stderr } = await askeeWarm(['doctor', '--json', ...args], environment)
   expect(stdout.trim().split('\n'), stderr).toHaveLength(1)
   return { code, diagnosis: JSON.parse(stdout) }
 }
@@ -100,7 +100,7 @@ describe('askee doctor', () => {
     expect(code).toBe(1)
     expect(diagnosis).toMatchObject({ executor: null, missing: [] })
     expect(diagnosis.problem).toContain(WITHOUT_NATIVE.ASKEE_NATIVE_DIR)
-    const told = await askeeAgain(['doctor', ...args], WITHOUT_NATIVE)
+    const told = await askeeWarm(['doctor', ...args], WITHOUT_NATIVE)
     expect(told.code).toBe(1)
     expect(told.stdout).toMatch(/^executor {4}none: .*native containment/m)
   })

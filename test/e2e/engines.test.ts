@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeAgain } from './askee.ts'
+import { askee, askeeWarm } from './askee.ts'
 import { PURPOSE, TestMesh } from './mesh.ts'
 import { compileModules, type Modules } from './modules.ts'
 
@@ -33,8 +33,8 @@ describe('askee submit', () => {
     expect(await asked('--engines', 'diverse')).toEqual(['diverse', 'strict'])
     expect(await asked('--engines', 'any', '--assurance', 'adaptive')).toEqual(['any', 'adaptive'])
     expect(await asked()).toEqual(['any', 'strict'])
-    expect((await askeeAgain([...submit, '--engines', 'many'])).code).toBe(2)
-    expect((await askeeAgain([...submit, '--assurance', 'blind'])).code).toBe(2)
+    expect((await askeeWarm([...submit, '--engines', 'many'])).code).toBe(2)
+    expect((await askeeWarm([...submit, '--assurance', 'blind'])).code).toBe(2)
   })
 })
 
@@ -43,7 +43,7 @@ describe('askee campaigns', () => {
     const { kill } = await mesh.start('requester', [], ['--executor', 'portable'])
     const at = ['--data', join(mesh.directory, 'requester')]
     const json = async (...args: string[]) => {
-      const { code, stdout } = await askeeAgain([...args, ...at, '--json'])
+      const { code, stdout } = await askeeWarm([...args, ...at, '--json'])
       return { code, said: JSON.parse(stdout) }
     }
     const { said } = await json('submit', modules.path('echo'), '--purpose', PURPOSE)
@@ -58,7 +58,7 @@ describe('askee campaigns', () => {
     expect(await client.campaigns()).toMatchObject([{ id: said.campaign, state: 'cancelled', undecided: 1 }])
     expect((await client.status()).campaigns).toEqual({ running: [], over: 1 })
     // Waiting commands are notified. Cancelling twice succeeds; cancelling an unknown campaign fails.
-    const results = await askeeAgain(['results', start, ...at])
+    const results = await askeeWarm(['results', start, ...at])
     expect(results.code).toBe(1)
     expect(results.stdout).toContain('cancelled: a wrong input')
     expect((await askee(['campaigns', ...at])).stdout).toMatch(new RegExp(`^${start}.* cancelled `, 'm'))

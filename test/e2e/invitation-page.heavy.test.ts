@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { readPicture } from '@askee/discovery/pictures'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { askeeAgain } from './askee.ts'
+import { askeeWarm } from './askee.ts'
 import { complaintsOf, hindrances, isChromiumHere, openChromium } from './browser/chromium.ts'
 import { PICTURES, windowOf } from './browser/window.ts'
 import { type HostedAgent, TestMesh } from './mesh.ts'
@@ -35,7 +35,7 @@ const PHONE = {
 const mesh = new TestMesh()
 const path = (...names: string[]): string => join(mesh.directory, ...names)
 const create = (...args: string[]) =>
-  askeeAgain(['invite', 'create', '--data', path('requester'), '--purpose', PURPOSE, '--json', ...args])
+  askeeWarm(['invite', 'create', '--data', path('requester'), '--purpose', PURPOSE, '--json', ...args])
 let volunteer: HostedAgent
 let created: { link: string; url: string; page: string; poster: string }
 let notes: string
@@ -69,7 +69,7 @@ describe('askee invite create --page', () => {
     expect(created.url).toMatch(/^https:\/\/lab\.example\/help\/#askee:\/\/join\/1\/[a-z2-7]+$/)
     expect(readPicture(readFileSync(path('site', 'code.png')))).toBe(created.url)
     for (const invitation of [created.url, path('site', 'code.png'), created.page]) {
-      const { code, stderr } = await askeeAgain(['join', invitation, '--data', path('volunteer')])
+      const { code, stderr } = await askeeWarm(['join', invitation, '--data', path('volunteer')])
       expect([code, stderr]).toEqual([5, expect.stringContaining('Map coral bleaching')])
     }
     expect((await volunteer.client.status()).consents.live).toEqual([])
@@ -206,7 +206,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
     const row = page.getByRole('listitem').filter({ hasText: address })
     expect(await row.textContent()).toMatch(/Cannot be reached\. Tell the relay's operator.*HTTP 502/)
     await expectAccessible(page, 'first-peers')
-    const { stdout } = await askeeAgain(['status', '--data', path('volunteer')])
+    const { stdout } = await askeeWarm(['status', '--data', path('volunteer')])
     expect(stdout).toMatch(
       /^NETWORK +first peer \/ip4.*\n +cannot be reached: .*HTTP 502.*\n +Tell the relay's operator/m,
     )

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeAgain } from './askee.ts'
+import { askee, askeeWarm } from './askee.ts'
 import { type HostedAgent, type RunningAgent, TestMesh, until } from './mesh.ts'
 import { compileModules, type Modules } from './modules.ts'
 
@@ -20,7 +20,7 @@ afterAll(async () => {
 })
 
 const path = (name: string): string => join(mesh.directory, name)
-const at = (name: string, ...args: string[]) => askeeAgain([...args, '--data', path(name)])
+const at = (name: string, ...args: string[]) => askeeWarm([...args, '--data', path(name)])
 const PURPOSE = 'counting "reefs", no more'
 
 describe('askee invite and askee join', () => {

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeAgain } from './askee.ts'
+import { askee, askeeWarm } from './askee.ts'
 import { grant, type HostedAgent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
@@ -46,16 +46,16 @@ describe('leaving', () => {
 
   it('CON-5 also revokes and erases when the agent is not running', async () => {
     const directory = copyOfIdle('left')
-    const left = await askeeAgain(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
+    const left = await askeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, left: [] })
     expect(existsSync(directory)).toBe(false)
-    expect(await askeeAgain(['leave', '--data', directory])).toMatchObject({ code: 0 })
+    expect(await askeeWarm(['leave', '--data', directory])).toMatchObject({ code: 0 })
   })
 
   it('DSK-2 erases the keys under a relative path, even if the generations file is missing', async () => {
     const directory = copyOfIdle('incomplete')
     rmSync(join(directory, 'generations'))
-    const left = await askeeAgain([
+    const left = await askeeWarm([
       'leave',
       '--data',
       `./${relative('.', directory)}/`,
@@ -66,13 +66,13 @@ describe('leaving', () => {
   })
 
   it('DSK-2 exits with code 6 when the directory to erase holds no data of an agent', async () => {
-    const left = await askeeAgain(['leave', '--data', `${idle}-mistyped`, '--erase'])
+    const left = await askeeWarm(['leave', '--data', `${idle}-mistyped`, '--erase'])
     expect(left).toMatchObject({ code: 6, stderr: expect.stringContaining('Nothing was ended or deleted') })
   })
 
   it('CON-5 DSK-2 erases only the data of the agent that it stopped', async () => {
     const args = ['leave', '--data', idle, '--control', join(mesh.directory, 'requester', 'control.sock')]
-    const refused = await askeeAgain([...args, '--erase'])
+    const refused = await askeeWarm([...args, '--erase'])
     expect(existsSync(join(idle, 'keys'))).toBe(true)
     expect(refused).toMatchObject({
       code: 2,
@@ -85,10 +85,10 @@ describe('leaving', () => {
   it('CON-5 DSK-2 erases data that no agent can open, but only on request', async () => {
     const directory = copyOfIdle('damaged')
     writeFileSync(join(directory, 'generations'), 'no number')
-    const kept = await askeeAgain(['leave', '--data', directory, '--no-mdns'])
+    const kept = await askeeWarm(['leave', '--data', directory, '--no-mdns'])
     expect(kept.code).toBe(1)
     expect(existsSync(join(directory, 'keys'))).toBe(true)
-    const left = await askeeAgain(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
+    const left = await askeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, failure: expect.any(String), left: [] })
     expect(existsSync(directory)).toBe(false)
   })

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeAgain } from './askee.ts'
+import { askee, askeeWarm } from './askee.ts'
 import { complaintsOf, hindrances, isChromiumHere, openChromium } from './browser/chromium.ts'
 import { PICTURES, picture, windowOf } from './browser/window.ts'
 import { grant, type HostedAgent, PURPOSE, TestMesh } from './mesh.ts'
@@ -13,7 +13,7 @@ let requester: HostedAgent
 let liar: HostedAgent
 
 const at = ['--data', join(mesh.directory, 'requester')]
-const trust = (...args: string[]) => askeeAgain(['trust', ...args, ...at])
+const trust = (...args: string[]) => askeeWarm(['trust', ...args, ...at])
 
 describe('trust in volunteers', () => {
   beforeAll(async () => {

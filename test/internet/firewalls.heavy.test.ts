@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askeeAgain } from '../e2e/askee.ts'
+import { askeeWarm } from '../e2e/askee.ts'
 import { PURPOSE, type RunningAgent, until } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import { compute, InternetOfAgents } from './agents.ts'
@@ -36,7 +36,7 @@ describe.skipIf(skipReason !== undefined)(
       writeFileSync(path(name), text)
       return path(name)
     }
-    const askeeOn = (host: string, ...args: string[]) => askeeAgain([...args, '--data', at.dataOf(host)])
+    const askeeOn = (host: string, ...args: string[]) => askeeWarm([...args, '--data', at.dataOf(host)])
     const serve = (host: string, ...command: string[]): void => {
       const [program = '', ...args] = [...at.net.on(host), ...command]
       servers.push(spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] }))

@@ -6,7 +6,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { hurryHeld } from '../../packages/sandbox/test/support/hurry.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/hurry.ts'
 import { ended, MAIN } from '../e2e/askee.ts'
 import { grant, PURPOSE, TestMesh, until } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, missingTools } from './build.ts'
@@ -37,7 +37,7 @@ for (const program of positionals.length > 0 ? selectPrograms(positionals) : WOR
 
 const mesh = new TestMesh()
 // At idle priority, tasks would hardly advance on a busy machine.
-const stopHurrying = hurryHeld()
+const stopHurrying = raiseSandboxPriority()
 try {
   const requester = await mesh.host('requester')
   for (let index = 0; index < VOLUNTEERS; index++)

@@ -15,7 +15,7 @@ import {
   locateNative,
 } from '../src/index.ts'
 import { countedTask, runTask } from '../src/testing/wat.ts'
-import { hurryHeld } from '../test/support/hurry.ts'
+import { raiseSandboxPriority } from '../test/support/hurry.ts'
 import { COMPONENTS, quantile, smallRequest, timed } from './sample.ts'
 
 interface Spans {
@@ -103,7 +103,7 @@ if (import.meta.main) {
   const { values } = parseArgs({
     options: { rounds: { type: 'string', default: '25' }, hurry: { type: 'boolean', default: false } },
   })
-  const calm = values.hurry ? hurryHeld() : undefined
+  const calm = values.hurry ? raiseSandboxPriority() : undefined
   for (const { what, wall, wallP95, processor } of await measureSandboxedV8(Number(values.rounds))) {
     const counted = Number.isNaN(processor) ? '' : `, ${processor.toFixed(0)} ms of processor`
     console.log(`${what}: ${wall.toFixed(1)} ms (p95 ${wallP95.toFixed(1)})${counted}`)

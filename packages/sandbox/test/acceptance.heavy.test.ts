@@ -3,7 +3,7 @@ import { createPortableExecutor, createSandboxedV8Executor } from '../src/index.
 import { executorAcceptance } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { locateV8 } from './support/held-v8.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 /** The components of these executors pass the same suite in portable.test.ts and native.test.ts. */
 const found = locateV8()
@@ -13,7 +13,7 @@ if ('missing' in found) {
   })
 } else {
   const { warden } = found
-  afterAll(hurryHeld())
+  afterAll(raiseSandboxPriority())
   executorAcceptance('v8', () => createSandboxedV8Executor(components, { warden, startTimeout: 50_000 }))
 }
 

@@ -9,11 +9,11 @@ import {
 } from '../src/index.ts'
 import { countedTask, requestOf } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 const kind = process.argv[2]
 const binaries = locateNative()
-const calm = kind === 'v8' ? hurryHeld() : undefined
+const calm = kind === 'v8' ? raiseSandboxPriority() : undefined
 const executor = createExecutor()
 await executor.start()
 const module = await countedTask('(loop $again (br $again))')

@@ -6,7 +6,7 @@ import { formatOutcome, outcomeOf, requestOf, runTask } from '../src/testing/ind
 import { components } from './quiet-logger.ts'
 import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
 import { locateV8 } from './support/held-v8.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 const MISSING = { missing: 'nothing was built' }
 let executor: Executor | undefined
@@ -116,7 +116,7 @@ describe('executor selection', () => {
   })
 
   it.skipIf('missing' in locateV8())('SBX-3 selects V8 under the warden if it can be sandboxed', async () => {
-    const calm = hurryHeld()
+    const calm = raiseSandboxPriority()
     executor = chooseExecutor(components, { policy: 'v8' })
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'v8', engine: 'v8', tier: 'contained' })
@@ -128,7 +128,7 @@ describe('executor selection', () => {
   it.skipIf('missing' in locateV8())(
     'SBX-3 selects V8 under the warden if wasmtime was not built',
     async () => {
-      const calm = hurryHeld()
+      const calm = raiseSandboxPriority()
       const { warden } = locateV8() as { warden: string }
       const native = { missing: 'wasmtime was not built', wardenAlone: warden }
       executor = chooseExecutor(components, { policy: 'best', native })

@@ -9,7 +9,7 @@ import {
 } from '../src/index.ts'
 import { formatOutcome, outcomeOf, type RequestChanges, runTask } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 const binaries = locateNative()
 const WRITE = '(call $output_write (i32.const 0) (i32.const 4))'
@@ -34,7 +34,7 @@ describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
       return isV8Here ? v8 : null
     })
   const executor = create()
-  const calm = hurryHeld()
+  const calm = raiseSandboxPriority()
   beforeAll(() => executor.start())
   afterAll(async () => {
     await executor.stop()

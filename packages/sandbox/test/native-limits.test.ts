@@ -9,7 +9,7 @@ import { CompiledCache, compiledIdentity } from '../src/native/compiled-cache.ts
 import { countedTask, formatOutcome, outcomeOf, requestOf, runTask, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { compiledFileName, openCompiled, sealCompiled } from './support/compiled-file.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 const binaries = locateNative()
 const KEY = new Uint8Array(32).fill(7)
@@ -27,7 +27,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'askee-cache-'))
 })
 afterEach(() => executor?.stop())
-afterAll(hurryHeld())
+afterAll(raiseSandboxPriority())
 afterAll(() => rm(folder, { recursive: true, force: true }))
 
 describe.skipIf('missing' in binaries)('the native executor with a real warden', () => {

@@ -2,7 +2,7 @@ import { afterAll, describe, it } from 'vitest'
 import { createNativeExecutor, locateNative } from '../src/index.ts'
 import { executorAcceptance } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 const binaries = locateNative()
 if ('missing' in binaries) {
@@ -10,6 +10,6 @@ if ('missing' in binaries) {
     it.skip(`SBX-1 not run here: ${binaries.missing}`, () => undefined)
   })
 } else {
-  afterAll(hurryHeld())
+  afterAll(raiseSandboxPriority())
   executorAcceptance('native', () => createNativeExecutor(components, { binaries }))
 }

@@ -12,7 +12,7 @@ import {
 import { countdown, countedTask, formatOutcome, requestOf, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { locateV8 } from './support/held-v8.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 const MIB = 1024 * 1024
 const found = locateV8()
@@ -46,7 +46,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
   const portable = createPortableExecutor(components, { niceness: 0 })
   let calm = (): void => {}
   beforeAll(async () => {
-    calm = hurryHeld()
+    calm = raiseSandboxPriority()
     await Promise.all([v8.start(), native.start(), portable.start()])
   })
   afterAll(async () => {

@@ -9,7 +9,7 @@ import { startWarden } from '../src/native/warden-start.ts'
 import { v8PolicyLines } from '../src/v8/policy.ts'
 import { components } from './quiet-logger.ts'
 import { locateV8 } from './support/held-v8.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 /**
  * Runs untrusted scripts in Node in place of the runner, without Node's permission model. test/escape covers native
@@ -28,7 +28,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
   let calm = (): void => {}
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'askee-hostile-'))
-    calm = hurryHeld()
+    calm = raiseSandboxPriority()
   })
   afterAll(async () => {
     calm()

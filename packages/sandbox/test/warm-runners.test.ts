@@ -11,7 +11,7 @@ import {
 import { countdown, countedTask, formatOutcome, requestOf, runTask, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { locateV8 } from './support/held-v8.ts'
-import { hurryHeld } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/hurry.ts'
 
 const binaries = locateNative()
 const v8 = locateV8()
@@ -59,7 +59,7 @@ describe.runIf(process.platform === 'linux').each(here)(
     const executor = createExecutor()
     let calm = (): void => {}
     beforeAll(() => {
-      calm = hurryHeld()
+      calm = raiseSandboxPriority()
       return executor.start()
     })
     afterAll(async () => {

@@ -4,7 +4,7 @@ import { AskeeError } from '@askee/core'
 import type { Executor } from '../executor.ts'
 import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from '../native/warden-executor.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
-import { CHILD, heldFlags, runnerConfiguration } from './flags.ts'
+import { CHILD, runnerConfiguration, sandboxedFlags } from './flags.ts'
 import { v8PolicyLines } from './policy.ts'
 
 /** Each spare uses about 45 MB. `overheadBytes` defaults to 256 MiB. */
@@ -41,7 +41,7 @@ class HeldV8 implements SandboxedEngine {
 
   constructor(init: SandboxedV8ExecutorInit) {
     this.#init = init
-    this.#flags = heldFlags(init.v8Flags ?? [])
+    this.#flags = sandboxedFlags(init.v8Flags ?? [])
   }
 
   async open(): Promise<readonly string[]> {

@@ -28,7 +28,7 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
 }
 
 /** Node flags for a runner under a warden. Extra V8 threads would only compete for the task's CPU share. */
-export function heldFlags(more: readonly string[]): string[] {
+export function sandboxedFlags(more: readonly string[]): string[] {
   // The script stays in its own folder where the warden cannot build a root.
   const own = [`--allow-fs-read=${CHILD}*`, '--allow-addons', '--v8-pool-size=1', '--disable-sigusr1']
   return runnerFlags(RUNNER_FOLDER, [...own, ...more])

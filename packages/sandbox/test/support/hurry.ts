@@ -10,7 +10,7 @@ const HURRIES = 12
  * Moves the sandboxed descendants of `root` out of the idle scheduling class, if permitted, so that tests finish on a
  * busy machine. Returns a function that stops doing so.
  */
-export function hurryHeld(root = process.pid): () => void {
+export function raiseSandboxPriority(root = process.pid): () => void {
   const left = new Map<number, number>()
   const look = () => {
     // The wardens may be children of the helper process that starts them.

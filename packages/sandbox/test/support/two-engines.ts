@@ -11,7 +11,7 @@ import {
 } from '../../src/index.ts'
 import { formatOutcome } from '../../src/testing/index.ts'
 import { components } from '../quiet-logger.ts'
-import { hurryHeld } from './hurry.ts'
+import { raiseSandboxPriority } from './hurry.ts'
 
 /** Number of interruptions per run. The task switches engine after each. */
 const HOPS = 4
@@ -25,7 +25,7 @@ export function twoEngines(): { readonly portable: Executor; readonly native: Ex
   const native = 'missing' in binaries ? portable : createNativeExecutor(components, { binaries })
   let calm = (): void => {}
   beforeAll(async () => {
-    calm = hurryHeld()
+    calm = raiseSandboxPriority()
     await Promise.all([portable.start(), native.start()])
   })
   afterAll(async () => {
