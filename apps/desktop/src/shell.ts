@@ -124,7 +124,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
     draw(agent.status())
   })
   const stopRedrawing = systemTimers.every(RENEWAL_PERIOD_MS, () => draw(agent.status()))
-  let before: AgentStatus['agent'] = 'starting'
+  agent.onReconnect(() => void window.follow().catch(() => undefined))
   agent.onChange((status) => {
     draw(status)
     const { say, because } = describeStatus(status, words)
@@ -132,8 +132,6 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
     if (status.agent !== 'answers') {
       if (shouldShow) window.say({ say, because })
     } else if (shouldShow) show()
-    else if (before !== 'answers') window.follow().catch(() => undefined)
-    before = status.agent
   })
 
   async function perform(act: TrayAction): Promise<void> {

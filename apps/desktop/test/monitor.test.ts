@@ -76,6 +76,19 @@ it('DSK-1 ignores a late response from an agent that has exited', async () => {
   rmSync(folder, { recursive: true })
 })
 
+it('DSK-1 reports each new connection, so that the window follows a restarted agent', async () => {
+  const client = {
+    state: async () => ({ state: 'unused', reasons: [], running: [] }),
+    consents: async () => [],
+    // The stream ends, as it does when the agent restarts.
+    events: () => [],
+  } as unknown as ControlClient
+  const agent = monitorAgent(client, { command: ['false'], dataDirectory: tmpdir(), options: [] })
+  await new Promise<void>((resolve) => agent.onReconnect(resolve))
+  expect(agent.status().agent).toBe('answers')
+  agent.close()
+})
+
 describe('the agent process', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-follow-'))
   const pid = join(folder, 'pid')

@@ -20,6 +20,8 @@ export interface AgentMonitor {
   status(): AgentStatus
   /** Calls the listener with the current status and with every change. */
   onChange(listener: (status: AgentStatus) => void): void
+  /** Calls the listener whenever the agent answers again. A quick restart does not change the status. */
+  onReconnect(listener: () => void): void
   /** Starts the agent if it is not running. */
   start(): void
   /** Stops the agent. */
@@ -34,6 +36,7 @@ export interface AgentMonitor {
 export function monitorAgent(client: ControlClient, program: AgentProgram): AgentMonitor {
   let status: AgentStatus = { agent: 'starting' }
   let tell: (status: AgentStatus) => void = () => undefined
+  let reconnected = (): void => undefined
   /** Whether the agent is our child process, whose exit reports the cause. */
   let isOwn = false
   let isToStop = false
@@ -85,6 +88,7 @@ export function monitorAgent(client: ControlClient, program: AgentProgram): Agen
     while (!isLeft) {
       try {
         await poll()
+        if (!isFirst) reconnected()
         isFirst = false
         for await (const { type } of client.events()) {
           if (isLeft) return
@@ -115,6 +119,9 @@ export function monitorAgent(client: ControlClient, program: AgentProgram): Agen
     onChange(listener) {
       tell = listener
       tell(status)
+    },
+    onReconnect(listener) {
+      reconnected = listener
     },
     start,
     poll,

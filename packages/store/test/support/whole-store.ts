@@ -1,5 +1,5 @@
 import { cpSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { type AskeeError, type Digest, systemClock, systemRandom, systemTimers, utf8 } from '@askee/core'
 import { openSoftwareDeviceKey } from '@askee/keys'
 import {
@@ -123,7 +123,11 @@ export async function contentsOf(store: WholeStore, digests: readonly Digest[]):
 export function filesOf(directory: string): string[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((one) => one.isFile())
-    .map((one) => join(one.parentPath, one.name).slice(directory.length + 1))
+    .map((one) =>
+      join(one.parentPath, one.name)
+        .slice(directory.length + 1)
+        .replaceAll(sep, '/'),
+    )
     .sort()
 }
 
