@@ -52,6 +52,7 @@ describe('the Windows app under Wine', () => {
       },
     )
   const state = async () => (await client.state().catch(() => undefined))?.state
+  const liveConsents = async () => (await client.consents()).filter(({ live }) => live)
   const install = async (): Promise<void> => {
     await run([windowsPath(INSTALLER), '/S'])
     adaptNode(NODE)
@@ -77,11 +78,11 @@ describe('the Windows app under Wine', () => {
     })
     start(await linkHandler(link))
     await shows(new RegExp(`${name}[^]*Agree`), 'consent')
-    expect(await client.consents()).toEqual([])
+    expect(await liveConsents()).toEqual([])
     // The button ignores clicks for the first second.
     await until('the consent', async () => {
       await page.press('Agree')
-      return (await client.consents()).length === 1
+      return (await liveConsents()).length === 1
     })
   }
 
@@ -195,7 +196,7 @@ describe('the Windows app under Wine', () => {
     expect(processes(/Programs.Askee/)).toEqual([])
     startApp()
     await until('the agent', () => isReachable(client))
-    expect(await client.consents()).toHaveLength(1)
+    expect(await liveConsents()).toHaveLength(1)
   })
 
   it('DSK-2 ends the consents and notifies the requester when it is uninstalled, and keeps the data', async () => {
