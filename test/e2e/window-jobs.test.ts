@@ -140,7 +140,7 @@ describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin
     await expect.poll(async () => (await requester.client.job(id)).campaigns).toHaveLength(1)
     await requester.stop()
     // The state that Ctrl-C leaves, which ends the job's command before the agent.
-    const file = join(mesh.directory, 'requester', 'jobs', id, 'job.json')
+    const file = join(mesh.directory, 'requester', 'window-jobs', id, 'job.json')
     const stored = JSON.parse(readFileSync(file, 'utf8'))
     expect(stored.state).toBe('running')
     writeFileSync(file, JSON.stringify({ ...stored, state: 'ended' }))
@@ -166,7 +166,7 @@ describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin
     page.once('dialog', (dialog) => void dialog.accept())
     await page.click('button:text-is("Delete the job")')
     await page.waitForSelector('.screen[data-screen="campaigns"] h1')
-    expect(existsSync(join(mesh.directory, 'requester', 'jobs', id))).toBe(false)
+    expect(existsSync(join(mesh.directory, 'requester', 'window-jobs', id))).toBe(false)
     await picture(page, 'campaigns-with-job')
   })
 

@@ -28,6 +28,7 @@ export function agentPaths(dataDirectory: string, controlSocket?: string) {
     personality: join(dataDirectory, 'personality.db'),
     blocks: join(dataDirectory, 'blocks'),
     results: join(dataDirectory, 'results'),
+    jobs: join(dataDirectory, 'window-jobs'),
     kept: join(dataDirectory, 'kept'),
     drill: join(dataDirectory, 'drill'),
     peers: join(dataDirectory, 'peers'),

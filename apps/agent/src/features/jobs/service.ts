@@ -22,7 +22,7 @@ export class JobService implements Startable {
     const socket = process.platform === 'win32' ? paths.socket : resolve(paths.socket)
     this.#context = context
     this.#components = { runner: init.runner ?? [], socket, requester, logger }
-    this.#root = resolve(init.dataDirectory, 'jobs')
+    this.#root = resolve(paths.jobs)
   }
 
   /** Call it after the control server has started, because running jobs resume. */
