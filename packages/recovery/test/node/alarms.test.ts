@@ -31,7 +31,7 @@ it('REC-2 raises an alarm for a target with no backup for three days, or with a 
 it('REC-1 gives the command to start a standby that was never seen, and how long a known one has been silent', () => {
   const standby = { places: ['/my disk', '/other'], leaseMs: 120_000, seen: null }
   expect(standbyAlarms(standby, NOW)).toEqual([
-    expect.stringContaining("askee recovery standby '/my disk' /other --key-file FILE"),
+    expect.stringMatching(/askee recovery standby (['"])\/my disk\1 \/other --key-file FILE/),
   ])
   const seen = { name: 'spare', at: NOW - 0.9 * 3_600_000 }
   expect(standbyAlarms({ ...standby, seen }, NOW)).toEqual([])
