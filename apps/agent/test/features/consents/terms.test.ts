@@ -91,6 +91,7 @@ describe('the values of consents and invitations', () => {
     const previous = text
       .replace(/ of processor time (and .*)\n.*\n.*/, ' $1')
       .replace(', saved tasks', '')
+      .replace(/\n +\(shared files .*/, '')
       .replace(' and saved states', '')
     expect(await volunteer.agree(id, textDigest(previous))).toMatchObject({ live: true, textDigest: current })
   })
