@@ -115,11 +115,13 @@ describe('requests against hostile peers', () => {
     const stream = await rawStream(attacker, victim.self)
     stream.pause()
     // 400 answers would be 20 MB; the victim holds back after 2 MiB and what the stream itself buffers.
-    for (let i = 0; i < 400; i++) {
-      stream.send(request(i, utf8('x'), 1, 60_000))
-      if (i % 10 === 9) await new Promise((resolve) => setTimeout(resolve, 5))
+    const send = (from: number, to: number): void => {
+      for (let i = from; i < to; i++) stream.send(request(i, utf8('x'), 1, 60_000))
     }
-    await eventually(() => answered > 20)
+    // Requests that arrive together are all handled, so the rest follow once there is a backlog.
+    send(0, 100)
+    await eventually(() => answered > 40)
+    send(100, 400)
     await new Promise((resolve) => setTimeout(resolve, 200))
     expect(victim.isBlocked(id)).toBe(false)
     expect(answered).toBeLessThan(200)

@@ -67,8 +67,7 @@ export class InboundRequests implements FrameSink {
       try {
         const { data } = event
         for (const piece of data instanceof Uint8Array ? [data] : data) reader.push(piece)
-        this.#frameTimeout.update()
-        this.#yieldToWriter()
+        if (stream.readStatus !== 'paused') this.#frameTimeout.update()
       } catch (error) {
         onViolation(error)
       }
@@ -151,6 +150,7 @@ export class InboundRequests implements FrameSink {
       const refusal = encodeRefusal(answer.origin, answer.code)
       this.#writer.write(frameHead(FRAME_KINDS.refusal, id, refusal, 0))
     }
+    this.#yieldToWriter()
   }
 
   /** Pauses reading requests while the peer is not reading its responses. */
