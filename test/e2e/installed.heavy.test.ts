@@ -1,5 +1,5 @@
 import { execFile, spawn } from 'node:child_process'
-import { mkdtemp, readdir, readlink, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, readlink, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -49,6 +49,19 @@ describe.skipIf(process.platform === 'win32').each([
   )
 
   it(
+    'WSM-8 the installed package prepares a program as large as Python, and only once',
+    async () => {
+      await writeFile(join(folder, 'large.wasm'), largeProgram())
+      const args = ['run', 'large.wasm', '--local', '--sweep', 'n=1']
+      const options = { cwd: folder, env: { ...env, ASKEE_CACHE: join(folder, 'cache') } }
+      const notes = async () => (await run(join(folder, 'bin/askee'), args, options)).stderr
+      expect(await notes()).toContain('Preparing the program')
+      expect(await notes()).not.toContain('Preparing the program')
+    },
+    PATIENCE,
+  )
+
+  it(
     'CLI-1 the installed agent is a single process that stops on request',
     async () => {
       const args = ['agent', '--data', join(folder, 'data'), '--network', 'local', '--no-mdns', '--json']
@@ -86,4 +99,19 @@ async function packTwice(folder: string): Promise<[string]> {
   await Promise.all(paths.map(pack))
   expect(await readdir(folder)).toEqual(['askee.tgz', 'other.tgz'])
   return [join(folder, 'askee.tgz')]
+}
+
+/** A WASI program that does nothing, followed by a custom section of 16 MiB. */
+function largeProgram(): Buffer {
+  const sections = [
+    '0061736d01000000',
+    '0108026000006000017f', // the types () -> () and () -> i32
+    '02260116776173695f736e617073686f745f70726576696577310b73636865645f7969656c640001', // imports sched_yield
+    '03020100', // one function
+    '0503010001', // one page of memory
+    '071302066d656d6f72790200065f73746172740001', // exports memory and _start
+    '0a040102000b', // an empty body
+    '0080808008', // the start of the custom section
+  ]
+  return Buffer.concat([Buffer.from(sections.join(''), 'hex'), Buffer.alloc(2 ** 24)])
 }

@@ -47,18 +47,18 @@ export async function converted<T>(
   }
 }
 
-/** Changes with the code that converts: with this bundle, or with the sources of a checkout. */
+/**
+ * Changes with the code that converts: with the sources of a checkout, or with the bundles of an installed package. In both,
+ * `import.meta.url` names the source file, which a package lacks.
+ */
 function codeStamp(): unknown {
   const here = fileURLToPath(import.meta.url)
   const root = join(here, '../../../../..')
-  const sources = here.endsWith('.ts')
-    ? globSync('packages/{wasm,wasi}/{src,compiled}/**/*.*', { cwd: root })
-    : []
-  return [
-    VERSION,
-    here,
-    ...[here, ...sources.sort().map((path) => join(root, path))].map((path) => statSync(path).mtimeMs),
-  ]
+  const code = globSync(
+    ['apps/cli/src/toolchain/converted.ts', 'packages/{wasm,wasi}/{src,compiled}/**/*.*', 'program/*.mjs'],
+    { cwd: root },
+  )
+  return [VERSION, root, ...code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])]
 }
 
 /** Removes all but the entries that were used last. */
