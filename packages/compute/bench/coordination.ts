@@ -32,11 +32,17 @@ export const EMPTY_MODULE = new Uint8Array(
   ),
 )
 
-/** An executor that completes every task at once, so that only the cost of coordination is measured. */
+/** The fuel that a real sandbox charges for {@link EMPTY_MODULE}. */
+const EMPTY_MODULE_FUEL = 66n as Fuel
+
+/**
+ * An executor that completes every task at once, so that only the cost of coordination is measured. It returns the true result of
+ * {@link EMPTY_MODULE}, because a referee would accuse its node of any other.
+ */
 export function createNullExecutor(): Executor {
   const completed: Execution['outcome'] = Promise.resolve({
     kind: 'completed',
-    result: { output: new Uint8Array(), trap: null, fuel: 1n as Fuel },
+    result: { output: new Uint8Array(), trap: null, fuel: EMPTY_MODULE_FUEL },
   })
   const execution: Execution = {
     outcome: completed,

@@ -84,7 +84,8 @@ describe("a requester's trust in its volunteers", () => {
     const { changes, seen, until } = await client.trustHistory(liar.node.slice(-8))
     expect(seen).toMatchObject({ right: 0 })
     expect(until).toBeGreaterThan(Date.now() + 6 * 24 * 3_600_000)
-    expect(changes.at(-1)).toMatchObject({ cause: 'wrong-result', purpose: PURPOSE, against: 2 })
+    // The referee's own result convicted it, not the votes of others.
+    expect(changes.at(-1)).toMatchObject({ cause: 'wrong-result', purpose: PURPOSE, against: 0 })
     const honest = nodes.find(({ zone }) => zone === 'trusted')
     expect((await client.trustHistory(honest?.node ?? '')).asked).toMatchObject({ others: 2, failures: 0 })
 
