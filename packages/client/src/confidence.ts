@@ -12,10 +12,9 @@ export function withSummary(figures: Figures): ConfidenceView {
 
 function boundOf(results: number, wrongAtMost: number, refereed: number): string {
   if (wrongAtMost === 0 && refereed >= results) return 'no wrong result can remain'
-  const remain = `at most ${count(wrongAtMost, 'wrong result')} can remain`
-  return wrongAtMost >= results - refereed
-    ? `${remain} if volunteers collude, because so few audits cannot rule that out`
-    : `with 95 % confidence ${remain}, even if half of the volunteers collude`
+  // A bound that covers every result that the referee did not compute promises nothing.
+  if (wrongAtMost >= results - refereed) return 'too few were audited to give a bound on wrong results'
+  return `with 95 % confidence at most ${count(wrongAtMost, 'wrong result')} can remain, even if half of the volunteers collude`
 }
 
 /**

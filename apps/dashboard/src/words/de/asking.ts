@@ -43,7 +43,7 @@ export const asking: typeof english = {
       const wrong = `höchstens ${several(wrongAtMost, 'Ergebnis', 'Ergebnisse')} falsch`
       if (wrongAtMost === 0 && refereed >= results) return `${done} Kein Ergebnis kann falsch sein.`
       return wrongAtMost >= results - refereed
-        ? `${done} So wenige Stichproben schließen Absprachen nicht aus; dann wären ${wrong}.`
+        ? `${done} Das sind zu wenige Stichproben, um eine Obergrenze für falsche Ergebnisse anzugeben.`
         : `${done} Mit 95 % Sicherheit sind ${wrong}, selbst wenn sich die Hälfte der Freiwilligen abspricht.`
     },
     saveAgain: (results: number) =>

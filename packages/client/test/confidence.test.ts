@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest'
+import { withSummary } from '../src/confidence.ts'
+
+it.each([
+  [
+    600,
+    12,
+    68,
+    'with 95 % confidence at most 68 wrong results can remain, even if half of the volunteers collude',
+  ],
+  [3, 0, 3, 'too few were audited to give a bound on wrong results'],
+  [3, 1, 2, 'too few were audited to give a bound on wrong results'],
+  [3, 3, 0, 'no wrong result can remain'],
+])(
+  'CMP-12 summarizes %i results, %i refereed and a bound of %i as: %s',
+  (results, refereed, wrongAtMost, bound) => {
+    const figures = {
+      results,
+      audited: refereed,
+      lies: 0,
+      recomputed: 0,
+      corrected: [],
+      wrongAtMost,
+      refereed,
+      refereeBudget: 36,
+    }
+    expect(withSummary(figures).summary).toBe(
+      `${refereed} of ${results} results audited, 0 lies found, 0 results recomputed; ${bound}.`,
+    )
+  },
+)
