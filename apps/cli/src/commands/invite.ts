@@ -94,7 +94,7 @@ async function create(options: CreateOptions): Promise<void> {
   for (const file of Object.values(files)) printNote(`The code is in ${file}.`)
   if (site !== undefined) printNote(`Publish the folder ${page} at ${url}, and print ${site.poster}.`)
   for (const warning of warnings) printNote(warning)
-  const next = 'Keep this agent running: the code leads to it. Send work for it with: askee submit'
+  const next = 'Keep this agent running: the code leads to it. Send work for it with: askee run'
   printNote(`${asTyped(next)}\n`)
   printData(site?.url ?? invitation.link)
 }
