@@ -30,7 +30,8 @@ describe('trust in volunteers', () => {
       purpose: PURPOSE,
       kind: 'scientific-compute',
       module: await requester.client.putBlock(readFileSync(modules.path('echo'))),
-      inputs: Array.from({ length: 12 }, (_, i) => ({ base64: Buffer.from([i]).toString('base64') })),
+      // Trust takes 11 right results, and a replica is cancelled when the referee decides its task first.
+      inputs: Array.from({ length: 20 }, (_, i) => ({ base64: Buffer.from([i]).toString('base64') })),
       resources: { fuel: '1000000', memoryBytes: 1_048_576, outputBytes: 1024, wallTimeMs: 30_000 },
       f: 1,
       deadlineMs: 600_000,
