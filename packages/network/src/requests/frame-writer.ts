@@ -64,7 +64,8 @@ export class FrameWriter {
         const bytes = this.#next()
         for (let at = 0; at < bytes.byteLength; at += PIECE_BYTES) {
           const piece = bytes.subarray(at, at + PIECE_BYTES)
-          if (!this.#stream.send(piece)) await this.#drained()
+          this.#stream.send(piece)
+          while (this.#stream.writeBufferLength >= PIECE_BYTES) await this.#drained()
           this.#queued -= piece.byteLength
           if (!this.full) this.#release()
         }
@@ -81,15 +82,18 @@ export class FrameWriter {
     return parts.length === 1 ? (parts[0] as Uint8Array) : concat(...parts)
   }
 
+  /** Waits for the next `drain` event. libp2p's `onDrain()` waits only for a stream's first one. */
   async #drained(): Promise<void> {
+    const stream = this.#stream
+    if (stream.status !== 'open' && stream.status !== 'closing') throw new Error('the stream has closed')
+    const { promise, resolve } = Promise.withResolvers<unknown>()
+    for (const event of ['drain', 'close'] as const) stream.addEventListener(event, resolve)
     const cancel = this.#timers.after(STALLED_MS, () =>
       this.#stalled(`the peer has read nothing for ${STALLED_MS / 1000} s`),
     )
-    try {
-      await this.#stream.onDrain()
-    } finally {
-      cancel()
-    }
+    await promise
+    cancel()
+    for (const event of ['drain', 'close'] as const) stream.removeEventListener(event, resolve)
   }
 
   #release(): void {
