@@ -49,13 +49,13 @@ describe('a module that the command line names', () => {
   })
 
   it.each([
-    ['hello.c', 'int main() {}', /source code.*clang --target=wasm32-wasi -O2 -o hello\.wasm \S+hello\.c/],
+    ['hello.c', 'int main() {}', /source code.*askee cc -O2 -o hello\.wasm \S+hello\.c/],
     [
       'two words.rs',
       'fn main() {}',
       /rustc -O --target wasm32-wasip1 -o 'two words\.wasm' '.*two words\.rs'/,
     ],
-    ['native', Buffer.from('7f454c4602010100', 'hex'), /a native executable.*--target=wasm32-wasi/],
+    ['native', Buffer.from('7f454c4602010100', 'hex'), /a native executable.*askee cc/],
     ['query.py', 'print(1)', /a script.*interpreter/],
     ['empty.wasm', '', /it is empty/],
   ])('CLI-1 explains what %s is and how to get a module from it', async (name, content, message) => {

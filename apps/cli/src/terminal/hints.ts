@@ -10,7 +10,7 @@ const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
  */
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
   [
-    'agent|announce|discover|doctor|finish|join|leave|pause|profile|results|resume|status(?! --id)|submit|ui|update|why',
+    'agent|announce|discover|doctor|finish|join|leave|pause|profile|results|resume|runtime|status(?! --id)|submit|ui|update|why',
     AGENT_OPTIONS,
   ],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
