@@ -38,6 +38,7 @@ const LIMITS: ProtocolLimits = {
 
 /** A fake stream that records writes and lets a test inject incoming data. */
 class StreamEnd extends EventTarget {
+  status = 'open'
   readStatus = 'readable'
   aborted: string | undefined
   readonly sent: Uint8Array[] = []
@@ -47,12 +48,13 @@ class StreamEnd extends EventTarget {
     this.sent.push(bytes)
     return this.reads
   }
-  onDrain(): Promise<void> {
-    return new Promise(() => {})
+  get writeBufferLength(): number {
+    return this.reads ? 0 : 1024 * 1024
   }
   abort(error: Error): void {
     this.aborted = error.message
     this.readStatus = 'closed'
+    this.status = 'aborted'
   }
   async close(): Promise<void> {}
   arrive(bytes: Uint8Array): void {
