@@ -30,7 +30,7 @@ describe('lowering', () => {
     'WSM-8 %s exceptions take the same path as on V8, with the same fuel when the task is interrupted',
     (encoding) => {
       const traps = new Set<string | null>()
-      for (let seed = 0; seed < cases(100, 1000); seed++) {
+      for (let seed = 0; seed < cases(40, 200); seed++) {
         const module = compile(throwingTask(seed, encoding))
         const lowered = lowerModule(module)
         const { output, trap, fuel } = runInV8(instrument(lowered).bytes)
@@ -69,7 +69,7 @@ describe('lowering', () => {
     const random = new Prng(1)
     const originals = [compile(throwingTask(1, 'legacy')), compile(throwingTask(2, 'exnref'))]
     let admitted = 0
-    for (let round = 0; round < cases(2000, 20_000); round++) {
+    for (let round = 0; round < cases(1000, 5000); round++) {
       try {
         const lowered = lowerModule(mutate(originals[round % 2] as Uint8Array, random))
         check(lowered)
