@@ -91,9 +91,10 @@ Stands(t, a) ==
   /\ Unopposed(t, a)
   /\ Cardinality(Votes(t, a)) > F \/ \E n \in Votes(t, a) : Cleared(n)
 
+\* Comparing with TRUE keeps TLC from branching on each disjunction, which is exponential in the number of tasks.
 End ==
   /\ \A t \in Tasks : outcome[t] # "open"
-  /\ \A t \in Tasks \ refereed : outcome[t] \in Answers => Stands(t, outcome[t])
+  /\ \A t \in Tasks \ refereed : outcome[t] \in Answers => Stands(t, outcome[t]) = TRUE
   /\ ended' = TRUE
   /\ UNCHANGED <<answer, outcome, refereed, accused>>
 
