@@ -9,6 +9,8 @@ import type { ProcessUsage, ReusableProcess, RunnerListener, TaskProcess } from 
 const IDLE: Milliseconds = 1000
 /** How long a runner that stopped at a checkpoint waits to continue. Its caller stores the checkpoint meanwhile. */
 const PAUSED_IDLE: Milliseconds = 30_000
+/** A language runtime takes seconds of CPU time to load and compile again, so its runner waits as long as a paused one. */
+const LARGE_MODULE_BYTES = 64 * 1024 * 1024
 /** Maximum idle runners kept while a new one starts for a task that none can take. A V8 runner uses about 50 MB. */
 const MAX_IDLE_WHILE_STARTING = 2
 
@@ -46,8 +48,8 @@ export class WarmRunners {
 
   /** Wraps a newly started process for its first task. */
   serve(process: ReusableProcess, kind: TaskKind): TaskProcess {
-    // A paused runner still holds its task's memory, which the new task may need.
-    for (const one of this.#waiting.filter(({ pausedAt }) => pausedAt !== undefined)) this.#end(one)
+    // These hold much memory, which the new task may need.
+    for (const one of this.#waiting.filter(({ kind, pausedAt }) => isCostly(kind, pausedAt))) this.#end(one)
     for (const one of this.#waiting.slice(0, -MAX_IDLE_WHILE_STARTING)) this.#end(one)
     return this.#turn(process, kind, 'first')
   }
@@ -81,7 +83,7 @@ export class WarmRunners {
     pausedAt: string | undefined,
   ): void {
     const end = () => this.#end(waiting)
-    const cancelEnd = this.#timers.after(pausedAt === undefined ? IDLE : PAUSED_IDLE, end)
+    const cancelEnd = this.#timers.after(isCostly(kind, pausedAt) ? PAUSED_IDLE : IDLE, end)
     const waiting = { kind, process, pausedAt, cancelEnd, isReady: false }
     void usage.then(() => {
       waiting.isReady = !process.isGone
@@ -100,6 +102,11 @@ export class WarmRunners {
     waiting.cancelEnd()
     this.#waiting = this.#waiting.filter((one) => one !== waiting)
   }
+}
+
+/** Whether the runner would take long to replace. */
+function isCostly({ module }: TaskKind, pausedAt: string | undefined): boolean {
+  return pausedAt !== undefined || module.byteLength >= LARGE_MODULE_BYTES
 }
 
 function isSame(one: TaskKind, other: TaskKind): boolean {
