@@ -36,7 +36,7 @@ for line in sys.stdin:
 
 interface Timing {
   readonly value: number
-  /** CPU seconds of whoever computed. */
+  /** CPU seconds of the volunteer or the joblib worker. */
   readonly cpu: number
   readonly wall: number
 }

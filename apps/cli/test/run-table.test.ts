@@ -33,7 +33,7 @@ describe('the table of --params', () => {
     expect([cellsOf(content), cellsOf(content, ['site'])]).toEqual([expected, expected])
   })
 
-  it('CMP-9 tells a title from a header of the same width by the columns that are used', () => {
+  it('CMP-9 distinguishes a title from a header of the same width by the columns that are used', () => {
     expect(cellsOf('Samples\nid\n1\n', ['ID'])).toEqual([['id'], ['1']])
   })
 

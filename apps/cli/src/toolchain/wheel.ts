@@ -12,7 +12,7 @@ export interface PinnedWheel {
   readonly version: string
   /** SHA-256 of each acceptable wheel, in hexadecimal. Packages with native code have one for each platform. */
   readonly sha256: readonly string[]
-  /** What the user is told is being downloaded, such as `the C compiler (90 MB)`. */
+  /** The download's name in progress messages, such as `the C compiler (90 MB)`. */
   readonly description: string
 }
 

@@ -26,7 +26,7 @@ function run(script: string, signal = new AbortController().signal): Promise<Run
 }
 
 describe('the command of a job', () => {
-  it('DSH-1 is told to end with the agent', async () => {
+  it('DSH-1 is configured to exit with the agent', async () => {
     vi.stubEnv('ASKEE_ENDS_WITH_STARTER', undefined)
     expect(await run('console.log(process.env.ASKEE_ENDS_WITH_STARTER)')).toMatchObject({ output: '1\n' })
   })

@@ -125,7 +125,7 @@ function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>
     used.has(i) ? usedColumn(table, i, options) : table.rows.map(({ cells }) => ({ text: cells[i] ?? '' })),
   )
   const rows = table.rows.map((_, row) => byColumn.map((cells) => cells[row] as Cell))
-  // The fewest leading columns that tell the rows apart name the results, so that a new row renames no other.
+  // Results are named by the fewest leading columns that identify a row, so that a new row renames no other.
   const distinct = (width: number): number =>
     new Set(rows.map((cells) => cells.slice(0, width).map(labelText).join('\0'))).size
   const all = distinct(columns.length)

@@ -7,7 +7,7 @@ import { printable, printNote } from '../../terminal/output.ts'
 const DELIMITERS = [',', ';', '\t', '|']
 /** How many records decide on the delimiter and the header. */
 const SAMPLE_RECORDS = 100
-/** The first line by which Excel is told the delimiter. */
+/** Excel's optional first line, which declares the delimiter. */
 const DELIMITER_LINE = /^"?sep=(.)"?(?=[\r\n])/i
 /** Magic bytes of xlsx and ods, and of xls. */
 const WORKBOOKS = ['504b0304', 'd0cf11e0']
@@ -37,7 +37,7 @@ export function foldColumn(name: string): string {
  * Reads a table as people and spreadsheets save it: with any common delimiter and encoding, empty rows and columns, and
  * title lines above the header.
  * @param name the file's name, for messages
- * @param wanted column names that the caller expects. They tell the header from a title
+ * @param wanted column names that the caller expects. They distinguish the header from a title
  * @throws AskeeError `cli/usage` with the line at fault
  */
 export function parseTable(bytes: Uint8Array, name: string, wanted: readonly string[] = []): Table {
