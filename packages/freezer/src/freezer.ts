@@ -30,16 +30,13 @@ export interface FreezerInit {
 export interface Freezer extends Startable {
   /** Registers a task's process. It is frozen immediately if all tasks are frozen. */
   hold(process: TaskProcess): TaskHandle
-  /** Sets whether user input freezes tasks. Initially it does. */
+  /** Sets whether user input freezes tasks. Default: true. */
   heed(input: boolean): void
   /** Freezes all tasks, including those registered later. */
   freeze(): void
   /** Thaws all tasks, unless there has been input that `onInput` has not yet reported. */
   thaw(): void
-  /**
-   * Subscribes to user input, reported at most once per second. If input freezes tasks, they are already frozen by
-   * then.
-   */
+  /** Subscribes to user input. The listener is called at most once per second, after tasks have been frozen. */
   onInput(listener: (at: Timestamp) => void): () => void
   /** Subscribes to the system's wake-up latency, reported every five seconds while tasks run. */
   onLate(listener: (late: Milliseconds) => void): () => void

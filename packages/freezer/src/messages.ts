@@ -6,7 +6,7 @@ export interface TaskProcess {
   readonly kind: 'warden' | 'runner'
 }
 
-/** Freezes or thaws one runner, independently of the global freeze. A warden is controlled through its pipe instead. */
+/** Freezes or thaws one runner process, independently of other tasks. Wardens are controlled through their pipe. */
 export interface TaskHandle {
   freeze(): void
   thaw(): void
@@ -25,7 +25,7 @@ export interface InputSourceStatus {
 export type WatcherCommand =
   | { readonly type: 'hold'; readonly process: TaskProcess }
   | { readonly type: 'release' | 'freeze' | 'thaw'; readonly pid: number }
-  /** Whether input freezes tasks. */
+  /** Sets whether user input freezes tasks. */
   | { readonly type: 'heed'; readonly input: boolean }
   /** Freezes all tasks. */
   | { readonly type: 'stand' }

@@ -33,7 +33,7 @@ it('GOV-5 GOV-7 measures, suspends, resumes and kills another process', async ()
   expect(first.sample()).toBeNull()
 })
 
-it("GOV-7 converts the clock ticks of Apple silicon, with a stand-in for macOS's functions", () => {
+it('GOV-7 converts CPU time from Apple silicon clock ticks to milliseconds', () => {
   const table = macosProcesses(
     fakeLibrary({
       mach_timebase_info: (timebase: Uint32Array) => timebase.set([125, 3]),

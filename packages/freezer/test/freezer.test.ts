@@ -9,7 +9,7 @@ const stateOf = ({ pid }: ChildProcess): string => {
   const line = readFileSync(`/proc/${pid}/stat`, 'latin1')
   return line.slice(line.lastIndexOf(')') + 2, line.lastIndexOf(')') + 3)
 }
-/** A signaled process stops only when it is next scheduled, which takes some 100 ms on a busy machine. */
+/** Whether the child has stopped. On a busy machine that can take about 100 ms after the signal. */
 const isStopped = (child: ChildProcess): boolean => stateOf(child) === 'T'
 
 function watcher(): number {
@@ -44,7 +44,7 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
     display.close()
   })
 
-  /** Moves the mouse until input is reported. Sources are unarmed for a second after the previous input. */
+  /** Moves the mouse until the freezer reports input, which it ignores for a second after the previous input. */
   const touched = async (): Promise<void> => {
     const before = inputs
     const move = async (): Promise<number> => {
@@ -80,7 +80,7 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
     await expect.poll(() => tasks.every(isStopped)).toBe(true)
   })
 
-  it('GOV-5 keeps an individually frozen task frozen, and freezes no others while input is ignored', async () => {
+  it('GOV-5 freezes only the individually frozen task while freezing on input is disabled', async () => {
     const [first] = tasks
     const hold = freezer.hold({ pid: first!.pid!, kind: 'runner' })
     hold.freeze()

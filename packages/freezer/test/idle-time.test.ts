@@ -2,7 +2,7 @@ import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
 import { pollIdleTime } from '../src/input/idle-time.ts'
 
-it('GOV-5 reports each input once, within 50 ms, from an idle time with a coarse clock', async () => {
+it('GOV-5 reports each input once within 50 ms, even if the idle-time clock is coarse', async () => {
   const time = new VirtualTime()
   let last: number | null = time.now() - 10
   const events: (number | 'lost')[] = []

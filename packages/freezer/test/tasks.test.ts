@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { TaskProcesses } from '../src/process/tasks.ts'
 
 const WARDEN = `
-  process.on('SIGURG', () => console.log('stand')).on('SIGWINCH', () => console.log('go on'))
+  process.on('SIGURG', () => console.log('freeze')).on('SIGWINCH', () => console.log('thaw'))
   setInterval(() => undefined, 1000)
   console.log('ready')`
 
@@ -36,6 +36,6 @@ describe.skipIf(process.platform !== 'linux')('signals to a warden', () => {
     // A warden with both signals pending would end up frozen.
     expect(waitingFor(warden.pid) & (SIGURG | SIGWINCH)).toBe(SIGURG)
     warden.kill('SIGCONT')
-    await expect.poll(() => lines).toEqual(['ready', 'stand', 'go on'])
+    await expect.poll(() => lines).toEqual(['ready', 'freeze', 'thaw'])
   })
 })

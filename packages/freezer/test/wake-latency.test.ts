@@ -20,7 +20,7 @@ describe('wake-up latency', () => {
     expect(reports).toEqual([20, 20])
     tasksMayRun = false
     await time.advance(20_000)
-    expect(reports, 'while all tasks stand still').toHaveLength(2)
+    expect(reports, 'while all tasks are frozen').toHaveLength(2)
   })
 
   it('GOV-6 does not count the coarse timers of Windows as latency', async () => {

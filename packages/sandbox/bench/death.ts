@@ -13,15 +13,15 @@ export interface Spans {
 }
 
 export interface DeathTimes {
-  /** Killing an agent that has a running task, a frozen task and a spare runner. */
+  /** Times after killing an agent whose portable executor has a running task, a frozen task and a spare runner. */
   readonly portable: Spans
-  /** Null where the native executor is not built. */
+  /** Times after killing an agent that uses the native executor. Null if that executor is not built. */
   readonly native: Spans | null
-  /** Killing a warden whose runner is busy. Null if the warden is not built. */
+  /** Times after killing a warden whose runner is busy. Null if the warden is not built. */
   readonly warden: Spans | null
-  /** Killing the parent of a busy process under `bwrap --unshare-all --die-with-parent`. Null without bubblewrap. */
+  /** Baseline: times after killing the parent of a busy `bwrap --die-with-parent` process. Null without bubblewrap. */
   readonly bubblewrap: Spans | null
-  /** Killing the parent of a busy Node child that only exits when its stdin closes. `GIVE_UP` means it never exited. */
+  /** Baseline: times after killing the parent of a busy Node child that exits when stdin closes (`GIVE_UP` if never). */
   readonly bareNode: Spans
 }
 
@@ -32,7 +32,7 @@ const GIVE_UP = 2000
 const SPIN = 'process.stdin.on("end", () => process.exit()).resume(); setTimeout(() => { for (;;); }, 50)'
 const CONFINED = ['--unshare-all', '--die-with-parent', '--ro-bind', '/', '/', '--proc', '/proc']
 
-/** Kills agents, wardens and the baseline processes, `deaths` times each. */
+/** Measures how long child processes outlive a killed agent, warden or baseline parent, `deaths` times each. */
 export async function measureDeath(deaths = 20): Promise<DeathTimes> {
   const hasNative = !('missing' in locateNative())
   return {
@@ -46,7 +46,7 @@ export async function measureDeath(deaths = 20): Promise<DeathTimes> {
   }
 }
 
-/** Each agent prints the ids of the processes that must not outlive it. */
+/** Starts and kills an agent `deaths` times, and measures how long its child processes survive. */
 async function agentDeaths(deaths: number, ...args: readonly string[]): Promise<Spans> {
   const values = await repeat(deaths, async () => {
     const agent = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })

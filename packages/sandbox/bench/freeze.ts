@@ -4,7 +4,7 @@ import { countdown, runTask } from '../src/testing/index.ts'
 import { isStopped, leavesBelow, processorTime } from './processes.ts'
 import { COMPONENTS, quantile, repeat, smallRequest, timed, withExecutor } from './sample.ts'
 
-/** Milliseconds. */
+/** Quantiles of a measured duration, in milliseconds. */
 export interface Quantiles {
   readonly median: number
   readonly p99: number
@@ -13,7 +13,7 @@ export interface Quantiles {
 export interface FreezeTimes {
   /** Time from calling `freeze` until all `TASKS` busy tasks are reported frozen. */
   readonly portable: Quantiles
-  /** Null where the native executor is not built. */
+  /** Freeze time with the native executor. Null if that executor is not built. */
   readonly native: Quantiles | null
   /** Baseline: time from SIGSTOP until the same number of busy Node children are stopped. */
   readonly bareNode: Quantiles
@@ -24,7 +24,7 @@ export interface FreezeTimes {
 const TASKS = 4
 const SPIN = '(loop $again (br $again))'
 const WARM_UP = 500
-/** Tolerance in nanoseconds: the kernel charges CPU time only when a process is descheduled. */
+/** CPU time in nanoseconds that a frozen process may still be charged, because the kernel's accounting lags. */
 const STILL = 500_000n
 /** Loop iterations that take about 100 ms. */
 const STEP_TURNS = 60_000_000
@@ -73,7 +73,7 @@ async function expectStill(pids: readonly number[]): Promise<void> {
   await sleep(5)
   pids.forEach((pid, index) => {
     const worked = (processorTime(pid) ?? 0n) - (before[index] ?? 0n)
-    if (worked > STILL) throw new Error(`expected a frozen process to stand still, it worked ${worked} ns`)
+    if (worked > STILL) throw new Error(`expected a frozen process to use no CPU time, it used ${worked} ns`)
   })
 }
 

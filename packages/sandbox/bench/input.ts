@@ -13,7 +13,7 @@ import { runTask } from '../src/testing/index.ts'
 import { leavesBelow, processorTime, standsStill } from './processes.ts'
 import { COMPONENTS, quantile, smallRequest, withExecutor } from './sample.ts'
 
-/** Milliseconds from a move of the mouse until no task runs. */
+/** Milliseconds from a mouse movement until all tasks are frozen. */
 export interface InputTimes {
   readonly median: number
   readonly p99: number
@@ -32,7 +32,7 @@ const TASKS = 4
 const SPIN = '(loop $again (br $again))'
 /** Time for the input watcher to connect to the display and for the tasks to start. */
 const WARM_UP = 2000
-/** On a busy machine the samples take minutes. */
+/** Time limit of the tasks, which must outlast all samples. Those take minutes on a busy machine. */
 const WALL_TIME = 1_800_000
 const GIVE_UP = 2000
 const STANDSTILL = 1000
@@ -41,10 +41,10 @@ const START_LIMIT = 300_000
 const BUSY = 300_000_000n
 /** Minimum pause between samples. */
 const PAUSE = 50
-/** Interval for polling the tasks. */
+/** Interval in milliseconds between checks of whether the tasks have stopped. */
 const POLL_INTERVAL = 0.1
 /** Before a sample, other programs must use less than `share` of the CPU for `span` milliseconds. */
-const QUIET = { share: 0.1, span: 100, patience: 300 }
+const QUIET = { share: 0.1, span: 100, timeout: 300 }
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 const nap = new Int32Array(new SharedArrayBuffer(4))
 
@@ -96,8 +96,8 @@ async function stillAfterInput(
     Array.from({ length: TASKS }, () => executor.execute(spinning(module))),
   )
   const pids = await busyTasks()
-  let heard = Promise.withResolvers<void>()
-  freezer.onInput(() => heard.resolve())
+  let reported = Promise.withResolvers<void>()
+  freezer.onInput(() => reported.resolve())
   const spans: number[] = []
   let disturbed = 0
   for (let sample = 0; sample < samples; sample++) {
@@ -109,8 +109,8 @@ async function stillAfterInput(
     while (!pids.every(standsStill) && performance.now() - start < GIVE_UP)
       Atomics.wait(nap, 0, 0, POLL_INTERVAL)
     spans.push(performance.now() - start)
-    await heard.promise
-    heard = Promise.withResolvers()
+    await reported.promise
+    reported = Promise.withResolvers()
     freezer.thaw()
     await sleep(PAUSE + (sample % 7) * 5)
   }
@@ -120,7 +120,7 @@ async function stillAfterInput(
 
 /** Waits for other programs to become idle, and returns whether they did. Niced tasks are not counted. */
 async function untilQuiet(): Promise<boolean> {
-  for (let waited = 0; waited < QUIET.patience; waited += QUIET.span) {
+  for (let waited = 0; waited < QUIET.timeout; waited += QUIET.span) {
     const before = processorTimes()
     await sleep(QUIET.span)
     const after = processorTimes()

@@ -4,7 +4,7 @@ const WATCH = 'askee-freezer'
 /** The bit for SIGSTOP in a signal mask. */
 const STOP = 1n << 18n
 
-/** Fields of /proc/pid/stat from the state on; empty for a process that is gone. */
+/** Returns the fields of /proc/pid/stat that follow the process name, or none if the process has exited. */
 function fieldsOf(pid: number | string): string[] {
   const line = read(`/proc/${pid}/stat`)
   return line === '' ? [] : line.slice(line.lastIndexOf(')') + 2).split(' ')
@@ -16,7 +16,7 @@ export function isRunning(pid: number): boolean {
   return state !== undefined && state !== 'Z' && state !== 'X'
 }
 
-/** Whether a signal has stopped it. */
+/** Whether the process has been stopped by a signal. */
 export function isStopped(pid: number): boolean {
   return fieldsOf(pid)[0] === 'T'
 }

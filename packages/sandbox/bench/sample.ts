@@ -29,7 +29,7 @@ export async function withExecutor<T>(
   }
 }
 
-/** Milliseconds that `action` took. */
+/** Runs `action` and returns its duration in milliseconds. */
 export async function timed(action: () => Promise<unknown>): Promise<number> {
   const start = performance.now()
   await action()

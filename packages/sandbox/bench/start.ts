@@ -9,15 +9,15 @@ import { runTask } from '../src/testing/wat.ts'
 import { BUBBLEWRAP } from './death.ts'
 import { COMPONENTS, quantile, repeat, smallRequest, timed, withExecutor } from './sample.ts'
 
-/** Milliseconds; `bareNode` is the reference of the same run. */
+/** Task start-up times in milliseconds, with `bareNode` as the baseline. */
 export interface StartTimes {
   /** Median time from start to exit of an empty Node child. */
   readonly bareNode: number
-  /** `bwrap --unshare-all --ro-bind / / true`, start to exit, median; null where bubblewrap is not installed. */
+  /** Median run time of `bwrap --unshare-all --ro-bind / / true`. Null if bubblewrap is not installed. */
   readonly bubblewrap: number | null
   /** Median time from `execute` to the result of a trivial task in a new process. */
   readonly cold: number
-  /** Median and 95th percentile of that time with a spare runner (measurement M-5). */
+  /** Median time from `execute` to the result when a spare runner is ready (measurement M-5). */
   readonly warm: number
   readonly warmP95: number
   /** Start times of the native executor with the module already compiled. Null if it is not built. */
@@ -34,7 +34,7 @@ export interface NativeStartTimes {
   readonly warmP95: number
 }
 
-/** Long enough for a spare to be ready again on a slow machine. */
+/** Pause between rounds, in milliseconds, during which a new spare runner starts. */
 const PAUSE = 200
 const MANY = 1_000
 /** Number of rounds with the large module; a rough figure is enough. */

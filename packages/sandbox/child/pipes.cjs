@@ -106,7 +106,7 @@ function begin(name, length) {
   writeAll(header(name, length))
 }
 
-/** Cell 0: 1 when the main thread left stdin to the watcher. Cell 1: 1 when SUSPEND came. Cell 2: 1 + the length of DATA. */
+/** Shared with the watcher thread: [0] whether it owns stdin, [1] whether SUSPEND arrived, [2] DATA's length + 1. */
 const cells = WATCH ? new Int32Array(new SharedArrayBuffer(12)) : null
 const watchedData = WATCH ? new Uint8Array(new SharedArrayBuffer(CAPS.data)) : null
 const WATCHER = `
@@ -215,7 +215,7 @@ async function isNextPossible() {
   return true
 }
 
-/** Whether SUSPEND came since the last call. */
+/** Whether a SUSPEND frame has arrived since the last call. */
 async function suspendRequested() {
   if (WATCH) return Atomics.exchange(cells, 1, 0) === 1
   listen()

@@ -12,10 +12,10 @@ const BLOCKS_PER_PAGE = PAGE_BYTES / BLOCK_BYTES
 const WORD_BYTES = 8
 const SEALING_STEP = 8 * 1024 * 1024
 
-/** Checkpoints that have never left this process. A task continues from one every minute, and need not hash it again. */
+/** Checkpoints created by this process. Resuming from them, which long tasks do every minute, skips the hash check. */
 const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readonly input: Uint8Array }>()
 
-/** Hashing a large module takes a noticeable time, and its tasks save a checkpoint every minute. */
+/** Cache of module digests, so that a large module is not hashed again for every checkpoint. */
 const moduleDigests = new WeakMap<Uint8Array, Uint8Array>()
 
 /** Limits that a saved state must satisfy to be resumed. */
@@ -38,7 +38,7 @@ export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uin
   }
 }
 
-/** The same, but it awaits `pause` regularly: a state of gigabytes would block the event loop for seconds. */
+/** Like `sealCheckpoint`, but awaits `pause` between chunks, so that a large state does not block the event loop. */
 export async function sealInSteps(
   module: Uint8Array,
   input: Uint8Array,

@@ -55,13 +55,13 @@ class ChosenExecutor implements Executor {
   /** @throws AskeeError `sandbox/native-missing`, `sandbox/start` */
   async start(signal?: AbortSignal): Promise<void> {
     if (this.#chosen !== null) return
-    const held =
+    const sandboxed =
       this.#init.policy === 'portable' ? 'portable was asked for' : await this.#startSandboxed(signal)
-    if (typeof held !== 'string') {
-      this.#chosen = held
+    if (typeof sandboxed !== 'string') {
+      this.#chosen = sandboxed
       return
     }
-    this.#reason = held
+    this.#reason = sandboxed
     const portable = createPortableExecutor(this.#components)
     await portable.start(signal)
     this.#chosen = portable
@@ -102,7 +102,7 @@ class ChosenExecutor implements Executor {
   }
 
   /**
-   * @returns the started sandboxed executor, or the reason why none is available. The `native` policy throws instead.
+   * Starts a sandboxed executor. If none is available, returns the reason, or throws under the `native` policy.
    */
   async #startSandboxed(signal?: AbortSignal): Promise<Executor | string> {
     const { policy } = this.#init
@@ -149,7 +149,7 @@ class ChosenExecutor implements Executor {
     return new FastestEngineExecutor(native, () => this.#startV8(binaries.warden, native.describe()))
   }
 
-  /** Returns null unless V8 is isolated as well as wasmtime, whose description the volunteer agreed to. */
+  /** Starts sandboxed V8. Returns null if its isolation is weaker than wasmtime's, which the volunteer agreed to. */
   async #startV8(warden: string, wasmtime: EngineDescription): Promise<Executor | null> {
     const v8 = this.#createV8(warden)
     try {
@@ -174,7 +174,7 @@ class ChosenExecutor implements Executor {
   }
 }
 
-/** @throws AskeeError `sandbox/tier` if the system isolates nothing, and whatever `start` throws */
+/** Starts the executor. Throws AskeeError `sandbox/tier` if the operating system does not isolate its tasks. */
 async function startIsolated(executor: Executor, signal?: AbortSignal): Promise<void> {
   await executor.start(signal)
   const description = executor.describe()

@@ -15,7 +15,7 @@ export interface LayerReport {
   /** The layer's name in docs/security/containment.md. */
   readonly name: string
   readonly state: 'enforced' | 'missing'
-  /** Why it is missing, or to what degree it is enforced; may be empty. */
+  /** Why the layer is missing, or to what degree it is enforced. May be empty. */
   readonly detail: string
 }
 
@@ -35,12 +35,12 @@ export interface EngineDescription {
 
 export interface ExecutionLimits {
   readonly fuel: Fuel
-  /** Linear memory: the module's declared maximum must not exceed it. Bytes. */
+  /** Largest linear memory that the module may declare, in bytes. */
   readonly memoryBytes: number
   readonly outputBytes: number
   /**
-   * CPU time of the task's process, despite the name: time during which it is throttled, frozen or asleep does not count. Past it the
-   * outcome is a fault of this node, never a result.
+   * Limit on the task's CPU time (not wall time, despite the name). Time spent throttled or frozen does not count.
+   * Exceeding the limit is a fault of this node, never a result.
    */
   readonly wallTime: Milliseconds
   /**
@@ -49,8 +49,8 @@ export interface ExecutionLimits {
    */
   readonly cpuPercent?: number
   /**
-   * Memory that the task may really use, with its input and output: bytes, at least 64 MiB. It may be below `memoryBytes`; a task that
-   * needs more ends as a fault of this node. The engine and its compiler get a bounded allowance beside it (memory-limit.ts).
+   * Limit on the bytes of memory that the task actually uses, including input and output. It is at least 64 MiB and may
+   * be below `memoryBytes`. Exceeding it is a fault of this node. The engine has its own allowance (memory-limit.ts).
    */
   readonly processBytes?: number
 }
@@ -72,7 +72,7 @@ export interface ExecutionRequest {
   /** The output of `instrument` from @askee/wasm. Never pass a module as received from a peer. */
   readonly module: Uint8Array
   readonly input: Uint8Array
-  /** What `shared_read` reads. Checkpoints do not contain it, so a resumed task needs it too. Default: empty. */
+  /** The data that the task reads with `shared_read`. Required on resume too, as checkpoints omit it. Default: empty. */
   readonly shared?: SharedData
   readonly limits: ExecutionLimits
   /** Whether the compiled module may be cached on disk, if the executor has a cache. Default `kept`. */
@@ -87,13 +87,13 @@ export interface ExecutionRequest {
   /** Checkpoint to resume from. */
   readonly resumeFrom?: Checkpoint
   /**
-   * Stop with a checkpoint at the end of the first step by which this much fuel has been used. At least one step runs. Ignored for a
+   * Fuel threshold: the task stops with a checkpoint after the first step that reaches it. At least one step runs. Ignored for a
    * module with `run`.
    */
   readonly stopAt?: Fuel
-  /** Called at most ten times a second. */
+  /** Called with the fuel used so far, at most ten times a second. */
   onProgress?(progress: { fuel: Fuel }): void
-  /** Lines the task logged, control characters escaped, capped. Not part of the result. */
+  /** Called with each line that the task logs, up to the log limit, with control characters escaped. */
   onLog?(line: string): void
 }
 
@@ -131,12 +131,12 @@ export interface UsageReport {
 
 /** One running task. */
 export interface Execution {
-  /** Never rejects. */
+  /** Resolves when the task ends, and never rejects. */
   readonly outcome: Promise<ExecutionOutcome>
   /** Suspends the task. Resolves once it has stopped executing. Idempotent. */
   freeze(): Promise<void>
   thaw(): Promise<void>
-  /** Ends the task; resolves when its process is gone. The outcome becomes `killed` unless it was decided. */
+  /** Ends the task; resolves when its process is gone. The outcome is `killed` unless it had already ended. */
   kill(reason: string): Promise<void>
   /**
    * Asks a stepwise task to stop after its current step; the outcome becomes `checkpointed` (or `completed`).

@@ -8,9 +8,9 @@ import type { EngineDescription, Execution, ExecutionRequest, Executor } from '.
  */
 const LARGE_MODULE = 512 * 1024
 
-/** From this CPU time on a task is long. V8 runs compiled programs faster, and its slower start no longer matters. */
+/** Tasks that use at least this much CPU time run on V8, whose faster code then outweighs its slower start. */
 const LONG_TASK: Milliseconds = 2000
-/** Until a task of a module has ended, its time limit is the only hint. This is the default limit of short tasks. */
+/** Until a module's CPU time has been measured, its tasks count as long if their time limit exceeds this value. */
 const SHORT_TIME_LIMIT: Milliseconds = 600_000
 
 const ON_V8 =
@@ -25,7 +25,7 @@ export class FastestEngineExecutor implements Executor {
   readonly #startV8: () => Promise<Executor | null>
   /** CPU time of the last task of each module. Callers keep one copy of a module for all its tasks. */
   readonly #lastCpuTime = new WeakMap<Uint8Array, Milliseconds>()
-  /** Started when first needed; null where V8 cannot be contained. */
+  /** The V8 executor, started on first use. Resolves to null if V8 cannot be sandboxed. */
   #v8: Promise<Executor | null> | undefined
 
   constructor(wasmtime: Executor, startV8: () => Promise<Executor | null>) {

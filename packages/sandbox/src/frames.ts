@@ -32,9 +32,9 @@ export interface Frame<Name extends string = FrameName> {
   readonly payload: Uint8Array
 }
 
-/** A payload buffer grows with the bytes received, not with the length that the header claims. */
+/** Initial size of a payload buffer. It grows as bytes arrive, because the length in the header is untrusted. */
 const FIRST_BUFFER_BYTES = 64 * 1024
-/** Growth factor. It is large because growing copies the buffer, while untouched pages use no memory. */
+/** Growth factor of a payload buffer. It is large because growing copies the data, and unused pages cost nothing. */
 const GROWTH = 32
 
 /** Encodes the header of a FRAMES.md frame with `length` payload bytes. */
@@ -53,7 +53,6 @@ export function headerOf(type: number, length: number): Uint8Array {
   return header
 }
 
-/** A whole frame as one array. */
 export function encodeFrame(name: FrameName, payload: Uint8Array = new Uint8Array(0)): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.byteLength)
   frame.set(frameHeader(name, payload.byteLength))
@@ -82,7 +81,7 @@ export class FrameReader<Name extends string = FrameName> {
     this.#caps = caps
   }
 
-  /** From the next header on only these frames are allowed. */
+  /** Sets which frames are allowed, starting with the next frame. */
   allow(caps: FrameCaps<Name>): void {
     this.#caps = caps
   }

@@ -3,7 +3,7 @@ import { decodeHello } from './messages.ts'
 import type { TaskProcess } from './task-process.ts'
 
 /**
- * Waits for HELLO. Any other frame, a fault or a timeout kills the runner.
+ * Waits for the runner's HELLO frame. Any other frame, a fault or a timeout kills the runner.
  *
  * @param accept throws AskeeError if the reported configuration is not the expected one
  *

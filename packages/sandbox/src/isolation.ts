@@ -1,9 +1,9 @@
 import type { EngineDescription } from './executor.ts'
 
-/** The layers that keep a broken engine from the user's files, on Linux, Windows and macOS. */
+/** The containment layers that protect the user's files from a compromised engine, on Linux, Windows and macOS. */
 const ISOLATING_LAYERS: ReadonlySet<string> = new Set(['seccomp', 'landlock', 'app-container', 'sandbox'])
 
-/** The isolating layers that an executor enforces. Any of them makes it stronger than the portable one, even at the tier `process`. */
+/** Returns the executor's active layers that protect the user's files. The portable executor has none. */
 export function isolationOf({ report = [] }: Pick<EngineDescription, 'report'>): string[] {
   return report.flatMap(({ name, state }) =>
     state === 'enforced' && ISOLATING_LAYERS.has(name) ? [name] : [],

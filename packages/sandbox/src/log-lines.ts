@@ -4,7 +4,7 @@ import { MAX_LOG_BYTES, MIN_LOG_LINE_CHARGE } from './messages.ts'
 // biome-ignore lint/suspicious/noControlCharactersInRegex: finding control characters is its purpose
 const UNSAFE = /[\u0000-\u001f\u007f-\u009f\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/g
 
-/** Text of a task's log line that is safe to print: UTF-8 decoded, control and reordering characters as `\u{…}`. */
+/** Decodes a task's log line and escapes control and bidirectional characters as `\u{…}`, so it is safe to print. */
 function escapeLogLine(bytes: Uint8Array): string {
   return new TextDecoder('utf-8', { ignoreBOM: true })
     .decode(bytes)

@@ -1,19 +1,19 @@
 import { type ExecutionLimits, type ExecutionRequest, MIN_PROCESS_BYTES } from './executor.ts'
 
 const MIB = 1024 * 1024
-/** Requests whose limits differ by less than this share spare and warm processes. */
+/** Memory limits are rounded up to a multiple of this, so that similar requests can use the same processes. */
 const STEP = 16 * MIB
 const BASE_ALLOWANCE = 64 * MIB
-/** Bytes of machine code and compiler state for each byte of an instrumented module. V8 takes up to 150 for a very large function. */
+/** Bytes of compiler memory allowed per byte of instrumented module. V8 needs up to 150 for very large functions. */
 const ALLOWANCE_GROWTH = 192
 const MAX_ALLOWANCE = 1024 * MIB
 
-/** Memory for the engine and for compiling a module, which does not count against the task. */
+/** Returns the bytes reserved for the engine and for compiling `module`, which do not count against the task. */
 export function engineAllowance(module: Uint8Array): number {
   return Math.min(MAX_ALLOWANCE, roundUp(BASE_ALLOWANCE + ALLOWANCE_GROWTH * module.byteLength))
 }
 
-/** The size that a task's linear memory may reach on this node. The engine enforces it, so that a task cannot take the allowance. */
+/** Returns the maximum size of a task's linear memory, which keeps the task from using the engine's own allowance. */
 export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: ExecutionLimits): number {
   // The limit applies to the memory of saved frames too, so it is never lower than a process needs anyway.
   return Math.max(MIN_PROCESS_BYTES, Math.min(memoryBytes, processBytes))
@@ -25,7 +25,7 @@ export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: E
  * @param overhead the engine's fixed memory use, independent of the module
  */
 export function processMemoryLimit(overhead: number, { module, input, limits }: ExecutionRequest): number {
-  // The output buffer grows by doubling, so for a moment there are two of it.
+  // The output buffer grows by doubling, so for a moment two copies exist.
   const task = limits.memoryBytes + input.byteLength + 2 * limits.outputBytes
   const allowed = Math.min(overhead + task, limits.processBytes ?? Number.POSITIVE_INFINITY)
   return roundUp(allowed) + engineAllowance(module)

@@ -9,7 +9,7 @@ export const MAX_INPUT_BYTES = 256 * 1024 * 1024
 export const MAX_OUTPUT_BYTES = 1024 * 1024 * 1024
 const MAX_STATE_BYTES = 4095 * 1024 * 1024
 const MAX_LOG_LINE_BYTES = 4096
-/** Total log size of one task: enough for debugging, too little to fill a disk. */
+/** Maximum bytes that one task may log: enough for debugging, too little to fill a disk. */
 export const MAX_LOG_BYTES = 64 * 1024
 /** Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines. */
 export const MIN_LOG_LINE_CHARGE = 16
@@ -43,7 +43,7 @@ export interface SelfReport {
   readonly peakMemoryBytes: number
 }
 
-/** @returns the configuration text, or throws `sandbox/frame` */
+/** Returns the runner's configuration text from a HELLO frame. Throws `sandbox/frame` if it is malformed. */
 export function decodeHello(payload: Uint8Array): string {
   const view = viewOf(payload, 2)
   if (view.getUint16(0, true) !== 1) {
@@ -71,7 +71,6 @@ export function encodeLoadHeader(load: LoadMessage): Uint8Array {
   return out
 }
 
-/** Payload of GO. */
 export function encodeGo(stopAt: bigint | undefined): Uint8Array {
   const out = new Uint8Array(stopAt === undefined ? 0 : 8)
   if (stopAt !== undefined) new DataView(out.buffer).setBigUint64(0, stopAt, true)

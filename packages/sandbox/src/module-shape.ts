@@ -11,12 +11,12 @@ import {
 /** The properties of an instrumented module that the executor needs before running it. */
 export interface ModuleShape {
   readonly entry: 'run' | 'step'
-  /** Declared size and maximum of the memory, bytes. */
+  /** Initial size of the linear memory that the module declares, in bytes. */
   readonly minimumMemoryBytes: number
   readonly maximumMemoryBytes: number
-  /** 64-bit words of state besides memory, output and fuel; 0 for a module with `run`. */
+  /** Number of 64-bit words in the saved state, excluding memory, output and fuel. 0 for a module with `run`. */
   readonly stateWords: number
-  /** Further words that the saved frames of a resumable task can take. */
+  /** Maximum number of additional 64-bit words for the saved call frames of a resumable task. */
   readonly frameWords: number
 }
 
@@ -28,7 +28,7 @@ const HOST_FUNCTIONS: ReadonlySet<string> = new Set([
   'output_write',
   'log',
 ])
-/** Upper bound, above that of any admitted module. */
+/** Limit on a module's state words. No module that passes admission reaches it. */
 const MAX_STATE_WORDS = 65_536
 const I32 = 0x7f
 const I64 = 0x7e
@@ -36,7 +36,7 @@ const I64 = 0x7e
 interface GlobalEntry {
   readonly type: number
   readonly mutable: boolean
-  /** Value of a plain `i32.const`, else null. */
+  /** The global's initial value if it is a plain `i32.const`, otherwise null. */
   readonly initial: number | null
 }
 
@@ -164,7 +164,7 @@ function expectCounter(sections: Sections, name: string, type: number): void {
   }
 }
 
-/** Bytes of a module from `offset` to `end`. */
+/** Reads a module's bytes sequentially, from `offset` to `end`. */
 class Reader {
   readonly #bytes: Uint8Array
   #offset: number
@@ -189,7 +189,7 @@ class Reader {
     return (this.byte() | (this.byte() << 8) | (this.byte() << 16) | (this.byte() << 24)) >>> 0
   }
 
-  /** Unsigned LEB128 of at most 32 bits. */
+  /** Reads an unsigned LEB128 integer of at most 32 bits. */
   leb(): number {
     let value = 0
     for (let shift = 0; shift < 35; shift += 7) {
@@ -236,7 +236,7 @@ class Reader {
     }
   }
 
-  /** Signed LEB128; a negative one counts as too large. */
+  /** Reads a signed LEB128 integer. A negative value is treated as out of range. */
   #nonNegative(): number {
     let value = 0
     for (let shift = 0; shift < 35; shift += 7) {

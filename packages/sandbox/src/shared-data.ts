@@ -6,13 +6,13 @@ import type { SharedData } from './executor.ts'
 export const MAX_SHARED_BYTES = 16 * 1024 ** 3
 export const MAX_SHARED_FILES = 250_000
 
-/** A part of an image: bytes in memory, or a file of a known size. */
+/** A part of a campaign's shared data: bytes in memory, or a file of a known size. */
 export type SharedPart = { readonly offset: number } & (
   | { readonly bytes: Uint8Array }
   | { readonly path: string; readonly size: number }
 )
 
-/** Files that are open at once during one read. */
+/** Maximum number of files open at once during one read. */
 const CONCURRENT_FILES = 16
 
 /**

@@ -34,7 +34,7 @@ export class SparePool<P extends Spare> {
   readonly #init: SparePoolInit<P>
   readonly #spares: Starting<P>[] = []
   readonly #alive = new Set<P>()
-  /** The spares that have finished starting. */
+  /** The spare processes that are ready for a task. */
   readonly #ready = new WeakSet<Starting<P>>()
   #kind = ''
   /** Kind of the most recent task. */
@@ -101,7 +101,7 @@ export class SparePool<P extends Spare> {
     }
   }
 
-  /** Ends every process, in use or not; resolves when all are gone. */
+  /** Kills all processes, including those in use, and resolves when they have exited. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#cancelIdle()

@@ -22,14 +22,14 @@ import type { TaskProcess } from './task-process.ts'
 import type { PreparedTask } from './task-request.ts'
 import { TimeLimit } from './time-limit.ts'
 
-/** `onProgress` is called at most ten times a second. */
+/** Minimum interval between `onProgress` calls, in milliseconds. */
 const PROGRESS_PERIOD = 100
-/** Frame rate limit: a well-behaved runner sends all its log lines plus about twenty progress reports a second. */
+/** Burst size of the rate limit on a runner's frames: enough for all its log lines plus some progress reports. */
 const FRAMES_AT_ONCE = MAX_LOG_BYTES / MIN_LOG_LINE_CHARGE + 100
 const FRAMES_PER_SECOND = 20
 /**
- * Estimated CPU time, in milliseconds, that this process spends on a read of shared data. It counts as the task's, which
- * could otherwise evade its CPU limit by reading.
+ * Estimated CPU time, in milliseconds, that the agent spends on one read of shared data. It is charged to the task,
+ * which could otherwise evade its CPU limit by reading.
  */
 const READ_COST = 0.1
 const READ_COST_PER_BYTE = 1 / (1024 * 1024)
@@ -47,11 +47,11 @@ export interface TaskExecutionInit extends PreparedTask {
   readonly request: ExecutionRequest
 }
 
-/** One task in one process. The first event that determines the outcome wins, and every exit path kills the process. */
+/** Runs one task in one process. The first result, fault or kill sets the outcome, and the process is then killed. */
 export class TaskExecution implements Execution {
   readonly outcome: Promise<ExecutionOutcome>
   readonly #components: TaskExecutionComponents
-  /** Without the checkpoint, which can take gigabytes and is not needed once it has been sent. */
+  /** The constructor's options without the checkpoint state, which can take gigabytes and is needed only once. */
   readonly #init: Omit<TaskExecutionInit, 'state'>
   #state: Uint8Array | null
   readonly #process: TaskProcess
@@ -60,7 +60,7 @@ export class TaskExecution implements Execution {
   readonly #log: (bytes: Uint8Array) => void
   #resolve: (outcome: ExecutionOutcome) => void = () => undefined
   #decided = false
-  /** The current freeze, or null while the task is running. */
+  /** Resolves once the task is frozen. Null while the task is running. */
   #freezing: Promise<void> | null = null
   #isSuspending = false
   #isSealing = false
@@ -245,7 +245,7 @@ export class TaskExecution implements Execution {
     else void gone.then(() => this.#resolve(outcome))
   }
 
-  /** A listener that throws must not crash the agent or the task. */
+  /** Calls a listener and catches its exceptions, so that they cannot crash the agent or the task. */
   #emit(call: () => void): void {
     try {
       call()

@@ -17,7 +17,7 @@ export interface TaskLauncherInit<P> {
   serve(process: P, request: ExecutionRequest, kind: string): TaskProcess
 }
 
-/** Validates requests and assigns them to processes. Every executor has one from `start` to `stop`. */
+/** Validates execution requests and assigns them to processes, on behalf of a started executor. */
 export class TaskLauncher<P> {
   readonly #components: TaskExecutionComponents
   readonly #init: TaskLauncherInit<P>
@@ -55,7 +55,7 @@ export class TaskLauncher<P> {
     await this.#init.pool.close()
   }
 
-  /** Starting a process blocks this thread for a few milliseconds, so let the task and its caller go first. */
+  /** Starts new spares after a delay, because spawning blocks the event loop and would hold up the current task. */
   #refillAfter(execution: Execution, kind: string): void {
     const { timers } = this.#components
     const refill = () => {

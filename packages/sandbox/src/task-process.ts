@@ -21,7 +21,7 @@ export interface ProcessUsage {
 
 /** A process that runs one task over the protocol in FRAMES.md. The size of each frame is checked before it is read. */
 export interface TaskProcess {
-  /** For logs; undefined when it could not be started. */
+  /** The process id, for logging. Undefined if the process could not be started. */
   readonly pid: number | undefined
   readonly isGone: boolean
   /** Resolves when the process and its warden, if any, have exited. */
@@ -32,7 +32,7 @@ export interface TaskProcess {
   /** Sends one frame without concatenating the parts of its payload. */
   send(name: FrameName, ...parts: readonly Uint8Array[]): void
   /**
-   * Resolves when nothing of the task runs any more, or it is gone.
+   * Suspends the task. Resolves once all its threads have stopped or it has exited.
    * @throws AskeeError `sandbox/unsupported`, at once, where a process cannot be frozen
    */
   freeze(): Promise<void>
@@ -41,17 +41,17 @@ export interface TaskProcess {
    * Kills the process, even if it is frozen. Resolves when the task is gone; its warden may exit later (see `exited`).
    */
   kill(): Promise<void>
-  /** Called before `kill` when the task stopped at this checkpoint. A process that can continue from it may then be kept. */
+  /** Called before `kill` if the task stopped at a checkpoint, so that the process can be kept to resume from it. */
   stoppedAt?(checkpoint: Checkpoint): void
   /** Resolves to null if the system does not report usage. */
   usage(): Promise<ProcessUsage | null>
 }
 
-/** A process whose runner takes another task after a result. */
+/** A process whose runner can be reused for another task after it returns a result. */
 export interface ReusableProcess extends TaskProcess {
   /** The most recently measured usage. */
   readonly used: ProcessUsage | null
-  /** Cumulative usage of all its tasks. Called once after each result. */
+  /** Returns the total usage of all tasks that this process has run. Called once after each result. */
   usageAfterResult(): Promise<ProcessUsage | null>
 }
 

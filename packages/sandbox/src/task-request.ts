@@ -14,7 +14,7 @@ const MAX_FUEL = 2n ** 63n - 1n
 export interface PreparedTask {
   readonly shape: ModuleShape
   readonly bounds: StateBounds
-  /** State of `request.resumeFrom`, already checked. */
+  /** The validated state from the checkpoint in `request.resumeFrom`, or null for a new task. */
   readonly state: Uint8Array | null
 }
 

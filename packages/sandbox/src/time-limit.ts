@@ -3,7 +3,7 @@ import type { Milliseconds, Timers } from '@askee/core'
 const MIN_POLL: Milliseconds = 10
 const MIN_FROZEN_POLL: Milliseconds = 1000
 const MAX_POLL: Milliseconds = 10_000
-/** A runner that hangs uses no CPU time, so it would never reach its limit. Even the lowest priority gets some between polls. */
+/** A runner that uses no CPU time for this many consecutive polls is considered hung, and its task is ended. */
 const MAX_IDLE_POLLS = 30
 
 export interface TimeLimitInit {
@@ -16,7 +16,8 @@ export interface TimeLimitInit {
 
 /**
  * Enforces a task's limit of CPU time by polling, no earlier than the limit could have been reached. Polling continues
- * while the task is frozen: the governor throttles by freezing several times a second, and a timer that restarted at each thaw would never fire.
+ * while the task is frozen: the governor throttles by freezing several times a second, and a timer that restarted at
+ * each thaw would never fire.
  */
 export class TimeLimit {
   readonly #timers: Timers

@@ -9,9 +9,9 @@ import type { ProcessUsage, ReusableProcess, RunnerListener, TaskProcess } from 
 const IDLE: Milliseconds = 1000
 /** How long a runner that stopped at a checkpoint waits to continue. Its caller stores the checkpoint meanwhile. */
 const PAUSED_IDLE: Milliseconds = 30_000
-/** A language runtime takes seconds of CPU time to load and compile again, so its runner waits as long as a paused one. */
+/** Runners of modules this large, such as language runtimes, idle for `PAUSED_IDLE`: recompiling takes seconds. */
 const LARGE_MODULE_BYTES = 64 * 1024 * 1024
-/** Maximum idle runners kept while a new one starts for a task that none can take. A V8 runner uses about 50 MB. */
+/** Maximum number of idle runners that are kept when a task needs a new runner. A V8 runner uses about 50 MB. */
 const MAX_IDLE_WHILE_STARTING = 2
 
 /** Identifies the tasks that can share a runner, one after another. */
@@ -27,7 +27,7 @@ interface Waiting {
   readonly kind: TaskKind
   readonly process: ReusableProcess
   readonly cancelEnd: () => void
-  /** The checkpoint at which its task is paused; undefined when that task has ended. */
+  /** Id of the checkpoint at which the runner's task is paused. Undefined if the task has ended. */
   readonly pausedAt: string | undefined
   /** Whether the usage of the previous task has been read. */
   isReady: boolean
@@ -54,7 +54,7 @@ export class WarmRunners {
     return this.#turn(process, kind, 'first')
   }
 
-  /** The runner that is paused at `resumeFrom`, or else one that waits for a task of this kind. */
+  /** Returns the runner that is paused at `resumeFrom`, or else an idle runner for this kind of task. */
   next(kind: TaskKind, resumeFrom?: Checkpoint): TaskProcess | undefined {
     // The latest is taken, so that surplus runners time out.
     const find = (pausedAt?: string): Waiting | undefined =>
@@ -120,7 +120,7 @@ function isSame(one: TaskKind, other: TaskKind): boolean {
   )
 }
 
-/** Whether a process is new, has run another task, or is paused in this one. */
+/** How a task starts: in a new process, in a process that ran other tasks, or by continuing where it paused. */
 type Start = 'first' | 'later' | 'continued'
 type OnFree = (usage: Promise<unknown>, pausedAt: string | undefined) => void
 
@@ -197,7 +197,7 @@ class ProcessLease implements TaskProcess {
     this.#pausedAt = checkpointId(checkpoint)
   }
 
-  /** After a result or a checkpoint the process is kept instead. */
+  /** Kills the process, unless the task ended with a result or checkpoint, in which case it is kept for reuse. */
   kill(): Promise<void> {
     this.#end ??=
       (this.#hasResult || this.#pausedAt !== undefined) && this.#isClean ? this.#free() : this.#process.kill()

@@ -2,14 +2,14 @@ import { afterAll, describe, it } from 'vitest'
 import { createPortableExecutor, createSandboxedV8Executor } from '../src/index.ts'
 import { executorAcceptance } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { locateV8 } from './support/held-v8.ts'
 import { raiseSandboxPriority } from './support/hurry.ts'
+import { locateV8 } from './support/locate-v8.ts'
 
-/** The components of these executors pass the same suite in portable.test.ts and native.test.ts. */
+// The V8 runner and the warden each pass the same suite in portable.test.ts and native.test.ts.
 const found = locateV8()
 if ('missing' in found) {
   describe('executor acceptance: v8', () => {
-    it.skip(`SBX-1 not run here: ${found.missing}`, () => undefined)
+    it.skip(`SBX-1 is skipped because V8 cannot be sandboxed: ${found.missing}`, () => undefined)
   })
 } else {
   const { warden } = found

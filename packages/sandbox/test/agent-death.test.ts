@@ -6,7 +6,7 @@ import { openProcess } from '@askee/freezer'
 import { describe, expect, it } from 'vitest'
 import { locateNative } from '../src/index.ts'
 
-import { locateV8 } from './support/held-v8.ts'
+import { locateV8 } from './support/locate-v8.ts'
 
 /**
  * SBX-5 requires 100 ms. On an overloaded machine even a killed process waits to be scheduled, so the limit is relaxed.
@@ -32,7 +32,7 @@ async function killAgent(wrapper: string): Promise<{ children: number[]; frozen:
   return { children, frozen, span }
 }
 
-/** Orphans are reaped by init, which a container may lack: a zombie runs nothing any more. */
+/** Whether the process exists and is not a zombie. Zombies can remain in a container that has no init process. */
 function isAlive(pid: number): boolean {
   if (!existsSync(`/proc/${pid}`)) return false
   try {
@@ -71,7 +71,7 @@ describe.runIf(process.platform === 'linux')('when the agent is killed', () => {
   )
 
   it.skipIf('missing' in locateV8())(
-    'SBX-5 running and frozen tasks in V8 under wardens are gone within 100 ms, all threads of them',
+    'SBX-5 running and frozen tasks in sandboxed V8 are gone within 100 ms',
     async () => {
       const { children, span } = await killAgent('v8')
       expect(children.length).toBeGreaterThanOrEqual(6)

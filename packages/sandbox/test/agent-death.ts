@@ -13,7 +13,7 @@ import { raiseSandboxPriority } from './support/hurry.ts'
 
 const kind = process.argv[2]
 const binaries = locateNative()
-const calm = kind === 'v8' ? raiseSandboxPriority() : undefined
+const stopRaising = kind === 'v8' ? raiseSandboxPriority() : undefined
 const executor = createExecutor()
 await executor.start()
 const module = await countedTask('(loop $again (br $again))')
@@ -21,7 +21,7 @@ await executor.execute(requestOf(module, { limits: { wallTime: 60_000 } }))
 const frozen = await executor.execute(requestOf(module, { limits: { wallTime: 60_000 } }))
 await new Promise((resolve) => setTimeout(resolve, 400))
 if (kind !== 'none') await frozen.freeze()
-calm?.()
+stopRaising?.()
 
 function createExecutor(): Executor {
   if ('warden' in binaries && kind === 'v8') {
@@ -31,7 +31,7 @@ function createExecutor(): Executor {
   return createPortableExecutor(components, { niceness: 0, wrapper: kind === 'none' ? 'none' : 'probe' })
 }
 
-/** Parent of a process, by /proc; empty when it is gone. */
+/** Returns the parent's pid from /proc, or an empty string if the process has exited. */
 function parentOf(pid: string): string {
   try {
     const line = readFileSync(`/proc/${pid}/stat`, 'latin1')

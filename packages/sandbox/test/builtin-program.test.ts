@@ -19,13 +19,13 @@ async function outcomeOf(
     reads: [fileURLToPath(FOLDER)],
     writes: [],
   }
-  const usual = { outputBytes: 1000, wallTime: TIMEOUT, cpuPercent: 100, processBytes: 256 * MIB }
-  return (await runBuiltinProgram(components, program, utf8(command), { ...usual, ...limits })).outcome
+  const defaults = { outputBytes: 1000, wallTime: TIMEOUT, cpuPercent: 100, processBytes: 256 * MIB }
+  return (await runBuiltinProgram(components, program, utf8(command), { ...defaults, ...limits })).outcome
 }
 
 describe('runBuiltinProgram', () => {
   it(
-    'CMP-7 returns the output, reports exceptions as faults, and denies access to other files',
+    'CMP-7 returns the output of a program, or a fault if it throws or accesses a forbidden file',
     async () => {
       const [returned, thrown, secret] = await Promise.all(
         ['echo', 'throw', 'read /etc/hostname'].map((command) => outcomeOf(command)),

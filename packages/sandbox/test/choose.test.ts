@@ -5,8 +5,8 @@ import { chooseExecutor, type Executor, locateNative } from '../src/index.ts'
 import { formatOutcome, outcomeOf, requestOf, runTask } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
-import { locateV8 } from './support/held-v8.ts'
 import { raiseSandboxPriority } from './support/hurry.ts'
+import { locateV8 } from './support/locate-v8.ts'
 
 const MISSING = { missing: 'nothing was built' }
 let executor: Executor | undefined
@@ -46,7 +46,7 @@ describe('executor selection', () => {
   )
 
   it.skipIf(process.platform === 'win32')(
-    'SBX-3 stays under a warden that lacks namespaces but enforces seccomp',
+    'SBX-3 still uses the warden if it enforces seccomp but lacks namespaces',
     async () => {
       const layers = [
         { name: 'user-namespace', state: 'missing', detail: 'forbidden here' },
@@ -91,7 +91,7 @@ describe('executor selection', () => {
     await expect(own.start()).rejects.toMatchObject({ code: 'sandbox/native-missing' })
   })
 
-  it('SBX-3 reports that the portable executor was requested', async () => {
+  it('SBX-3 gives the configured policy as the reason for using the portable executor', async () => {
     executor = chooseExecutor(components, { policy: 'portable' })
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'portable', reason: 'portable was asked for' })
@@ -116,25 +116,25 @@ describe('executor selection', () => {
   })
 
   it.skipIf('missing' in locateV8())('SBX-3 selects V8 under the warden if it can be sandboxed', async () => {
-    const calm = raiseSandboxPriority()
+    const stopRaising = raiseSandboxPriority()
     executor = chooseExecutor(components, { policy: 'v8' })
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'v8', engine: 'v8', tier: 'contained' })
     expect(executor.describe().reason).toBeUndefined()
     expect(formatOutcome(await outcomeOf(executor, await runTask('')))).toMatch(/^ null \d+$/)
-    calm()
+    stopRaising()
   })
 
   it.skipIf('missing' in locateV8())(
     'SBX-3 selects V8 under the warden if wasmtime was not built',
     async () => {
-      const calm = raiseSandboxPriority()
+      const stopRaising = raiseSandboxPriority()
       const { warden } = locateV8() as { warden: string }
       const native = { missing: 'wasmtime was not built', wardenAlone: warden }
       executor = chooseExecutor(components, { policy: 'best', native })
       await executor.start()
       expect(executor.describe()).toMatchObject({ name: 'v8', tier: 'contained' })
-      calm()
+      stopRaising()
       const demanded = chooseExecutor(components, { policy: 'native', native })
       await expect(demanded.start()).rejects.toMatchObject({ code: 'sandbox/native-missing' })
     },

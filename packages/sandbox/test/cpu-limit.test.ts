@@ -23,7 +23,7 @@ describe('enforcesCpuLimit', () => {
     },
   )
 
-  it('GOV-7 considers only active layers', () => {
+  it('GOV-7 ignores containment layers that are not enforced', () => {
     const layer = (name: string, state: 'enforced' | 'missing') => ({ name, state, detail: '' })
     const base = { name: 'x', engine: 'v8', engineVersion: '0', tier: 'process', layers: [] } as const
     expect(enforcesCpuLimit(base)).toBe(false)

@@ -13,7 +13,7 @@ const INPUTS: Readonly<Record<string, (round: readonly Uint8Array[]) => Uint8Arr
   'smith-waterman': (round) => pairs(round[0]!, 60),
 }
 
-/** The first pair of sequences of an input of smith-waterman, `count` times. */
+/** Builds a smith-waterman input that repeats the first sequence pair of `input` `count` times. */
 function pairs(input: Uint8Array, count: number): Uint8Array {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   const second = 16 + view.getUint32(12, true)
@@ -27,7 +27,7 @@ describe.skipIf('missing' in locateNative())('two engines', () => {
   const engines = twoEngines()
 
   for (const [name, workload] of WORKLOADS) {
-    it(`WSM-5 the workload ${name} stops anywhere and ends on the other engine with the same result`, async () => {
+    it(`WSM-5 the workload ${name} gives the same result when it migrates between engines`, async () => {
       const { bytes } = instrument(await loadModule(workload.moduleName), {
         abi: 'askee',
         maxMemoryBytes: workload.resources.memoryBytes,

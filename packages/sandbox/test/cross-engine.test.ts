@@ -2,7 +2,7 @@ import { withPauseAtFuel } from '@askee/wasm'
 import { describe, expect, it } from 'vitest'
 import { type ExecutionOutcome, type Executor, locateNative } from '../src/index.ts'
 import { countdown, requestOf } from '../src/testing/index.ts'
-import { expectGeneratedSameWhenInterrupted } from './support/relay.ts'
+import { expectGeneratedSameWhenInterrupted } from './support/migration.ts'
 import { expectSameEverywhere, twoEngines } from './support/two-engines.ts'
 
 describe.skipIf('missing' in locateNative())('two engines', () => {
@@ -14,11 +14,11 @@ describe.skipIf('missing' in locateNative())('two engines', () => {
     await expectSameEverywhere(engines, request, 1)
   })
 
-  it('WSM-7 generated modules with run stop at random points and resume on the other engine', async () => {
+  it('WSM-7 generated resumable tasks stop at random points and resume on the other engine', async () => {
     await expectGeneratedSameWhenInterrupted(engines, [7000, 7001, 7002, 7007])
   })
 
-  it('WSM-5 the same state is the same checkpoint on both engines, byte for byte', async () => {
+  it('WSM-5 both engines encode the same state as byte-identical checkpoints', async () => {
     const input = Uint8Array.of(100)
     const task = await countdown(1)
     const { fuel } = requestOf(task).limits

@@ -7,12 +7,12 @@ import { createNativeExecutor, createPortableExecutor, type Executor, locateNati
 import { components } from './quiet-logger.ts'
 import { answersOf, disagreements, generatedModule, generatedRequest } from './support/generated.ts'
 import { InstructionStats } from './support/instruction-stats.ts'
-import { expectGeneratedSameWhenInterrupted, expectSameWhenInterrupted } from './support/relay.ts'
+import { expectGeneratedSameWhenInterrupted, expectSameWhenInterrupted } from './support/migration.ts'
 import { listing, Tally } from './support/tally.ts'
 import { answersOfV8, V8_COMPILERS } from './support/v8-compilers.ts'
 
 const binaries = locateNative()
-/** CI runs fewer modules. Set another first seed to search for new differences. */
+/** Seed of the first generated module. Set another to search for new differences between engines. */
 const FIRST = Number(process.env.ASKEE_DIFFERENTIAL_SEED ?? 100_000)
 const COUNT = Number(process.env.ASKEE_DIFFERENTIAL_COUNT ?? 10_000)
 /** Number of seeds per V8 process. */
@@ -23,7 +23,7 @@ const WIDTH = 12
 const SAMPLED = 9
 /** One module in this many is also moved between engines, which starts seven processes. */
 const INTERRUPTED = 50
-/** Milliseconds. Low-priority runners start slowly on a busy machine, which must not count as a difference. */
+/** Runner start timeout in milliseconds. It is long so that a slow start is not mistaken for an engine difference. */
 const START_TIMEOUT = 300_000
 const WALL_TIME = 600_000
 const TIMEOUT = 7_200_000
@@ -141,7 +141,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
 
   for (const [name, workload] of WORKLOADS) {
     it(
-      `WSM-1 every task of the workload ${name} has one digest on wasmtime and both compilers of V8`,
+      `WSM-1 every task of the workload ${name} gives the same result on wasmtime and both V8 compilers`,
       async () => {
         const [wasmtime, ...others] = await Promise.all(
           [...executors.values()].map((executor) => digestsOn(executor, workload)),

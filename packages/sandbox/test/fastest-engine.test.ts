@@ -34,11 +34,11 @@ describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
       return isV8Here ? v8 : null
     })
   const executor = create()
-  const calm = raiseSandboxPriority()
+  const stopRaising = raiseSandboxPriority()
   beforeAll(() => executor.start())
   afterAll(async () => {
     await executor.stop()
-    calm()
+    stopRaising()
   })
 
   /** Whether V8 ran the task. */
@@ -53,14 +53,14 @@ describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
     expect(await isOnV8(await runTask(WRITE))).toBe(false)
   })
 
-  it('SBX-3 is V8 for a task that may run for hours, until tasks of its module turn out to be short', async () => {
+  it('SBX-3 is V8 for a long time limit, until tasks of the module prove to be short', async () => {
     const module = await runTask(WRITE)
     const changes = { limits: { wallTime: 8 * 3_600_000 } }
     expect(await isOnV8(module, changes)).toBe(true)
     await expect.poll(() => isOnV8(module, changes)).toBe(false)
   })
 
-  it('SBX-3 is wasmtime when the request asks for the described engine', async () => {
+  it('SBX-3 is wasmtime when the request demands the engine that describe() reports', async () => {
     expect(await isOnV8(await runTask(WRITE, LARGE), { engine: 'described' })).toBe(false)
   })
 

@@ -34,7 +34,7 @@ describe('frames', () => {
     )
   })
 
-  it('SBX-4 random bytes only ever cause a coded error', () => {
+  it('SBX-4 throws only AskeeError for random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 8, maxLength: 200 }), (noise) => {
         try {
@@ -47,7 +47,7 @@ describe('frames', () => {
     )
   })
 
-  it('SBX-4 refuses wrong magic, version, type, order and length at the header', () => {
+  it('SBX-4 rejects a header with a wrong magic number, version, type, order or length', () => {
     const good = encodeFrame('log', new Uint8Array(3))
     const changed = (at: number, value: number) => {
       const bytes = good.slice(0, 8)

@@ -60,7 +60,7 @@ async function outcomeWith(script: string, wallTime = TIMEOUT): Promise<string> 
 const hex = (name: FrameName, payload = new Uint8Array(0)) =>
   Buffer.from(encodeFrame(name, payload)).toString('hex')
 
-/** RESULT with trap code, fuel, and output of a length. */
+/** Encodes a RESULT frame with the given trap code, fuel and output length. */
 function result(trap: number, fuel: bigint, outputLength: number): string {
   const payload = Buffer.alloc(25 + outputLength)
   payload[0] = trap
@@ -135,7 +135,7 @@ describe('a runner that violates the protocol', () => {
     expect(missing.isGone).toBe(true)
   })
 
-  it('WSM-5 sealing a checkpoint is deterministic and depends on its content', async () => {
+  it('WSM-5 checkpoints are identical only if their contents are', async () => {
     const [a, b] = [Uint8Array.of(1), Uint8Array.of(2)]
     expect(sealCheckpoint(a, b, a)).toEqual(sealCheckpoint(a, b, a))
     expect(sealCheckpoint(a, b, a)).not.toEqual(sealCheckpoint(b, a, a))

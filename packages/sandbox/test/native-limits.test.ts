@@ -107,7 +107,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     }
   }, 60_000)
 
-  it('SBX-4 caches compiled modules under its key, and recompiles tampered files', async () => {
+  it('SBX-4 recompiles a module whose cache file was tampered with', async () => {
     const directory = join(folder, 'compiled')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 1))')
@@ -165,7 +165,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect(await readdir(directory)).toEqual([strange])
   })
 
-  it('CON-2 reports cache usage within its stated maximum, and does not cache not-kept modules', async () => {
+  it('CON-2 caches a module only if the request allows it, and within the reported maximum size', async () => {
     const directory = join(folder, 'counted')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 5))')
@@ -186,7 +186,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect((await started()).mostKeptBytes?.()).toBe(0)
   })
 
-  it('SBX-5 records cache use under the same file name as the warden', async () => {
+  it('SBX-5 marks as recently used the same cache file that the warden wrote', async () => {
     const directory = join(folder, 'noted')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await runTask('(call $output_write (i32.const 0) (i32.const 2))')
@@ -200,7 +200,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
 })
 
 describe('the compiled-module cache', () => {
-  it('SBX-5 evicts the least recently used files when full, and temporary files of killed wardens', async () => {
+  it('SBX-5 prunes the least recently used files and abandoned temporary files', async () => {
     const directory = join(folder, 'pruned')
     const cache = new CompiledCache(components.clock, { directory, key: KEY, maxBytes: 250 })
     await cache.open()

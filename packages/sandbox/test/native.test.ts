@@ -7,7 +7,7 @@ import { raiseSandboxPriority } from './support/hurry.ts'
 const binaries = locateNative()
 if ('missing' in binaries) {
   describe('executor acceptance: native', () => {
-    it.skip(`SBX-1 not run here: ${binaries.missing}`, () => undefined)
+    it.skip(`SBX-1 is skipped because the native binaries are missing: ${binaries.missing}`, () => undefined)
   })
 } else {
   afterAll(raiseSandboxPriority())

@@ -7,7 +7,7 @@ import { createPortableExecutor } from '../src/index.ts'
 import { executorAcceptance, requestOf, runTask } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 
-/** Priority is tested separately below. Normal priority lets the other tests finish on a busy machine. */
+/** Runners get normal priority, so that tests finish on a busy machine. Low priority has its own test below. */
 const niceness = 0
 
 executorAcceptance('portable', () => createPortableExecutor(components, { niceness }))

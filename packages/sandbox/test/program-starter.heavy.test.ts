@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 
 describe.runIf(process.platform === 'linux')('programs started by the helper process', () => {
-  it('SBX-5 exit when the requester is killed, even while their pipes are being passed', async () => {
+  it('SBX-5 exit when the process that requested them is killed, even while their pipes are being passed', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'askee-starter-'))
     const program = join(folder, 'cat')
     copyFileSync('/bin/cat', program)

@@ -14,7 +14,7 @@ function file(name: string, offset: number, content: string) {
 }
 
 describe('shared data from files', () => {
-  it('CMP-11 reads every range of unordered parts, with zeros between them', async () => {
+  it('CMP-11 reads any range across parts, filling the gaps with zeros', async () => {
     const parts = [
       file('b', 9, 'world'),
       { offset: 0, bytes: Buffer.from('ix') },
@@ -31,7 +31,7 @@ describe('shared data from files', () => {
     }
   })
 
-  it('CMP-11 names a file that is rewritten between two reads', async () => {
+  it('CMP-11 fails with the file name if a file is rewritten between two reads', async () => {
     const part = file('rewritten', 0, 'abc')
     const shared = sharedDataOf(3, [part])
     await shared.read(0, 1)
@@ -39,7 +39,7 @@ describe('shared data from files', () => {
     await expect(shared.read(1, 1)).rejects.toThrow(/rewritten cannot be read: .*it was changed/)
   })
 
-  it('CMP-11 names a file that has changed its size', async () => {
+  it('CMP-11 fails with the file name if the size of a file has changed', async () => {
     const part = file('grown', 0, 'abc')
     writeFileSync(part.path, 'abcd')
     await expect(sharedDataOf(3, [part]).read(0, 3)).rejects.toThrow(

@@ -106,7 +106,7 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
     )
   })
 
-  it('SBX-1 refuses to pack programs that could not run on that system', async () => {
+  it('SBX-1 cannot be packed from binaries that do not run on its platform', async () => {
     const elsewhere = process.platform === 'linux' && process.arch === 'x64' ? 'linux-arm64' : 'linux-x64'
     await expect(
       run(process.execPath, [

@@ -43,7 +43,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(5)
   })
 
-  it('CMP-4 stay at one while each is ready in time', async () => {
+  it('CMP-4 are limited to one while each is ready before the next task arrives', async () => {
     const { started, spares } = pool(3)
     for (let task = 0; task < 5; task++) {
       spares.refill('a')
@@ -54,7 +54,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(5)
   })
 
-  it('CMP-4 are not started while task kinds alternate, only once a kind repeats', async () => {
+  it('CMP-4 are started only when two consecutive tasks have the same kind', async () => {
     const { started, spares } = pool(1)
     const run = async (kind: string): Promise<void> => {
       const acquired = spares.acquire(kind)
@@ -75,7 +75,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(9)
   })
 
-  it('SBX-5 all exit when the pool closes, and a waiting task starts no new one', async () => {
+  it('SBX-5 all exit when the pool closes, even if a task is waiting for one', async () => {
     const started: Spare[] = []
     const spares = new SparePool<Spare>(new VirtualTime(), {
       spares: 1,

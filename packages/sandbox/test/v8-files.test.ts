@@ -43,7 +43,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
     await expect(listV8Files(init)).rejects.toMatchObject({ code: 'sandbox/elf' })
   })
 
-  it('SBX-4 corrupt ELF headers only ever cause a coded error', async () => {
+  it('SBX-4 throws only AskeeError for corrupt ELF headers', async () => {
     const { interpreter } = await readElf(process.execPath)
     const whole = await readFile(interpreter ?? process.execPath)
     const path = join(folder, 'damaged')

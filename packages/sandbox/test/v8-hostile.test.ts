@@ -8,13 +8,11 @@ import { startDirectly } from '../src/native/program-starter.ts'
 import { startWarden } from '../src/native/warden-start.ts'
 import { v8PolicyLines } from '../src/v8/policy.ts'
 import { components } from './quiet-logger.ts'
-import { locateV8 } from './support/held-v8.ts'
 import { raiseSandboxPriority } from './support/hurry.ts'
+import { locateV8 } from './support/locate-v8.ts'
 
-/**
- * Runs untrusted scripts in Node in place of the runner, without Node's permission model. test/escape covers native
- * code.
- */
+// These tests run untrusted scripts in place of the runner, without Node's permission model. test/escape covers native
+// code.
 const found = locateV8()
 const SEAL = `process.dlopen({ exports: {} }, '/runner/seal.node')`
 const BY_FILTER = 'the runner was ended: it made a system call that the filter forbids (signal 31)'
@@ -25,13 +23,13 @@ const START_TIMEOUT = 50_000
 describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => {
   const { warden } = 'missing' in found ? { warden: '' } : found
   let folder = ''
-  let calm = (): void => {}
+  let stopRaising = (): void => {}
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'askee-hostile-'))
-    calm = raiseSandboxPriority()
+    stopRaising = raiseSandboxPriority()
   })
   afterAll(async () => {
-    calm()
+    stopRaising()
     await rm(folder, { recursive: true, force: true })
   })
 
@@ -62,19 +60,19 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     const policy = basicPolicy({ tier: 'contained', engine, overheadBytes: 0 }) + more
     const acceptHello = () => undefined
     const init = { warden, policy, tier: 'contained', startTimeout: START_TIMEOUT, acceptHello } as const
-    const { process: held, ready } = startWarden(components.timers, { start: startDirectly, ...init })
+    const { process: sandboxed, ready } = startWarden(components.timers, { start: startDirectly, ...init })
     try {
       await ready
       return await new Promise<string>((resolve) => {
-        held.listen({
+        sandboxed.listen({
           onFrame: ({ payload }) => resolve(Buffer.from(payload.subarray(1)).toString()),
           onFault: (_code, message) => resolve(message),
         })
-        held.allow({ fault: 1024 })
-        held.send('load', new Uint8Array(1))
+        sandboxed.allow({ fault: 1024 })
+        sandboxed.send('load', new Uint8Array(1))
       })
     } finally {
-      await held.kill()
+      await sandboxed.kill()
     }
   }
 
@@ -142,7 +140,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     expect(await inside(hog, memory(2048))).toBe('did it: 1073741824')
   })
 
-  it('GOV-7 is killed by the memory monitor when it fills the allowance meant for code', async () => {
+  it('GOV-7 is killed by the memory monitor when it fills the memory reserved for compiled code', async () => {
     const statements = JSON.stringify('a?.b;'.repeat(20_000))
     const hog = `require('node:v8').setFlagsFromString('--always-sparkplug')
         const kept = []

@@ -44,7 +44,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     expect(refused).toMatch(/^fault\/start .*expected the tier contained/)
   })
 
-  it('SBX-3 requires the probed tier in every policy', async () => {
+  it('SBX-3 requires every warden to reach the containment tier found at start-up', async () => {
     const asks = await outcomeOn(
       `if (/^tier contained$/m.test(policy) && /^cpu-percent 100$/m.test(policy)) say('${hexFrame('refused', 'policy: as expected')}')`,
     )
@@ -82,7 +82,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     await expect(start(mute, 500)).rejects.toMatchObject({ code: 'sandbox/start' })
   })
 
-  it('SBX-3 refuses an engine that is not the one that was probed', async () => {
+  it('SBX-3 refuses a runner whose engine differs from the one found at start-up', async () => {
     const other = await outcomeOn(`say('${report('contained')}${hello('wasmtime 6.6.6')}')`)
     expect(other).toMatch(/^fault\/start .*expected "wasmtime 1.2.3", received "wasmtime 6.6.6"/)
   })
@@ -98,7 +98,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
       hexFrame('runner', encodeFrame('hello')),
     ]
     const outcomes = await Promise.all(
-      lies.map((lie) => outcomeOn(`say('${GOOD}'); setTimeout(() => say('${lie}'), 300)`)),
+      lies.map((lie) => outcomeOn(`say('${GOOD}'); process.stdin.once('data', () => say('${lie}'))`)),
     )
     for (const outcome of outcomes) expect(outcome).toMatch(/^fault\/engine /)
   })
@@ -113,7 +113,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     const ended = (kind: number, code: number, cause: number) => {
       const payload = Buffer.from([kind, code, 0, 0, 0, cause])
       return outcomeOn(
-        `say('${GOOD}'); setTimeout(() => { say('${hexFrame('exit', payload)}'); process.exit(0) }, 300)`,
+        `say('${GOOD}'); process.stdin.once('data', () => { say('${hexFrame('exit', payload)}'); process.exit(0) })`,
       )
     }
     const outcomes = await Promise.all([

@@ -10,8 +10,8 @@ import {
 } from '../src/index.ts'
 import { countdown, countedTask, formatOutcome, requestOf, runTask, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { locateV8 } from './support/held-v8.ts'
 import { raiseSandboxPriority } from './support/hurry.ts'
+import { locateV8 } from './support/locate-v8.ts'
 
 const binaries = locateNative()
 const v8 = locateV8()
@@ -57,14 +57,14 @@ describe.runIf(process.platform === 'linux').each(here)(
   'tasks of one series (%s)',
   (_name, _isHere, createExecutor) => {
     const executor = createExecutor()
-    let calm = (): void => {}
+    let stopRaising = (): void => {}
     beforeAll(() => {
-      calm = raiseSandboxPriority()
+      stopRaising = raiseSandboxPriority()
       return executor.start()
     })
     afterAll(async () => {
       await executor.stop()
-      calm()
+      stopRaising()
     })
 
     const run = async (request: ExecutionRequest) => {
@@ -73,7 +73,7 @@ describe.runIf(process.platform === 'linux').each(here)(
       return { summary: formatOutcome(outcome), usage: await execution.usage() }
     }
 
-    it('WSM-7 continue in the same process after stopAt, and only from that checkpoint', async () => {
+    it('WSM-7 reuse a paused process only to resume from the checkpoint at which it paused', async () => {
       const base = requestOf(await countdown(10), { input: Uint8Array.of(100), series: 'paused' })
       const whole = (await run({ ...base, series: 'whole' })).summary
       executor.endSeries?.('whole')
@@ -168,7 +168,7 @@ describe.runIf(process.platform === 'linux').each(here)(
       },
     )
 
-    it('WSM-5 share a process when they are stepwise too', async () => {
+    it('WSM-5 share a process even if they are stepwise', async () => {
       const module = await countdown(1)
       for (const length of [3, 1, 2]) {
         const { summary } = await run(requestOf(module, { series: 'steps', input: Uint8Array.of(length) }))

@@ -3,10 +3,10 @@ import type { ProcessTable } from './posix.ts'
 
 /** USER_HZ, which Linux fixes at 100 for every architecture Node runs on. */
 const MILLISECONDS_PER_TICK = 10
-/** Thread states: stopped, traced, zombie and dead. */
+/** Matches the states in /proc of a thread that cannot run: stopped, traced, zombie and dead. */
 const NOT_RUNNING = /^[TtZX]$/
 
-/** Reads /proc. Everything is unknown on a system without it. */
+/** Reads process information from /proc. On a system without /proc, every value is reported as unknown. */
 export const linuxProcesses: ProcessTable = {
   startTime: (pid) => statFields(`/proc/${pid}`)?.[19] ?? null,
   sample(pid) {
@@ -25,7 +25,7 @@ export const linuxProcesses: ProcessTable = {
     ),
 }
 
-/** Fields of a stat file from the third (state) on. The second is a name that may contain spaces and parentheses. */
+/** Returns the fields of a /proc stat file that follow the process name, which may contain spaces and parentheses. */
 function statFields(folder: string): string[] | null {
   const line = orNull(() => readFileSync(`${folder}/stat`, 'latin1'))
   return line?.slice(line.lastIndexOf(')') + 2).split(' ') ?? null

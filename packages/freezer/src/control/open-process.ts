@@ -8,13 +8,13 @@ import { windowsProcesses } from './windows.ts'
 const windows = bindOnce(() => windowsProcesses(loadLibrary))
 const macos = bindOnce(() => macosProcesses(loadLibrary))
 
-/** Opens a process of this user. Returns null on Windows if its system calls are unavailable. */
+/** Opens a process of this user for control. Returns null on Windows if the Win32 API cannot be loaded. */
 export function openProcess(pid: number): ProcessControl | null {
   if (process.platform === 'win32') return windows()?.(pid) ?? null
   return openPosixProcess(pid, (process.platform === 'darwin' ? macos() : null) ?? linuxProcesses)
 }
 
-/** What {@link openProcess} can do on this machine, found by trying it on this process. */
+/** Reports whether processes can be suspended and measured on this machine, by opening the current process. */
 export function processCapabilities(): { readonly suspends: boolean; readonly measures: boolean } {
   const own = openProcess(process.pid)
   const sample = own?.sample()

@@ -14,7 +14,7 @@ export interface ProcessControl {
   resume(): void
   /** Ends the process, even if it is suspended. */
   kill(): void
-  /** Whether a thread has not yet stopped after `suspend`. False where the system does not report it. */
+  /** Whether any thread is still running, to confirm a `suspend`. False if the system does not report thread states. */
   isRunning(): boolean
   /** Null if the system does not report usage, or the process is gone. */
   sample(): ProcessSample | null

@@ -5,7 +5,7 @@ import { pollIdleTime } from './idle-time.ts'
 import type { OpenInput } from './source.ts'
 import { openX11 } from './x11.ts'
 
-/** Wayland reports input only after idleness, so this much counts as idle. */
+/** Idle timeout requested from Wayland, which reports input only when it ends an idle period. */
 const WAYLAND_THRESHOLD: Milliseconds = 100
 const components = { clock: systemClock, timers: systemTimers }
 
@@ -27,7 +27,7 @@ export const openDesktop: OpenInput = async (onInput, onLost) => {
   return { status: { source: 'wayland', state: 'unknown', detail: 'the compositor reports no idle time' } }
 }
 
-/** Closes an adapter that has no reading. */
+/** Returns the time since the last input. If the adapter cannot report it, closes the adapter and returns null. */
 async function idleTimeOf(adapter: InputAdapter): Promise<Milliseconds | null> {
   const now = systemClock.now()
   const input = await adapter.read(now)

@@ -1,25 +1,25 @@
 import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
 import type { InputSource } from './source.ts'
 
-/** Input freezes tasks at most this much later. */
+/** How often the idle time is polled. This bounds the delay between user input and the freeze. */
 const POLL_INTERVAL: Milliseconds = 50
-/** Covers the coarse clock behind the idle time, which ticks every 16 ms on Windows. */
+/** Allowed error of the system's idle time, whose clock ticks only every 16 ms on Windows. */
 const TOLERANCE: Milliseconds = 40
 
 export interface IdleTimeComponents {
   readonly clock: Clock
   readonly timers: Timers
-  /** Time since the last input; null once that is no longer known. */
+  /** Returns the time since the last user input, or null if the system has stopped reporting it. */
   readonly idleTime: () => Promise<Milliseconds | null>
 }
 
-/** Detects input on systems that report only the time since the last one. It polls only while it is armed. */
+/** Detects user input by polling the system's idle time. Polling runs only from `listen` until the next input. */
 export function pollIdleTime(
   { clock, timers, idleTime }: IdleTimeComponents,
   onInput: (at: Timestamp) => void,
   onLost: () => void,
 ): InputSource {
-  /** Input before this time has been reported, or predates the source. */
+  /** Input before this time is ignored: it was already reported, or occurred before polling began. */
   let reportedUntil = clock.monotonic()
   let isArmed = false
   const poll = async (): Promise<void> => {

@@ -3,7 +3,7 @@ import type { InputSourceStatus } from '../messages.ts'
 
 /** A source of user input events. */
 export interface InputSource {
-  /** Arms the source to report the next input, once. */
+  /** Enables one notification, for the next user input. */
   listen(): void
 }
 
@@ -13,7 +13,7 @@ export interface OpenedInput {
 }
 
 /**
- * Opens an input source, initially unarmed. It never rejects: the status explains why a source is unavailable.
+ * Opens an input source, which reports nothing until `listen`. If it is unavailable, the returned status says why.
  * @param onInput called with the time of the input, once per `listen`
  * @param onLost called when the source ends, such as on logout or when a device is unplugged
  */

@@ -7,7 +7,7 @@ const SOURCE = 'x11'
 /** Raw input events, which are delivered regardless of focus and grabs. */
 const EVENTS = ['RawKeyPress', 'RawButtonPress', 'RawMotion', 'RawTouchBegin'] as const
 
-/** Watches raw events of the X input extension. The callbacks are those of `OpenInput`. */
+/** Opens an input source that receives raw events from the X input extension. See `OpenInput` for the callbacks. */
 export async function openX11(
   name: string,
   onInput: (at: Timestamp) => void,

@@ -4,11 +4,11 @@ import type { WatcherCommand, WatcherEvent } from '../messages.ts'
 import type { TaskProcesses } from './tasks.ts'
 
 /**
- * How long the sources stay unarmed after input. A mouse produces a thousand events per second, and handling them all
- * would slow the user down.
+ * How long further input is ignored after an input event. A mouse produces a thousand events per second, and handling
+ * them all would slow the user down.
  */
 const REARM_DELAY_MS: Milliseconds = 1000
-/** Input that predates the last one by more than this counts as new, because the clock must have been set back. */
+/** An input event that is this much older than the previous event counts as new: the clock must have been set back. */
 const CLOCK_JUMP_MS: Milliseconds = 60_000
 
 export interface InputMonitorComponents {
@@ -19,13 +19,13 @@ export interface InputMonitorComponents {
 
 /** Freezes all tasks on input and then notifies the agent. */
 export class InputMonitor {
-  readonly #parts: InputMonitorComponents
+  readonly #components: InputMonitorComponents
   #sources: readonly InputSource[] = []
   #freezesOnInput = true
   #last: Timestamp = 0
 
-  constructor(parts: InputMonitorComponents) {
-    this.#parts = parts
+  constructor(components: InputMonitorComponents) {
+    this.#components = components
   }
 
   setSources(sources: readonly InputSource[]): void {
@@ -33,9 +33,8 @@ export class InputMonitor {
     this.#listen()
   }
 
-  /** Handles input that occurred at time `at`. */
   onInput(at: Timestamp): void {
-    const { tasks, timers, emit } = this.#parts
+    const { tasks, timers, emit } = this.#components
     if (this.#freezesOnInput && !tasks.frozen) tasks.setAllFrozen(true)
     if (at > this.#last || at < this.#last - CLOCK_JUMP_MS) {
       this.#last = at
@@ -45,7 +44,7 @@ export class InputMonitor {
   }
 
   execute(command: WatcherCommand): void {
-    const { tasks } = this.#parts
+    const { tasks } = this.#components
     switch (command.type) {
       case 'hold':
         tasks.add(command.process)
@@ -55,7 +54,7 @@ export class InputMonitor {
         return
       case 'freeze':
       case 'thaw':
-        tasks.hold(command.pid, command.type === 'freeze')
+        tasks.setFrozen(command.pid, command.type === 'freeze')
         return
       case 'heed':
         this.#freezesOnInput = command.input

@@ -17,7 +17,7 @@ import { InputMonitor } from './input-monitor.ts'
 import { TaskProcesses } from './tasks.ts'
 import { monitorWakeLatency, TIMER_SLACK } from './wake-latency.ts'
 
-/** Delay before opening a lost or missing source again. The user may log in, or plug a device in. */
+/** Delay before retrying a lost or missing input source, since the user may log in or plug in a device. */
 const REOPEN_MS = 10_000
 const OPENERS: readonly OpenInput[] =
   process.platform === 'win32' || process.platform === 'darwin'
@@ -27,7 +27,7 @@ const OPENERS: readonly OpenInput[] =
 const tasks = new TaskProcesses(systemTimers)
 const emit = (event: WatcherEvent): void => void process.send?.(event, undefined, {}, () => undefined)
 const monitor = new InputMonitor({ timers: systemTimers, tasks, emit })
-const sights: InputSourceStatus[] = []
+const statuses: InputSourceStatus[] = []
 const sources: (InputSource | undefined)[] = []
 
 process.on('message', (command) => monitor.execute(command as WatcherCommand))
@@ -58,8 +58,8 @@ async function openAt(index: number): Promise<void> {
   }
   const { status, source } = await open((at) => monitor.onInput(at), reopen)
   if (source === undefined) reopen()
-  sights[index] = status
+  statuses[index] = status
   sources[index] = source
   monitor.setSources(sources.filter((one) => one !== undefined))
-  emit({ type: 'sights', sights: sights.filter((one) => one !== undefined) })
+  emit({ type: 'sights', sights: statuses.filter((one) => one !== undefined) })
 }

@@ -6,7 +6,7 @@ import type { TaskProcess } from '../messages.ts'
 import { restorePriority } from '../restore-priority.ts'
 
 interface Task extends TaskProcess {
-  /** Null for a warden, which is signaled instead. */
+  /** Suspends and resumes a runner process. Null for a warden, which is controlled with signals. */
   readonly control: ProcessControl | null
   isFrozen: boolean
 }
@@ -18,7 +18,7 @@ const FREEZE_SIGNAL_BIT = 1n << 22n
 /** Delay before retrying to thaw a warden. */
 const THAW_RETRY_MS: Milliseconds = 10
 
-/** Tracks task processes and freezes them all together, or runners individually. */
+/** Tracks the processes of all tasks. It can freeze all of them at once, or a single runner. */
 export class TaskProcesses {
   readonly #timers: Timers
   readonly #tasks = new Map<number, Task>()
@@ -46,7 +46,7 @@ export class TaskProcesses {
     this.#tasks.delete(pid)
   }
 
-  hold(pid: number, isFrozen: boolean): void {
+  setFrozen(pid: number, isFrozen: boolean): void {
     const task = this.#tasks.get(pid)
     if (task === undefined) return
     task.isFrozen = isFrozen
@@ -83,7 +83,7 @@ export class TaskProcesses {
 }
 
 /**
- * Whether a freeze signal is still pending. Pending signals are unordered, so a thaw sent now could leave the task
+ * Whether the warden has a freeze signal pending. Pending signals are unordered, so a thaw sent now could leave the task
  * frozen forever.
  */
 function hasPendingFreeze(warden: number): boolean {

@@ -3,7 +3,7 @@ import type { Clock, Milliseconds, Timers } from '@askee/core'
 const PERIOD: Milliseconds = 100
 /** Polling period while tasks are frozen. There is nothing to measure then, and frequent wake-ups would add load. */
 const FROZEN_PERIOD: Milliseconds = 1000
-/** Samples per report, which covers five seconds. */
+/** Number of latency samples in each five-second report. */
 const SAMPLES = 50
 /** The reported latency is this percentile of the samples. */
 const PERCENTILE = 0.9
@@ -15,9 +15,9 @@ export const TIMER_SLACK: Milliseconds =
 export interface WakeLatencyComponents {
   readonly clock: Clock
   readonly timers: Timers
-  /** Whether tasks may run now. Latency while they are frozen is not caused by them and is not counted. */
+  /** Whether tasks are currently allowed to run. Latency is not sampled while they are frozen. */
   readonly tasksMayRun: () => boolean
-  /** Lateness that is normal for this system, and is not counted. Default: 0. */
+  /** Timer delay that is normal for this system, which is subtracted from the latency. Default: 0. */
   readonly slack?: Milliseconds
 }
 

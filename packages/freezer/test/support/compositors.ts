@@ -11,14 +11,14 @@ import { expect, onTestFinished, vi } from 'vitest'
 
 export interface Compositor {
   readonly program: string
-  /** The input adapter that works with it. */
+  /** Name of the input adapter that supports this compositor. */
   readonly adapter: string
   readonly args: readonly string[]
   /** Resolves to a function that simulates input. Rejects until the compositor is ready. */
   input(runtime: string): Promise<() => Promise<unknown>>
 }
 
-/** sway refuses to run as root. */
+/** The unprivileged user that runs sway when the tests run as root, which sway refuses. */
 const SWAY_USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
 
 export const SWAY: Compositor = {
@@ -77,7 +77,7 @@ export async function startUserManager(): Promise<string> {
   return runtime
 }
 
-/** Starts the compositor, which exports nothing to this process. */
+/** Starts the compositor as a login would, without changing this process's environment variables. */
 export async function logIn(
   { program, args, input }: Compositor,
   runtime: string,

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { bytesEqual, type Clock, type Digest, digestBytes, digestOf, utf8 } from '@askee/core'
 
 export interface CompiledCacheInit {
-  /** Created with mode 0700 if missing. Only the warden reads and writes modules in it. */
+  /** The cache directory, created with mode 0700 if missing. Only the warden reads and writes modules in it. */
   readonly directory: string
   /** 32-byte secret key. It encrypts and authenticates every file, and keeps file names from revealing the module. */
   readonly key: Uint8Array
-  /** Default 512 MiB. */
+  /** Maximum total size of the cache. Default: 512 MiB. */
   readonly maxBytes?: number
 }
 

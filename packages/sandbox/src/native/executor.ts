@@ -8,14 +8,14 @@ import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from '.
 
 export type NativeExecutorComponents = TaskExecutionComponents
 
-/** Each spare uses about 10 MB. `overheadBytes` defaults to 64 MiB. */
+/** Options of the wasmtime executor. Each spare runner uses about 10 MB, and `overheadBytes` defaults to 64 MiB. */
 export interface NativeExecutorInit extends WardenExecutorInit {
   readonly binaries: NativeBinaries
   /** Cache for compiled modules. Without it every task is compiled again. */
   readonly cache?: CompiledCacheInit
 }
 
-/** Starting a process takes about 20 ms (7 ms of CPU time). This many spares keep up with short tasks. */
+/** Enough spare runners to keep up with short tasks, given that starting one takes about 20 ms (7 ms of CPU time). */
 const MAX_SPARES = 4
 
 /** Runs tasks in wasmtime, each under a warden of its own. */

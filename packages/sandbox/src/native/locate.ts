@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { platformPackageFolder, platformPackageName } from './shipped.ts'
 
-/** Paths of the two programs of native-sandbox/. */
+/** Paths of the warden and runner binaries, which are built from native-sandbox/. */
 export interface NativeBinaries {
   readonly warden: string
   readonly runner: string
@@ -28,9 +28,9 @@ export interface NativeSearchPaths {
 /** Environment variable for the directory of the two binaries. If it is set, no other location is searched. */
 export const NATIVE_DIRECTORY_VARIABLE = 'ASKEE_NATIVE_DIR'
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
-/** The `askee` package includes the binaries of the platform on which it was packed. */
+/** Directory in which the `askee` package bundles the binaries of the platform on which it was packed. */
 const PACKED = join(ROOT, 'native', `${process.platform}-${process.arch}`)
-/** The build takes several minutes. */
+/** Instructions for building the binaries, shown when they are missing. */
 const BUILD = existsSync(PACKED)
   ? 'pack Askee again, after npm run build:native in its checkout'
   : 'npm run build:native'

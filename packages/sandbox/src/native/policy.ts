@@ -3,7 +3,7 @@ import type { ContainmentTier, ExecutionRequest } from '../executor.ts'
 import { engineAllowance, processMemoryLimit } from '../memory-limit.ts'
 
 const MIB = 1024 * 1024
-/** The warden's own `compile-memory-bytes`. */
+/** The warden's default memory limit for compiling (`compile-memory-bytes`). */
 const MAX_COMPILE_BYTES = 1024 * MIB
 /** CPU seconds allowed for compiling: a base amount, plus an amount for each MiB of the module. */
 const COMPILE_SECONDS = 30
@@ -12,7 +12,7 @@ const CACHE_LINE = 'cache-'
 
 export interface PolicyInit {
   readonly tier: ContainmentTier
-  /** The engine's own POLICY lines. */
+  /** The lines of the warden's policy that are specific to the engine. */
   readonly engine: readonly string[]
   /** Memory in bytes for the engine, in addition to the task's own. */
   readonly overheadBytes: number
@@ -36,12 +36,12 @@ export function basicPolicy({ tier, engine, cgroup }: PolicyInit): string {
   return lines.join('\n')
 }
 
-/** Paths come from the environment and the system. A line break in one would inject another policy line. */
+/** Detects line breaks, with which a path from the environment could inject another policy line. */
 function hasLineBreak(line: string): boolean {
   return [...line].some((character) => character < ' ' || character === '\u007f')
 }
 
-/** Returns the POLICY for one task. Without the cache lines the warden neither reads nor writes compiled code. */
+/** Returns the warden's policy for one task. It omits the cache settings if the request forbids caching. */
 export function policyOf(policy: PolicyInit, request: ExecutionRequest): string {
   const engine = policy.engine.filter(
     (line) => request.compiled !== 'not-kept' || !line.startsWith(CACHE_LINE),

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { errorText } from '@askee/core'
 
-/** The helper process does very little, so small heaps are enough. */
+/** Node flags for the helper process, which needs only a small heap. */
 const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings']
 
 export interface ProgramListener {

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { errorText } from '@askee/core'
 
-/** The native packages must be from the same release. A meta test compares this with the root package.json. */
+/** The version that a native platform package must have. A test checks that it matches the root package.json. */
 export const NATIVE_VERSION = '0.1.0'
 /** Name of the manifest that lists the binaries in a package from installers/npm. */
 export const SHIPPED_MANIFEST = 'askee-native.json'

@@ -46,7 +46,7 @@ export interface SandboxedEngine {
   readonly overheadBytes: number
   /** Returns the engine's POLICY lines. Called once at start-up. */
   open(): Promise<readonly string[]>
-  /** @throws AskeeError when HELLO is not that of this engine */
+  /** Extracts the engine version from a runner's HELLO text. Throws AskeeError if it names another engine. */
   versionOf(hello: string): string
   /** Called before a task runs on the engine identified by `hello`. */
   used(hello: string, request: ExecutionRequest): void

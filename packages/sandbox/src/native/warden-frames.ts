@@ -2,7 +2,7 @@ import { AskeeError } from '@askee/core'
 import type { ContainmentTier, FaultCode, LayerReport } from '../executor.ts'
 import type { FrameCaps, FrameTypes } from '../frames.ts'
 
-/** Frames of native-sandbox/PROTOCOL.md. */
+/** Type numbers of the frames exchanged with a warden (native-sandbox/PROTOCOL.md). */
 export const WARDEN_TYPES = {
   policy: 64,
   task: 65,
@@ -23,7 +23,7 @@ export const WARDEN_TYPES = {
 export type WardenFrameName = keyof typeof WARDEN_TYPES
 
 export const CHUNK_BYTES = 64 * 1024
-/** TASK payload that may be sent before any CREDIT. */
+/** Initial flow-control window: the bytes of TASK frames that may be sent before the warden grants credit. */
 export const WINDOW_BYTES = 1024 * 1024
 const REFUSED_BYTES = 4096
 const USED_BYTES = 32
@@ -47,7 +47,7 @@ export const RUNNING_CAPS: FrameCaps<WardenFrameName> = {
 export interface WardenReport {
   readonly tier: ContainmentTier
   readonly layers: readonly LayerReport[]
-  /** Whether the runner takes another task after a result. */
+  /** Whether the runner can be reused for another task after it returns a result. */
   readonly again: boolean
 }
 

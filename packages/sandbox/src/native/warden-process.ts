@@ -52,7 +52,7 @@ export class WardenProcess implements ReusableProcess {
   #settle: { resolve(report: WardenReport): void; reject(error: AskeeError): void }
   #used: UsedReport | null = null
   #end: { code: FaultCode; message: string } = { code: 'fault/child-died', message: 'the warden ended' }
-  /** Resolves when the warden has reaped the task or has itself exited. It may still be cleaning up. */
+  /** Resolves when the task's process or the warden has exited. The warden may still be cleaning up. */
   readonly #ended = Promise.withResolvers<void>()
   #isReusable = false
   #isKilled = false
@@ -81,7 +81,7 @@ export class WardenProcess implements ReusableProcess {
     return this.#isGone
   }
 
-  /** Whether the runner takes another task after a result. */
+  /** Whether the runner can be reused for another task after it returns a result. */
   get isReusable(): boolean {
     return this.#isReusable
   }
@@ -131,7 +131,7 @@ export class WardenProcess implements ReusableProcess {
     return this.#used
   }
 
-  /** A warden whose runner is reusable sends its usage unprompted after each result. */
+  /** Waits for the usage report that the warden sends after each result of a reusable runner. */
   async usageAfterResult(): Promise<ProcessUsage | null> {
     if (!this.#isGone) await new Promise<void>((resolve) => this.#waiting.used.push(resolve))
     return this.#used

@@ -33,7 +33,7 @@ export function startWarden(timers: Timers, init: WardenStartInit): Starting<War
   return { process, ready }
 }
 
-/** @throws AskeeError `sandbox/tier` naming what is missing */
+/** Throws AskeeError `sandbox/tier`, naming the missing layers, if the report does not reach `tier`. */
 export function expectTier(report: WardenReport, tier: ContainmentTier): void {
   if (tier === 'process' || report.tier === 'contained') return
   const missing = report.layers.filter((layer) => layer.state === 'missing')

@@ -12,7 +12,7 @@ const FUEL = 1n as Fuel
 
 /** A built-in function that needs too much time or memory to run in the agent's process. */
 export interface BuiltinProgram {
-  /** Module that exports `run(input: Uint8Array): Promise<Uint8Array>`, as a URL. */
+  /** URL of a JavaScript module that exports `run(input: Uint8Array): Promise<Uint8Array>`. */
   readonly module: string
   /** Directories that the program may read. `writes` lists those that it may write. */
   readonly reads: readonly string[]

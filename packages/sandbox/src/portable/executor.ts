@@ -22,9 +22,9 @@ export interface PortableExecutorInit {
   readonly spareIdle?: Milliseconds
   /** Timeout for a runner's HELLO. Default 30 s, because it starts at the lowest priority. */
   readonly startTimeout?: Milliseconds
-  /** Resident memory a runner may have beyond memory, input and output of its task. Default 256 MiB. */
+  /** Resident bytes that a runner may use in addition to its task's memory, input and output. Default 256 MiB. */
   readonly overheadBytes?: number
-  /** 0 to 19. Default 19, so that the user's programs take precedence. */
+  /** Nice value of runners, 0 to 19. Default 19, so that the user's programs take precedence. */
   readonly niceness?: number
   /** Extra V8 flags, for testing its compilers. */
   readonly v8Flags?: readonly string[]
@@ -36,14 +36,14 @@ export interface PortableExecutorInit {
 const STACK_MARGIN_KIB = 1024
 const DEFAULT_THREAD_STACK_KIB = 8192
 const NO_WRAPPER: Wrapper = { command: [], layers: [], diesWithParent: false }
-/** The isolation layer, which only a warden provides. */
+/** Reports the isolation layer as missing, because only a warden provides it. */
 const ISOLATION: LayerReport = {
   name: 'kernel isolation',
   state: 'missing',
   detail: 'no namespaces, empty root, Landlock or system call filter: the engine is the only barrier',
 }
 
-/** The limits that depend on the system's process calls. */
+/** Reports the layers that work only if this system can suspend and measure processes. */
 function supervision(): LayerReport[] {
   const { suspends, measures } = processCapabilities()
   const layer = (name: string, isEnforced: boolean, how: string, why: string): LayerReport =>

@@ -21,7 +21,7 @@ const WATCH_PERIOD = 100
 const STOP_POLL = 1
 
 export interface PortableLimits {
-  /** Resident memory above which the task is a fault of this node. */
+  /** Limit on resident memory. Exceeding it ends the task with a fault. */
   readonly bytes: number
   /** CPU limit as a percentage of one core. */
   readonly cpuPercent: number
@@ -34,14 +34,14 @@ export class PortableProcess implements ReusableProcess {
   readonly #clock: Clock
   readonly #runner: RunnerProcess
   readonly #limits: PortableLimits
-  /** Null where the system calls are unavailable. */
+  /** Suspends and measures the runner. Null if the required system calls are unavailable. */
   readonly #control: ProcessControl | null
   readonly #baseline: ProcessSample | null
   /** The freezer's handle, which blocks resuming while the user is active. */
   readonly #hold: TaskHandle | undefined
   #sample: ProcessSample | null
   #isFrozen = false
-  #pace: ThrottleState = INITIAL_THROTTLE
+  #throttle: ThrottleState = INITIAL_THROTTLE
   /** When the throttle last sampled the CPU time. */
   #sampledAt: number
   #counted = 0
@@ -93,13 +93,13 @@ export class PortableProcess implements ReusableProcess {
       throw new AskeeError('sandbox/unsupported', 'this system cannot freeze a process; kill it instead')
     }
     this.#isFrozen = true
-    this.#turn()
+    this.#updateSuspension()
     return this.#untilStopped()
   }
 
   async thaw(): Promise<void> {
     this.#isFrozen = false
-    this.#turn()
+    this.#updateSuspension()
   }
 
   kill(): Promise<void> {
@@ -131,10 +131,10 @@ export class PortableProcess implements ReusableProcess {
     }
   }
 
-  /** Runs the process unless the agent has frozen it or the throttle has paused it. */
-  #turn(): void {
+  /** Suspends the process if it is frozen or throttled, and resumes it otherwise. */
+  #updateSuspension(): void {
     if (this.#runner.isGone) return
-    if (this.#isFrozen || this.#pace.stands) {
+    if (this.#isFrozen || this.#throttle.stands) {
       this.#control?.suspend()
       this.#hold?.freeze()
     } else if (this.#hold === undefined) this.#control?.resume()
@@ -159,9 +159,9 @@ export class PortableProcess implements ReusableProcess {
     this.#sampledAt = now
     this.#counted = used
     if (cpuPercent >= 100) return
-    const { stands } = this.#pace
-    this.#pace = nextThrottleState(this.#pace, elapsed, spent, cpuPercent / 100)
-    if (this.#pace.stands !== stands) this.#turn()
+    const { stands } = this.#throttle
+    this.#throttle = nextThrottleState(this.#throttle, elapsed, spent, cpuPercent / 100)
+    if (this.#throttle.stands !== stands) this.#updateSuspension()
   }
 
   #takeSample(): void {

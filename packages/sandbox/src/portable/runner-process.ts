@@ -86,7 +86,7 @@ export class RunnerProcess {
     stdin.uncork()
   }
 
-  /** Ends the process; resolves when it is gone. Works on a frozen one too. */
+  /** Kills the process, even if it is frozen, and resolves when it has exited. */
   async kill(): Promise<void> {
     if (!this.#isGone && this.pid !== undefined) {
       this.#child.kill('SIGKILL')

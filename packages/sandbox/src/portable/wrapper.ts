@@ -14,7 +14,7 @@ export interface Wrapper {
 const NONE: Wrapper = { command: [], layers: [], diesWithParent: false }
 const SETPRIV = ['/usr/bin/setpriv', '/bin/setpriv']
 const PRLIMIT = ['/usr/bin/prlimit', '/bin/prlimit']
-/** Enough for Node's own descriptors; a task has no call that opens one. */
+/** File descriptor limit of a runner. Only Node itself needs descriptors, because tasks cannot open files. */
 const MAX_OPEN_FILES = 64
 
 /** Finds the strictest wrapper that works on this machine for a stack of `stackKiB`, by running it once. */
@@ -27,19 +27,19 @@ export async function probeWrapper(stackKiB: number): Promise<Wrapper> {
   const setpriv = SETPRIV.find((path) => existsSync(path))
   const prlimit = PRLIMIT.find((path) => existsSync(path))
   if (setpriv === undefined) return NONE
-  const held: Wrapper = {
+  const basic: Wrapper = {
     command: [setpriv, '--pdeathsig', 'KILL', '--no-new-privs', '--'],
     layers: ['killed with the agent (parent death signal)', 'no new privileges'],
     diesWithParent: true,
   }
   const limits = ['--core=0', '--fsize=0', `--nofile=${MAX_OPEN_FILES}`, `--stack=${stackKiB * 1024}:`]
   const limited: Wrapper = {
-    command: [...held.command, prlimit ?? '', ...limits, '--'],
-    layers: [...held.layers, 'no core dumps, no file growth, few descriptors (rlimits)'],
+    command: [...basic.command, prlimit ?? '', ...limits, '--'],
+    layers: [...basic.layers, 'no core dumps, no file growth, few descriptors (rlimits)'],
     diesWithParent: true,
   }
   if (prlimit !== undefined && (await runs(limited))) return limited
-  return (await runs(held)) ? held : NONE
+  return (await runs(basic)) ? basic : NONE
 }
 
 function runs(wrapper: Wrapper): Promise<boolean> {

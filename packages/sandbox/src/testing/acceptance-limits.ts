@@ -3,30 +3,30 @@ import type { Executor } from '../executor.ts'
 import { formatOutcome, outcomeOf, requestOf } from './run.ts'
 import { countedTask, runTask, task } from './wat.ts'
 
-/** Limits of a task: memory, output, wall time. */
+/** Tests the limits on a task's memory, output and CPU time. */
 export function describeLimits(executor: Executor): void {
-  it('GOV-7 refuses a module that may take more memory than allowed', async () => {
+  it('GOV-7 refuses a module whose declared maximum memory exceeds the limit', async () => {
     const module = await task({ pages: [1, 5], body: '(func (export "run"))' })
     expect(formatOutcome(await outcomeOf(executor, module))).toBe('fault/module')
     const allowed = await outcomeOf(executor, module, { limits: { memoryBytes: 5 * 65_536 } })
     expect(allowed).toMatchObject({ kind: 'completed', result: { trap: null } })
   })
 
-  it('WSM-1 growing past the declared maximum gives -1', async () => {
+  it('WSM-1 memory.grow returns -1 beyond the declared maximum', async () => {
     const module = await countedTask(`
       (i32.store8 (i32.const 0) (memory.grow (i32.const 3))) (i32.store8 (i32.const 1) (memory.grow (i32.const 1)))
       (call $output_write (i32.const 0) (i32.const 2))`)
     expect(formatOutcome(await outcomeOf(executor, module))).toBe('01ff null 0')
   })
 
-  it('GOV-7 ends a task at its limit of CPU time, and does not count the time that it is throttled', async () => {
+  it('GOV-7 ends a task at its CPU time limit, not counting throttled time', async () => {
     const module = await countedTask('(loop $again (br $again))')
     const execution = await executor.execute(requestOf(module, { limits: { wallTime: 200, cpuPercent: 30 } }))
     expect(formatOutcome(await execution.outcome)).toBe('fault/wall-time')
     expect((await execution.usage()).cpuTime).toBeGreaterThanOrEqual(200)
   })
 
-  it('GOV-7 stops a flood of output at its limit', async () => {
+  it('GOV-7 stops a task that writes more than the output limit', async () => {
     const module = await runTask(
       '(loop $again (call $output_write (i32.const 0) (i32.const 1000)) (br $again))',
     )

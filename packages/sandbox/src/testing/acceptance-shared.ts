@@ -8,7 +8,7 @@ import { wat } from './wat.ts'
 const MIB = 1024 * 1024
 const LIMITS = { memoryBytes: 4 * MIB, outputBytes: 4 * MIB }
 
-/** An image whose bytes follow from their offsets, so that it can have any size. */
+/** Creates shared data of any size without storing it: each byte is computed from its offset. */
 function patterned(size: number, salt = 0): SharedData & { reads: number } {
   return {
     size,
@@ -22,7 +22,7 @@ function patterned(size: number, salt = 0): SharedData & { reads: number } {
   }
 }
 
-/** A task whose input lists ranges (u64 offset, u32 length). Each step outputs one of them; `wait` runs after the last. */
+/** Builds a task that outputs one range of shared data (u64 offset, u32 length in its input) per step, then runs `wait`. */
 async function reader(wait = '(i32.const 0)'): Promise<Uint8Array> {
   const plain = await wat(`(module
     (import "askee" "input_read" (func $input_read (param i32 i32 i32) (result i32)))
@@ -76,7 +76,7 @@ export function describeSharedData(executor: Executor): void {
     expect(output === (await expected(shared, ranges))).toBe(true)
   })
 
-  it('CMP-11 serves small sequential reads from few requests, and never from an earlier task', async () => {
+  it('CMP-11 caches shared data for small sequential reads, separately for each task', async () => {
     const module = await reader()
     const ranges = Array.from({ length: 2000 }, (_, i): Range => [i * 500, 2])
     const task = { input: inputOf(ranges), series: 'shared' }

@@ -41,7 +41,7 @@ export function countdown(pause: number): Promise<Uint8Array> {
   })
 }
 
-/** Runs with an interruption after `delay` ms, over and over, until the task is done. */
+/** Runs a task to its end, checkpointing and resuming it after each of the `delays` (in milliseconds). */
 async function runInPieces(
   executor: Executor,
   module: Uint8Array,
@@ -73,13 +73,13 @@ async function interrupted(executor: Executor, module: Uint8Array, input: Uint8A
   return seen[0]
 }
 
-/** Loop iterations per step: enough for a request to arrive within a hundred steps on a busy machine. */
+/** Loop iterations per step, enough for a checkpoint request to arrive within a hundred steps on a busy machine. */
 const PAUSE = 3_000_000
 /** Timeout in milliseconds. Low-priority tasks are slow on a busy machine. */
 const TIMEOUT = 240_000
 const INPUT = Uint8Array.of(100)
 
-/** Checkpoints of tasks with `step`. */
+/** Tests the checkpoints of stepwise tasks. */
 export function describeStepwise(executor: Executor): void {
   it('WSM-5 calls step until it returns 0', async () => {
     const outcome = await outcomeOf(executor, await countdown(1), { input: Uint8Array.of(3) })
@@ -87,7 +87,7 @@ export function describeStepwise(executor: Executor): void {
     expect(outcome.kind === 'completed' && outcome.result.output.byteLength).toBe(3 * 12)
   })
 
-  it('WSM-7 stops at the end of the first step that reaches stopAt, wherever it started', async () => {
+  it('WSM-7 stops a new or resumed task after the first step whose fuel reaches stopAt', async () => {
     const module = await countdown(10)
     const stopAt = async (fuel: bigint, resumeFrom?: Checkpoint) => {
       const changes = { input: INPUT, stopAt: fuel as Fuel, ...(resumeFrom && { resumeFrom }) }
@@ -202,7 +202,7 @@ export function describeStepwise(executor: Executor): void {
     }
   })
 
-  it('WSM-5 refuses a checkpoint of another module, another input or over its limits', async () => {
+  it('WSM-5 refuses a checkpoint that does not match the module, input or limits', async () => {
     const module = await countdown(PAUSE)
     const checkpoint = await interrupted(executor, module, INPUT)
     const outcomes = await Promise.all([
@@ -215,7 +215,7 @@ export function describeStepwise(executor: Executor): void {
     expect(outcomes.map(formatOutcome)).toEqual(Array(5).fill('fault/bad-checkpoint'))
   })
 
-  it('WSM-5 cannot checkpoint a module with run', async () => {
+  it('WSM-5 refuses to checkpoint a task that is not stepwise', async () => {
     const execution = await executor.execute(requestOf(await runTask('(loop (br 0))')))
     await expect(execution.checkpoint()).rejects.toMatchObject({ code: 'sandbox/not-stepwise' })
     await execution.kill('test over')

@@ -12,19 +12,19 @@ import { countedTask } from './wat.ts'
  * Registers the acceptance suite that every Executor must pass. `makeExecutor` returns an unstarted executor, which the
  * suite starts and stops.
  *
- * @param of `process` tests only process limits and termination, for an engine that passes the full suite elsewhere
+ * @param scope with `process`, only limits and termination are tested, for an engine that is fully tested elsewhere
  */
 export function executorAcceptance(
   name: string,
   makeExecutor: MakeExecutor,
-  of: 'all' | 'process' = 'all',
+  scope: 'all' | 'process' = 'all',
 ): void {
   describe(`executor acceptance: ${name}`, () => {
     const executor = makeExecutor()
     beforeAll(() => executor.start())
     afterAll(() => executor.stop())
 
-    if (of === 'all') {
+    if (scope === 'all') {
       describeResults(executor)
       describeStepwise(executor)
     }
@@ -131,7 +131,7 @@ function describeResults(executor: Executor): void {
     for (const module of bad) expect(formatOutcome(await outcomeOf(executor, module))).toBe('fault/module')
   })
 
-  it('WSM-2 refuses a body that the engine does not validate', async () => {
+  it('WSM-2 refuses a module with a function body that fails validation', async () => {
     const module = await countedTask('(drop (i32.const 5))')
     // `i32.const 5; drop; end` becomes `i32.const 5; end; end`.
     const at = Buffer.from(module).lastIndexOf(Buffer.from([0x41, 5, 0x1a, 0x0b]))
@@ -140,7 +140,7 @@ function describeResults(executor: Executor): void {
     expect(formatOutcome(await outcomeOf(executor, broken))).toBe('fault/module')
   })
 
-  it('WSM-1 log lines arrive escaped and capped and change no result', async () => {
+  it('WSM-1 delivers log lines escaped and truncated, without affecting the result', async () => {
     const module = await countedTask(
       '(call $log (i32.const 0) (i32.const 9)) (call $log (i32.const 0) (i32.const 60000)) (call $log (i32.const 0) (i32.const 60000))',
       '(data (i32.const 0) "a\\1b[2J\\0a\\c2\\9bz")',

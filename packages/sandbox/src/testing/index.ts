@@ -1,4 +1,4 @@
-/** The suite that every adapter of the Executor port must pass, and the small tasks it is made of. */
+/** The acceptance suite that every Executor must pass, and helpers that build small test tasks. */
 
 export type { MakeExecutor } from './acceptance-control.ts'
 export { countdown } from './acceptance-stepwise.ts'

@@ -6,7 +6,7 @@ export interface TrapCase {
   readonly name: string
   readonly trap: TrapCode
   readonly module: () => Promise<Uint8Array>
-  /** Default: more than any case needs. */
+  /** The fuel limit. By default it is high enough never to be reached. */
   readonly fuel?: Fuel
 }
 
@@ -21,7 +21,7 @@ const instructions = (name: string, trap: TrapCode, text: string, rest = ''): Tr
   module: () => runTask(text, rest),
 })
 
-/** Admission rejects these modules, but an executor must still report the right trap. */
+/** Builds a case that traps at instantiation. Admission rejects such modules, but executors must handle them too. */
 const atStart = (name: string, trap: TrapCode, text: string, rest: string): TrapCase => ({
   name,
   trap,

@@ -49,7 +49,7 @@ export function countedTask(instructions: string, rest = ''): Promise<Uint8Array
     ${rest} (func (export "run") ${instructions}))`)
 }
 
-/** A task whose `run` is `instructions`. */
+/** Builds a task module whose `run` function consists of `instructions`. */
 export function runTask(instructions: string, rest = ''): Promise<Uint8Array> {
   return task({ body: `${rest} (func (export "run") ${instructions})` })
 }

@@ -13,7 +13,7 @@ export interface ElfDependencies {
 
 const HEADER_BYTES = 64
 const ENTRY_BYTES = 16
-/** Far more than any real file has. */
+/** Sanity limit on the number of ELF segments, far above that of any real file. */
 const MAX_SEGMENTS = 64
 const MAX_DYNAMIC_BYTES = 64 * 1024
 const MAX_STRINGS_BYTES = 16 * 1024 * 1024

@@ -7,7 +7,7 @@ import type { TaskExecutionComponents } from '../task-execution.ts'
 import { CHILD, runnerConfiguration, sandboxedFlags } from './flags.ts'
 import { v8PolicyLines } from './policy.ts'
 
-/** Each spare uses about 45 MB. `overheadBytes` defaults to 256 MiB. */
+/** Options of the sandboxed V8 executor. Each spare runner uses about 45 MB, and `overheadBytes` defaults to 256 MiB. */
 export interface SandboxedV8ExecutorInit extends WardenExecutorInit {
   /** Path of the warden. The library that seals the runner is in the same directory. */
   readonly warden: string

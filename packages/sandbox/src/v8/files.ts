@@ -21,7 +21,7 @@ export interface V8FilesInit {
   readonly program: string
   /** Directory of the runner script and its imports. */
   readonly child: string
-  /** The library that seals the runner. */
+  /** Path of the native library that installs the runner's final seccomp filter. */
   readonly seal: string
 }
 
@@ -69,7 +69,7 @@ async function librariesOf(program: string, interpreter: string | null): Promise
   return [...found].map(([name, outside]) => ({ inside: `/lib/${name}`, outside }))
 }
 
-/** The libraries mapped into this process. It runs the same binary, so they reflect the loader's configuration. */
+/** Returns the libraries loaded by this process. The runner uses the same Node binary, so it needs the same files. */
 async function mappedLibraries(): Promise<ReadonlySet<string>> {
   const maps = await readFile('/proc/self/maps', 'utf8').catch(() => '')
   const paths = maps.split('\n').map((line) => line.slice(line.indexOf('/')))

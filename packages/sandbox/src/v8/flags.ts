@@ -5,7 +5,7 @@ import { RUNNER_FOLDER } from './files.ts'
 /** Folder of the runner's script, with a slash at its end. */
 export const CHILD = fileURLToPath(new URL('../../child/', import.meta.url))
 
-/** The pass makes functions several times longer, mostly with cold code, so V8's default limits would stop it from inlining them. */
+/** Raises V8's inlining limits, because instrumentation makes functions several times longer, mostly with cold code. */
 const COMPILER_FLAGS = [
   '--experimental-wasm-branch-hinting',
   '--wasm-inlining-max-size=3000',

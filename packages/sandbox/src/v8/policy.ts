@@ -9,7 +9,7 @@ export interface V8PolicyInit extends V8FilesInit {
 const MAX_THREADS = 8
 
 /**
- * Lines of POLICY for V8's runner.
+ * Returns the lines of the warden's policy for a V8 runner.
  * @throws AskeeError `sandbox/elf` when a library is missing or damaged
  */
 export async function v8PolicyLines(init: V8PolicyInit): Promise<string[]> {

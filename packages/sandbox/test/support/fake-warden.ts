@@ -11,7 +11,7 @@ export async function removeFakeWardens(): Promise<void> {
   await Promise.all(FOLDERS.splice(0).map((folder) => rm(folder, { recursive: true, force: true })))
 }
 
-/** A frame of PROTOCOL.md in hexadecimal. */
+/** Encodes a warden frame (PROTOCOL.md) as a hexadecimal string. */
 export function hexFrame(name: WardenFrameName, payload: Uint8Array | string = ''): string {
   const bytes = Buffer.from(payload)
   return Buffer.concat([headerOf(WARDEN_TYPES[name], bytes.byteLength), bytes]).toString('hex')

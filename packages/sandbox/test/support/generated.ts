@@ -7,10 +7,10 @@ import { formatOutcome } from '../../src/testing/index.ts'
 
 const INPUT = Uint8Array.from({ length: 40 }, (_, index) => index * 7)
 const OUTPUT_BYTES = 65_536
-/** A little more than what the entry of a generated module writes at its end. */
+/** An output limit just above the size of a generated module's final write. */
 const LITTLE_OUTPUT_BYTES = 1_040
 const ENDLESS_CALLS = 1_000_000_000
-/** Generated modules declare at most three pages. */
+/** A memory limit that fits every generated module, which declares at most three pages. */
 const MEMORY_BYTES = 4 * 65_536
 
 /** Generates the module for a seed. `run` and `step` alternate, and every eleventh may recurse without bound. */
@@ -20,8 +20,8 @@ export function generatedModule(seed: number): Uint8Array {
 }
 
 /**
- * The task of a seed: every fifth has so little fuel that most run out of it, every seventh may write little, which three
- * steps or a few writes exceed.
+ * Builds the request for a seed. Every fifth seed gets a low fuel limit and every seventh a low output limit, so that
+ * some tasks exceed them.
  */
 export function generatedRequest(seed: number): ExecutionRequest {
   // Half of the modules with `run` are converted, and unwind at almost every opportunity.

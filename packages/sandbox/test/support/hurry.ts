@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
-/** Poll interval: the longest that the warden takes to set the priorities of its children. */
+/** Interval between scans for sandboxed processes. A warden sets its children's priorities within this time. */
 const POLL_INTERVAL = 30
-const HURRIES = 12
+const ATTEMPTS = 12
 
 /**
  * Moves the sandboxed descendants of `root` out of the idle scheduling class, if permitted, so that tests finish on a
@@ -12,17 +12,17 @@ const HURRIES = 12
  */
 export function raiseSandboxPriority(root = process.pid): () => void {
   const left = new Map<number, number>()
-  const look = () => {
+  const scan = () => {
     // The wardens may be children of the helper process that starts them.
     for (const warden of childrenOf(root).flatMap((child) => [child, ...childrenOf(child)])) {
-      for (const held of childrenOf(warden)) {
-        const times = left.get(held) ?? HURRIES
-        left.set(held, times - 1)
-        if (times > 0) hurry(held)
+      for (const pid of childrenOf(warden)) {
+        const times = left.get(pid) ?? ATTEMPTS
+        left.set(pid, times - 1)
+        if (times > 0) raisePriority(pid)
       }
     }
   }
-  const timer = setInterval(look, POLL_INTERVAL)
+  const timer = setInterval(scan, POLL_INTERVAL)
   return () => clearInterval(timer)
 }
 
@@ -38,7 +38,7 @@ function childrenOf(pid: number): number[] {
   }
 }
 
-function hurry(pid: number): void {
+function raisePriority(pid: number): void {
   // Check first: spawning a program on every poll would take as long as many tasks.
   if (isIdle(pid))
     spawnSync('chrt', ['--all-tasks', '--other', '--pid', '0', String(pid)], { stdio: 'ignore' })

@@ -1,7 +1,7 @@
 import wabtModule from 'wabt'
 
 const FEATURES = { bulk_memory: true, simd: true, mutable_globals: true, multi_value: true }
-/** A line of the text format begins with an instruction, or with a parenthesis when it declares something. */
+/** Matches the instruction at the start of a line of WebAssembly text. Declarations start with a parenthesis instead. */
 const INSTRUCTION = /^\s+([a-z][a-z0-9_]*(?:\.[a-z0-9_]+)*)/gm
 
 /** Instruction statistics of modules, from an independent disassembler. */
@@ -26,7 +26,7 @@ export class InstructionStats {
     return this.#holders.size
   }
 
-  /** Lines of a table: sizes, and what share of the modules has which kind of instruction. */
+  /** Returns table rows with the module sizes and the share of modules that use each kind of instruction. */
   rows(): [string, string][] {
     const total = this.#modules.length
     const least = (...names: string[]) =>

@@ -6,7 +6,7 @@ export class Tally {
   readonly #outputs = new Set<string>()
   readonly #fuel: number[] = []
 
-  /** `answers` as `answerOf` writes them: module, output, trap, fuel. */
+  /** Counts result lines of the form "module output trap fuel". */
   add(answers: Iterable<string>): void {
     for (const answer of answers) {
       const [, output = '', trap = '', fuel = ''] = answer.split(' ')
@@ -16,7 +16,7 @@ export class Tally {
     }
   }
 
-  /** How many tasks ended with each trap, `null` for those with none. */
+  /** Number of tasks for each trap code. The key `null` counts the tasks that did not trap. */
   get traps(): ReadonlyMap<string, number> {
     return this.#traps
   }

@@ -23,19 +23,19 @@ export function twoEngines(): { readonly portable: Executor; readonly native: Ex
   const binaries = locateNative()
   const portable = createPortableExecutor(components, { niceness: 0 })
   const native = 'missing' in binaries ? portable : createNativeExecutor(components, { binaries })
-  let calm = (): void => {}
+  let stopRaising = (): void => {}
   beforeAll(async () => {
-    calm = raiseSandboxPriority()
+    stopRaising = raiseSandboxPriority()
     await Promise.all([portable.start(), native.start()])
   })
   afterAll(async () => {
     await Promise.all([portable.stop(), native.stop()])
-    calm()
+    stopRaising()
   })
   return { portable, native }
 }
 
-/** Runs in pieces, each on the other engine than the one before. */
+/** Runs a task to its end, moving it to the other engine at each checkpoint. */
 async function hop(
   request: ExecutionRequest,
   [first, second]: readonly [Executor, Executor],

@@ -1,7 +1,6 @@
 /**
- * Runs the generated tasks in this process's V8 and prints a line for each: seed, digest of the module, output, trap, fuel.
- * Many modules in one process, which the executors never do: for generated modules only. Arguments: first seed, count, and
- * `--raw` to leave the pass out (fuel is −1 then).
+ * Runs generated tasks in this process's V8 and prints a line for each: seed, module digest, output, trap and fuel.
+ * The tasks are not isolated. Arguments: first seed, count, and `--raw` to skip instrumentation (fuel is then −1).
  */
 import { runInV8 } from '@askee/wasm/testing'
 import { readModuleShape } from '../../src/module-shape.ts'

@@ -6,7 +6,7 @@ import { V8_STACK_KB } from '@askee/wasm'
 const run = promisify(execFile)
 const SCRIPT = fileURLToPath(new URL('v8-answers.ts', import.meta.url))
 
-/** Flags by which V8 uses just one of its compilers for WebAssembly. */
+/** For each of V8's WebAssembly compilers, the flags that make V8 use only that compiler. */
 export const V8_COMPILERS = {
   liftoff: ['--liftoff-only'],
   turbofan: ['--no-liftoff', '--no-wasm-tier-up'],

@@ -63,7 +63,7 @@ export async function expectSameWhenInterrupted(
   throw new Error('expected the last run to end')
 }
 
-/** The same for generated modules. */
+/** Runs `expectSameWhenInterrupted` on generated modules. */
 export async function expectGeneratedSameWhenInterrupted(
   engines: Engines,
   seeds: readonly number[],

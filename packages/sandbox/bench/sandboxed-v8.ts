@@ -2,7 +2,7 @@
  * Measures the overhead of running V8 under the warden, against a bare Node child: cold start, start from a spare, and
  * a CPU-bound task. It also reports CPU time, which other load affects little.
  *
- * Usage: `node packages/sandbox/bench/held-v8.ts [--rounds 25] [--hurry]`. On a busy machine, `--hurry` moves sandboxed
+ * Usage: `node packages/sandbox/bench/sandboxed-v8.ts [--rounds 25] [--hurry]`. On a busy machine, `--hurry` moves sandboxed
  * processes out of the idle scheduling class about 30 ms after they start.
  */
 import { spawn } from 'node:child_process'
@@ -23,7 +23,7 @@ interface Spans {
   readonly processor: number[]
 }
 
-/** Milliseconds, median and 95th percentile. */
+/** The durations measured for one configuration, in milliseconds. */
 export interface SandboxedV8Row {
   readonly what: string
   readonly wall: number
@@ -32,7 +32,7 @@ export interface SandboxedV8Row {
   readonly processor: number
 }
 
-/** Long enough for a spare to be ready again. */
+/** Pause between rounds, in milliseconds, during which a new spare runner starts. */
 const PAUSE = 400
 /** A loop that runs for a few hundred milliseconds. */
 const LOOP = `(local i32 i32) (loop $again
@@ -48,24 +48,24 @@ export async function measureSandboxedV8(rounds = 25): Promise<readonly Sandboxe
   const empty = await runTask('(call $output_write (i32.const 0) (i32.const 4))')
   const busy = await countedTask(LOOP)
   const bare = createPortableExecutor(COMPONENTS, { spares: 0 })
-  const held = createSandboxedV8Executor(COMPONENTS, { warden, spares: 0, startTimeout: 60_000 })
+  const sandboxed = createSandboxedV8Executor(COMPONENTS, { warden, spares: 0, startTimeout: 60_000 })
   const bareWarm = createPortableExecutor(COMPONENTS, { spares: 1 })
-  const heldWarm = createSandboxedV8Executor(COMPONENTS, { warden, spares: 1, startTimeout: 60_000 })
-  const executors = [bare, held, bareWarm, heldWarm]
+  const sandboxedWarm = createSandboxedV8Executor(COMPONENTS, { warden, spares: 1, startTimeout: 60_000 })
+  const executors = [bare, sandboxed, bareWarm, sandboxedWarm]
   await Promise.all(executors.map((executor) => executor.start()))
   const ways: readonly (readonly [string, (spans: Spans) => Promise<void>])[] = [
     ['Node child that does nothing', async ({ wall }) => void wall.push(await timed(nothing))],
     // For bare processes the CPU time covers only the task, not the start of the process.
     ['new process, bare', runs(bare, empty)],
-    ['new process, held', runs(held, empty)],
+    ['new process, sandboxed', runs(sandboxed, empty)],
     ['spare, bare', runs(bareWarm, empty)],
-    ['spare, held', runs(heldWarm, empty)],
+    ['spare, sandboxed', runs(sandboxedWarm, empty)],
     ['150 million turns of a loop, bare', runs(bare, busy)],
-    ['150 million turns of a loop, held', runs(held, busy)],
+    ['150 million turns of a loop, sandboxed', runs(sandboxed, busy)],
   ]
   const spans = ways.map((): Spans => ({ wall: [], processor: [] }))
   try {
-    for (const executor of [bareWarm, heldWarm]) await runs(executor, empty)({ wall: [], processor: [] })
+    for (const executor of [bareWarm, sandboxedWarm]) await runs(executor, empty)({ wall: [], processor: [] })
     for (let round = 0; round < rounds; round++) {
       await systemTimers.sleep(PAUSE)
       for (const [index, [, measure]] of ways.entries()) await measure(spans[index]!)
@@ -103,10 +103,10 @@ if (import.meta.main) {
   const { values } = parseArgs({
     options: { rounds: { type: 'string', default: '25' }, hurry: { type: 'boolean', default: false } },
   })
-  const calm = values.hurry ? raiseSandboxPriority() : undefined
+  const stopRaising = values.hurry ? raiseSandboxPriority() : undefined
   for (const { what, wall, wallP95, processor } of await measureSandboxedV8(Number(values.rounds))) {
     const counted = Number.isNaN(processor) ? '' : `, ${processor.toFixed(0)} ms of processor`
     console.log(`${what}: ${wall.toFixed(1)} ms (p95 ${wallP95.toFixed(1)})${counted}`)
   }
-  calm?.()
+  stopRaising?.()
 }

@@ -11,8 +11,8 @@ import {
 } from '../src/index.ts'
 import { countdown, countedTask, formatOutcome, requestOf, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
-import { locateV8 } from './support/held-v8.ts'
 import { raiseSandboxPriority } from './support/hurry.ts'
+import { locateV8 } from './support/locate-v8.ts'
 
 const MIB = 1024 * 1024
 const found = locateV8()
@@ -44,14 +44,14 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
   const v8 = createSandboxedV8Executor(components, { ...paths, startTimeout: 50_000, spares: 0 })
   const native = createNativeExecutor(components, { binaries: paths, startTimeout: 50_000 })
   const portable = createPortableExecutor(components, { niceness: 0 })
-  let calm = (): void => {}
+  let stopRaising = (): void => {}
   beforeAll(async () => {
-    calm = raiseSandboxPriority()
+    stopRaising = raiseSandboxPriority()
     await Promise.all([v8.start(), native.start(), portable.start()])
   })
   afterAll(async () => {
     await Promise.all([v8.stop(), native.stop(), portable.stop()])
-    calm()
+    stopRaising()
   })
 
   it('SBX-3 reaches the same tier as wasmtime and reports the layers that it lacks', () => {
@@ -68,7 +68,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     expect(report?.map((layer) => layer.name)).toContain('listed-root')
   })
 
-  it('SBX-1 has both seccomp filters on every thread before a task arrives, and freezes all threads', async () => {
+  it('SBX-1 applies both seccomp filters and the freeze to every thread', async () => {
     const execution = await v8.execute(requestOf(await countedTask('(loop $again (br $again))')))
     const [pid = 0, ...others] = sandboxedProcesses()
     expect(others).toEqual([])
