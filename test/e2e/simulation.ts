@@ -36,7 +36,9 @@ export async function simulate(
 ): Promise<{ code: number | null; report: Report; stderr: string }> {
   const { code, stdout, stderr } = await askee(['simulate', '--json', ...args])
   expect(stdout.trim().split('\n'), stderr).toHaveLength(1)
-  return { code, report: JSON.parse(stdout), stderr }
+  const report = JSON.parse(stdout)
+  expect(report, `${stdout}\n${stderr}`).toHaveProperty('workloads')
+  return { code, report, stderr }
 }
 
 /** Timeout that only a hung simulation reaches, even on a busy machine. */

@@ -81,6 +81,9 @@ it.skipIf(!['Xvfb', 'dbus-daemon'].every(isInstalled))(
       .toContainEqual({ source: 'x11', state: 'watched', detail: display.name })
     const touched = Date.now()
     await expect.poll(() => display.touch().then(() => openProcess(task.pid!)?.isRunning())).toBe(false)
-    expect((await watch.read([])).input).toBeGreaterThan(touched - 50)
+    // The reported time is early by as long as the server takes to answer.
+    const asked = Date.now()
+    const { input } = await watch.read([])
+    expect(input).toBeGreaterThan(touched - (Date.now() - asked) - 50)
   },
 )
