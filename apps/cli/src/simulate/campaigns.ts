@@ -1,20 +1,22 @@
-import type { CampaignView, ControlClient, SubmitRequest } from '@askee/client'
+import type { CampaignView, ControlClient } from '@askee/client'
 import type { Assurance, EnginePolicy } from '@askee/compute'
 import type { TaskKind } from '@askee/consent'
 import type { Fuel } from '@askee/core'
 import type { ExecutionLimits, TaskResult } from '@askee/sandbox'
 import { isTrapCode } from '@askee/wasm'
-import { ALONG_BYTES, SMALL_BYTES } from '../commands/inputs.ts'
+import { inputOf } from '../commands/inputs.ts'
 import type { RefereeOptions } from '../commands/options.ts'
+import { sendCampaign } from '../commands/send-campaign.ts'
 import type { Reference } from './reference.ts'
 import type { EndedTask, JudgedTask } from './verdict.ts'
 
-/** The campaign deadline, in task time limits per round. It is generous because replicas queue on a busy machine. */
-const ROUNDS_OF_WALL_TIME = 20
+/** A round's deadline, as a multiple of the task time limit. It is generous because replicas queue on a busy machine. */
+const DEADLINE_FACTOR = 20
 /** A shorter deadline when more than f nodes are faulty and there is no referee, because some tasks are then never decided. */
-const ROUNDS_BEYOND_BOUND = 4
-/** Maximum duration of a campaign. */
-const LONGEST_MS = 48 * 3_600_000
+const DEADLINE_FACTOR_BEYOND_BOUND = 4
+const MAX_DEADLINE_MINUTES = 48 * 60
+/** The default of `--provisional`. */
+const DEFAULT_PROVISIONAL = 1000
 
 /** The purpose that simulated volunteers consent to, and that every simulated campaign states. */
 export const SIMULATION_PURPOSE = 'local simulation of Askee'
@@ -26,7 +28,7 @@ export interface RoundPlan extends RefereeOptions {
   readonly checker: Uint8Array | null
   readonly limits: ExecutionLimits
   readonly f: number
-  /** Number of faulty nodes. */
+  /** Number of faulty nodes in the simulation. */
   readonly faulty: number
   readonly engines: EnginePolicy
   readonly assurance: Assurance
@@ -37,7 +39,7 @@ export interface RoundPlan extends RefereeOptions {
 export interface Round {
   readonly campaign: CampaignView
   readonly tasks: readonly EndedTask[]
-  /** The reference result of each input. They may finish after the campaign. */
+  /** The expected result of each input, from local runs that may finish after the campaign. */
   readonly references: Promise<readonly TaskResult[]>
 }
 
@@ -52,37 +54,21 @@ export async function runRound(
   onSubmitted: (id: string) => void,
   signal: AbortSignal,
 ): Promise<Round> {
-  const module = await client.putBlock(plan.module)
-  const isChecked = plan.checker !== null && plan.assurance !== 'adaptive' && plan.engines === 'any'
-  const check = isChecked ? await client.putBlock(plan.checker) : undefined
-  const sent: SubmitRequest['inputs'][number][] = []
-  for (const input of inputs) {
-    const comesAlong = input.byteLength <= Math.min(SMALL_BYTES, ALONG_BYTES / (inputs.length * plan.rounds))
-    sent.push(comesAlong ? { base64: Buffer.from(input).toString('base64') } : await client.putBlock(input))
+  const { module, kind, limits, f, engines, assurance, referee, rounds } = plan
+  const factor = plan.faulty > f && referee === false ? DEADLINE_FACTOR_BEYOND_BOUND : DEADLINE_FACTOR
+  const deadlineMinutes = Math.min(
+    MAX_DEADLINE_MINUTES,
+    Math.ceil((rounds * factor * limits.wallTime) / 60_000),
+  )
+  const draft = {
+    task: { module },
+    checker: assurance !== 'adaptive' && engines === 'any' ? (plan.checker ?? undefined) : undefined,
+    work: { purpose: SIMULATION_PURPOSE, kind },
+    limits,
+    areCeilings: false,
+    options: { ...plan, provisional: DEFAULT_PROVISIONAL, minReputation: 0, deadlineMinutes },
   }
-  const all = Array.from({ length: plan.rounds }, () => sent).flat()
-  const wallTimes =
-    plan.rounds * (plan.faulty > plan.f && plan.referee === false ? ROUNDS_BEYOND_BOUND : ROUNDS_OF_WALL_TIME)
-  const { id } = await client.submit({
-    purpose: SIMULATION_PURPOSE,
-    kind: plan.kind,
-    module,
-    inputs: all,
-    resources: {
-      fuel: plan.limits.fuel.toString(),
-      memoryBytes: plan.limits.memoryBytes,
-      outputBytes: plan.limits.outputBytes,
-      wallTimeMs: plan.limits.wallTime,
-    },
-    f: plan.f,
-    engines: plan.engines,
-    assurance: plan.assurance,
-    referee: plan.referee,
-    refereeBudget: plan.refereeBudget,
-    ...(check !== undefined && { check }),
-    deadlineMs: Math.min(LONGEST_MS, wallTimes * plan.limits.wallTime),
-    minReputation: 0,
-  })
+  const id = await sendCampaign(client, draft, Array(rounds).fill(inputs.map(inputOf)).flat())
   onSubmitted(id)
   const references = reference.run(inputs)
   // A failure is reported by `judgeRound`.

@@ -32,14 +32,13 @@ export interface FleetAgent {
   readonly node: string
   readonly addresses: readonly string[]
   readonly client: ControlClient
-  /** Its data directory. */
   readonly directory: string
-  /** The id of its first process. */
+  /** The process id at the first start. */
   readonly pid: number
   readonly faults: readonly FaultKind[]
   /** Number of unexpected exits. */
   crashes: number
-  /** Every node id that it has used, including the first. */
+  /** Every node id that the agent has used. */
   readonly names: Set<string>
 }
 

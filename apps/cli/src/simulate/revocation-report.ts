@@ -1,7 +1,6 @@
 import { failuresOf, type Quantiles, type RevocationReport } from '@askee/scenarios/revoke'
 import { formatTable } from '../terminal/table.ts'
 
-/** Formats the report for the terminal. */
 export function formatRevocations(report: RevocationReport): string {
   const { killMs, meshMs, eraseMs, control, limits } = report
   const time = ({ p50, p99, max }: Quantiles): string[] => [p50, p99, max].map((ms) => `${ms} ms`)

@@ -4,7 +4,6 @@ import type { TaskResult } from '@askee/sandbox'
 import type { FaultKind } from '@askee/simulator/faults'
 import type { NodeTraffic } from '@askee/simulator/traffic'
 
-/** The outcome of a task. */
 export interface EndedTask {
   readonly accepted: boolean
   readonly result: TaskResult | null
@@ -39,7 +38,7 @@ export interface WorkloadVerdict {
   readonly undecided: number
   readonly expected: string | null
   readonly actual: string | null
-  /** Agreed fuel over all accepted tasks, decimal. */
+  /** Total fuel of all accepted tasks, as a decimal string. */
   readonly fuel: string
   readonly replicasPerTask: number
   /** Votes for the accepted results by engine. */
@@ -78,7 +77,7 @@ export interface SimulationReport extends Setting {
   readonly replicasPerTask: number
   /** Replicas per task in the last quarter of the tasks, when adaptive replication has established trust. */
   readonly replicasAtEnd: number
-  /** The sum of the campaigns' own reports. Absent without a referee. */
+  /** The combined confidence statistics of all campaigns. Absent without a referee. */
   readonly confidence?: ConfidenceView
   readonly accused: readonly string[]
   readonly honestAccused: number

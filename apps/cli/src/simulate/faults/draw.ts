@@ -1,7 +1,6 @@
 import { type Digest, domainHash, utf8 } from '@askee/core'
 import type { FaultKind } from '@askee/simulator/faults'
 
-/** The configuration of a faulty node. */
 export interface FaultConfig {
   readonly kinds: readonly FaultKind[]
   /** Shared by all faulty nodes of a simulation, so that colluders agree without communicating. */

@@ -7,7 +7,7 @@ import type { StolenAnswers } from './mesh.ts'
 
 /** Time into a task at which a crasher dies. */
 const CRASH_AFTER_MS = 40
-/** Time from a returner's first wrong result until it takes a new identity. By then it is outvoted and gets no work. */
+/** Delay between a `returner` node's first wrong result and its change of identity. */
 const IDENTITY_LIFETIME_MS = 2000
 /** How long a member of a coalition waits to learn who else has its task. */
 const CONFER_MS = 200

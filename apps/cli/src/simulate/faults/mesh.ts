@@ -13,7 +13,7 @@ import { type FaultConfig, faultForInput } from './draw.ts'
 
 const MAX_BYTES = 2 * 1024 * 1024
 
-/** How a copier tries to get results from other nodes. */
+/** Lets a node with the fault `copier` try to get results from other nodes. */
 export interface StolenAnswers {
   /** A result that another node revealed for the task with this input, or undefined. */
   steal(input: Digest): Promise<Uint8Array | undefined>
