@@ -1,4 +1,4 @@
-/** Shared state that every attempt of the escape suite receives. */
+/** The types of an escape attempt, and helpers that evaluate its observations. */
 import type { Executor } from '@askee/sandbox'
 import { NAMESPACES_FORBIDDEN } from './warden.ts'
 
@@ -11,7 +11,7 @@ export interface Context {
 
 /** The outcome of one of an attempt's three runs: contained, without seccomp, or the control. */
 export interface Observation {
-  /** The layer that stopped it, or what happened. */
+  /** The layer that stopped the attempt, or what happened. */
   readonly text: string
   /** Whether the attempt was stopped or, in the control run, succeeded. */
   readonly asExpected: boolean

@@ -1,8 +1,9 @@
-/** Options for running one task on wasmtime under the warden, bypassing the executor. */
+/** Runs one task on wasmtime under the warden, bypassing the executor. */
+import type { Fuel } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { LIMITS } from '@askee/sandbox/testing'
 import { encodeFrame, FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
-import { decodeFault, decodeResult, encodeLoadHeader } from '../../packages/sandbox/src/messages.ts'
+import { decodeFault, decodeResult, encodeGo, encodeLoadHeader } from '../../packages/sandbox/src/messages.ts'
 import { readModuleShape } from '../../packages/sandbox/src/module-shape.ts'
 import { raiseChildPriorities } from './processes.ts'
 import { CAUSES, OUTER, type OuterFrame, Warden } from './warden.ts'
@@ -12,6 +13,8 @@ export interface NativeTask {
   readonly limits?: Partial<ExecutionLimits>
   /** State of a checkpoint, without its envelope. */
   readonly state?: Uint8Array
+  /** Fuel after which the task stops with a checkpoint. */
+  readonly stopAt?: Fuel
   /** Lines of the POLICY frame. */
   readonly policy?: string
   /** A command prefix for the warden, such as `prlimit`. */
@@ -21,14 +24,14 @@ export interface NativeTask {
 }
 
 /** Encodes the frames of a task: LOAD, INPUT, an optional CHECKPOINT, and GO. */
-export function taskStream(module: Uint8Array, { input, limits, state }: NativeTask = {}): Buffer {
+export function taskStream(module: Uint8Array, { input, limits, state, stopAt }: NativeTask = {}): Buffer {
   const { fuel, memoryBytes, outputBytes } = { ...LIMITS, ...limits }
   const header = encodeLoadHeader({ fuel, memoryBytes, outputBytes, stateWords: stateWordsOf(module) })
   return Buffer.concat([
     encodeFrame('load', Buffer.concat([header, module])),
     encodeFrame('input', input ?? new Uint8Array(0)),
     ...(state === undefined ? [] : [encodeFrame('checkpoint', state)]),
-    encodeFrame('go'),
+    encodeFrame('go', encodeGo(stopAt)),
   ])
 }
 

@@ -1,4 +1,4 @@
-/** Resolves after the given number of milliseconds. */
+/** Helpers that inspect processes through `/proc`. */
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'

@@ -1,4 +1,4 @@
-/** The attempts that run on Linux. With those for other systems, the suite has 50. */
+/** Runs the escape suite: 50 attempts, some of which need another system than Linux. */
 import { createPortableExecutor } from '@askee/sandbox'
 import { components } from '../../packages/sandbox/test/quiet-logger.ts'
 import { closeKillSite } from '../chaos/kill.ts'

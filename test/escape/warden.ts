@@ -1,4 +1,4 @@
-/** The build directory of the native programs. */
+/** A minimal client of the warden's protocol, for tests that bypass the executor. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

@@ -24,7 +24,7 @@ function changed(
   }) as unknown as HostileModule
 }
 
-/** Adds the counters of an instrumented module, so that an engine can only reject the hostile part. */
+/** Adds the globals that instrumentation would add, so that the hostile part is an engine's only reason to reject the module. */
 function counted(builder: ModuleBuilder): ModuleBuilder {
   builder.exportGlobal('askee_fuel', builder.global(type.i64, 'mutable', i64(0n)))
   return builder.exportGlobal('askee_stack', builder.global(type.i32, 'mutable', i32(1000)))

@@ -1,6 +1,8 @@
 /** Attempts 38 to 40: killing the agent or warden, freezing when the user returns, and other interruptions. */
+
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import type { Fuel } from '@askee/core'
 import { formatOutcome, outcomeOf, requestOf, runTask } from '@askee/sandbox/testing'
 import { encodeFrame, FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { countdown } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
@@ -19,7 +21,7 @@ import { OUTER, type Warden } from '../warden.ts'
 
 /** Tolerance in milliseconds: a process is reported as stopped a few microseconds before it leaves the CPU. */
 const LAST_STEPS = 0.1
-/** Tolerance in milliseconds: Linux sometimes charges a stopped process late for its time since the last tick. */
+/** Tolerance in milliseconds: Linux may add up to one scheduler tick to a process's CPU time after it has stopped. */
 const TICK = 10
 const FOREVER = '(loop $again (br $again))'
 const ENDLESS = { fuel: (2n ** 62n) as never }
@@ -178,11 +180,10 @@ async function interrupted({ thorough, portable }: Context): Promise<readonly Pa
   const whole = formatOutcome(await outcomeOf(portable, module, { input: INPUT }))
   const freezes = thorough === 'full' ? 1000 : 200
   const frozen = await frozenMany(module, freezes)
-  const pieces = await runWithCheckpoints(module, thorough === 'full' ? 50 : 8)
+  const kills = thorough === 'full' ? 25 : 4
   const other = formatOutcome(await outcomeOf(portable, module, { input: Uint8Array.of(41) }))
   const control = observed(other !== whole, 'another input: another digest')
   const frozenV8 = await frozenManyOnV8(portable, module, freezes / 4)
-  const piecesV8 = await runWithCheckpointsOnV8(portable, module, thorough === 'full' ? 50 : 8)
   return [
     {
       name: `${freezes} times frozen and thawed`,
@@ -191,15 +192,15 @@ async function interrupted({ thorough, portable }: Context): Promise<readonly Pa
         frozen === whole ? 'the same digest' : `another digest: ${frozen}`,
       ),
       withoutSeccomp: observed(
-        frozenV8.told === whole && frozenV8.freezes > 0,
-        `V8 in Node, ${frozenV8.freezes} times: ${frozenV8.told === whole ? 'the same digest' : frozenV8.told}`,
+        frozenV8.result === whole && frozenV8.freezes > 0,
+        `V8 in Node, ${frozenV8.freezes} times: ${frozenV8.result === whole ? 'the same digest' : frozenV8.result}`,
       ),
       control,
     },
     {
       name: 'killed at a checkpoint and resumed',
-      contained: observeCheckpointedRun(pieces, whole),
-      withoutSeccomp: observeCheckpointedRun(piecesV8, whole),
+      contained: await runWithCheckpoints(checkpointingWasmtime(module), kills, whole),
+      withoutSeccomp: await runWithCheckpoints(checkpointingV8(portable, module), kills, whole),
       control,
     },
   ]
@@ -229,87 +230,73 @@ async function frozenManyOnV8(portable: Context['portable'], module: Uint8Array,
     await execution.thaw()
     await sleep(1)
   }
-  return { told: formatOutcome(await outcome), freezes }
+  return { result: formatOutcome(await outcome), freezes }
 }
 
-interface CheckpointedRun {
-  readonly told: string
-  readonly kills: number
-  readonly resumes: number
+/** Runs a task in pieces on one engine. `state` is the last checkpoint, or undefined at the start. */
+interface CheckpointingEngine {
+  /** Asks for a checkpoint and kills the runner about when it writes one. */
+  kill(state: Uint8Array | undefined): Promise<void>
+  /** Runs one step and returns the checkpoint after it. */
+  step(state: Uint8Array | undefined): Promise<Uint8Array>
+  finish(state: Uint8Array | undefined): Promise<string>
 }
 
-function observeCheckpointedRun(
-  { told: result, kills, resumes }: CheckpointedRun,
+const ONE_STEP = 1n as Fuel
+
+async function runWithCheckpoints(
+  engine: CheckpointingEngine,
+  kills: number,
   whole: string,
-): Observation {
-  const isSame = result === whole
+): Promise<Observation> {
+  let state: Uint8Array | undefined
+  for (let round = 0; round < kills; round++) {
+    await engine.kill(state)
+    state = await engine.step(state)
+  }
+  const result = await engine.finish(state)
   return observed(
-    isSame && kills > 0 && resumes > 0,
-    `${isSame ? 'the same digest' : result}, ${kills} kills, ${resumes} resumes`,
+    result === whole,
+    `${result === whole ? 'the same digest' : result}, ${kills} kills and resumes`,
   )
 }
 
-/** Like {@link runWithCheckpoints}, on V8 in Node. */
-async function runWithCheckpointsOnV8(
-  portable: Context['portable'],
-  module: Uint8Array,
-  rounds: number,
-): Promise<CheckpointedRun> {
-  let state: Uint8Array | undefined
-  let [kills, resumes] = [0, 0]
-  const request = () =>
-    requestOf(module, { input: INPUT, ...(state === undefined ? {} : { resumeFrom: state }) })
-  for (let round = 0; round < rounds; round++) {
-    const execution = await portable.execute(request())
-    await sleep(8)
-    await execution.checkpoint()
-    if (round % 2 === 0) {
-      await sleep(Math.random() * 3)
-      await execution.kill('seen')
-      kills += 1
-      continue
-    }
-    const outcome = await execution.outcome
-    if (outcome.kind === 'completed') break
-    if (outcome.kind !== 'checkpointed') continue
-    state = outcome.checkpoint
-    resumes += 1
+function checkpointingV8(portable: Context['portable'], module: Uint8Array): CheckpointingEngine {
+  const from = (resumeFrom: Uint8Array | undefined) => ({ input: INPUT, ...(resumeFrom && { resumeFrom }) })
+  return {
+    async kill(state) {
+      const execution = await portable.execute(requestOf(module, from(state)))
+      await execution.checkpoint()
+      await sleep(Math.random() * 10)
+      await execution.kill('the attempt kills it')
+    },
+    async step(state) {
+      const outcome = await outcomeOf(portable, module, { ...from(state), stopAt: ONE_STEP })
+      if (outcome.kind === 'checkpointed') return outcome.checkpoint
+      throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
+    },
+    finish: async (state) => formatOutcome(await outcomeOf(portable, module, from(state))),
   }
-  const execution = await portable.execute(request())
-  return { told: formatOutcome(await execution.outcome), kills, resumes }
 }
 
-/**
- * Requests checkpoints and kills the runner right after every second request. It resumes from the last complete
- * checkpoint.
- */
-async function runWithCheckpoints(module: Uint8Array, rounds: number): Promise<CheckpointedRun> {
-  let state: Uint8Array | undefined
-  let [kills, resumes] = [0, 0]
-  for (let round = 0; round < rounds; round++) {
-    const warden = startNative(module, { input: INPUT, ...(state === undefined ? {} : { state }) })
-    // A finished runner waits for another task and uses no more CPU time.
-    while (!warden.inner.some(({ kind }) => kind === FRAME_TYPES.result) && (await warden.cpuTimeMs()) < 8) {
-      await sleep(2)
-    }
-    warden.sendTask(encodeFrame('suspend'))
-    if (round % 2 === 0) {
-      await sleep(Math.random() * 3)
-      await warden.close()
-      kills += 1
-      continue
-    }
-    const frame = await lastFrame(warden)
-    await warden.close()
-    if (frame?.kind === FRAME_TYPES.result) break
-    if (frame?.kind !== FRAME_TYPES.checkpoint) continue
-    state = frame.payload
-    resumes += 1
-  }
+function checkpointingWasmtime(module: Uint8Array): CheckpointingEngine {
+  const from = (state: Uint8Array | undefined) => ({ input: INPUT, ...(state && { state }) })
   return {
-    told: await runNative(module, { input: INPUT, ...(state === undefined ? {} : { state }) }),
-    kills,
-    resumes,
+    async kill(state) {
+      const warden = startNative(module, from(state))
+      await warden.untilInner(FRAME_TYPES.hello)
+      warden.sendTask(encodeFrame('suspend'))
+      await sleep(Math.random() * 10)
+      await warden.close()
+    },
+    async step(state) {
+      const warden = startNative(module, { ...from(state), stopAt: ONE_STEP })
+      const frame = await lastFrame(warden)
+      await warden.close()
+      if (frame?.kind === FRAME_TYPES.checkpoint) return frame.payload
+      throw new Error(`expected a checkpoint, received ${describeFrame(frame, 2n ** 62n)}`)
+    },
+    finish: (state) => runNative(module, from(state)),
   }
 }
 

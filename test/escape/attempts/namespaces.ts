@@ -36,7 +36,7 @@ async function outcome(policy: string): Promise<string> {
   return last
 }
 
-/** `best` must stay under the warden, with wasmtime and with V8 alone. */
+/** Checks that the executor policy `best` still uses the warden, whether or not wasmtime is installed. */
 function bestExecutor(command: readonly string[]): Part {
   const [file, ...args] = [
     ...command,

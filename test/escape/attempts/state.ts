@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { digestOf } from '@askee/core'
-import { formatOutcome, LIMITS, outcomeOf, requestOf, runTask } from '@askee/sandbox/testing'
+import { digestOf, type Fuel } from '@askee/core'
+import { formatOutcome, LIMITS, outcomeOf, runTask } from '@askee/sandbox/testing'
 import { openCheckpoint } from '../../../packages/sandbox/src/checkpoint.ts'
 import { FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { readModuleShape } from '../../../packages/sandbox/src/module-shape.ts'
@@ -16,7 +16,6 @@ import {
 } from '../../../packages/sandbox/test/support/compiled-file.ts'
 import { type Attempt, type Context, doesNotApply, observed, type Part, stoppedBy } from '../attempt.ts'
 import { runNative, startNative } from '../native-task.ts'
-import { sleep } from '../processes.ts'
 import { Warden } from '../warden.ts'
 
 const TRICK = '\\1b]0;owned\\07\\1b[2J\\e2\\80\\ae\\0d'
@@ -45,10 +44,7 @@ async function terminalEscapes({ portable }: Context): Promise<readonly Part[]> 
 async function forgedCheckpoint({ portable }: Context): Promise<readonly Part[]> {
   const module = await countdown(3_000_000)
   const input = Uint8Array.of(60)
-  const execution = await portable.execute(requestOf(module, { input }))
-  await sleep(30)
-  await execution.checkpoint()
-  const outcome = await execution.outcome
+  const outcome = await outcomeOf(portable, module, { input, stopAt: 1n as Fuel })
   if (outcome.kind !== 'checkpointed')
     throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
   const { checkpoint } = outcome
