@@ -1,8 +1,4 @@
-/**
- * Load address of a minimal x86-64 Linux program that writes some bytes to standard output, reads its input to the end
- * and exits.
- */
-
+/** Load address of the generated program. */
 const BASE = 0x400000
 const HEADERS_BYTES = 64 + 56
 

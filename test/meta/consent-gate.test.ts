@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { projectFiles } from '../../scripts/test-names.ts'
 
 /**
- * The only files that may run a task or store a peer's bytes (CON-1), each with its reason. Apart from the worker's consent gate,
- * they do the user's own work, which needs no consent.
+ * An architecture rule, like the layers: the only files that may run a task or store a peer's bytes (CON-1), each with its reason.
+ * Apart from the worker's consent gate, they do the user's own work, which needs no consent.
  */
 const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, string>>])[] = [
   [
@@ -37,26 +37,11 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
       'packages/keys/src/sessions/sealed-mesh.ts': 'a mesh decorator, whose callers are listed here too',
       'apps/agent/src/features/campaigns/routes.ts': 'the user’s uploads',
       'apps/cli/src/commands/send-campaign.ts': 'the user’s uploads',
-      'apps/cli/src/simulate/campaigns.ts': 'the simulation’s uploads',
       'packages/scenarios/src/revoke/scenario.ts': 'the simulation’s uploads',
       'packages/scenarios/src/interference/testbed.ts': 'the benchmark’s own task',
     },
   ],
 ]
-
-/**
- * Every line that decides whether this node relays for others, which it does only with `--relay`. Any change needs a review.
- */
-const RELAYING: readonly string[] = [
-  'apps/agent/src/features/network/mesh.ts: relayServer: init.relay,',
-  "apps/agent/src/runtime/init.ts: readonly relay: 'on' | 'off'",
-  "apps/agent/src/runtime/init.ts: relay: 'off',",
-  'apps/cli/src/commands/agent.ts: relay?: boolean',
-  "apps/cli/src/commands/agent.ts: .option('--relay', 'help nodes behind routers reach each other: for machines with a public address')",
-  "apps/cli/src/commands/agent.ts: relay: options.relay === true ? 'on' : 'off',",
-]
-const DECIDES_RELAYING =
-  /\brelayServer['"\]]*\s*[:=](?!=)|^\s*(?:readonly )?relay\??:|'--relay\b|\.relay\s*=(?!=)/
 
 /** The lines that contain a call, ignoring comments and declarations. */
 function calls(code: string, call: RegExp): string[] {
@@ -75,55 +60,13 @@ function bypasses(files: readonly { readonly path: string; readonly code: string
   )
 }
 
-/** Lines in `apps` that decide whether a node relays. */
-function relaying(files: readonly { readonly path: string; readonly code: string }[]): string[] {
-  return files
-    .filter(({ path }) => path.startsWith('apps/'))
-    .flatMap(({ path, code }) => calls(code, DECIDES_RELAYING).map((line) => `${path}: ${line.trim()}`))
-}
-
-/** Methods that act before they check their permit. */
-function ungated(code: string): string[] {
-  const methods = code.matchAll(/^ {2}async (\w+)\([\s\S]*?\): Promise<[\s\S]*?> \{\n([\s\S]*?)^ {2}\}/gm)
-  const act =
-    /executor\.execute\(|generateZKProof\(|getBlock\(|putBlock\(|putPinned\(|storage\.(?:block|compiled)\(/
-  return [...methods].flatMap(([, name = '', body = '']) => {
-    const acts = body.search(act)
-    const asks = body.indexOf('this.check(permit)')
-    return acts >= 0 && (asks < 0 || asks > acts) ? [name] : []
-  })
-}
-
 const sources = projectFiles()
   .filter((path) => /^(packages|apps)\/[\w-]+\/src\/.*\.ts$/.test(path) && !/\/src\/testing\//.test(path))
   .map((path) => ({ path, code: readFileSync(path, 'utf8') }))
-const GATED = 'packages/compute/src/worker/gated-work.ts'
-const gated = sources.find(({ path }) => path === GATED)?.code ?? ''
 
 describe('the consent gate', () => {
   it('CON-1 is the only caller that runs tasks or stores blocks for other nodes', () => {
     expect(bypasses(sources)).toEqual([])
-  })
-
-  it('CON-1 a node relays for others only with --relay', () => {
-    expect(relaying(sources).sort()).toEqual([...RELAYING].sort())
-    const changed = [
-      "      relayServer: 'on',",
-      "  relay: 'on',",
-      "    relay: options.relay === false ? 'off' : 'on',",
-      "    .option('--relay', 'help others', true)",
-      "  init.relay = 'on'",
-    ]
-    for (const code of changed) {
-      const [line = ''] = relaying([{ path: 'apps/agent/src/features/network/mesh.ts', code }])
-      expect(line).toContain(code.trim())
-      expect(RELAYING).not.toContain(line)
-    }
-  })
-
-  it('CON-1 checks the permit before every operation', () => {
-    expect(gated).not.toBe('')
-    expect(ungated(gated)).toEqual([])
   })
 
   it('CON-1 control: detects a planted bypass', () => {
@@ -135,12 +78,6 @@ describe('the consent gate', () => {
     ]
     for (const file of planted) expect(bypasses([file])).toHaveLength(1)
     expect(bypasses([{ path: worker, code: '// executor.execute( is called by the gate alone' }])).toEqual([])
-    for (const method of ['fetch', 'pin', 'keep', 'show', 'run', 'prove']) {
-      const at = gated.indexOf(`  async ${method}(`)
-      expect(at).toBeGreaterThan(0)
-      const hole = gated.slice(0, at) + gated.slice(at).replace('this.check(permit)', '')
-      expect(ungated(hole)).toEqual([method])
-    }
   })
 
   it('CON-1 has no unused entry in its allow list', () => {

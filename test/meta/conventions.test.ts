@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { namedTests, projectFiles } from '../../scripts/test-names.ts'
 
 const MAX_LINES = 500
-/** The adapters of the ports, and code that times real processes or TLS connections. */
+/** Files that may use the system's clock and timers directly: the ports' adapters, and code that times real processes or TLS. */
 const REAL_TIME = [
   'packages/network/src/fast-noise.ts',
   'packages/core/src/adapters/',
@@ -27,7 +27,7 @@ function withoutComments(file: string): string {
 }
 
 describe('the codebase', () => {
-  it('takes time, entropy and timers through ports outside the adapters of core', () => {
+  it('uses the system clock, randomness and timers only in the listed adapters', () => {
     const forbidden =
       /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bMath\.random\b|\brandomBytes\b|\brandomInt\b|\brandomFill\w*\b|\bhrtime\b|\brandomUUID\b|\bgetRandomValues\b|\bset(?:Timeout|Interval|Immediate)\(|\bAbortSignal\.timeout\(|node:timers/
     const offenders = packageSources
@@ -36,7 +36,7 @@ describe('the codebase', () => {
     expect(offenders).toEqual([])
   })
 
-  it('keeps machines pure: no await, no ports, no node modules', () => {
+  it('keeps state machines free of await, ports and Node modules', () => {
     const machines = packageSources.filter((file) => file.endsWith('machine.ts'))
     expect(machines.length).toBeGreaterThan(1)
     const offenders = machines.filter((file) => /\bawait\b|\basync\b|from 'node:/.test(withoutComments(file)))

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 
-it('OPS-2 no locked package triggers an npm engine warning on an older Node, since they run on the bundled one', () => {
+it('OPS-2 installing the locked packages with an older Node prints no engine warning', () => {
   const lock = readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8')
   const { packages } = JSON.parse(lock) as { packages: Record<string, { engines?: object }> }
   const withEngines = Object.keys(packages).filter(

@@ -3,7 +3,7 @@ import { lostTime, type ProgressSample } from '../bench/lost-time.ts'
 
 const INTERRUPTED_AT = 52_000
 
-/** Reports every five CPU seconds from a task that uses 7 units of fuel a millisecond and loses `lost` milliseconds. */
+/** Builds progress reports, five CPU seconds apart, of a task that uses 7 units of fuel a millisecond and loses `lost` milliseconds. */
 function reports(lost: number, count = 30): ProgressSample[] {
   return Array.from({ length: count }, (_, index) => {
     const cpuTime = 5_000 * (index + 1)
