@@ -48,9 +48,9 @@ export async function measureSandboxedV8(rounds = 25): Promise<readonly Sandboxe
   const empty = await runTask('(call $output_write (i32.const 0) (i32.const 4))')
   const busy = await countedTask(LOOP)
   const bare = createPortableExecutor(COMPONENTS, { spares: 0 })
-  const sandboxed = createSandboxedV8Executor(COMPONENTS, { warden, spares: 0, startTimeout: 60_000 })
+  const sandboxed = createSandboxedV8Executor(COMPONENTS, { warden, spares: 0 })
   const bareWarm = createPortableExecutor(COMPONENTS, { spares: 1 })
-  const sandboxedWarm = createSandboxedV8Executor(COMPONENTS, { warden, spares: 1, startTimeout: 60_000 })
+  const sandboxedWarm = createSandboxedV8Executor(COMPONENTS, { warden, spares: 1 })
   const executors = [bare, sandboxed, bareWarm, sandboxedWarm]
   await Promise.all(executors.map((executor) => executor.start()))
   const ways: readonly (readonly [string, (spans: Spans) => Promise<void>])[] = [

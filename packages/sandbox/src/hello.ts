@@ -2,6 +2,9 @@ import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
 import { decodeHello } from './messages.ts'
 import type { TaskProcess } from './task-process.ts'
 
+/** Default timeout for HELLO. A runner has the lowest priority, so on a busy machine it can take minutes to start. */
+export const START_TIMEOUT: Milliseconds = 300_000
+
 /**
  * Waits for the runner's HELLO frame. Any other frame, a fault or a timeout kills the runner.
  *

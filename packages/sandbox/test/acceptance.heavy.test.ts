@@ -14,7 +14,7 @@ if ('missing' in found) {
 } else {
   const { warden } = found
   afterAll(raiseSandboxPriority())
-  executorAcceptance('v8', () => createSandboxedV8Executor(components, { warden, startTimeout: 50_000 }))
+  executorAcceptance('v8', () => createSandboxedV8Executor(components, { warden }))
 }
 
 executorAcceptance(

@@ -25,7 +25,7 @@ stopRaising?.()
 
 function createExecutor(): Executor {
   if ('warden' in binaries && kind === 'v8') {
-    return createSandboxedV8Executor(components, { warden: binaries.warden, startTimeout: 50_000 })
+    return createSandboxedV8Executor(components, { warden: binaries.warden })
   }
   if ('warden' in binaries && kind === 'native') return createNativeExecutor(components, { binaries })
   return createPortableExecutor(components, { niceness: 0, wrapper: kind === 'none' ? 'none' : 'probe' })

@@ -41,8 +41,8 @@ function ofThreads(pid: number, field: RegExp): string[] {
 
 describe.skipIf('missing' in found)('V8 under a warden', () => {
   const paths = 'missing' in binaries ? { warden: '', runner: '' } : binaries
-  const v8 = createSandboxedV8Executor(components, { ...paths, startTimeout: 50_000, spares: 0 })
-  const native = createNativeExecutor(components, { binaries: paths, startTimeout: 50_000 })
+  const v8 = createSandboxedV8Executor(components, { ...paths, spares: 0 })
+  const native = createNativeExecutor(components, { binaries: paths })
   const portable = createPortableExecutor(components, { niceness: 0 })
   let stopRaising = (): void => {}
   beforeAll(async () => {

@@ -6,7 +6,7 @@ import type {
   ExecutionRequest,
   Executor,
 } from '../executor.ts'
-import { expectConfiguration } from '../hello.ts'
+import { expectConfiguration, START_TIMEOUT } from '../hello.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
@@ -30,7 +30,7 @@ export interface WardenExecutorInit {
   readonly mostSpares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
-  /** Start-up timeout for warden and runner. Default 20 s, because they run at the lowest priority. */
+  /** Start-up timeout for warden and runner. Default: 5 minutes. */
   readonly startTimeout?: Milliseconds
   /** Memory in bytes that the process may use in addition to the task's own. */
   readonly overheadBytes?: number
@@ -215,6 +215,6 @@ export class WardenExecutor implements Executor {
   }
 
   #startTimeout(): Milliseconds {
-    return this.#init.startTimeout ?? 20_000
+    return this.#init.startTimeout ?? START_TIMEOUT
   }
 }

@@ -1,11 +1,11 @@
-import { type Fuel, type Milliseconds, utf8 } from '@askee/core'
+import { type Fuel, utf8 } from '@askee/core'
 import type { Execution, ExecutionLimits } from '../executor.ts'
+import { START_TIMEOUT } from '../hello.ts'
 import { TaskExecution, type TaskExecutionComponents } from '../task-execution.ts'
 import { CHILD, runnerConfiguration } from '../v8/flags.ts'
 import { PortableProcess } from './portable-process.ts'
 import { startRunner } from './runner-start.ts'
 
-const START_TIMEOUT: Milliseconds = 30_000
 const NICENESS = 19
 /** Placeholder: built-in programs are not metered. */
 const FUEL = 1n as Fuel

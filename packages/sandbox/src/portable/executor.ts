@@ -2,6 +2,7 @@ import { AskeeError, type Milliseconds } from '@askee/core'
 import { processCapabilities } from '@askee/freezer'
 import { V8_STACK_KB } from '@askee/wasm'
 import type { EngineDescription, Execution, ExecutionRequest, Executor, LayerReport } from '../executor.ts'
+import { START_TIMEOUT } from '../hello.ts'
 import { processMemoryLimit } from '../memory-limit.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
@@ -20,7 +21,7 @@ export interface PortableExecutorInit {
   readonly spares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
-  /** Timeout for a runner's HELLO. Default 30 s, because it starts at the lowest priority. */
+  /** Timeout for a runner's HELLO. Default: 5 minutes. */
   readonly startTimeout?: Milliseconds
   /** Resident bytes that a runner may use in addition to its task's memory, input and output. Default 256 MiB. */
   readonly overheadBytes?: number
@@ -146,7 +147,7 @@ class PortableExecutor implements Executor {
     const [file, ...args] = [...wrapper.command, process.execPath, ...flags, ...script]
     const command = { file: file!, args, niceness: this.#init.niceness ?? 19 }
     const configuration = runnerConfiguration(flags)
-    const startTimeout = this.#init.startTimeout ?? 30_000
+    const startTimeout = this.#init.startTimeout ?? START_TIMEOUT
     const pool = new SparePool(timers, {
       launch: () => startRunner(timers, { command, configuration, startTimeout }),
       spares: this.#init.spares ?? 1,
