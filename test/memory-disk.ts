@@ -1,11 +1,9 @@
-/**
- * Puts temporary folders on a RAM disk on Linux, unless TMPDIR is set. Databases sync at every commit, and no test cuts the power.
- */
+/** Puts temporary folders on a RAM disk on Linux, unless TMPDIR is set, because databases sync at every commit. */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs'
 
 const MEMORY = '/dev/shm'
 const PREFIX = 'askee-tests-'
-/** More than all tests together write. Containers often have 64 MiB. */
+/** Minimum size of a usable RAM disk: more than all tests write together. Containers often provide only 64 MiB. */
 const MIN_BYTES = 4 * 2 ** 30
 
 export function setup(): (() => void) | undefined {
@@ -36,7 +34,7 @@ function removeAbandoned(): void {
     try {
       rmSync(`${MEMORY}/${name}`, { recursive: true })
     } catch {
-      // Another user's.
+      // The folder belongs to another user.
     }
   }
 }

@@ -11,7 +11,7 @@ const QEMU = '/usr/bin/qemu-aarch64-static'
 const LIBRARIES = '/usr/aarch64-linux-gnu'
 const FOLDER = fileURLToPath(new URL('../../node_modules/.cache/askee-arm64/', import.meta.url))
 
-/** Returns what must be installed first, or null. */
+/** Returns what must be installed before the ARM test can run, or null if nothing is missing. */
 export function missingForArm(): string | null {
   return [QEMU, `${LIBRARIES}/lib/libstdc++.so.6`].every(existsSync)
     ? null

@@ -1,4 +1,3 @@
-/** Path of the AppArmor profile that the virtual machine loads. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'

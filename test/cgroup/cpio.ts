@@ -1,4 +1,4 @@
-/** An entry of an initramfs archive, in the cpio "newc" format (the kernel's initramfs-buffer-format.rst). */
+/** Writes initramfs archives in the cpio "newc" format (the kernel's initramfs-buffer-format.rst). */
 
 export interface Entry {
   readonly path: string

@@ -1,4 +1,4 @@
-/** Cache directory for the downloaded kernel, which is unpacked here and never installed. */
+/** Downloads a Debian kernel, without installing it, and boots it in a virtual machine. */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -20,7 +20,7 @@ export class UnsupportedHostError extends Error {}
 /** Whether missing system packages may be installed. Only CI and an explicit `npm run test:cgroup` allow it. */
 export type InstallPolicy = 'install' | 'never install'
 
-/** @throws UnsupportedHostError with the reason why this host cannot boot a virtual machine */
+/** Returns the kernel to boot. Throws UnsupportedHostError if this host cannot run a virtual machine. */
 export function obtainKernel(installPolicy: InstallPolicy): Kernel {
   if (process.platform !== 'linux' || process.arch !== 'x64')
     throw new UnsupportedHostError('needs Linux on x86-64')
@@ -107,8 +107,8 @@ export interface Boot {
 }
 
 /**
- * Boots a single-core virtual machine, so that a task's CPU share is another process's loss. Resolves when it powers
- * off, or to false if it had to be killed.
+ * Boots a single-core virtual machine, so that all its processes compete for one CPU. Resolves to true when it powers
+ * off, or to false if it timed out.
  */
 export function boot({ kernel, initramfs, disk, timeout, onLine }: Boot): Promise<boolean> {
   const args = [

@@ -1,4 +1,4 @@
-/** The result of one experiment in the virtual machine. */
+/** Runs the cgroup experiments in a virtual machine and collects their results. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'

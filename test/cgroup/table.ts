@@ -1,6 +1,5 @@
 import type { CgroupRun } from './measure.ts'
 
-/** Formats the results as a table. */
 export function formatResults({ kernel, results, notRun, seconds, isComplete }: CgroupRun): string {
   const rows = results.map(({ name, asked, measured, holds }) => [
     name,

@@ -1,4 +1,4 @@
-/** Path of Node in the guest, where the AppArmor profile expects it. */
+/** Provides the files and the policy that run V8 under a warden in the virtual machine. */
 import { readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { listV8Files, RUNNER_FOLDER } from '../../packages/sandbox/src/v8/files.ts'

@@ -1,4 +1,6 @@
-/** An agent to be killed: `agent.ts PHASE STREAM WARDEN POLICY`. Prints `ready` when its warden is in the phase. */
+/**
+ * A minimal agent for kill tests: `agent.ts PHASE STREAM WARDEN POLICY`. Prints `ready` when its task reaches PHASE.
+ */
 import { readFileSync } from 'node:fs'
 import { Warden } from '../escape/warden.ts'
 import { enterPhase, type Phase } from './phases.ts'

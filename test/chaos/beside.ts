@@ -1,4 +1,4 @@
-/** Measures how long the work of a killed warden or agent takes to end while every CPU is busy. */
+/** Measures how long a task's processes take to exit after its warden or agent is killed while every CPU is busy. */
 import { spawn } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -12,7 +12,7 @@ export interface KillsUnderLoad {
   readonly left: readonly string[]
 }
 
-/** Kills `rounds` times beside one busy program for each CPU. Like the user's programs, each has its own session. */
+/** Kills the warden or agent `rounds` times while one busy program per CPU runs, each in its own session. */
 export async function killUnderLoad(victim: Victim, rounds: number): Promise<KillsUnderLoad> {
   const spin = ['-e', 'for (;;);']
   const options = { stdio: 'ignore', detached: true } as const

@@ -7,7 +7,7 @@ const missing = missingPrograms()
 if (missing !== null) console.warn(`escape suite: not run here: ${missing}`)
 
 describe('the list of the escape suite', () => {
-  it('SBX-4 contains attempts 1 to 41 and 50, each once', () => {
+  it('SBX-4 contains each of the attempts 1 to 41 and 50 exactly once', () => {
     const numbers = ATTEMPTS.map(({ number }) => number)
     expect(numbers).toEqual([...Array.from({ length: 41 }, (_, index) => index + 1), 50])
   })

@@ -4,9 +4,9 @@ import { PHASES } from './phases.ts'
 
 export interface KillStatistics {
   readonly rounds: number
-  /** Leftover processes and files, each with its round. */
+  /** The processes and files that were left behind, each labeled with its round number. */
   readonly left: readonly string[]
-  /** Milliseconds until all processes had ended. */
+  /** For each round, the milliseconds from the kill until all processes had exited. */
   readonly spans: readonly number[]
 }
 

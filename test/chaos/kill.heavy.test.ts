@@ -3,7 +3,7 @@ import { missingPrograms } from '../escape/warden.ts'
 import { formatKillsUnderLoad, killUnderLoad } from './beside.ts'
 import { formatKills, killMany } from './kill-many.ts'
 
-/** The count of M-6, which takes about 75 s on two idle CPUs. */
+/** Number of kills, as in measurement M-6. 500 take about 75 s on two idle CPUs. */
 const KILLS = Number(process.env.ASKEE_KILLS ?? 500)
 const missing = missingPrograms()
 if (missing !== null) console.warn(`kill -9 of agent and warden: not run here: ${missing}`)

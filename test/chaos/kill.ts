@@ -1,4 +1,4 @@
-/** Sends SIGKILL in a chosen phase, and reports what is left. */
+/** Kills an agent or warden with SIGKILL in a chosen phase of a task, and reports leftover processes and files. */
 import { spawn } from 'node:child_process'
 import {
   chmodSync,
@@ -43,7 +43,7 @@ const TIMEOUT = 5_000
 /** How long init or a subreaper may take to reap the orphans. */
 const REAP_TIMEOUT = 1_000
 
-/** Copies of the programs under unique names, by which leftover processes are found. */
+/** A temporary folder with uniquely named copies of the warden and runner, so that leftover processes can be found. */
 class Site {
   readonly directory = mkdtempSync(join(tmpdir(), 'askee-chaos-'))
   readonly #tag = this.directory.slice(-6)
@@ -73,7 +73,7 @@ class Site {
     return this
   }
 
-  /** The compile phase has no cache, so that every round compiles. */
+  /** Returns the warden's policy for a phase. The compile phase disables the cache, so that every round compiles. */
   policy(phase: Phase): string {
     const cache = `\ncache-directory ${this.cache}\ncache-key ${'07'.repeat(32)}`
     return `runner ${this.runner}${phase === 'compile' ? '' : cache}`
@@ -103,7 +103,7 @@ class Site {
     }
   }
 
-  /** Temporary files in the cache. */
+  /** Lists the temporary files that remain in the compiled-module cache. */
   strayFiles(): string[] {
     try {
       return readdirSync(this.cache).filter((name) => !name.endsWith('.compiled'))
@@ -127,7 +127,7 @@ export async function closeKillSite(): Promise<void> {
   if (open !== null) (await open).remove()
 }
 
-/** Starts agent or warden, waits for the phase, kills it, and checks what remains. */
+/** Starts an agent or warden, kills it in the given phase, and reports what it left behind. */
 export async function killRound({ victim, phase, delay }: KillRound): Promise<KillOutcome> {
   const here = await killSite()
   const kill = victim === 'warden' ? await startWarden(here, phase) : await startAgent(here, phase)

@@ -8,7 +8,7 @@ export type Phase = (typeof PHASES)[number]
 const SUSPEND = Buffer.from([0x41, 0x4b, 1, FRAME_TYPES.suspend, 0, 0, 0, 0])
 const BUSY_MS = 5
 
-/** Sends the task and resolves when the warden is in that phase. */
+/** Sends a task to the warden and resolves when the task has reached `phase`. */
 export async function enterPhase(warden: Warden, phase: Phase, stream: Uint8Array): Promise<void> {
   warden.sendTask(stream)
   if (phase === 'start') return

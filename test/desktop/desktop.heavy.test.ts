@@ -51,7 +51,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     if (PICTURES !== undefined) machine.screenshot(join(PICTURES, `${name}.png`))
   }
 
-  it('DSK-1 DSK-2 installs, accepts an invitation, computes, pauses, revokes, and keeps running without its window', async () => {
+  it('DSK-1 DSK-2 the desktop app takes a volunteer from installation and invitation to computing and revoking', async () => {
     for (const file of packages) cpSync(file, join(machine.shared, file.split('/').at(-1) as string))
     await until('the desktop', async () => {
       try {

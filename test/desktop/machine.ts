@@ -7,12 +7,12 @@ import { fileURLToPath } from 'node:url'
 const SCRIPT = fileURLToPath(new URL('machine.sh', import.meta.url))
 const DISPLAY = `:${100 + (process.pid % 800)}`
 
-/** Namespace flags that make the machine's processes exit with it. */
+/** `unshare` flags that isolate the test machine and kill all its processes when it stops. */
 const ALONE = ['--mount', '--pid', '--fork', '--kill-child']
 
 /** An isolated copy of this machine with a desktop and a tray, for installing and operating the app. */
 export class DesktopMachine {
-  /** A directory with the same path inside and outside. Its `home` subdirectory is the user's home inside. */
+  /** A directory with the same path on the host and in the test machine. It contains the test user's `home`. */
   readonly shared = mkdtempSync(join(tmpdir(), 'askee-desktop-'))
   readonly #child: ChildProcess
 
@@ -23,7 +23,7 @@ export class DesktopMachine {
     })
   }
 
-  /** Runs a command inside and waits for it. @throws Error with its output if it fails */
+  /** Runs a command in the test machine and returns its output. Throws if the command fails. */
   run(...command: readonly string[]): string {
     return execFileSync('nsenter', this.#inside(command), {
       encoding: 'utf8',
@@ -31,7 +31,7 @@ export class DesktopMachine {
     })
   }
 
-  /** Starts a command inside. */
+  /** Starts a command in the test machine without waiting for it. */
   start(...command: readonly string[]): ChildProcess {
     return spawn('nsenter', this.#inside(command), {
       stdio: ['ignore', 'inherit', 'inherit'],
@@ -63,7 +63,7 @@ export class DesktopMachine {
     rmSync(this.shared, { recursive: true, force: true })
   }
 
-  /** The session's own process has its message bus in its environment. */
+  /** Returns the `nsenter` arguments that run a command in the desktop session, with the session's environment. */
   #inside(command: readonly string[]): string[] {
     const session = execFileSync('pgrep', ['-g', String(this.#child.pid), '-f', '-x', 'sleep infinity'], {
       encoding: 'utf8',

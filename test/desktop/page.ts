@@ -41,7 +41,7 @@ export class AppPage {
     return String((await this.evaluate('document.body.innerText')) ?? '')
   }
 
-  /** Presses the button or link with this text. False when there is none. */
+  /** Clicks the button or link with this text. Returns false if there is none. */
   async press(label: string): Promise<boolean> {
     const found = `[...document.querySelectorAll('button, a')].find((one) => one.textContent.trim() === ${JSON.stringify(label)})`
     return (await this.evaluate(`(${found})?.click() === undefined && ${found} !== undefined`)) === true

@@ -26,7 +26,7 @@ export function askee(
   return ended(child)
 }
 
-/** Processes of `warm.ts` that wait for a command. */
+/** Idle `warm.ts` processes, each ready to run another askee command. */
 const idle = new Set<ChildProcess>()
 
 /**
@@ -40,9 +40,9 @@ export async function askeeWarm(
 ): Promise<Ended> {
   const [child = startWarm()] = idle
   idle.delete(child)
-  const said = Promise.all([untilDone(child.stdout!), untilDone(child.stderr!)])
+  const outputs = Promise.all([untilDone(child.stdout!), untilDone(child.stderr!)])
   child.send({ args, env: { ...process.env, ...environment } })
-  const [{ text: stdout, code }, { text: stderr }] = await said
+  const [{ text: stdout, code }, { text: stderr }] = await outputs
   if (child.connected) idle.add(child)
   return { code, stdout, stderr }
 }

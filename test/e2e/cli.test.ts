@@ -12,7 +12,7 @@ const directory = mkdtempSync(join(tmpdir(), 'askee-cli-'))
 let modules: Modules
 let requester: HostedAgent
 let workers: HostedAgent[]
-/** The one agent that runs as a separate process. */
+/** The only agent here that runs as a separate process, so that tests can kill it. */
 let killable: RunningAgent
 
 beforeAll(async () => {
@@ -28,7 +28,7 @@ afterAll(async () => {
 })
 
 describe('the askee command', () => {
-  it('CLI-1 checks and instruments modules, and reports the violation and offset of a rejection', async () => {
+  it('CLI-1 reports the violation and its offset when it rejects a module', async () => {
     expect(await askee(['wasm', 'check', modules.path('echo')])).toMatchObject({ code: 0 })
     const out = join(directory, 'out.wasm')
     expect(await askeeWarm(['wasm', 'instrument', modules.path('echo'), out])).toMatchObject({ code: 0 })
@@ -70,7 +70,7 @@ describe('the askee command', () => {
     ]
     const unasked = await askeeWarm(args('folding proteins'))
     expect(unasked.code).toBe(5)
-    for (const told of [
+    for (const expected of [
       requester.node,
       'folding proteins',
       'processing of data sets',
@@ -78,7 +78,7 @@ describe('the askee command', () => {
       '256 MiB',
       'IP address',
     ]) {
-      expect(unasked.stderr).toContain(told)
+      expect(unasked.stderr).toContain(expected)
     }
     expect(await worker.client.consents()).toEqual([])
 
@@ -191,7 +191,7 @@ describe('the agent on disk', () => {
     expect(names.map(mode)).toEqual(names.map(() => 0))
   })
 
-  it('CLI-1 STO-2 refuses a second agent on the same data, takes over from a dead one, and reports corrupt data', async () => {
+  it('CLI-1 STO-2 refuses to start on a data directory that is in use or corrupt, but takes over from a dead agent', async () => {
     const data = join(mesh.directory, 'c')
     const refusal = async (): Promise<string> => {
       const { code, stdout } = await askee([

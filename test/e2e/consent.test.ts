@@ -41,8 +41,8 @@ describe('askee consent', () => {
     const narrowed = ['grant', '--manifest', file, '--ram-mb', '128', '--cpu-percent', '10']
     const unasked = await consent(...narrowed)
     expect(unasked.code).toBe(5)
-    for (const told of [requester.node, 'Lab', 'folding proteins', '128 MiB', '10 %', 'IP address']) {
-      expect(unasked.stderr).toContain(told)
+    for (const expected of [requester.node, 'Lab', 'folding proteins', '128 MiB', '10 %', 'IP address']) {
+      expect(unasked.stderr).toContain(expected)
     }
     const hash = /Hash of these terms: ([0-9a-f]{64})/.exec(unasked.stderr)?.[1] as string
     // Different choices for the same manifest give different terms, and so a different hash.

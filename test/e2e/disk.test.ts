@@ -11,12 +11,9 @@ import { grant, type RunningAgent, TestMesh, until } from './mesh.ts'
 const mesh = new TestMesh()
 afterEach(() => mesh.stop())
 
-/**
- * Generous, because everything is slow on a loaded machine: at load 25 on two cores, four agents took 83 s to start
- * instead of 11 s, and tasks run at idle priority.
- */
+/** Test timeout. It is long because agents and idle-priority tasks run many times slower on a loaded machine. */
 const DEADLINE_MS = 900_000
-/** Shorter than the test timeout, so that a failing campaign reports its own error. */
+/** Campaign deadline. It is shorter than the test timeout, so that a failing campaign reports its own error. */
 const CAMPAIGN_MS = 600_000
 const PURPOSE = 'folding of the protein 1ubq'
 
@@ -28,10 +25,7 @@ function filesIn(directory: string): { path: string; bytes: Buffer }[] {
     .map((path) => ({ path, bytes: readFileSync(path) }))
 }
 
-/**
- * Like `strings`: runs of at least 24 printable characters. Shorter runs occur by chance in ciphertext; one of 24
- * occurs once in 20 GB.
- */
+/** Returns the runs of at least 24 printable characters, like `strings`. Shorter runs occur by chance in ciphertext. */
 function stringsIn(bytes: Buffer): string[] {
   return bytes.toString('latin1').match(/[\x20-\x7e]{24,}/g) ?? []
 }

@@ -15,7 +15,7 @@ interface Layer {
   detail: string
 }
 
-/** What the tests read of `askee doctor --json`. */
+/** The fields of `askee doctor --json` that these tests check. */
 interface Diagnosis {
   node: { version: string; platform: string; arch: string }
   executor: { name: string; engine: string; tier: string; report: Layer[]; reason?: string } | null
@@ -45,7 +45,7 @@ async function diagnose(
   return { code, diagnosis: JSON.parse(stdout) }
 }
 
-/** Asserts that exactly the missing layers have a remedy. */
+/** Asserts that the diagnosis offers a remedy for every missing containment layer, and for no other. */
 function expectRemedies({ executor, missing }: Diagnosis): void {
   const absent = executor?.report.filter(({ state }) => state === 'missing') ?? []
   expect(missing.map(({ name }) => name)).toEqual(absent.map(({ name }) => name))
@@ -94,15 +94,15 @@ describe('askee doctor', () => {
     }
   })
 
-  it('SBX-3 fails where native containment is demanded and missing, and names the reason', async () => {
+  it('SBX-3 fails with the reason if native containment is required but unavailable', async () => {
     const args = ['--data', NOBODY, '--executor', 'native']
     const { code, diagnosis } = await diagnose(args, WITHOUT_NATIVE)
     expect(code).toBe(1)
     expect(diagnosis).toMatchObject({ executor: null, missing: [] })
     expect(diagnosis.problem).toContain(WITHOUT_NATIVE.ASKEE_NATIVE_DIR)
-    const told = await askeeWarm(['doctor', ...args], WITHOUT_NATIVE)
-    expect(told.code).toBe(1)
-    expect(told.stdout).toMatch(/^executor {4}none: .*native containment/m)
+    const doctor = await askeeWarm(['doctor', ...args], WITHOUT_NATIVE)
+    expect(doctor.code).toBe(1)
+    expect(doctor.stdout).toMatch(/^executor {4}none: .*native containment/m)
   })
 
   it.skipIf('missing' in locateNative())(
@@ -125,7 +125,7 @@ describe('askee doctor', () => {
 
   const [unshare = '', ...forbidding] = WITHOUT_NAMESPACES
   it.skipIf('missing' in locateNative() || spawnSync(unshare, [...forbidding, 'true']).status !== 0)(
-    'SBX-3 with user namespaces forbidden, reports the warden and how to allow them',
+    'SBX-3 explains how to enable user namespaces if the system forbids them',
     () => {
       const doctor = [process.execPath, MAIN, 'doctor', '--data', NOBODY]
       const { stdout } = spawnSync(unshare, [...forbidding, ...doctor], { encoding: 'utf8' })

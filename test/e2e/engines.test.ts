@@ -44,25 +44,27 @@ describe('askee campaigns', () => {
     const at = ['--data', join(mesh.directory, 'requester')]
     const json = async (...args: string[]) => {
       const { code, stdout } = await askeeWarm([...args, ...at, '--json'])
-      return { code, said: JSON.parse(stdout) }
+      return { code, output: JSON.parse(stdout) }
     }
-    const { said } = await json('submit', modules.path('echo'), '--purpose', PURPOSE)
-    const start = said.campaign.slice(0, 8)
+    const { output } = await json('submit', modules.path('echo'), '--purpose', PURPOSE)
+    const start = output.campaign.slice(0, 8)
     const cancelled = await json('campaigns', 'cancel', start, '--reason', 'a wrong input')
     expect(cancelled).toMatchObject({
       code: 0,
-      said: { id: said.campaign, state: 'cancelled', cancelled: 'a wrong input' },
+      output: { id: output.campaign, state: 'cancelled', cancelled: 'a wrong input' },
     })
     await kill()
     const { client } = await mesh.host('requester', [], { executor: 'portable' })
-    expect(await client.campaigns()).toMatchObject([{ id: said.campaign, state: 'cancelled', undecided: 1 }])
+    expect(await client.campaigns()).toMatchObject([
+      { id: output.campaign, state: 'cancelled', undecided: 1 },
+    ])
     expect((await client.status()).campaigns).toEqual({ running: [], over: 1 })
     // Waiting commands are notified. Cancelling twice succeeds; cancelling an unknown campaign fails.
     const results = await askeeWarm(['results', start, ...at])
     expect(results.code).toBe(1)
     expect(results.stdout).toContain('cancelled: a wrong input')
     expect((await askee(['campaigns', ...at])).stdout).toMatch(new RegExp(`^${start}.* cancelled `, 'm'))
-    expect((await json('campaigns', 'cancel', said.campaign)).code).toBe(0)
-    expect((await json('campaigns', 'cancel', 'ffff')).said.error.code).toBe('compute/unknown-campaign')
+    expect((await json('campaigns', 'cancel', output.campaign)).code).toBe(0)
+    expect((await json('campaigns', 'cancel', 'ffff')).output.error.code).toBe('compute/unknown-campaign')
   })
 })

@@ -15,7 +15,7 @@ const MAIN = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.ur
 const COMPOSE = new URL('../../installers/fleet/compose.yaml', import.meta.url)
 const MACHINES = 5
 
-/** Below the ephemeral port range, so that nothing takes the port before the service starts. */
+/** The service's port. It is below the ephemeral range, so that no other socket takes it first. */
 const PORT = 20_000 + (process.pid % 10_000)
 
 /**
@@ -94,7 +94,7 @@ describe('the services of installers/fleet/compose.yaml', () => {
     expect(code).toBe(1)
   })
 
-  it('OPS-1 KEY-3 form a fleet of five that applies a policy and computes until the policy allows no requester', async () => {
+  it('OPS-1 KEY-3 form a five-node fleet that computes only while its policy allows the requester', async () => {
     const relay = await agent('relay', 'relay')
     const researcher = await agent('relay', 'researcher')
     const machines = await Promise.all(

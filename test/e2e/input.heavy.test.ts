@@ -18,7 +18,7 @@ memory: off
 battery: off
 temperature: off
 metered: work`
-/** Far above the measured latency (M-6), because this machine may be busy. */
+/** Maximum accepted freeze latency. It is far above the typical value, because the machine may be busy. */
 const LONGEST_MS = 1000
 
 const natives = locateNative()
@@ -83,7 +83,7 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
     return { requester, volunteer, id, tasks: await busyTasks(volunteer) }
   }
 
-  it(`GOV-5 GOV-4 freezes all tasks ${ENGINES.map(({ where }) => where).join(', ')} even while the agents are suspended, once for many moves, until the user is away`, async () => {
+  it(`GOV-5 GOV-4 freezes all tasks on every engine until the user is away, even while the agents are suspended`, async () => {
     const all = await Promise.all(ENGINES.map(working))
     const tasks = all.flatMap((one) => one.tasks)
     const wake = all.map(({ volunteer }) => volunteer.sleep())

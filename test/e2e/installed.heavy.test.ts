@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 const run = promisify(execFile)
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
-const PATIENCE = 900_000
+const TIMEOUT_MS = 900_000
 
 /** The environment of a shell outside the checkout, so that the checkout's Node is not used. */
 const env = Object.fromEntries(
@@ -33,7 +33,7 @@ describe.skipIf(process.platform === 'win32').each([
     const args = ['install', '--global', '--prefix', folder, ...(await source(folder))]
     const { stderr } = await run('npm', args, { cwd: folder, env })
     expect(stderr).not.toContain('EBADENGINE')
-  }, PATIENCE)
+  }, TIMEOUT_MS)
   afterAll(() => rm(folder, { recursive: true, force: true }))
 
   it(
@@ -45,11 +45,11 @@ describe.skipIf(process.platform === 'win32').each([
       const { executor } = JSON.parse((await askee('doctor', '--json')).stdout)
       expect(executor.tier).toBe(JSON.parse(here.stdout).executor.tier)
     },
-    PATIENCE,
+    TIMEOUT_MS,
   )
 
   it(
-    'WSM-8 the installed package prepares a program as large as Python, and only once',
+    'WSM-8 the installed package instruments a Python-sized program once and reuses the result',
     async () => {
       await writeFile(join(folder, 'large.wasm'), largeProgram())
       const args = ['run', 'large.wasm', '--local', '--sweep', 'n=1']
@@ -58,7 +58,7 @@ describe.skipIf(process.platform === 'win32').each([
       expect(await notes()).toContain('Preparing the program')
       expect(await notes()).not.toContain('Preparing the program')
     },
-    PATIENCE,
+    TIMEOUT_MS,
   )
 
   it(
@@ -87,11 +87,11 @@ describe.skipIf(process.platform === 'win32').each([
       expect(log).toContain('agent ready')
       expect(log).not.toContain('no WebRTC')
     },
-    PATIENCE,
+    TIMEOUT_MS,
   )
 })
 
-/** Packs twice concurrently, as happens when other tests pack too. @returns the first package */
+/** Packs the npm package twice concurrently, as parallel tests might, and returns the first package. */
 async function packTwice(folder: string): Promise<[string]> {
   const paths = ['askee.tgz', 'other.tgz'].map((name) => join(folder, name))
   const pack = (path: string) =>

@@ -8,7 +8,7 @@ import { until } from './mesh.ts'
 
 const MAIN = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const QUICK_MS = 180_000
-/** Percentage of all CPU cores. */
+/** CPU use at which tasks count as running, as a percentage of all cores. */
 const BUSY = 20
 const IDLE = 5
 
@@ -18,7 +18,7 @@ function inGroup(group: number, ...which: readonly string[]): string {
 }
 
 describe.skipIf(process.platform !== 'linux')('askee interference measure --quick', () => {
-  it('GOV-6 M-7 detects interference from both controls, and none from an agent that yields', async ({
+  it('GOV-6 M-7 detects interference from the control workloads, but none from an agent that yields to the user', async ({
     skip,
   }) => {
     const begun = performance.now()

@@ -65,7 +65,7 @@ beforeAll(async () => {
 afterAll(() => mesh.stop())
 
 describe('askee invite create --page', () => {
-  it('DIS-4 writes a code with the https address, which askee join opens without granting', async () => {
+  it('DIS-4 writes a QR code with an https link that askee join opens without granting consent', async () => {
     expect(created.url).toMatch(/^https:\/\/lab\.example\/help\/#askee:\/\/join\/1\/[a-z2-7]+$/)
     expect(readPicture(readFileSync(path('site', 'code.png')))).toBe(created.url)
     for (const invitation of [created.url, path('site', 'code.png'), created.page]) {
@@ -75,11 +75,11 @@ describe('askee invite create --page', () => {
     expect((await volunteer.client.status()).consents.live).toEqual([])
   })
 
-  it('NET-1 warns that nobody outside could reach this agent, and explains how to get a relay', () => {
+  it('NET-1 suggests a relay if the agent is unreachable from outside', () => {
     expect(notes).toMatch(/warning: Only this computer can reach.*askee agent --relay.*--bootstrap/s)
   })
 
-  it('DIS-4 refuses a wrong address and a foreign index.html', async () => {
+  it('DIS-4 refuses invalid options, and never overwrites an index.html that it did not write', async () => {
     mkdirSync(path('www'))
     writeFileSync(path('www', 'index.html'), 'my home page')
     for (const [text, ...args] of [
@@ -101,7 +101,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
   })
   afterAll(() => browser.close())
 
-  /** Opens an address. The browser reaches no network: the folder is served as the site, after `edit` changed its page. */
+  /** Opens a URL in a browser that serves the site from the local folder, after applying `edit` to the page's HTML. */
   async function visit(url: string, device: object, edit = (html: string) => html) {
     const page = await browser.newPage({ locale: 'en', ...device })
     onTestFinished(() => page.context().close())
@@ -131,7 +131,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
     expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
   }
 
-  it('DIS-4 opens on a phone from a photograph of the poster, and shows hostile words as text', async () => {
+  it('DIS-4 opens on a phone from a photographed poster, with the requester’s markup shown as plain text', async () => {
     const { page: poster, problems } = await visit(pathToFileURL(created.poster).href, {
       viewport: { width: 900, height: 1100 },
     })
@@ -160,7 +160,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
     expect(more).toEqual([])
   })
 
-  it("DIS-4 offers the installer of the visitor's system and the app, and refuses forged invitations", async () => {
+  it("DIS-4 offers the installer for the visitor's system, but only for a valid invitation", async () => {
     let link = created.link
     const { page, problems } = await visit(created.url, DESKTOP, (html) => html.replace(created.link, link))
     const hrefOf = (name: string) => page.getByRole('link', { name }).getAttribute('href')
@@ -194,7 +194,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
     expect(problems).toEqual([])
   })
 
-  it('DIS-4 NET-4 the window opens the https code, and names a first peer that cannot be reached', async () => {
+  it('DIS-4 NET-4 the dashboard opens an https invitation and names its unreachable bootstrap peer', async () => {
     const web = createServer((_request, response) => response.writeHead(502).end())
     onTestFinished(() => void web.close())
     await once(web.listen(0, '127.0.0.1'), 'listening')

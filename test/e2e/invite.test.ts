@@ -24,7 +24,7 @@ const at = (name: string, ...args: string[]) => askeeWarm([...args, '--data', pa
 const PURPOSE = 'counting "reefs", no more'
 
 describe('askee invite and askee join', () => {
-  it('DIS-4 CON-3 turn a QR code image into a consent, whose details later submissions need not repeat', async () => {
+  it('DIS-4 CON-3 turn a QR code image into a consent that later submissions use by default', async () => {
     // The volunteer knows no peers and gets only the image.
     const created = await askee([
       ...['invite', 'create', '--purpose', PURPOSE, '--kinds', 'data-processing', '--name', 'Reef Atlas'],
@@ -86,7 +86,7 @@ describe('askee invite and askee join', () => {
     expect(await reason()).not.toBe('work/uncovered')
   })
 
-  it('GOV-4 CLI-1 pause stops work at once, shows in the status and survives a restart; finish lets tasks complete', async () => {
+  it('GOV-4 CLI-1 pause stops work at once and survives a restart, while finish lets tasks complete', async () => {
     // Stop the earlier volunteer, which would otherwise take the work.
     await volunteer.stop()
     const killable: RunningAgent = await mesh.start('other')

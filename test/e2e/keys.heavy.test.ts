@@ -33,7 +33,7 @@ function activeOf(view: KeysView, use: string): KeysView['keys'][number] {
 
 describe('askee keys', () => {
   it(
-    'KEY-1 KEY-2 lists keys, explains the device key, rotates with a grace period, and keeps the key ring after kill -9',
+    'KEY-1 KEY-2 rotates keys with a grace period, and the rotation survives kill -9',
     async () => {
       const { stdout } = await askee(['status', '--data', inMesh('node')])
       expect(stdout).toContain('software')
@@ -44,8 +44,8 @@ describe('askee keys', () => {
       const sealing = activeOf(first, 'sealing')
       expect((sealing.expires ?? 0) - (sealing.notBefore ?? 0)).toBe(DAY)
       const table = (await keys('node', 'list')).stdout
-      for (const told of ['locked by', 'software', 'not before', 'expires', sealing.kid]) {
-        expect(table).toContain(told)
+      for (const expected of ['locked by', 'software', 'not before', 'expires', sealing.kid]) {
+        expect(table).toContain(expected)
       }
 
       const rotated: KeysView = await json('node', 'rotate', 'sealing')
@@ -69,7 +69,7 @@ describe('askee keys', () => {
   )
 
   it(
-    'AUD-1 KEY-1 proves the log to a verifier who pinned an audit key, from the last event of that key',
+    'AUD-1 KEY-1 proves the audit log to a verifier who pinned an earlier audit key',
     async () => {
       const verify = (key: string) =>
         askee(['audit', 'verify', '--key', key, '--data', inMesh('node'), '--json'])

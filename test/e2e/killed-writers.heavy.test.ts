@@ -6,7 +6,7 @@ import { programIn } from '../../packages/store/test/support/kill-rounds.ts'
 import { killWriters } from './killed/rounds.ts'
 
 const KILLS = Number(process.env.ASKEE_KILLS ?? 500)
-/** Number of sequences that run in parallel: the core count of a small machine. */
+/** Number of writers that are tested in parallel, matching the cores of a small machine. */
 const SERIES = 2
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-killed-'))
@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('kill -9 of a process that writes to the store and the audit log', { timeout: 3_600_000 }, () => {
-  it(`STO-2 AUD-1 loses nothing acknowledged, and the log verifies, ${KILLS} times`, async () => {
+  it(`STO-2 AUD-1 loses no acknowledged write and leaves a valid log, over ${KILLS} kills`, async () => {
     const series = await Promise.all(
       Array.from({ length: SERIES }, (_, i) =>
         killWriters(join(folder, `${i}`), program, KILLS / SERIES, Math.random),

@@ -45,8 +45,8 @@ describe('large campaigns', () => {
     const content = Buffer.alloc(20 * MIB + 5, 1)
     content.write('last', content.length - 4)
     const folder = join(directory, 'one')
-    const said = await askeeWarm(submit(folder, [modules.file('20 MiB', content)]))
-    expect(said.code, said.stderr).toBe(0)
+    const finished = await askeeWarm(submit(folder, [modules.file('20 MiB', content)]))
+    expect(finished.code, finished.stderr).toBe(0)
     const result = readFileSync(join(folder, '0.out'))
     expect([result.length, result.readUInt32LE(0), result.toString('latin1', 4, 8)]).toEqual([
       MIB,
@@ -71,10 +71,10 @@ describe('large campaigns', () => {
     await ended(first)
     const there = readdirSync(folder).filter((name) => /^\d+\.out$/.test(name))
     for (const name of there) expect(readFileSync(join(folder, name))).toHaveLength(MIB)
-    const said = await askee(['results', campaign!.id, ...data(), '--output-dir', folder, '--json'])
-    expect(said.code, said.stderr).toBe(0)
+    const finished = await askee(['results', campaign!.id, ...data(), '--output-dir', folder, '--json'])
+    expect(finished.code, finished.stderr).toBe(0)
     for (const i of inputs.keys()) expect(readFileSync(join(folder, `${i}.out`)).readUInt32LE(0)).toBe(4 + i)
-    const view = JSON.parse(said.stdout) as { tasks: { index: number; result: { output: string } }[] }
+    const view = JSON.parse(finished.stdout) as { tasks: { index: number; result: { output: string } }[] }
     const output = readFileSync(join(folder, '5.out')).toString('hex')
     expect(view.tasks.map(({ index }) => index)).toEqual([...inputs.keys()])
     expect(view.tasks[5]?.result.output === output).toBe(true)

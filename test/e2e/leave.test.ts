@@ -12,7 +12,7 @@ afterAll(() => mesh.stop())
 
 describe('leaving', () => {
   let requester: HostedAgent
-  /** Data of an agent that was stopped. */
+  /** The data directory of an agent that is not running. */
   const idle = join(mesh.directory, 'idle')
   const copyOfIdle = (name: string): string => {
     const copy = join(mesh.directory, name)
@@ -44,7 +44,7 @@ describe('leaving', () => {
     })
   })
 
-  it('CON-5 also revokes and erases when the agent is not running', async () => {
+  it('CON-5 revokes consents and erases data even if the agent is not running', async () => {
     const directory = copyOfIdle('left')
     const left = await askeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, left: [] })
@@ -52,7 +52,7 @@ describe('leaving', () => {
     expect(await askeeWarm(['leave', '--data', directory])).toMatchObject({ code: 0 })
   })
 
-  it('DSK-2 erases the keys under a relative path, even if the generations file is missing', async () => {
+  it('DSK-2 erases the keys of a data directory given by a relative path, even if its generations file is missing', async () => {
     const directory = copyOfIdle('incomplete')
     rmSync(join(directory, 'generations'))
     const left = await askeeWarm([
@@ -82,7 +82,7 @@ describe('leaving', () => {
     expect(await requester.client.consents()).toEqual([])
   })
 
-  it('CON-5 DSK-2 erases data that no agent can open, but only on request', async () => {
+  it('CON-5 DSK-2 erases an unreadable data directory only when explicitly requested', async () => {
     const directory = copyOfIdle('damaged')
     writeFileSync(join(directory, 'generations'), 'no number')
     const kept = await askeeWarm(['leave', '--data', directory, '--no-mdns'])

@@ -9,10 +9,10 @@ import { openReleased, releasedIsMissing, SECOND_RELEASE } from './released.ts'
 const MIB = 1_048_576
 const HOUR = 3_600_000
 const TIMEOUT_MS = 600_000
-/** The fuel between two checkpoints that replicas compare. */
+/** Fuel between consecutive checkpoints, at which replicas compare their states. */
 const INTERVAL = 2n ** 38n
 
-/** Submits as `askee run` does with a default invitation. */
+/** Submits a campaign with the options that `askee run` uses for a default invitation. */
 async function submit(
   requester: HostedAgent,
   module: Uint8Array,
@@ -35,7 +35,7 @@ async function submit(
   return id
 }
 
-/** An ordinary WASI program, without `step()`. */
+/** Builds an ordinary WASI program, which does not export `step()`. */
 async function program(code: Code): Promise<Uint8Array> {
   const builder = new ModuleBuilder()
   builder.importFunction('wasi_snapshot_preview1', 'sched_yield', [], [type.i32])
@@ -44,7 +44,7 @@ async function program(code: Code): Promise<Uint8Array> {
   return (await prepareTask(bytes, { memoryBytes: 2048 * MIB })).module
 }
 
-/** A loop whose body costs much fuel and, once compiled, no time: it passes several checkpoints in seconds. */
+/** Builds a loop that uses much fuel but little time, so that a task passes several checkpoints in seconds. */
 function burn(turns: number): Code {
   const body = Array.from({ length: 500 }, (): Code => [i32(1), 0x1a])
   return [0x03, 0x40, body, get(0), i32(1), 0x6a, 0x22, 0, i32(turns), 0x49, 0x0d, 0, 0x0b]
@@ -55,7 +55,7 @@ afterEach(() => mesh.stop())
 
 describe('long tasks on real agents', () => {
   it(
-    'WSM-5 CMP-4 outlive all three of their first volunteers with f = 1, without starting again',
+    'WSM-5 CMP-4 resume from checkpoints after all three of their original volunteers have left',
     async () => {
       mesh = new TestMesh()
       const requester = await mesh.host('requester')
@@ -99,7 +99,7 @@ describe('long tasks on real agents', () => {
   )
 
   it.skipIf(releasedIsMissing() !== undefined)(
-    'CMP-2 reach a released volunteer with a small consent, and move on when they need more memory',
+    'CMP-2 start on a volunteer of the released version, and migrate when they need more memory than it allows',
     async ({ onTestFinished }) => {
       mesh = new TestMesh()
       const released = openReleased(SECOND_RELEASE)

@@ -26,7 +26,7 @@ export interface RunningAgent {
 /** An agent that runs inside the test process. */
 export type HostedAgent = Pick<RunningAgent, 'node' | 'addresses' | 'client' | 'stop'>
 
-/** Real agents for one test, in one temporary folder. */
+/** Starts real agents for a test, with all their data in one temporary folder. */
 export class TestMesh {
   readonly directory = mkdtempSync(join(tmpdir(), 'askee-e2e-'))
   readonly #running = new Set<RunningAgent>()
@@ -71,7 +71,9 @@ export class TestMesh {
     return agent
   }
 
-  /** Starts an in-process agent that returns fake results without computing. All such agents return the same ones. */
+  /**
+   * Starts an in-process agent that returns wrong results without computing. All such agents return the same results.
+   */
   async hostLiar(name: string, bootstrap: readonly string[]): Promise<HostedAgent> {
     const { faultyExecutor } = await import('../../apps/cli/src/simulate/faults/executor.ts')
     const executor = (honest: Executor): Executor =>

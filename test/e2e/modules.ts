@@ -7,9 +7,9 @@ import loadWabt from 'wabt'
 const SOURCES = fileURLToPath(new URL('../vectors/modules/', import.meta.url))
 
 export interface Modules {
-  /** Path of the binary of `test/vectors/modules/<name>.wat`. */
+  /** Returns the path of the compiled `test/vectors/modules/<name>.wat`. */
   path(name: string): string
-  /** Path of a new file with these bytes. */
+  /** Writes the bytes to a temporary file and returns its path. */
   file(name: string, bytes: Uint8Array): string
   remove(): void
 }

@@ -16,12 +16,12 @@ const lines = (events: ReturnType<typeof eventsOf>): string =>
     .map(({ agent, type, at }) => JSON.stringify({ type, source: agent, timestamp: at / 1000, data: {} }))
     .join('\n')
 
-/** Creates a site with two days of normal activity that end half an hour ago. */
+/** Creates a monitored site's event folder with two days of normal activity, ending half an hour ago. */
 function siteFolder(name: string): string {
   const folder = join(directory, name)
   mkdirSync(folder)
-  const usual = eventsOf('shop', now - 2 * DAY, now - 30 * MINUTE, () => SHOP)
-  writeFileSync(join(folder, 'shop.jsonl'), `${lines(usual)}\n`)
+  const normal = eventsOf('shop', now - 2 * DAY, now - 30 * MINUTE, () => SHOP)
+  writeFileSync(join(folder, 'shop.jsonl'), `${lines(normal)}\n`)
   return folder
 }
 
@@ -31,7 +31,7 @@ const attack = eventsOf('shop', now - 29 * MINUTE, now - 20 * MINUTE, () => ({
 }))
 
 describe('askee monitor watch', () => {
-  it('MON-4 reports anomalies with reasons without an agent, and reports and skips unreadable input', async () => {
+  it('MON-4 reports anomalies with their reasons, skipping unreadable input', async () => {
     const folder = siteFolder('once')
     const watch = ['monitor', 'watch', folder, '--once', '--state', join(directory, 'once.json')]
     expect(await askee(watch)).toMatchObject({ code: 0, stdout: 'shop: as usual\n', stderr: '' })
@@ -56,10 +56,10 @@ describe('askee monitor watch', () => {
     const watch = ['monitor', 'watch', folder, '--json', '--state', join(directory, 'watch.json')]
     const child = startAskee(watch)
     const end = ended(child)
-    const said = createInterface({ input: child.stdout! })
-    expect(JSON.parse((await once(said, 'line'))[0])).toMatchObject({ sources: [{ state: 'usual' }] })
+    const output = createInterface({ input: child.stdout! })
+    expect(JSON.parse((await once(output, 'line'))[0])).toMatchObject({ sources: [{ state: 'usual' }] })
     appendFileSync(join(folder, 'shop.jsonl'), `${lines(attack)}\n`)
-    expect(JSON.parse((await once(said, 'line'))[0])).toMatchObject({
+    expect(JSON.parse((await once(output, 'line'))[0])).toMatchObject({
       events: attack.length,
       sources: [{ state: 'odd', tier: 3 }],
     })

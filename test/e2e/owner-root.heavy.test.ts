@@ -22,7 +22,7 @@ const given = (...files: string[]) => files.flatMap((file) => ['--share', file])
 
 describe('askee keys root', () => {
   it(
-    'KEY-1 revokes a lost node through any other node with three of five shares, so that its stolen disk is refused',
+    'KEY-1 revokes a lost node with three of five shares, so that peers reject its stolen keys',
     async () => {
       const friend = await mesh.start('friend')
       const lost = await mesh.start('lost', friend.addresses)

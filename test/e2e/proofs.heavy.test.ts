@@ -9,7 +9,7 @@ import { grant, PURPOSE, type RunningAgent, TestMesh } from './mesh.ts'
 
 const FACTOR = 549_755_813_881n
 const NUMBER = FACTOR * 1_208_925_819_614_629_174_706_189n
-const PATIENCE = 1_200_000
+const TIMEOUT_MS = 1_200_000
 const SPLIT = fileURLToPath(new URL('../../packages/workloads/build/split.wasm', import.meta.url))
 
 const mesh = new TestMesh()
@@ -28,7 +28,7 @@ async function install(message: string): Promise<void> {
 }
 
 it(
-  'CMP-7 a volunteer proves that it knows the factors of a number of 119 bits, and the requester learns neither',
+  'CMP-7 a volunteer proves that it knows the factors of a 119-bit number without revealing them',
   async () => {
     const input = join(mesh.directory, 'number.txt')
     writeFileSync(input, `${NUMBER}\n`)
@@ -52,13 +52,13 @@ it(
     expect([number, node]).toEqual([String(NUMBER), volunteer.node])
 
     const file = join(mesh.directory, 'proof.json')
-    const verify = (said: string) => {
-      writeFileSync(file, said)
+    const verify = (proofText: string) => {
+      writeFileSync(file, proofText)
       return askee(['trust', 'verify', file, '--data', join(mesh.directory, 'volunteer'), '--json'])
     }
     expect(JSON.parse((await verify(answer)).stdout)).toMatchObject({ number, node, campaign: id, task: 0 })
     // The proof is bound to the node that made it.
     expect((await verify(answer.replace(node, 'thief'))).stdout).toContain('the proof does not hold')
   },
-  PATIENCE,
+  TIMEOUT_MS,
 )

@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest'
 import { FILE } from '../vectors/protocol/make.ts'
 
 const READER = fileURLToPath(new URL('../vectors/protocol/reader.go', import.meta.url))
-/** `crypto/hpke` came with Go 1.26. */
+/** Whether Go 1.26 or later is installed, which the reader needs for `crypto/hpke`. */
 const hasGo = Number(/go1\.(\d+)/.exec(String(spawnSync('go', ['version']).stdout))?.[1] ?? 0) >= 26
 
 describe('the protocol test vectors', () => {
   it.skipIf(!hasGo)('NET-6 are decoded by an independent implementation (needs Go 1.26)', () => {
-    const told = execFileSync('go', ['run', READER, FILE], { encoding: 'utf8' })
-    expect(told).toMatch(/^\d{2,} checks$/m)
+    const output = execFileSync('go', ['run', READER, FILE], { encoding: 'utf8' })
+    expect(output).toMatch(/^\d{2,} checks$/m)
   })
 })

@@ -12,7 +12,7 @@ describe('the protocol test vectors', () => {
     expect(write(await vectors(JSON.parse(kept).session))).toBe(kept)
   })
 
-  it('NET-6 come with documentation of every field of every message between requester and worker', () => {
+  it('NET-6 have every message field documented in the protocol reference', () => {
     const page = readFileSync(new URL('../../docs/reference/protocol.md', import.meta.url), 'utf8')
     const [, fields = ''] = page.split('### Fields of requests')
     const requests = {
@@ -39,8 +39,8 @@ describe('the protocol test vectors', () => {
       const protocol = PROTOCOLS[name as keyof typeof PROTOCOLS].replace('/askee/', '')
       const row = fields.split('\n').find((line) => line.startsWith(`| \`${protocol}\` |`)) ?? ''
       // The second offer format is documented only by the fields that it adds.
-      const told = name === 'featuredOffer' ? ['v', 'features'] : Object.keys(schema.shape)
-      expect([protocol, told.filter((field) => !row.includes(`\`${field}\``))]).toEqual([protocol, []])
+      const expected = name === 'featuredOffer' ? ['v', 'features'] : Object.keys(schema.shape)
+      expect([protocol, expected.filter((field) => !row.includes(`\`${field}\``))]).toEqual([protocol, []])
     }
   })
 })

@@ -35,7 +35,7 @@ export class PythonFolder {
   }
 
   /**
-   * @param by `pip` installs the package normally; `copy` copies it to the same place in a thirtieth of the CPU time
+   * Installs the package and starts the agents. `by` is `pip` for a real installation, or `copy` for a much faster one.
    */
   async start(by: 'pip' | 'copy' = 'copy'): Promise<void> {
     const at = (name: string): string => this.at(name)

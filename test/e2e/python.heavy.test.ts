@@ -78,7 +78,7 @@ print(*(result.error for result in waiting))
     ])
   })
 
-  it('CLI-1 raises readable errors', async () => {
+  it('CLI-1 the Python API raises exceptions with readable messages', async () => {
     writeFileSync(at('component.wasm'), Uint8Array.of(0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0))
     const { stdout } = await python(`
 import askee

@@ -30,7 +30,7 @@ describe('askee recovery', () => {
   }, DEADLINE_MS)
 
   it(
-    'REC-2 tests a restore on a copy, logs the outcome, and raises an alarm if it fails',
+    'REC-2 raises an alarm if a test restore of a backup fails',
     async () => {
       await recovery('use', disk, ...own)
       const good = { problem: null, drill: { at: expect.any(Number), problem: null } }

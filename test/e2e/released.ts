@@ -4,19 +4,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The released version that every later one must open the data of, and work with. */
+/** Commit of the first release. Every later version must open its data and interoperate with it. */
 const RELEASED = 'a6873c7'
-/** The second release, the first to run WASI programs. */
+/** Commit of the second release, the first to run WASI programs. */
 export const SECOND_RELEASE = 'e031970'
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 export interface ReleasedVersion {
-  /** Its `askee` command. */
+  /** Path of that version's `askee` command. */
   readonly main: string
   remove(): void
 }
 
-/** Why the released version cannot be had here; undefined when it can. */
+/** Returns why the released version is unavailable in this checkout, or undefined if it is available. */
 export function releasedIsMissing(): string | undefined {
   const { status } = spawnSync('git', ['-C', ROOT, 'cat-file', '-e', `${RELEASED}^{commit}`], {
     stdio: 'ignore',
@@ -24,7 +24,7 @@ export function releasedIsMissing(): string | undefined {
   return status === 0 ? undefined : `this checkout has no history back to ${RELEASED} (git fetch --unshallow)`
 }
 
-/** The released version, built beside this checkout's dependencies: its agents start from source in three times the time. */
+/** Extracts and builds a released commit with this checkout's dependencies. Built agents start three times faster. */
 export function openReleased(commit: string = RELEASED): ReleasedVersion {
   const folder = mkdtempSync(join(tmpdir(), 'askee-released-'))
   const parts = ['apps', 'packages', 'scripts', 'package.json']

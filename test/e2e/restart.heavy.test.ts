@@ -9,7 +9,7 @@ import { findViolation } from '../specs/replay.ts'
 import { labelByHonestNodes, readTraces } from '../specs/trace-files.ts'
 import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
 
-/** Tasks run at idle priority: on a machine that is busy otherwise ten seconds become minutes. */
+/** Test timeout. It is long because tasks run at idle priority and can take minutes on a busy machine. */
 const DEADLINE_MS = 1_200_000
 
 const missing = await prepareTlc()
@@ -54,7 +54,7 @@ describe('a mesh of real agents', () => {
   let workers: RunningAgent[]
   /** One node without a consent, and one whose consent allows too little memory. */
   let others: RunningAgent[]
-  /** A campaign with f = 0. */
+  /** Id of a campaign without replication (f = 0). */
   let unreplicated = ''
 
   beforeAll(async () => {
@@ -164,7 +164,7 @@ describe('a mesh of real agents', () => {
   )
 
   it.skipIf(missing !== null)(
-    'SPC-1 CMP-2 produced traces that conform to the specification, including the journal of the requester',
+    'SPC-1 CMP-2 produces traces that conform to the specification across requester restarts',
     async () => {
       const isSingle = (of: string): boolean => of.startsWith(`${unreplicated}/`)
       for (const f of [0, 1]) {

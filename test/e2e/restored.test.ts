@@ -11,7 +11,7 @@ const DEADLINE_MS = 300_000
 
 describe('askee data accept-restored', () => {
   it(
-    'STO-1 CON-5 after confirmation, lets an agent start on restored data with no consent active',
+    'STO-1 CON-5 lets an agent start on restored data, with all consents inactive',
     async () => {
       const requester = await mesh.host('requester')
       const first = await mesh.host('back')

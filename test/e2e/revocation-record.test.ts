@@ -18,7 +18,7 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-/** A node that receives all gossip and forwards none. */
+/** Gossip settings for a node that receives all messages and forwards none. */
 const SILENT = new Map(
   [...TOPICS].map(([topic, rules]) => [topic, { ...rules, validate: () => 'ignore' as const }]),
 )
@@ -111,17 +111,17 @@ describe('a revocation over the real mesh', () => {
     const honest = await node([], alone)
     const [over = '', around = ''] = [silent, honest].map(({ mesh }): string => mesh.addresses()[0] as string)
     const volunteer = await node([over, around], alone)
-    const heard = { both: 0, silentAlone: 0 }
-    const listen = async (who: keyof typeof heard, bootstrap: string[]): Promise<void> => {
+    const received = { both: 0, silentAlone: 0 }
+    const listen = async (who: keyof typeof received, bootstrap: string[]): Promise<void> => {
       const { mesh } = await node(bootstrap, alone)
-      for (const topic of TOPICS.keys()) mesh.subscribe(topic, () => heard[who]++)
+      for (const topic of TOPICS.keys()) mesh.subscribe(topic, () => received[who]++)
       await expect.poll(() => mesh.peers().length).toBe(bootstrap.length)
     }
     await listen('silentAlone', [over])
     await listen('both', [over, around])
     const { id } = grantForTest(volunteer.registry, createIdentity(systemRandom).id)
     volunteer.registry.revoke(id, 'a test')
-    await expect.poll(() => heard.both).toBeGreaterThan(0)
-    expect(heard.silentAlone).toBe(0)
+    await expect.poll(() => received.both).toBeGreaterThan(0)
+    expect(received.silentAlone).toBe(0)
   })
 })

@@ -18,9 +18,7 @@ const audit = (name: string, ...args: string[]) => askee(['audit', ...args, '--d
 const acts = async (agent: RunningAgent, about: string) =>
   (await agent.client.auditLog({ about, limit: 1000 })).entries
 
-/**
- * Waits until other nodes have cosigned all earlier events. Each poll adds an audit event that they must cosign too.
- */
+/** Waits until `by` witnesses have cosigned the agent's audit log up to its current end. */
 async function witnessed(agent: RunningAgent, by: number): Promise<void> {
   await until('connected', async () => (await agent.client.status()).peers.length >= by)
   await until('cosigned', async () => {
@@ -108,7 +106,7 @@ describe('a node that is rolled back to an older state', () => {
   )
 
   it(
-    'AUD-1 starts and announces a new log when only its keys were restored, without a permanent alarm',
+    'AUD-1 starts and announces a new audit log if only its keys were restored',
     async () => {
       const peer = await mesh.start('peer')
       // A log without errors but also without witnesses is not reported as OK.

@@ -55,7 +55,7 @@ describe('large data between agents', () => {
     )
   })
 
-  it('CMP-11 refuses shared data that exceeds the storage, without reading it all', async () => {
+  it('CMP-11 refuses shared data above the storage limit without reading all of it', async () => {
     await expect(requester.client.putShared(sharedDataOf(12e9, []))).rejects.toThrow('--storage-gb')
   })
 

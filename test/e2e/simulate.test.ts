@@ -29,7 +29,7 @@ it(
   PATIENCE,
 )
 
-it('GOV-3 askee simulate --scenario day simulates a day of use, and exits with 0 if the hours match', async () => {
+it('GOV-3 askee simulate --scenario day exits with 0 if the simulated computing hours match the rules', async () => {
   const { code, stdout } = await askee(['simulate', '--scenario', 'day', '--seed', '7', '--json'])
   const { computedHours, expectedHours, intervals } = JSON.parse(stdout)
   expect([code, computedHours]).toEqual([0, expect.closeTo(expectedHours, 1)])

@@ -48,7 +48,7 @@ beforeAll(async () => {
 }, DEADLINE_MS)
 
 it(
-  'REC-1 a standby finishes the campaign of a killed node, and a second one takes over when the first sleeps too long',
+  'REC-1 standbys take over a campaign when the primary is killed or sleeps past its lease',
   async () => {
     const id = await submitPrimes(first)
     await until('some accepted', async () => {

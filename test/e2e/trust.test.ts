@@ -58,7 +58,7 @@ describe('trust in volunteers', () => {
   })
 
   it.skipIf(!isChromiumHere)(
-    'DSH-1 TRU-2 the window shows the distrusted node and the reason (needs Chromium at /usr/bin/chromium)',
+    'DSH-1 TRU-2 the dashboard shows the distrusted node and the reason (needs Chromium at /usr/bin/chromium)',
     async () => {
       if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
       const browser = await openChromium()

@@ -12,7 +12,7 @@ import { openReleased, releasedIsMissing } from './released.ts'
 
 const run = promisify(execFile)
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
-const PATIENCE_MS = 600_000
+const TIMEOUT_MS = 600_000
 const missing = releasedIsMissing()
 
 /** Submits about 30 seconds of tasks, each with a known answer. */
@@ -28,7 +28,7 @@ async function submit(requester: RunningAgent, times: number): Promise<string> {
     inputs: Array.from({ length: times }, () => digests).flat(),
     resources: { fuel: '10000000000', memoryBytes: 64 * 1_048_576, outputBytes: 4096, wallTimeMs: 60_000 },
     f: 0,
-    deadlineMs: PATIENCE_MS,
+    deadlineMs: TIMEOUT_MS,
     minReputation: 0,
   })
   return id
@@ -85,11 +85,11 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         cpSync(join(ROOT, 'node_modules', name), join(modules, 'askee/node_modules', name), {
           recursive: true,
         })
-    }, PATIENCE_MS)
+    }, TIMEOUT_MS)
     afterAll(() => mesh.stop())
 
     it(
-      'UPD-1 STO-2 continues a running campaign in the next version, starting from data of the released one',
+      'UPD-1 STO-2 a running campaign continues after an update from the released version',
       async () => {
         const released = openReleased()
         const before = await mesh.start('requester', [], [], released.main)
@@ -120,11 +120,11 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         expect(tasks.map(({ result }) => result)).toEqual(Array.from({ length: 20 }, () => first).flat())
         expect(accused).toEqual([])
       },
-      PATIENCE_MS,
+      TIMEOUT_MS,
     )
 
     it(
-      'UPD-1 keeps the old version intact if an installation is killed, and a retry from the window ignores the leftovers',
+      'UPD-1 an interrupted update leaves the old version intact and can be retried',
       async () => {
         await publish('0.2.1')
         const agent = await mesh.start('killed', [], ['--control', join(home, 'killed.sock')], program)
@@ -152,11 +152,11 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         // The agent's files are private to its user, but the installed program must be readable by all.
         expect(statSync(join(modules, 'askee')).mode & 0o777).toBe(0o755)
       },
-      PATIENCE_MS,
+      TIMEOUT_MS,
     )
 
     it(
-      'UPD-1 refuses to update an agent of another installation, and stages nothing for a later start',
+      'UPD-1 refuses to update an agent that belongs to another installation',
       async () => {
         const agent = await mesh.start('foreign')
         const { version } = await agent.client.status()
@@ -167,7 +167,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         expect(await agent.client.status()).toMatchObject({ version, node: agent.node })
         expect(existsSync(join(modules, '.askee-next'))).toBe(false)
       },
-      PATIENCE_MS,
+      TIMEOUT_MS,
     )
 
     it(
@@ -186,7 +186,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         expect(await agent.client.status()).toMatchObject({ version, node: agent.node })
         expect((await askee('--version')).stdout).toBe(`${version}\n`)
       },
-      PATIENCE_MS,
+      TIMEOUT_MS,
     )
   },
 )

@@ -1,4 +1,4 @@
-/** Runs the askee command for each message of its parent, one after another, in this one process. */
+/** A reusable process that runs one askee command for each IPC message from its parent. */
 import { pathToFileURL } from 'node:url'
 import { bundled, freshBundle } from '../../apps/cli/bin/bundle.js'
 

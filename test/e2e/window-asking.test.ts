@@ -8,9 +8,9 @@ import { type HostedAgent, TestMesh } from './mesh.ts'
 import { compileModules, type Modules } from './modules.ts'
 
 const PURPOSE = 'Count whales in recordings of the "North Sea".'
-/** A requester's text must not be able to close the quotation marks around it. */
+/** The purpose as displayed: its double quotes are replaced, so that it cannot close the quotation around it. */
 const SHOWN = PURPOSE.replaceAll('"', "'")
-/** The second input is not valid text. */
+/** Two task inputs: UTF-8 text, and bytes that are not valid text. */
 const INPUTS = [Buffer.from('whale, größer\n'), Buffer.from([0xff, 0xfe, 0x00])]
 
 const mesh = new TestMesh()
@@ -42,7 +42,7 @@ async function dropFile(page: Page, path: string): Promise<void> {
   await session.detach()
 }
 
-describe.skipIf(!isChromiumHere)('the window of a requester (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumHere)('the dashboard of a requester (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
     modules = await compileModules(['echo'])
@@ -57,7 +57,7 @@ describe.skipIf(!isChromiumHere)('the window of a requester (needs Chromium at /
     await modules?.remove()
   })
 
-  it('DIS-4 makes an invitation whose saved picture can be dropped and pasted', async () => {
+  it('DIS-4 creates an invitation whose saved QR image opens by drag and drop or by pasting', async () => {
     const page = await windowOf(requester, browser, 'invite')
     const complaints = complaintsOf(page)
     await page.click('button:text-is("Make the invitation")')
@@ -95,7 +95,7 @@ describe.skipIf(!isChromiumHere)('the window of a requester (needs Chromium at /
     expect(complaints).toEqual([])
   })
 
-  it('DSH-1 shows a campaign, saves its results, and shows the volunteer its contribution', async () => {
+  it('DSH-1 shows a campaign’s results to the requester and the contribution to the volunteer', async () => {
     const block = (bytes: Uint8Array) => requester.client.putBlock(bytes)
     const { id } = await requester.client.submit({
       purpose: PURPOSE,
@@ -128,7 +128,7 @@ describe.skipIf(!isChromiumHere)('the window of a requester (needs Chromium at /
     expect(complaints).toEqual([])
   })
 
-  it('DSH-1 shows failed tasks with their cause and the option that helps', async () => {
+  it('DSH-1 shows why tasks failed and which option would fix it', async () => {
     const [{ id } = { id: '' }] = await requester.client.campaigns()
     const campaign = await requester.client.overview(id)
     const failed = (index: number, state: string, cause: string, code: string, cpuTimeMs?: number) => ({
@@ -160,7 +160,7 @@ describe.skipIf(!isChromiumHere)('the window of a requester (needs Chromium at /
     await picture(page, 'campaign-failed')
   })
 
-  it('DIS-4 opens a pasted link that a mail program folded and quoted', async () => {
+  it('DIS-4 opens a pasted link that an email client wrapped and quoted', async () => {
     const { link } = await requester.client.createInvitation({ purpose: PURPOSE, kinds: ['ml-training'] })
     const page = await windowOf(volunteer, browser, 'join')
     await page.fill('#link', `Ada wrote:\n${`<${link}>`.replace(/.{1,72}/g, '> $&\n')}>\n> Thanks`)

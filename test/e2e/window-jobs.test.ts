@@ -21,7 +21,7 @@ let volunteer: HostedAgent
 const hostRequester = (): Promise<HostedAgent> =>
   mesh.host('requester', volunteer.addresses, { runner: [process.execPath, MAIN, 'run'] })
 
-/** Writes one of the researcher's own files. */
+/** Writes a file into the researcher's folder and returns its path. */
 function write(name: string, text: string): string {
   const path = join(mesh.directory, 'home', name)
   mkdirSync(dirname(path), { recursive: true })
@@ -34,7 +34,7 @@ async function choose(page: Page, button: string, path: string): Promise<void> {
   await chooser.setFiles(path)
 }
 
-/** Creates a draft through the API. */
+/** Creates a draft job with these input files through the API. */
 async function draftOf(inputs: Readonly<Record<string, string>>): Promise<string> {
   const { client } = requester
   const { id } = await client.createJob()
@@ -45,7 +45,7 @@ async function draftOf(inputs: Readonly<Record<string, string>>): Promise<string
   return id
 }
 
-describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumHere)('jobs in the dashboard (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     modules = await compileModules(['prefix'])
     volunteer = await mesh.host('volunteer')
@@ -190,7 +190,7 @@ describe.skipIf(!isChromiumHere)('jobs in the window (needs Chromium at /usr/bin
     await expect(client.jobResults('../keys')).rejects.toMatchObject({ code: 'job/unknown' })
     const trial = await client.tryJob(id, [outside, '--files', outside])
     expect(trial).toMatchObject({ succeeded: false, output: '' })
-    // Not even whether the file exists.
+    // The response must not reveal whether the file exists.
     expect(trial.log).not.toContain('private.txt')
   })
 })

@@ -7,8 +7,8 @@ import { windowOf } from './browser/window.ts'
 import { type HostedAgent, TestMesh } from './mesh.ts'
 
 /**
- * What a malicious server on the port serves: a page that steals stored data, and a service worker that impersonates
- * the agent later.
+ * The files of a malicious server on the agent's former port: a page that steals stored data, and a service worker that
+ * impersonates the agent.
  */
 const FILES: Readonly<Record<string, readonly [type: string, content: string]>> = {
   '/': ['text/html', '<h1>other program</h1><script src="/take.js"></script>'],
@@ -58,74 +58,77 @@ async function leave(server: Server): Promise<void> {
   await closed
 }
 
-describe.skipIf(!isChromiumHere)('a window whose port is taken (needs Chromium at /usr/bin/chromium)', () => {
-  beforeAll(async () => {
-    browser = await openChromium()
-    await startAgain()
-  })
-  afterEach(() => Promise.all(others.splice(0).map(leave)))
-  afterAll(async () => {
-    await browser?.close()
-    await mesh.stop()
-  })
-
-  it('DSH-2 exposes no usable credential to a program that takes the port, even after a reload', async () => {
-    const page = await windowOf(agent, browser)
-    const port = portOf(page)
-    await agent.stop()
-    let taken = ''
-    const other = await take(port, async (request, response) => {
-      if (request.url === '/taken') taken = await text(request)
-      const [type, content] = FILES[request.url ?? ''] ?? ['text/plain', '']
-      response.writeHead(200, { 'content-type': type }).end(content)
+describe.skipIf(!isChromiumHere)(
+  'a dashboard whose port is taken (needs Chromium at /usr/bin/chromium)',
+  () => {
+    beforeAll(async () => {
+      browser = await openChromium()
+      await startAgain()
     })
-    await page.reload()
-    await page.waitForFunction('document.title === "stays"')
-    const token: string = JSON.parse(taken)['askee.session']
-    expect(token).toMatch(/^[0-9a-f]+\.[0-9a-f]+$/)
-    await leave(other)
-
-    await startAgain()
-    const { url } = await agent.client.openWindow()
-    expect(await isGoodAt(Number(new URL(url).port), token)).toBe(false)
-    // The service worker still controls the old port, but a newly opened window reaches the real agent.
-    await page.reload()
-    expect(await page.textContent('h1')).toBe('worker')
-    await page.goto(url)
-    await page.waitForSelector('h1:has-text("Nobody may use this computer")')
-  })
-
-  it('DSH-2 sends no secret to a program that takes the port, and reconnects to the real agent', async () => {
-    const page = await windowOf(agent, browser, 'settings')
-    const port = portOf(page)
-    await agent.stop()
-    const heard: string[] = []
-    let agentPort = 0
-    const other = await take(port, async (request, response) => {
-      const body = await text(request)
-      heard.push(`${request.url} ${request.headers.authorization} ${body}`)
-      if (agentPort === 0) return response.end('I am the agent')
-      const passed = await fetch(`http://127.0.0.1:${agentPort}${request.url}`, { method: 'POST', body })
-      const answer = await passed.text()
-      heard.push(answer)
-      response.writeHead(passed.status).end(answer)
+    afterEach(() => Promise.all(others.splice(0).map(leave)))
+    afterAll(async () => {
+      await browser?.close()
+      await mesh.stop()
     })
-    await page.waitForSelector('text=another program answers')
-    await startAgain()
-    agentPort = Number(new URL((await agent.client.openWindow()).url).port)
-    // The window moves to the port on which the agent authenticated itself, and keeps its screen.
-    await page.waitForURL(`http://127.0.0.1:${agentPort}/#settings`)
-    await page.waitForSelector('.screen[data-screen="settings"] h1')
-    await leave(other)
-    const words = heard.join(' ').split(/\s+/)
-    const { 'askee.session': token = '' } = await page.evaluate(
-      () => ({ ...sessionStorage }) as Record<string, string>,
-    )
-    expect(await isGoodAt(agentPort, token)).toBe(true)
-    expect(heard.join(' ')).not.toContain(token.split('.')[1])
-    for (const word of new Set(words)) {
-      const login = await fetch(`http://127.0.0.1:${agentPort}/login`, { method: 'POST', body: word })
-      expect([word, login.status]).toEqual([word, 401])
-    }
-  })
-})
+
+    it('DSH-2 exposes no usable credential to a program that takes the port, even after a reload', async () => {
+      const page = await windowOf(agent, browser)
+      const port = portOf(page)
+      await agent.stop()
+      let taken = ''
+      const other = await take(port, async (request, response) => {
+        if (request.url === '/taken') taken = await text(request)
+        const [type, content] = FILES[request.url ?? ''] ?? ['text/plain', '']
+        response.writeHead(200, { 'content-type': type }).end(content)
+      })
+      await page.reload()
+      await page.waitForFunction('document.title === "stays"')
+      const token: string = JSON.parse(taken)['askee.session']
+      expect(token).toMatch(/^[0-9a-f]+\.[0-9a-f]+$/)
+      await leave(other)
+
+      await startAgain()
+      const { url } = await agent.client.openWindow()
+      expect(await isGoodAt(Number(new URL(url).port), token)).toBe(false)
+      // The service worker still controls the old port, but a newly opened window reaches the real agent.
+      await page.reload()
+      expect(await page.textContent('h1')).toBe('worker')
+      await page.goto(url)
+      await page.waitForSelector('h1:has-text("Nobody may use this computer")')
+    })
+
+    it('DSH-2 sends no secret to a program that takes the port, and reconnects to the real agent', async () => {
+      const page = await windowOf(agent, browser, 'settings')
+      const port = portOf(page)
+      await agent.stop()
+      const received: string[] = []
+      let agentPort = 0
+      const other = await take(port, async (request, response) => {
+        const body = await text(request)
+        received.push(`${request.url} ${request.headers.authorization} ${body}`)
+        if (agentPort === 0) return response.end('I am the agent')
+        const passed = await fetch(`http://127.0.0.1:${agentPort}${request.url}`, { method: 'POST', body })
+        const answer = await passed.text()
+        received.push(answer)
+        response.writeHead(passed.status).end(answer)
+      })
+      await page.waitForSelector('text=another program answers')
+      await startAgain()
+      agentPort = Number(new URL((await agent.client.openWindow()).url).port)
+      // The window moves to the port on which the agent authenticated itself, and keeps its screen.
+      await page.waitForURL(`http://127.0.0.1:${agentPort}/#settings`)
+      await page.waitForSelector('.screen[data-screen="settings"] h1')
+      await leave(other)
+      const words = received.join(' ').split(/\s+/)
+      const { 'askee.session': token = '' } = await page.evaluate(
+        () => ({ ...sessionStorage }) as Record<string, string>,
+      )
+      expect(await isGoodAt(agentPort, token)).toBe(true)
+      expect(received.join(' ')).not.toContain(token.split('.')[1])
+      for (const word of new Set(words)) {
+        const login = await fetch(`http://127.0.0.1:${agentPort}/login`, { method: 'POST', body: word })
+        expect([word, login.status]).toEqual([word, 401])
+      }
+    })
+  },
+)

@@ -21,7 +21,7 @@ async function answer(page: Page, path: string, change: (real: object) => object
   })
 }
 
-describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumHere)('the rules in the dashboard (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
     volunteer = await mesh.host('volunteer')
@@ -33,7 +33,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     await mesh.stop()
   })
 
-  it('GOV-3 sets hours by mouse and keyboard, reports conflicting rules, and previews their effect on last week', async () => {
+  it('GOV-3 edits the weekly schedule and previews its effect on the past week', async () => {
     await volunteer.client.setRules({ text: 'temperature: 80 °C' })
     const page = await windowOf(volunteer, browser)
     const complaints = complaintsOf(page)
@@ -41,7 +41,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     await answer(page, 'rules{,/test}', (real) => ({ ...real, lastWeek }))
     await page.click('nav >> text=Rules')
     await page.waitForSelector('h1:has-text("may work 168 hours a week")')
-    // Working days from eight to six, in one stroke.
+    // Working days from eight to six, in one drag.
     await page.hover('[aria-label="Fri 17:00"]')
     await page.mouse.down()
     await page.hover('[aria-label="Mon 8:00"]')
@@ -60,7 +60,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     )
     expect(await hindrances(page)).toEqual([])
     await picture(page, 'rules-changed')
-    // Nothing holds before it is saved, and nothing is lost on the way to another screen and back.
+    // Unsaved edits have no effect, but survive a visit to another screen.
     expect((await volunteer.client.rules()).rules.battery).toBe(30)
     await page.click('nav >> text=Now')
     await page.waitForSelector('#rule-battery', { state: 'detached' })
@@ -79,7 +79,7 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
     expect(complaints).toEqual([])
   })
 
-  it('GOV-3 shows rules from a file unchanged, in German and on a phone, and can discard edits', async () => {
+  it('GOV-3 shows rules from a file unchanged, in German and on a phone', async () => {
     await volunteer.client.setRules({ text: 'Mo-Fr: 22:30-6:15\naway: 33 %\nbattery: 45 %' })
     const small = { locale: 'de-DE', viewport: { width: 390, height: 800 } }
     const page = await windowOf(volunteer, browser, 'rules/battery', small)
@@ -130,68 +130,75 @@ describe.skipIf(!isChromiumHere)('the rules in the window (needs Chromium at /us
   it.each([
     ['en', undefined],
     ['de', { locale: 'de-DE', colorScheme: 'dark', viewport: { width: 390, height: 800 } }],
-  ])('GOV-4 shows every reason with its measurement, and the last 24 hours: %s', async (language, look) => {
-    const now = Date.now()
-    const reason = { source: 'rules', since: now - 72 * MINUTE, until: now + 8 * MINUTE, action: 'freeze' }
-    const reasons = [
-      { ...reason, code: 'rules/user-active', measured: 2, threshold: 10 },
-      { ...reason, code: 'rules/processor-busy', measured: 34, threshold: 20 },
-      { ...reason, code: 'rules/program', measured: 'steam', threshold: null },
-      { ...reason, code: 'rules/battery-low', measured: 21, threshold: 30 },
-    ]
-    const quarters = Array.from({ length: 80 }, (_, index) => {
-      const at = Math.ceil(now / HOUR) * HOUR - 22 * HOUR + index * 15 * MINUTE
-      const none = { at, worked: 0, paused: 0, waited: 0 }
-      if (index < 32) return { ...none, worked: 15 * MINUTE }
-      if (index < 36) return { ...none, paused: 15 * MINUTE }
-      const code = index < 60 ? 'rules/hours' : index < 62 ? 'rules/processor-busy' : 'rules/user-active'
-      return { ...none, waited: 15 * MINUTE, reasons: { [code]: 15 * MINUTE } }
-    })
-    const evening = now + 3 * HOUR
-    const stretches = [
-      { from: now, to: evening, reasons: ['rules/user-active'] },
-      { from: evening, to: evening + 9 * HOUR, reasons: [] },
-      { from: evening + 9 * HOUR, to: now + 24 * HOUR, reasons: ['rules/hours'] },
-    ]
-    const page = await windowOf(volunteer, browser, 'settings', look)
-    await answer(page, 'state', (real) => ({ ...real, state: 'waiting', next: now + 8 * MINUTE, reasons }))
-    await answer(page, 'forecast', () => ({ basis: 'last-week', stretches }))
-    await answer(page, 'activity', () => ({ quarters }))
-    const [why, sums] =
-      language === 'en'
-        ? [
-            [
-              'Work resumes when you have been away for 10 minutes.',
-              'They took 34 %',
-              'It is “steam”',
-              '9 h 00 min of work',
-            ],
-            [
-              'Worked8 h 00 min',
-              'Outside your hours6 h 00 min',
-              'You were using it4 h 30 min',
-              'Paused by you1 h 00 min',
-            ],
-          ]
-        : [
-            [
-              'Es geht weiter, wenn Sie 10 Minuten weg waren.',
-              'Sie nahmen 34 %',
-              'Es ist „steam“',
-              '9 h 00 min Arbeit',
-            ],
-            ['Gearbeitet8 h 00 min', 'Außerhalb seiner Zeiten6 h 00 min', 'Sie haben ihn benutzt4 h 30 min'],
-          ]
-    for (const [screen, texts] of [
-      ['why', why],
-      ['now', sums],
-    ] as const) {
-      await page.evaluate(`location.hash = '${screen}'`)
-      await page.waitForSelector(`.screen[data-screen="${screen}"] .tape`)
-      const text = await page.textContent('main')
-      for (const one of texts) expect(text).toContain(one)
-      expect(await hindrances(page)).toEqual([])
-      await picture(page, `${screen}-${language}`)
-    }
-  })
+  ])(
+    'GOV-4 shows every reason with its measurement, and the last 24 hours: %s',
+    async (language, pageOptions) => {
+      const now = Date.now()
+      const reason = { source: 'rules', since: now - 72 * MINUTE, until: now + 8 * MINUTE, action: 'freeze' }
+      const reasons = [
+        { ...reason, code: 'rules/user-active', measured: 2, threshold: 10 },
+        { ...reason, code: 'rules/processor-busy', measured: 34, threshold: 20 },
+        { ...reason, code: 'rules/program', measured: 'steam', threshold: null },
+        { ...reason, code: 'rules/battery-low', measured: 21, threshold: 30 },
+      ]
+      const quarters = Array.from({ length: 80 }, (_, index) => {
+        const at = Math.ceil(now / HOUR) * HOUR - 22 * HOUR + index * 15 * MINUTE
+        const none = { at, worked: 0, paused: 0, waited: 0 }
+        if (index < 32) return { ...none, worked: 15 * MINUTE }
+        if (index < 36) return { ...none, paused: 15 * MINUTE }
+        const code = index < 60 ? 'rules/hours' : index < 62 ? 'rules/processor-busy' : 'rules/user-active'
+        return { ...none, waited: 15 * MINUTE, reasons: { [code]: 15 * MINUTE } }
+      })
+      const evening = now + 3 * HOUR
+      const stretches = [
+        { from: now, to: evening, reasons: ['rules/user-active'] },
+        { from: evening, to: evening + 9 * HOUR, reasons: [] },
+        { from: evening + 9 * HOUR, to: now + 24 * HOUR, reasons: ['rules/hours'] },
+      ]
+      const page = await windowOf(volunteer, browser, 'settings', pageOptions)
+      await answer(page, 'state', (real) => ({ ...real, state: 'waiting', next: now + 8 * MINUTE, reasons }))
+      await answer(page, 'forecast', () => ({ basis: 'last-week', stretches }))
+      await answer(page, 'activity', () => ({ quarters }))
+      const [why, sums] =
+        language === 'en'
+          ? [
+              [
+                'Work resumes when you have been away for 10 minutes.',
+                'They took 34 %',
+                'It is “steam”',
+                '9 h 00 min of work',
+              ],
+              [
+                'Worked8 h 00 min',
+                'Outside your hours6 h 00 min',
+                'You were using it4 h 30 min',
+                'Paused by you1 h 00 min',
+              ],
+            ]
+          : [
+              [
+                'Es geht weiter, wenn Sie 10 Minuten weg waren.',
+                'Sie nahmen 34 %',
+                'Es ist „steam“',
+                '9 h 00 min Arbeit',
+              ],
+              [
+                'Gearbeitet8 h 00 min',
+                'Außerhalb seiner Zeiten6 h 00 min',
+                'Sie haben ihn benutzt4 h 30 min',
+              ],
+            ]
+      for (const [screen, texts] of [
+        ['why', why],
+        ['now', sums],
+      ] as const) {
+        await page.evaluate(`location.hash = '${screen}'`)
+        await page.waitForSelector(`.screen[data-screen="${screen}"] .tape`)
+        const text = await page.textContent('main')
+        for (const one of texts) expect(text).toContain(one)
+        expect(await hindrances(page)).toEqual([])
+        await picture(page, `${screen}-${language}`)
+      }
+    },
+  )
 })

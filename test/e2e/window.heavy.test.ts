@@ -8,7 +8,7 @@ const mesh = new TestMesh()
 let browser: Browser
 let agent: HostedAgent
 
-describe.skipIf(!isChromiumHere)('the window, slow tests (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     agent = await mesh.host('agent')
     browser = await openChromium()
@@ -19,8 +19,8 @@ describe.skipIf(!isChromiumHere)('the window, slow tests (needs Chromium at /usr
   })
 
   it('DSH-1 has no accessibility violations on any screen in dark mode and on a phone', async () => {
-    const look = { colorScheme: 'dark', viewport: { width: 390, height: 800 } }
-    const page = await windowOf(agent, browser, 'now', look)
+    const pageOptions = { colorScheme: 'dark', viewport: { width: 390, height: 800 } }
+    const page = await windowOf(agent, browser, 'now', pageOptions)
     expect(await hindrancesOnScreens(page, '-dark-small')).toEqual([])
     await page.close()
   })
@@ -61,7 +61,7 @@ describe.skipIf(!isChromiumHere)('the window, slow tests (needs Chromium at /usr
     await page.waitForSelector('h1:has-text("Nobody may use this computer")')
   })
 
-  it('SIM-1 starts real agents, shows answers as they arrive, and finds the liar', async () => {
+  it('SIM-1 runs a simulation that shows results live and identifies the cheating node', async () => {
     // Use a real `askee agent` process, because only that command provides the simulator.
     const page = await windowOf(await mesh.start('simulating'), browser, 'simulation')
     await page.click('button:text-is("Start")')

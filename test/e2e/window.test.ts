@@ -13,14 +13,14 @@ import { compileModules, type Modules } from './modules.ts'
 
 const MINUTE = 60_000
 const PURPOSE = 'Count corals in 40,000 underwater photos.'
-/** Markup in a requester's text must be shown literally. */
+/** A requester name with markup, which the dashboard must show literally. */
 const NAME = 'Reef <b>Atlas</b>'
-/** A picture of one white pixel. */
+/** An image of one white pixel. */
 const WHITE = Buffer.from(
   'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg==',
   'base64',
 )
-/** A white PNG, one bit a pixel: 33 kB for a side of 16,000. */
+/** Builds a white one-bit PNG that is small on disk but huge when decoded: 33 kB for a side of 16,000 pixels. */
 function hugePng(side: number): Buffer {
   const part = (type: string, data: Buffer): Buffer => {
     const named = Buffer.concat([Buffer.from(type), data])
@@ -43,7 +43,7 @@ let modules: Modules
 let requester: HostedAgent
 let volunteer: HostedAgent
 
-/** The volunteer agrees on its command line. @returns the id of the consent */
+/** Creates an invitation, accepts it on the volunteer's command line, and returns the consent's id. */
 async function agreeTo(ask: InviteRequest): Promise<string> {
   const { id } = await volunteer.client.join((await requester.client.createInvitation(ask)).link)
   await volunteer.client.agree(id, (await volunteer.client.review(id, {})).textDigest)
@@ -52,7 +52,7 @@ async function agreeTo(ask: InviteRequest): Promise<string> {
 
 const heading = (page: Page): Promise<string | null> => page.textContent('main h1')
 
-describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
     modules = await compileModules(['endless'])
@@ -67,7 +67,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await modules?.remove()
   })
 
-  it('DIS-4 CON-3 scans a QR code, shows the terms, grants the consent, computes, and revokes with one click', async () => {
+  it('DIS-4 CON-3 takes a volunteer from scanning a QR code to consenting, computing and revoking', async () => {
     const invitation = await requester.client.createInvitation({
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
@@ -109,7 +109,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
       deadlineMs: 600_000,
       minReputation: 0,
     })
-    // The window was not touched: it heard of the work.
+    // The page updates without interaction.
     await page.waitForSelector('h1:has-text("is helping")')
     expect(await heading(page)).toContain(NAME)
     await picture(page, 'working')
@@ -126,7 +126,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await filming.close()
   })
 
-  it('DIS-4 says in plain words what is wrong with a picture or a link, and reads a good one', async () => {
+  it('DIS-4 explains in plain words why an invitation image or link cannot be read', async () => {
     const { link, code } = await requester.client.createInvitation({
       purpose: PURPOSE,
       kinds: ['data-processing'],
@@ -165,7 +165,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await page.waitForSelector('h1:has-text("Nobody may use this computer")')
   })
 
-  it('CON-3 DIS-4 says beside the buttons that an invitation ended while it was read', async () => {
+  it('CON-3 DIS-4 shows a notice if an invitation expires while it is open', async () => {
     const ask = { purpose: PURPOSE, kinds: ['data-processing' as const], validForMs: MINUTE }
     const { link } = await requester.client.createInvitation(ask)
     const page = await windowOf(volunteer, browser, 'join')
@@ -194,7 +194,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     expect(await hindrances(page)).toEqual([])
     await picture(page, 'changes')
     expect((await volunteer.client.consent(first)).limits.ramMbMax).toBe(2048)
-    // On a phone too, where the purposes are sentences.
+    // Repeat at a phone's width, with a long purpose.
     const other = await requester.client.createInvitation({
       purpose: 'Count the whales that sing in forty years of recordings.',
       kinds: ['scientific-compute'],
@@ -213,7 +213,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     const [read, other] = [await ask('Count whales.'), await ask('Count coins.')]
     const page = await windowOf(volunteer, browser, `join/${encodeURIComponent(read.link)}`)
     await page.waitForSelector('text=Count whales.')
-    // Whoever reads the first one presses at the moment in which a link brings the other.
+    // Click just as a link replaces the first invitation with the second.
     await page.evaluate(`new Promise((resolve) => {
       new MutationObserver((_, observer) => {
         if (!document.body.textContent.includes('Count coins.')) return
@@ -250,7 +250,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await volunteer.client.revokeAll('a test')
   })
 
-  it('CON-5 ends each consent whose button is pressed, also while another one ends', async () => {
+  it('CON-5 revokes a consent even while another revocation is in progress', async () => {
     const ask = (purpose: string) => agreeTo({ purpose, kinds: ['scientific-compute'] })
     const both = [await ask('Count ants.'), await ask('Count bees.')]
     const page = await windowOf(volunteer, browser, 'consents')
@@ -270,11 +270,11 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await expect.poll(phases).toEqual(['revoked', 'revoked'])
   })
 
-  it('DSH-1 speaks German where the browser does', async () => {
+  it('DSH-1 uses German if that is the browser’s language', async () => {
     const page = await windowOf(volunteer, browser, 'join', { locale: 'de-DE' })
     expect(await heading(page)).toBe('Zeigen Sie Askee eine Einladung.')
     expect(await page.getAttribute('html', 'lang')).toBe('de')
-    // Opened once more, as from the tray: it goes to the screen, and no code stays in the address.
+    // Reopen it as the tray does: it shows the requested screen, and the login code is removed from the URL.
     await page.goto(`${(await volunteer.client.openWindow()).url}&to=rules`)
     await page.waitForSelector('h1:has-text("Ihr Computer darf")')
     expect(page.url()).toMatch(/#rules$/)
@@ -288,7 +288,7 @@ describe.skipIf(!isChromiumHere)('the window (needs Chromium at /usr/bin/chromiu
     await page.click('nav >> text=Settings')
   })
 
-  it('DSH-1 has a script below 200 kB', () => {
+  it('DSH-1 has a JavaScript bundle below 200 kB', () => {
     const script = gzipSync(readFileSync(new URL('../../apps/dashboard/build/app.js', import.meta.url)))
     expect(script.byteLength).toBeLessThan(200_000)
   })

@@ -13,7 +13,7 @@ const RELAY_PORT = 4001
 /** The message that an agent logs after upgrading a relayed connection to a direct one. */
 const DIRECT = 'connected directly'
 
-/** A proxy of the machine that runs the tests does not exist in the simulated internet. */
+/** Clears the host's proxy settings, because that proxy is unreachable from the simulated internet. */
 const NO_PROXIES = { HTTPS_PROXY: '', https_proxy: '', NO_PROXY: '', no_proxy: '' }
 
 /** Runs real agents in a simulated internet. Their control sockets are files, so they are reachable from outside it. */

@@ -134,7 +134,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
   })
 
   it.skipIf(!isChromiumHere)(
-    'DIS-2 CON-3 the window contacts a domain only when the user clicks to verify it',
+    'DIS-2 CON-3 the dashboard contacts a domain only when the user clicks to verify it',
     async () => {
       const { link } = await invite('uni.example')
       const program = join(at.dataOf('home1'), 'chromium')

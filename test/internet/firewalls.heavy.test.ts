@@ -16,6 +16,7 @@ const missing = ['nginx', 'tinyproxy', 'openssl'].find(
 const skipReason = missing === undefined ? Internet.skipReason() : `${missing} is not installed`
 
 /**
+ * The hosts of the simulated network:
  * - public1, relay.example: nginx on port 443, which serves the invitation page and forwards WebSockets to a relay.
  * - public2: tinyproxy, which requires a login and tunnels only to port 443.
  * - public3, direct.example: a relay that speaks TLS on port 443 itself.
@@ -100,7 +101,7 @@ describe.skipIf(skipReason !== undefined)(
       rmSync(directory, { recursive: true, force: true })
     })
 
-    it('NET-1 DIS-4 a volunteer behind a proxy joins by a poster and computes for a researcher who has only port 443', async () => {
+    it('NET-1 DIS-4 a volunteer behind a proxy computes for a researcher who can reach only port 443', async () => {
       const page = ['--page', path('help'), '--url', 'https://relay.example/help/']
       const created = await askeeOn(
         'home2',
@@ -148,7 +149,7 @@ describe.skipIf(skipReason !== undefined)(
       expect(await volunteer.client.dial(address)).toEqual({ node: direct.node })
     })
 
-    it('NET-4 status and doctor name the first peer that a firewall or a proxy blocks, and the remedy', async () => {
+    it('NET-4 status and doctor name a bootstrap peer that is blocked by a firewall or proxy, and the remedy', async () => {
       const id = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
       const address = `/ip4/20.0.0.1/tcp/4001/p2p/${id}`
       await Promise.allSettled([researcher, volunteer].map(({ client }) => client.dial(address)))

@@ -5,7 +5,7 @@ import { compileModules } from '../e2e/modules.ts'
 import { compute, InternetOfAgents } from './agents.ts'
 import { Internet } from './internet.ts'
 
-/** Each step takes seconds on an idle machine. One that exceeds this limit will not complete. */
+/** Timeout for each step of a test. Steps take only seconds on an idle machine. */
 const LIMIT_SECONDS = 120
 
 /** How long the laptop sleeps: long enough for the relay and its peers to drop it. */
@@ -26,7 +26,7 @@ function createInternet(
   return made
 }
 
-/** Has every home submit a task, and returns the seconds until the last result. */
+/** Submits a task from each home agent, and returns the seconds until the last result. */
 async function computeForEachOther(when: string, homes: readonly RunningAgent[]): Promise<number> {
   const seconds = await Promise.all(homes.map((home) => compute(home, echo, PURPOSE, LIMIT_SECONDS)))
   process.stderr.write(`${when}: ${seconds.map((each) => each.toFixed(1)).join(' and ')} s to the result\n`)
@@ -53,7 +53,7 @@ describe.skipIf(skipReason !== undefined)(
       modules.remove()
     })
 
-    it('NET-1 NET-4 two homes compute for each other directly, without the relay and after an address change', async (test) => {
+    it('NET-1 NET-4 two agents behind NAT compute for each other over a direct connection, even after an address change', async (test) => {
       const at = createInternet(test)
       let relay = await at.relay()
       expect(relay.addresses).toContain(`/ip4/20.0.0.1/tcp/4001/p2p/${relay.node}`)
@@ -86,7 +86,7 @@ describe.skipIf(skipReason !== undefined)(
     })
 
     // These tests wait for minutes, so they run concurrently.
-    it.concurrent('NET-1 NET-4 two homes behind symmetric NAT compute for each other over the relay', async (test) => {
+    it.concurrent('NET-1 NET-4 two agents behind symmetric NAT compute for each other over the relay', async (test) => {
       const at = createInternet(test, { routers: 'symmetric' })
       const relay = await at.relay()
       const homes = await twoHomes(at, relay)
@@ -102,7 +102,7 @@ describe.skipIf(skipReason !== undefined)(
       await computeForEachOther('after the line was cut', homes)
     })
 
-    it.concurrent('RTE-3 two homes compute for each other while either of two relays stalls', async (test) => {
+    it.concurrent('RTE-3 two agents behind NAT compute for each other while either of their two relays stalls', async (test) => {
       const at = createInternet(test, { hosts: 2, routers: 'symmetric' })
       const relays = [await at.relay('public1'), await at.relay('public2')]
       const homes = await withMutualConsent(
@@ -153,7 +153,7 @@ describe.skipIf(skipReason !== undefined)(
       expect(seconds).toBeLessThan(5)
     })
 
-    it('NET-1 two homes compute for each other over IPv6 only', async (test) => {
+    it('NET-1 two agents in home networks compute for each other over IPv6 only', async (test) => {
       const at = createInternet(test)
       for (const host of ['home1', 'home2']) at.net.onlyIPv6(host)
       const relay = await at.relay()

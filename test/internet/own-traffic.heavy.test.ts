@@ -6,7 +6,7 @@ import { compileModules } from '../e2e/modules.ts'
 import { InternetOfAgents } from './agents.ts'
 import { Internet } from './internet.ts'
 
-/** Long enough for several samples. An agent samples network use every ten seconds and needs two consecutive ones. */
+/** How long traffic is sent. An agent samples network use every ten seconds and needs two consecutive samples. */
 const SAMPLING_PERIOD_MS = 40_000
 const INPUT_BYTES = 4 * 1024 * 1024
 /** Sending rate of the unrelated program, in Mbit/s. */
@@ -20,7 +20,7 @@ afterEach(async () => {
   for (const internet of internets.splice(0)) await internet.remove()
 })
 
-/** An unrelated program that sends at a fixed rate to every client. */
+/** Source code of an unrelated program that sends data at a fixed rate to every client. */
 const SENDER = `require('net').createServer((s) => {
   s.on('error', () => {})
   setInterval(() => s.write(Buffer.alloc(${(MEGABITS * 1e6) / 80})), 100)

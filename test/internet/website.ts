@@ -1,6 +1,6 @@
 /**
- * Misbehaving domains of this test web server. It runs on a simulated host as `website.ts DIRECTORY`, where the
- * directory holds `site.key`, `site.pem` and each domain's published file as `DOMAIN.txt`.
+ * A test web server for several domains, some of which misbehave. It runs on a simulated host as `website.ts
+ * DIRECTORY`, where the directory holds `site.key`, `site.pem` and each domain's published file as `DOMAIN.txt`.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'

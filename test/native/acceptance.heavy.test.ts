@@ -5,7 +5,7 @@ const missing = missingForWarden()
 if (missing !== null) console.warn(`warden and runner over their protocol: not run here: ${missing}`)
 
 /** Generous timeout, because tasks run at the lowest priority. */
-const PATIENCE = 1_800_000
+const TIMEOUT_MS = 1_800_000
 
 describe.skipIf(missing !== null)('the built warden and runner', () => {
   it(
@@ -21,6 +21,6 @@ describe.skipIf(missing !== null)('the built warden and runner', () => {
       expect(status, text).toBe(0)
       expect(passed).toBeGreaterThan(20)
     },
-    PATIENCE,
+    TIMEOUT_MS,
   )
 })

@@ -11,12 +11,10 @@ const RUNNER = `target/release/askee-runner${process.platform === 'win32' ? '.ex
 const WARDEN = RUNNER.replace('runner', 'warden')
 const cargo = ['cargo', join(homedir(), '.cargo/bin/cargo')].find(answers)
 
-/**
- * Line tables are enough for backtraces, and incremental builds do not help here. This saves a quarter of the CPU time.
- */
+/** Cargo settings that save a quarter of the build time: minimal debug information and no incremental builds. */
 const QUICK_BUILD = { CARGO_PROFILE_DEV_DEBUG: 'line-tables-only', CARGO_INCREMENTAL: '0' }
 
-/** Returns why `cargo test` cannot run here, or null. An earlier build has already fetched the crates. */
+/** Returns why `cargo test` cannot run here, or null if it can. */
 export function missingForCargo(): string | null {
   if (cargo === undefined) return 'cargo is not installed'
   return existsSync(join(WORKSPACE, RUNNER)) ? null : 'not built: node scripts/build-native.ts'
@@ -40,8 +38,8 @@ export interface CargoEnd {
 }
 
 /**
- * Runs `cargo test` in the unoptimized profile, without building wasmtime. A missing prerequisite fails a test, because
- * a skip message in a passing test would go unread.
+ * Runs `cargo test` in the unoptimized profile, without building wasmtime. A Rust test with a missing prerequisite
+ * fails instead of being skipped.
  */
 export async function cargoTest(...args: readonly string[]): Promise<CargoEnd> {
   const child = spawn(cargo ?? '', ['test', '--locked', '--offline', ...args], {

@@ -4,8 +4,8 @@ import { cargoTest, missingForCargo } from './cargo.ts'
 const missing = missingForCargo()
 if (missing !== null) console.warn(`tests of the native workspace: not run here: ${missing}`)
 
-/** The first build takes about ten CPU seconds. */
-const PATIENCE = 900_000
+/** Test timeout, which must cover the first Rust build on a busy machine. */
+const TIMEOUT_MS = 900_000
 
 describe.skipIf(missing !== null)('the native workspace', () => {
   it(
@@ -15,6 +15,6 @@ describe.skipIf(missing !== null)('the native workspace', () => {
       expect(status, text).toBe(0)
       expect(passed).toBeGreaterThan(40)
     },
-    PATIENCE,
+    TIMEOUT_MS,
   )
 })

@@ -36,7 +36,7 @@ export class PythonEnvironment {
     return spawn(join(this.#directory, 'venv/bin/python'), args, { cwd: this.#directory, env })
   }
 
-  /** @returns the standard output. Throws if Python fails */
+  /** Runs Python and returns its standard output. Throws if it fails. */
   async run(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await ended(this.start(...args))
     if (code !== 0) throw new Error(`Python ended with ${code}: ${stderr}`)

@@ -27,7 +27,7 @@ describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () =
   }, 900_000)
   afterAll(() => mesh.stop())
 
-  it('WSM-8 decodes arrays and frames as data only', async () => {
+  it('WSM-8 decodes returned arrays and data frames without executing code', async () => {
     await expect(
       python.run('-m', 'unittest', 'discover', '-s', 'package/tests', '-p', 'test_answers.py'),
     ).resolves.toBe('')
@@ -53,7 +53,7 @@ print([cell.get("outputs") for cell in notebook.cells])`
     )
   })
 
-  it('WSM-8 runs a script with its own module on each file', async () => {
+  it('WSM-8 runs a script that imports a local module on each input file', async () => {
     mkdirSync(at('data'))
     writeFileSync(at('data/a.csv'), '1,2\n3,4\n')
     writeFileSync(
@@ -74,7 +74,7 @@ print([cell.get("outputs") for cell in notebook.cells])`
     expect(run, run.stderr).toMatchObject({ code: 0, stdout: '10.0\n' })
   })
 
-  it("WSM-8 runs the README's five lines on one volunteer", async () => {
+  it("WSM-8 runs the README's example on one volunteer", async () => {
     await Promise.all([liar, ...honest.slice(1)].map((volunteer) => volunteer.stop()))
     const [, code = ''] =
       /```python\n(.*?)```/s.exec(readFileSync(join(PACKAGE, '../../README.md'), 'utf8')) ?? []

@@ -9,7 +9,7 @@ interface LeaseTask {
   readonly number: number
   readonly node: NodeId
   readonly task: number
-  /** Whether the task depends, or will depend, on this lease alone. */
+  /** Whether this lease is the task's only replica. */
   isUnreplicated: boolean
 }
 

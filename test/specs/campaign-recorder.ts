@@ -52,8 +52,7 @@ export class CampaignRecorder {
   }
 
   /**
-   * Records nodes that were away and have returned or been given up, for which there is no effect. A commit implies a
-   * return.
+   * Records the away leases whose node has returned or was given up. The coordinator emits no effect for these changes.
    */
   #writeReturns(before: ReadonlyMap<LeaseId, LeaseRecord>): void {
     for (const { id, task, node, away, stage } of before.values()) {
@@ -92,10 +91,7 @@ function presentIn({ nodes }: CoordinatorState): Set<NodeId> {
   return new Set(Object.values(nodes).flatMap((node) => (node.present ? [node.id] : [])))
 }
 
-/**
- * Serializes the requester's state for a task, to find the trace position that a restored journal corresponds to. It is
- * `[]` initially.
- */
+/** Serializes the requester's state for a task. It is used to find where in a trace a restored journal resumes. */
 export function serializeTaskState(state: CoordinatorState, task: number): string {
   const { leases = [], outcome } = state.tasks[task] ?? {}
   const votes = leases.map((id) => {

@@ -12,8 +12,7 @@ const HOLDERS = ['holder-0', 'holder-1'] as const
 const LIAR = 'liar'
 
 /**
- * Records a fragment with holders that come and go, one holder that always returns the first version, and the owner's
- * shutdown.
+ * Records a fragment's life until its owner shuts down, with holders that come and go and one that returns stale data.
  */
 export async function recordFragments(): Promise<Recording> {
   const act = fc.constantFrom('wait', 'wait', 'wait', ...HOLDERS)
@@ -47,7 +46,7 @@ async function follow(acts: readonly string[]): Promise<TraceEvent[]> {
   }
   const fragments = await own('owner', { relationships })
   const reader = await own('reader', {})
-  const look = async (): Promise<void> => {
+  const observe = async (): Promise<void> => {
     const search = reader.find('relationships', VERSIONED)
     await time.advance(400)
     const keepers = HOLDERS.filter((name) => (all.get(name as NodeId)?.holder.holds().count ?? 0) > 0)
@@ -55,7 +54,7 @@ async function follow(acts: readonly string[]): Promise<TraceEvent[]> {
   }
   await fragments.start()
   await time.advance(REPLACEMENT_MS)
-  await look()
+  await observe()
   for (const name of acts) {
     if (name === 'wait') {
       const before = trace.length
@@ -76,7 +75,7 @@ async function follow(acts: readonly string[]): Promise<TraceEvent[]> {
       }
       await time.advance(REPLACEMENT_MS)
     }
-    await look()
+    await observe()
   }
   return trace
 }

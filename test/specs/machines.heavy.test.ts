@@ -18,7 +18,7 @@ subscribe('askee:governor', (message) => governor.record(message as GovernorMess
 
 const missing = await prepareTlc()
 
-/** The next action of the user, the rules or the worker. */
+/** A randomly generated action of the user, the rules or the worker. */
 type Act = { readonly type: string; readonly until: number; readonly source: number; readonly act: number }
 
 /** Runs a governor through the actions with a worker that obeys it, and returns the trace. */

@@ -1,4 +1,4 @@
-/** Recorded traces, which the functions below pair with their specification. */
+/** Pairs recorded traces with the TLA+ specification that checks them. */
 import { OBJECTION_SOURCES } from './governor-recorder.ts'
 import type { Recording } from './replay.ts'
 

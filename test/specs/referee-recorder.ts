@@ -38,8 +38,9 @@ export class RefereeRecorder {
 }
 
 /**
- * Pairs the traces of campaigns with f = 1 and equally many tasks with the referee's specification.
- * @param isRight tells the right output of a task from the wrong ones
+ * Pairs campaign traces with the referee's specification. All campaigns must have f = 1 and the same number of tasks.
+ *
+ * @param isRight whether an output is the correct one for a task
  */
 export function refereeRecording(
   traces: Recording['traces'],

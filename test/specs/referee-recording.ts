@@ -5,7 +5,9 @@ import { answer, campaign, play, referee } from '../../packages/compute/test/sup
 import { RefereeRecorder, refereeRecording } from './referee-recorder.ts'
 import type { Recording } from './replay.ts'
 
-/** Records campaigns with colluders that outnumber the honest nodes, have results delivered, or are bisected. */
+/**
+ * Records campaigns in which the referee must act against colluders, including ones that outnumber the honest nodes.
+ */
 export function recordReferee(): Recording {
   const recorders: RefereeRecorder[] = []
   const recorded = (nodes: string, config: Partial<CoordinatorConfig>, share?: number) => {

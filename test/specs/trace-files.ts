@@ -4,8 +4,8 @@ import { labelAnswers } from './campaign-recorder.ts'
 import type { Recording, TraceEvent } from './replay.ts'
 
 /**
- * Marker events: `known` holds the requester's state after the preceding events, and `restored` the state that a new
- * process found in the journal.
+ * Marker events in a trace file. `known` holds the requester's current state, and `restored` the state that a restarted
+ * requester read from its journal.
  */
 export const KNOWN = 'known'
 export const RESTORED = 'restored'

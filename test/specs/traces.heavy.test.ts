@@ -28,7 +28,7 @@ subscribe('askee:campaign', (message) => {
 const missing = await prepareTlc()
 const SILENCE = 2000
 const HOUR = 3_600_000
-/** Long enough to begin work under a suspended consent, if that were possible. */
+/** Milliseconds to wait after suspending a consent, so that work that wrongly starts would appear in the trace. */
 const PAUSE = 500
 
 let cluster: Cluster

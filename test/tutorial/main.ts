@@ -19,13 +19,13 @@ const blocks = [...page.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) 
 const directory = mkdtempSync(join(tmpdir(), 'askee-tutorial-'))
 const file = (name: string): string => join(directory, name)
 
-/** After each block, records the agents' process ids and the kernel's byte counts. */
+/** Returns a shell command that records the agents' process ids and network byte counts after tutorial block `i`. */
 const probe = (i: number): string =>
   `jobs -p > '${file(`jobs-${i}`)}'; ${SOCKET_STATISTICS.join(' ')} > '${file(`sockets-${i}`)}'\n`
 const prelude = `set -e -o pipefail\ntrap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT\n`
 writeFileSync(file('tutorial.sh'), prelude + blocks.map((block, i) => block + probe(i)).join(''))
 
-/** The bytes that the two honest volunteers have received by the end of the block with this text. */
+/** Returns the bytes that each honest volunteer had received after the tutorial block that contains `text`. */
 function receivedAfter(text: string): number[] {
   const i = blocks.findIndex((block) => block.includes(text))
   const volunteers = readFileSync(file(`jobs-${i}`), 'utf8')

@@ -100,7 +100,7 @@ fn v8_task() -> V8Task {
 
 const TRIES: i32 = 3;
 
-/// Counts the operations denied to a process that is confined only by this profile.
+/// Tries three forbidden operations under `profile` alone, and reports how many were denied.
 fn tries(name: &str, asked: &str, profile: &'static str, holds: impl Fn(i32) -> bool) {
     let child = sys::in_child(|| {
         if profile != "unconfined"

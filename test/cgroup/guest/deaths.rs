@@ -9,10 +9,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 const ROUNDS: usize = 9;
-/// Rounds per killed process type.
+/// How many times each type of process is killed.
 const DEATHS: usize = 25;
-/// Limit in milliseconds. The requirement is 100, but a virtual machine without KVM on a busy host is slower. Processes
-/// left in the idle group would take 5 to 70 seconds beside a busy program.
+/// Time limit for a task to end, in milliseconds. The requirement is 100, but a virtual machine without KVM is slower.
+/// A process left in the idle cgroup would take 5 to 70 seconds beside a busy program.
 const LIMIT: f64 = 1000.0;
 
 /// Counts the existing task cgroups.
@@ -21,7 +21,7 @@ fn groups() -> usize {
     entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("askee-")).count()
 }
 
-/// Starts a task and optionally a busy program. The program starts last, or the task would hardly get started.
+/// Starts a task and then, optionally, a busy program. In the other order the task would hardly get any CPU time.
 fn running(program: Option<&str>) -> (Warden, Option<Busy>) {
     let mut warden = Warden::start("spin", "");
     warden.until_running();
@@ -48,7 +48,7 @@ fn kill_warden(program: Option<&str>) -> f64 {
     milliseconds(start)
 }
 
-/// Milliseconds until the group is empty after kill -9 of the agent, a process that only holds its warden's pipes.
+/// Kills a simulated agent with SIGKILL and returns the milliseconds until its task's cgroup is empty.
 fn kill_agent() -> f64 {
     const RUNNING: &str = "/tmp/running";
     let agent = sys::in_child(|| {
@@ -77,7 +77,7 @@ fn kill_agent() -> f64 {
     span
 }
 
-/// Milliseconds from KILL to EXIT.
+/// Returns the milliseconds from sending the KILL frame to receiving the warden's EXIT frame.
 fn end_task(program: Option<&str>) -> f64 {
     let (mut warden, _busy) = running(program);
     let start = Instant::now();
@@ -97,7 +97,7 @@ pub fn of_warden() {
     report_result("groups of killed wardens and agents", "none, without another warden", &measured, groups() == 0);
 }
 
-/// The delegated group has idle priority, so a dying process waits for the busy program unless it is moved out.
+/// Checks that killed tasks exit promptly beside a busy program, although their cgroup has idle priority.
 pub fn beside_a_busy_program() {
     report_durations("KILL", ROUNDS, || end_task(None));
     report_durations("KILL beside a busy program", ROUNDS, || end_task(Some(USER_GROUP)));

@@ -10,7 +10,7 @@ use std::thread::sleep;
 pub struct Busy(i32);
 
 impl Busy {
-    /// A program that spins in `group`.
+    /// Starts a process that runs a busy loop in the cgroup `group`.
     pub fn start(group: &str) -> Self {
         let _ = fs::create_dir(group);
         let group = group.to_owned();
@@ -66,7 +66,8 @@ pub fn wins() {
     );
 }
 
-/// If the agent is inside the delegated group, making that idle would slow the agent, so the layer is reported missing.
+/// Checks that the idle layer is reported missing if the agent is inside the delegated cgroup, where it would be
+/// slowed.
 pub fn agent_inside() {
     set_idle("0");
     let leaf = format!("{DELEGATED}/leaf");

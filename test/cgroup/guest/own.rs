@@ -29,7 +29,7 @@ fn is_limited(warden: &Warden) -> bool {
     ["cgroup-cpu", "cgroup-memory", "cgroup-pids", "cgroup-kill"].iter().all(|name| warden.has_layer(name))
 }
 
-/// Waits for a killed warden's children to exit. The next warden would mistake them for another program's.
+/// Waits for a killed warden's children to exit. The next warden would mistake them for unrelated processes.
 fn wait_until_alone(group: &str) {
     let members = || fs::read_to_string(format!("{group}/cgroup.procs")).unwrap_or_default().lines().count();
     let start = Instant::now();
@@ -60,7 +60,7 @@ pub fn divides() {
     });
 }
 
-/// The warden must not move the user's other processes.
+/// Checks that the warden refuses to move unrelated processes out of the agent's cgroup.
 pub fn refuses_others() {
     const GROUP: &str = "/sys/fs/cgroup/session";
     let _ = fs::create_dir(GROUP);
@@ -84,7 +84,7 @@ pub fn refuses_others() {
     sys::reap(other, true);
 }
 
-/// A group that systemd manages is left alone, and a delegated one (Delegate=yes) is subdivided.
+/// Checks that the warden subdivides a systemd cgroup only if it is delegated (`Delegate=yes`).
 pub fn asks_systemd() {
     const GROUP: &str = "/sys/fs/cgroup/unit";
     let _ = fs::create_dir_all(SYSTEMD);

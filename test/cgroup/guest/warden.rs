@@ -36,7 +36,7 @@ impl Warden {
         Self::start_below(DELEGATED, DELEGATED, task, policy)
     }
 
-    /// `cgroup` is the POLICY value, and `below` is where the task's group will be created.
+    /// Starts a warden with `cgroup` as its policy's cgroup setting. The task's cgroup is expected under `below`.
     pub fn start_below(cgroup: &str, below: &str, task: &str, policy: &str) -> Self {
         let child = Command::new("/usr/lib/askee/askee-warden")
             .env_clear()

@@ -5,9 +5,11 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 const CHROMIUM = '/usr/bin/chromium'
 export const isChromiumHere = existsSync(CHROMIUM)
 
-/** Address bar pages that each new window loads in the background, at a cost of one CPU second. */
+/** Chromium features to disable: they load address bar pages in each new window, which costs one CPU second. */
 const ADDRESS_BAR = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup']
-/** Features that Playwright disables. Chromium uses only the last such list, so they must be repeated. */
+/**
+ * The features that Playwright disables. They are repeated because Chromium reads only the last `--disable-features`.
+ */
 const OF_PLAYWRIGHT = [
   'AimEnabled',
   'AvoidCorsURLLoaderRestartOnRedirect',

@@ -24,10 +24,10 @@ export const SCREENS = [
   'settings',
 ]
 
-const USUAL = { viewport: { width: 1100, height: 720 }, locale: 'en' }
-/** The URL at which unused windows are parked. */
+const DEFAULT_PAGE_OPTIONS = { viewport: { width: 1100, height: 720 }, locale: 'en' }
+/** A static URL that unused browser windows show until they are reused. */
 const NOTHING = '/icon.svg'
-const inUsualLook = new WeakSet<Page>()
+const reusablePages = new WeakSet<Page>()
 const pagesOf = (browser: Browser): Page[] => browser.contexts().flatMap((context) => context.pages())
 
 /** Opens an agent's dashboard, logged in, at the given screen. */
@@ -35,11 +35,13 @@ export async function windowOf(
   agent: Pick<HostedAgent, 'client'>,
   browser: Browser,
   to = 'now',
-  look?: object,
+  pageOptions?: object,
 ): Promise<Page> {
-  const left = pagesOf(browser).find((page) => inUsualLook.has(page) && page.url().endsWith(NOTHING))
-  const page = (look === undefined && left) || (await browser.newPage({ ...USUAL, ...look }))
-  if (look === undefined) inUsualLook.add(page)
+  const left = pagesOf(browser).find((page) => reusablePages.has(page) && page.url().endsWith(NOTHING))
+  const page =
+    (pageOptions === undefined && left) ||
+    (await browser.newPage({ ...DEFAULT_PAGE_OPTIONS, ...pageOptions }))
+  if (pageOptions === undefined) reusablePages.add(page)
   // On a busy machine, reconnecting to a restarted agent has taken 29 seconds.
   page.setDefaultTimeout(60_000)
   const { url } = await agent.client.openWindow()
@@ -49,17 +51,16 @@ export async function windowOf(
 }
 
 /**
- * Parks or closes a test's windows, so that they stop listening and drawing. Those with default settings are reused,
- * because a new window costs one CPU second.
+ * Closes a test's browser windows. Those with default settings are kept for reuse, since a new one costs a CPU second.
  */
 export async function leaveWindows(browser: Browser): Promise<void> {
   for (const page of pagesOf(browser)) {
-    if (!inUsualLook.has(page)) {
+    if (!reusablePages.has(page)) {
       await page.context().close()
       continue
     }
     await page.unrouteAll()
-    await page.setViewportSize(USUAL.viewport)
+    await page.setViewportSize(DEFAULT_PAGE_OPTIONS.viewport)
     await page.goto(new URL(NOTHING, page.url()).href)
   }
 }
@@ -72,13 +73,13 @@ export async function picture(page: Page, name: string): Promise<void> {
 }
 
 /** Visits every screen. @returns accessibility violations and page errors */
-export async function hindrancesOnScreens(page: Page, look = ''): Promise<string[]> {
+export async function hindrancesOnScreens(page: Page, screenshotSuffix = ''): Promise<string[]> {
   const found = complaintsOf(page)
   for (const screen of SCREENS) {
     await page.evaluate(`location.hash = '${screen}'`)
     await page.waitForSelector(`.screen[data-screen="${screen}"] h1`)
     found.push(...(await hindrances(page)).map((one) => `${screen}: ${one}`))
-    await picture(page, `${screen}${look}`)
+    await picture(page, `${screen}${screenshotSuffix}`)
   }
   return found
 }

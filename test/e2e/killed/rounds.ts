@@ -9,13 +9,13 @@ import { openStoreAndLog } from './store-and-log.ts'
 export interface Killed {
   rows: number
   acts: number
-  /** Number of signed log checkpoints. The log was verified against each after every later kill. */
+  /** Number of log checkpoints that the writers signed. The log is verified against all of them after each kill. */
   notes: number
   /** Acknowledged writes that are missing or changed, and log verification errors. */
   readonly wrong: string[]
 }
 
-/** Rounds per store. The whole log is verified after each round, which gets slower as it grows. */
+/** Number of kills before switching to a new store, because verifying the log gets slower as it grows. */
 const ROUNDS_A_STORE = 50
 
 /**

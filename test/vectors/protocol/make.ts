@@ -282,7 +282,7 @@ function mesh() {
   }
 }
 
-/** A message from the partner that opened the session, with the secret that authenticates it. */
+/** Builds the behavior test vector: a message from the session's initiator, and the secrets that authenticate it. */
 function behavior() {
   const [sessionSecret, pairSecret] = [fill(14), fill(15)]
   const place = { kind: 1, seq: 300, ts: NOW, checkpoint: false } as const
@@ -305,7 +305,7 @@ function behavior() {
   }
 }
 
-/** Everything that `vectors.json` holds. */
+/** Builds the contents of `vectors.json`. */
 export async function vectors(envelopes: Envelopes) {
   const nodes = [REQUESTER, WORKER].map(({ id, publicKey, exportSeed }) => ({
     seed: hex(exportSeed()),
