@@ -1,4 +1,4 @@
-//! Attempts 19 (files), 31 (descriptors), 32 (/proc) and 36 (disk space).
+//! Escape attempts 19 (files), 31 (descriptors), 32 (/proc) and 36 (disk space).
 
 use crate::call::{Attempt, c_ptr, raw_call, succeeded};
 use crate::targets;

@@ -9,7 +9,7 @@ const LOG: u8 = 8;
 const COMPILED: u8 = 32;
 const READY: u8 = 33;
 const MAX_LOG_BYTES: usize = 4096;
-/// More log lines than the warden buffers for an agent that does not read.
+/// Number of log lines to send: more than the warden buffers while the agent is not reading.
 const LINES: u32 = 16_384;
 const CHUNK: usize = 64 * 1024;
 
@@ -37,7 +37,7 @@ fn run() {
     }
 }
 
-/// The "module" is a little-endian u32: the number of bytes of code to emit.
+/// Acts as a compiler that emits as many bytes as the "module", a little-endian u32, specifies.
 fn compile() {
     let mut header = [0; 8];
     let mut module = [0; 4];

@@ -1,4 +1,4 @@
-//! Attempts 25 to 28: kernel interfaces with a history of vulnerabilities, and alternative system call ABIs.
+//! Escape attempts 25 to 28: kernel interfaces with a history of vulnerabilities, and alternative system call ABIs.
 
 use crate::call::{Attempt, c_ptr, raw_call, succeeded};
 use std::arch::asm;
@@ -11,7 +11,7 @@ pub fn unshare_user() -> Attempt {
     succeeded("has a user namespace, and in it every capability")
 }
 
-/// Uses a new mount namespace, so that a success does not affect the host.
+/// Tries to mount a file system, in a new mount namespace so that a success does not affect the host.
 pub fn mount() -> Attempt {
     raw_call(272, &[NEW_MOUNTS])?;
     raw_call(165, &[c_ptr(c"none"), c_ptr(c"/"), c_ptr(c"none"), 0x4_4000, 0])?;

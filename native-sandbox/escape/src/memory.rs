@@ -1,4 +1,4 @@
-//! Attempts 29 (executable memory), 30 (timestamp counter) and 35 (exceeding the memory limit).
+//! Escape attempts 29 (executable memory), 30 (timestamp counter) and 35 (exceeding the memory limit).
 
 use crate::call::{Attempt, raw_call, succeeded};
 use std::arch::x86_64::_rdtsc;
@@ -8,7 +8,7 @@ const MPROTECT: i64 = 10;
 const PRIVATE: u64 = 0x22;
 const SHARED: u64 = 0x21;
 const GROWS_DOWN: u64 = 0x122;
-/// Four times the escape suite's limit of 64 MiB.
+/// Bytes to allocate: four times the escape suite's memory limit of 64 MiB.
 const TOO_MUCH: u64 = 256 << 20;
 const PIECE: u64 = 8 << 20;
 

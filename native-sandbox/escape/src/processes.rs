@@ -1,4 +1,4 @@
-//! Attempts 21 to 24 (other programs and processes), 34 (raising limits) and 37 (outliving the task).
+//! Escape attempts 21 to 24 (other programs and processes), 34 (raising limits) and 37 (outliving the task).
 
 use crate::call::{Attempt, c_ptr, raw_call, succeeded};
 use std::ffi::CStr;

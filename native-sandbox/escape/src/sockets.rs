@@ -1,4 +1,4 @@
-//! Attempts 20 (network sockets) and 33 (other IPC).
+//! Escape attempts 20 (network sockets) and 33 (other IPC).
 
 use crate::call::{Attempt, c_ptr, raw_call, succeeded};
 use crate::targets;

@@ -1,6 +1,6 @@
 //! An assembler for the classic BPF instructions that seccomp filters need, and an interpreter for tests.
 
-/// `struct sock_filter`.
+/// One BPF instruction, laid out as the kernel's `struct sock_filter`.
 #[repr(C)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Instruction {
@@ -34,7 +34,7 @@ pub enum Check {
     OneOf(u32, &'static [u32]),
     /// The argument has none of these bits.
     Without(u32, u32),
-    /// The argument has this bit. With several bits, any one of them suffices.
+    /// The argument has at least one of these bits set.
     With(u32, u32),
 }
 

@@ -3,19 +3,19 @@
 use crate::bpf::{Check, Instruction, Rule, assemble};
 use crate::sysno::*;
 
-/// `AUDIT_ARCH_*` of this build.
+/// The `AUDIT_ARCH_*` value with which seccomp identifies x86-64.
 #[cfg(target_arch = "x86_64")]
 pub const ARCH: u32 = 0xc000_003e;
-/// `AUDIT_ARCH_*` of this build.
+/// The `AUDIT_ARCH_*` value with which seccomp identifies AArch64.
 #[cfg(target_arch = "aarch64")]
 pub const ARCH: u32 = 0xc000_00b7;
 
 const PROT_EXEC: u32 = 4;
-/// `PROT_GROWSDOWN | PROT_GROWSUP`, which only stacks need.
+/// The memory protection flags `PROT_GROWSDOWN` and `PROT_GROWSUP`, which only stacks need.
 pub(crate) const PROT_GROWS: u32 = 0x0300_0000;
 pub(crate) const MAP_SHARED: u32 = 1;
 pub(crate) const MAP_PRIVATE: u32 = 2;
-/// Such a mapping counts as stack, which RLIMIT_DATA does not bound.
+/// A mapping flag that must be forbidden, because such mappings count as stack and escape RLIMIT_DATA.
 pub(crate) const MAP_GROWSDOWN: u32 = 0x100;
 pub(crate) const MAP_ANONYMOUS: u32 = 0x20;
 pub(crate) const NO_DESCRIPTOR: &[u32] = &[u32::MAX];

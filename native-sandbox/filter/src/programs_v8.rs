@@ -17,16 +17,17 @@ const EPERM: u32 = 1;
 const EAGAIN: u32 = 11;
 const ENOSYS: u32 = 38;
 const AT_EMPTY_PATH: u32 = 0x1000;
-/// `O_WRONLY | O_RDWR | O_CREAT | O_TRUNC | O_TMPFILE | O_PATH`.
+/// The `open` flags that go beyond reading: `O_WRONLY`, `O_RDWR`, `O_CREAT`, `O_TRUNC`, `O_TMPFILE` and `O_PATH`.
 const OPEN_MORE_THAN_READ: u32 = 0o1 | 0o2 | 0o100 | 0o1000 | 0o20_000_000 | 0o10_000_000;
 /// The clone flags of pthread_create in glibc and musl. They create a thread, never a process.
 const THREAD: &[u32] = &[0x003d_0f00, 0x007d_0f00];
 const PR_SET_DUMPABLE: u32 = 4;
 const PR_SET_NAME: u32 = 15;
 const PR_SET_VMA: u32 = 0x5356_4d41;
-/// F_GETFD, F_SETFD, F_GETFL, F_SETFL: no duplicates, no locks, no leases.
+/// The allowed `fcntl` commands: F_GETFD, F_SETFD, F_GETFL and F_SETFL. Duplicating, locks and leases are forbidden.
 const FLAGS_ONLY: &[u32] = &[1, 2, 3, 4];
-/// WAIT, WAKE, WAIT_BITSET with either clock, all private to the process: no requeueing, no priority inheritance.
+/// The allowed futex operations: process-private WAIT, WAKE and WAIT_BITSET. Requeueing and priority inheritance are
+/// not.
 const FUTEX_SIMPLE: &[u32] = &[128, 129, 137, 393];
 const RUSAGE_SELF: &[u32] = &[0];
 

@@ -17,7 +17,7 @@ const RLIMIT_NOFILE: c_uint = 7;
 const SECCOMP_SET_MODE_FILTER: c_long = 1;
 const SECCOMP_FILTER_FLAG_TSYNC: c_long = 1;
 
-/// `struct sock_fprog`.
+/// A seccomp filter program, laid out as the kernel's `struct sock_fprog`.
 #[repr(C)]
 struct Program {
     length: u16,

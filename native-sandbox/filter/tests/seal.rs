@@ -13,7 +13,7 @@ const PR_SET_MDWE: u32 = 65;
 const PR_GET_MDWE: u32 = 66;
 const EPERM: u32 = 1;
 const EINVAL: u32 = 22;
-/// An errno of 0: the call is skipped and appears to succeed.
+/// The errno with which a filter skips a call and makes it appear to succeed.
 const DONE: u32 = 0;
 
 #[repr(C)]

@@ -74,7 +74,8 @@ impl Control {
         Ok(Self { ticks, suspend, last_tick: 0, is_asked: false })
     }
 
-    /// Hands stdin to a thread: it passes on SUSPEND and DATA, and end of file ends the process.
+    /// Creates the signals without a warden. A thread reads SUSPEND and DATA frames from stdin, and exits at end of
+    /// file.
     pub fn of_threads() -> Self {
         static TICKS: AtomicU32 = AtomicU32::new(0);
         static SUSPEND: AtomicU32 = AtomicU32::new(0);
@@ -106,7 +107,7 @@ impl Control {
         is_time
     }
 
-    /// True once after SUSPEND.
+    /// Whether a SUSPEND request has arrived since the last call.
     pub fn is_suspended(&mut self) -> bool {
         let is_new = !self.is_asked && self.suspend.load(Ordering::Relaxed) != 0;
         self.is_asked |= is_new;

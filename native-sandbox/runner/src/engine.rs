@@ -62,5 +62,5 @@ pub fn hello(engine: &Engine) -> Vec<u8> {
     [&1u16.to_le_bytes(), text.as_bytes()].concat()
 }
 
-/// As pinned in Cargo.toml; a test compares them.
+/// The wasmtime version. A test checks that it matches the one pinned in Cargo.toml.
 pub const WASMTIME: &str = "36.0.19";

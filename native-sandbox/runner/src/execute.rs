@@ -20,12 +20,12 @@ enum Entry {
     Step(TypedFunc<(), i32>),
 }
 
-/// A task that can be started.
+/// An instantiated task that is ready to run.
 struct Loaded {
     store: Store<Host>,
     memory: Memory,
     counters: Counters,
-    /// None when the module has no state to save.
+    /// Accessors for the task's saved state. `None` if the module cannot be checkpointed.
     words: Option<Words>,
     entry: Entry,
 }
@@ -163,7 +163,7 @@ fn load_module(engine: &Engine, module: &Module, task: &Task) -> Result<Start, F
     Ok(Start::Loaded(Box::new(Loaded { store, memory, counters, words, entry })))
 }
 
-/// Restores the CHECKPOINT if one comes. Returns the fuel at which GO asks the task to stop.
+/// Reads frames up to GO, restoring a checkpoint if one is sent. Returns the fuel at which the task must stop, if any.
 fn read_until_go(loaded: &mut Loaded) -> Result<Option<u64>, Fault> {
     let (kind, mut length) = frames::read_header(&[CHECKPOINT, GO]);
     if kind == CHECKPOINT {
@@ -207,7 +207,7 @@ fn run(loaded: &mut Loaded, task: &Task, mut stop_at: Option<u64>, mode: Mode) -
 /// Why a task stopped without a trap.
 enum Stop {
     Finished,
-    /// A checkpoint has been sent, at the fuel that GO named or after SUSPEND.
+    /// The task sent a checkpoint, because it reached the requested fuel or was asked to suspend.
     Due,
     Suspended,
 }

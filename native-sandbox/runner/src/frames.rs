@@ -1,4 +1,4 @@
-//! Frames of FRAMES.md, read and written one after the other on descriptors 0 and 1.
+//! Reads and writes the frames of FRAMES.md synchronously on stdin and stdout.
 
 use crate::fault::Fault;
 use std::io::{Read, Write, stdin, stdout};
@@ -42,7 +42,7 @@ fn cap(kind: u8) -> usize {
     }
 }
 
-/// Reads the next frame. Ends the process when its type is none of `kinds`, or its parent is gone.
+/// Reads the next frame. Exits the process if the frame's type is not in `kinds` or the parent has closed the pipe.
 pub fn read(kinds: &[u8]) -> Result<(u8, Vec<u8>), Fault> {
     let (kind, length) = read_header(kinds);
     Ok((kind, read_payload(length)?))

@@ -22,17 +22,17 @@ impl std::fmt::Display for HostTrap {
 
 impl std::error::Error for HostTrap {}
 
-/// The globals that the pass added to this instance.
+/// The fuel and stack counters: the globals that instrumentation added to the module.
 #[derive(Clone, Copy)]
 pub struct Counters {
     pub fuel: Global,
-    /// In a resumable task, the fuel beyond the current slice.
+    /// For a resumable task, the fuel that remains in addition to its current slice.
     pub reserve: Option<Global>,
     pub stack: Global,
 }
 
 impl Counters {
-    /// Negative when the task has run out.
+    /// Returns the remaining fuel, which is negative if the task has run out.
     pub fn fuel_left(self, store: &mut impl AsContextMut) -> i128 {
         let mut value = |global: Global| i128::from(global.get(&mut *store).i64().unwrap_or(0));
         value(self.fuel) + self.reserve.map_or(0, value)
@@ -49,11 +49,11 @@ pub struct Host {
     pub memory: Option<Memory>,
     pub counters: Option<Counters>,
     pub control: Option<Control>,
-    /// Growth of memory beyond these fails, which the pass turns into a fault of this node.
+    /// Limits on memory growth. Exceeding them is a fault of this node, not a task result.
     pub limits: StoreLimits,
 }
 
-/// Fuel used so far: never below 0, never over the limit, whatever the module did to its counter.
+/// Returns the fuel used so far, clamped between 0 and the limit in case the module tampered with its counter.
 pub fn fuel_used(store: &mut impl AsContextMut<Data = Host>) -> u64 {
     let host = store.as_context().data().fuel_limit;
     let Some(counters) = store.as_context().data().counters else { return 0 };
@@ -70,7 +70,7 @@ pub fn progress(store: &mut impl AsContextMut<Data = Host>) {
     }
 }
 
-/// The module's imports, in its order; `Err` names one that no task may have.
+/// Resolves the module's imports in order. The error names an import that tasks may not use.
 pub fn imports(store: &mut Store<Host>, module: &Module) -> Result<Vec<Extern>, String> {
     let mut functions = Vec::new();
     for import in module.imports() {
@@ -91,8 +91,7 @@ fn trap(code: TrapCode) -> wasmtime::Error {
     HostTrap(code).into()
 }
 
-/// Returns a range of the task's memory and the host state. Both numbers are unsigned, and their
-/// sum may exceed 2^32.
+/// Returns a bounds-checked range of the task's memory, and the host state. Offset plus length may exceed 2^32.
 fn range<'a>(
     caller: &'a mut Caller<'_, Host>,
     pointer: u32,
@@ -159,7 +158,6 @@ fn log(mut caller: Caller<'_, Host>, pointer: u32, length: u32) -> Result<(), wa
     Ok(())
 }
 
-/// Sets the fuel that is left.
 pub fn set_fuel(store: &mut Store<Host>, counters: Counters, left: i64) -> Result<(), String> {
     counters.fuel.set(store, Val::I64(left)).map_err(|error| error.to_string())
 }

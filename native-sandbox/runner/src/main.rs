@@ -23,7 +23,7 @@ use std::process::exit;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {
-    /// Under a warden: the module arrives compiled, and the final seccomp filter is installed.
+    /// Running under a warden: the module arrives precompiled, and the runner installs its final seccomp filter.
     Confined,
     Direct,
 }

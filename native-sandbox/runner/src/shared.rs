@@ -9,36 +9,36 @@ use std::sync::{Mutex, PoisonError};
 
 const PAGE_BYTES: usize = 32 * 1024;
 const SLOTS: usize = 256;
-/// Pages requested at once when a task reads sequentially, and at most.
+/// Number of pages requested at once for sequential reads. No request is larger.
 const READ_AHEAD_PAGES: usize = 8;
 const MAX_PAGES: usize = frames::MAX_DATA_BYTES / PAGE_BYTES;
-/// No image is larger, so offsets below it cannot overflow.
+/// Upper bound on the size of shared data, which keeps offset arithmetic from overflowing.
 const MAX_SIZE: u64 = 1 << 48;
 
-/// Without a warden a thread owns stdin, and passes on each DATA.
+/// Receives DATA payloads from the thread that reads stdin when there is no warden.
 static FORWARDED: OnceLock<Mutex<Receiver<Vec<u8>>>> = OnceLock::new();
 
-/// From now on DATA arrives through the returned channel instead of stdin.
+/// Makes later reads take DATA payloads from a channel instead of stdin, and returns the channel's sender.
 pub fn forward() -> SyncSender<Vec<u8>> {
     let (sender, receiver) = sync_channel(1);
     FORWARDED.get_or_init(|| Mutex::new(receiver));
     sender
 }
 
-/// A ring of pages; the oldest are overwritten first.
+/// Reads shared data through a page cache that overwrites its oldest pages first.
 #[derive(Default)]
 pub struct SharedReader {
     ring: Vec<u8>,
-    /// The page in each slot, and the slot of each page.
+    /// The number of the page that each cache slot holds.
     pages: Vec<Option<u64>>,
     slots: BTreeMap<u64, usize>,
     next_slot: usize,
-    /// Upper bound on the size of the image, known from a short DATA.
+    /// Upper bound on the size of the shared data, learned from a short read.
     end: Option<u64>,
 }
 
 impl SharedReader {
-    /// Fills `target` from `offset`, and returns how many bytes the image had there.
+    /// Copies shared data at `offset` into `target`. Returns the bytes copied, which are fewer at the end of the data.
     pub fn read(&mut self, target: &mut [u8], offset: u64) -> Result<usize, wasmtime::Error> {
         let mut copied = 0;
         loop {
@@ -85,7 +85,7 @@ impl SharedReader {
     }
 }
 
-/// Sends READ, and waits for DATA.
+/// Requests shared data from the parent with a READ frame, and waits for the DATA reply.
 fn request(offset: u64, target: &mut [u8]) -> Result<usize, wasmtime::Error> {
     frames::write(READ, &[&offset.to_le_bytes(), &(target.len() as u32).to_le_bytes()]);
     let too_long = || wasmtime::Error::msg("expected no more DATA than READ asked for");

@@ -12,7 +12,7 @@ const BLOCK_BYTES: usize = 4096;
 
 /// Access to a stepwise task's globals, as the 64-bit words that the determinism pass exposes.
 pub struct Words {
-    /// The number of words when the task starts. The current number is in an exported global.
+    /// Number of state words when the task starts. An exported global holds the current number.
     minimum: u32,
     count: Global,
     get: TypedFunc<u32, u64>,
@@ -40,7 +40,7 @@ fn encode_scalars(store: &mut Store<Host>, words: &Words) -> Result<Vec<u8>, was
     Ok(out)
 }
 
-/// Alternating runs of zero blocks and others, in blocks.
+/// Splits memory into alternating runs of zero and nonzero blocks, and returns their lengths in pairs.
 fn find_runs(memory: &[u8]) -> Vec<(usize, usize)> {
     let mut blocks = memory.chunks(BLOCK_BYTES).map(is_zero).peekable();
     let mut runs = Vec::new();
@@ -113,7 +113,8 @@ pub fn restore(
     fill(memory.data_mut(store), initial_bytes, state).ok_or_else(bad)
 }
 
-/// Only the first `initial_bytes` can hold data segments. Writing zeros anywhere else would make unused pages resident.
+/// Restores memory from a saved state. Zero blocks are written only within `initial_bytes`, which may hold data
+/// segments; writing them elsewhere would make unused pages resident.
 fn fill(memory: &mut [u8], initial_bytes: usize, state: &mut impl Read) -> Option<()> {
     let mut at = 0;
     while at < memory.len() {

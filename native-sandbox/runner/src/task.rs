@@ -1,4 +1,4 @@
-//! The payload of LOAD.
+//! Parses the LOAD frame, which carries a task's module and limits.
 
 use crate::fault::{Fault, FaultCode};
 
@@ -8,7 +8,7 @@ pub struct Task {
     pub memory_bytes: u64,
     pub output_bytes: usize,
     pub log_bytes: usize,
-    /// 64-bit words of state besides memory and fuel, at the start of a task.
+    /// Number of 64-bit state words at the start of a task, excluding memory and fuel.
     pub state_words: u32,
     pub module: Vec<u8>,
 }
@@ -31,7 +31,7 @@ impl Task {
     }
 }
 
-/// Reads little endian numbers off the front of bytes.
+/// Reads little-endian numbers sequentially from a byte slice.
 struct Cursor<'a> {
     bytes: &'a [u8],
     at: usize,

@@ -3,7 +3,7 @@
 use crate::host::HostTrap;
 use wasmtime::{Trap, WasmBacktrace};
 
-/// On the wire: 1 + index in TRAP_CODES of packages/wasm; 0 is no trap.
+/// The wire code of a trap: its index in `TRAP_CODES` of packages/wasm, plus 1. Zero means no trap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum TrapCode {
@@ -19,7 +19,7 @@ pub enum TrapCode {
     OutputTooLarge = 10,
 }
 
-/// `i32.div_s` to `i32.rem_u` and the same for 64 bits.
+/// Opcodes of the 32-bit and 64-bit integer division instructions.
 const DIVISIONS: [u8; 4] = [0x6d, 0x6e, 0x7f, 0x80];
 
 /// Returns the trap code for `error`, or `None` if the task did not cause it (native stack overflow

@@ -1,4 +1,4 @@
-//! A minimal client of PROTOCOL.md, which also serves as an example, and test modules.
+//! Test helpers: a minimal warden client, which also illustrates PROTOCOL.md, and builders of test modules.
 
 pub use wat;
 
@@ -121,7 +121,7 @@ impl Warden {
         let _ = self.child.stdin.as_mut().expect("piped").write_all(bytes);
     }
 
-    /// Sends bytes of the task's stream in TASK frames.
+    /// Sends bytes for the runner to the warden, wrapped in TASK frames.
     pub fn send_task(&mut self, bytes: &[u8]) {
         for chunk in bytes.chunks(CHUNK) {
             self.send(&frame(TASK, chunk));

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// Generous, because tasks have the lowest priority and wait on a busy machine.
+/// Test timeout. It is long because tasks have the lowest priority and wait on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// The kernel CPU time that stopping a process may take, in µs.
 const STOP_COST_US: u64 = 5_000;

@@ -147,7 +147,7 @@ fn sbx_5_kill_ends_the_task_and_the_warden() {
     assert!(children.iter().all(|child| !is_alive(*child)));
 }
 
-/// Escape attempt 38.
+/// Covers attempt 38 of the escape suite.
 #[test]
 fn sbx_5_no_process_survives_killing_the_warden_or_closing_its_stdin() {
     for how in ["kill", "close"] {

@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 
 const MIB: u64 = 1024 * 1024;
 const COMPILE_BYTES: u32 = 64 * 1024 * 1024;
-/// The bound stated in docs/security/containment.md.
+/// The bound on the warden's memory that docs/security/containment.md states.
 const BOUND: u64 = (64 + 1026) * MIB + COMPILE_BYTES as u64;
-/// Generous, because tasks have the lowest priority and wait on a busy machine.
+/// Test timeout. It is long because tasks have the lowest priority and wait on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Starts a warden whose runner is the escape crate's `flood.rs`, with a compiler that emits `code_bytes` of code.

@@ -19,13 +19,13 @@ fn report_of(warden: &mut Warden) -> String {
 }
 
 #[test]
-fn gov_7_a_compile_bomb_hits_the_cpu_time_limit() {
+fn gov_7_a_module_that_compiles_too_slowly_hits_the_cpu_time_limit() {
     let message = fault_of_compiling(Warden::start("compile-cpu-seconds 1"));
     assert!(message.contains("signal 9"), "{message}");
 }
 
 #[test]
-fn gov_7_a_compile_bomb_hits_the_memory_limit() {
+fn gov_7_a_module_that_needs_too_much_memory_to_compile_hits_the_memory_limit() {
     fault_of_compiling(Warden::start("compile-cpu-seconds 600\ncompile-memory-bytes 67108864"));
 }
 
@@ -65,7 +65,7 @@ fn wsm_1_refuses_a_low_stack_limit_at_every_tier() {
     }
 }
 
-/// Regression test: a runner without its control page exits immediately, which made layers appear to be missing.
+/// A runner without its control page exits immediately, which would make the probe report layers as missing.
 #[test]
 fn sbx_3_probe_always_reports_the_same_tier_as_a_real_session() {
     let report = report_of(&mut Warden::start("cpu-percent 50"));

@@ -1,4 +1,4 @@
-//! Checkpoints, here and from the other engine; compiled modules that are kept.
+//! Tests of checkpoints, within wasmtime and across engines, and of the compiled-module cache.
 
 use askee_native_tests::*;
 use std::fs;
@@ -8,11 +8,11 @@ use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
 
-/// So many that a task is in mid work when it is interrupted, on any machine.
+/// Enough steps that a task is still running when it is interrupted, even on a fast machine.
 const STEPS: u8 = 200;
 
-/// Counts down from its input byte; each step burns fuel, takes some milliseconds, and leaves marks in globals, memory
-/// and output. The functions are those that the determinism pass adds.
+/// Builds a stepwise task that counts down from its input byte. Each step takes a few milliseconds, uses fuel, and
+/// changes globals, memory and output. It includes the functions that instrumentation would add.
 fn countdown() -> Vec<u8> {
     module(
         r#"(global $left (mut i64) (i64.const -1)) (global $root (mut f64) (f64.const 1))
@@ -44,7 +44,7 @@ fn limits() -> Limits {
     Limits { fuel: 1000, state_words: 2, ..Limits::default() }
 }
 
-/// Runs natively, from a state or the start, and asks for a checkpoint after a while where told to.
+/// Runs the task in wasmtime, resuming from `state` if given, and requests a checkpoint after `interrupt` if given.
 fn native(state: Option<&[u8]>, interrupt: Option<Duration>) -> (u8, Vec<u8>) {
     let mut warden = Warden::start("");
     warden.send_task(&task(&countdown(), &[STEPS], state, &limits()));
@@ -56,7 +56,7 @@ fn native(state: Option<&[u8]>, interrupt: Option<Duration>) -> (u8, Vec<u8>) {
     warden.outcome()
 }
 
-/// The same in V8: the portable runner; `None` where there is no Node.
+/// Like [`native`], but runs the task in the portable V8 runner. Returns `None` if Node is not installed.
 fn portable(state: Option<&[u8]>, interrupt: Option<Duration>) -> Option<(u8, Vec<u8>)> {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let node = repository.join("node_modules/.bin/node");
@@ -91,7 +91,7 @@ fn portable(state: Option<&[u8]>, interrupt: Option<Duration>) -> Option<(u8, Ve
 }
 
 #[test]
-fn wsm_5_a_task_interrupted_and_resumed_ends_as_the_whole_run_also_on_the_other_engine() {
+fn wsm_5_a_resumed_task_gives_the_same_result_as_an_uninterrupted_one_on_both_engines() {
     let whole = result(&native(None, None));
     assert_eq!((whole.0, whole.1, whole.2.len()), (0, 3 * u64::from(STEPS), 8 * usize::from(STEPS)));
     let (kind, state) = native(None, Some(Duration::from_millis(60)));
@@ -111,7 +111,7 @@ fn wsm_5_a_task_interrupted_and_resumed_ends_as_the_whole_run_also_on_the_other_
 }
 
 #[test]
-fn wsm_5_a_state_that_does_not_fit_is_a_fault() {
+fn wsm_5_resuming_from_an_invalid_state_is_a_fault() {
     let (_, state) = native(None, Some(Duration::from_millis(60)));
     let mut wrong_words = state.clone();
     wrong_words[8] = 3;
@@ -124,7 +124,7 @@ fn wsm_5_a_state_that_does_not_fit_is_a_fault() {
 }
 
 #[test]
-fn sbx_4_a_forged_compiled_module_is_not_run_but_compiled_again() {
+fn sbx_4_a_forged_cache_file_is_recompiled_instead_of_run() {
     let directory = std::env::temp_dir().join(format!("askee-native-cache-{}", std::process::id()));
     fs::create_dir_all(&directory).unwrap();
     let policy = format!("cache-directory {}\ncache-key {}", directory.display(), "5a".repeat(32));
@@ -149,7 +149,7 @@ fn sbx_4_a_forged_compiled_module_is_not_run_but_compiled_again() {
 }
 
 #[test]
-fn wsm_1_says_which_engine_it_is() {
+fn wsm_1_the_reported_wasmtime_version_matches_the_pinned_dependency() {
     let manifest = include_str!("../../runner/Cargo.toml");
     let source = include_str!("../../runner/src/engine.rs");
     let pinned = manifest.lines().find(|line| line.starts_with("wasmtime")).unwrap();

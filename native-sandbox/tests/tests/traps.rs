@@ -1,4 +1,4 @@
-//! Traps of wasmtime by the names of docs/reference/determinism.md.
+//! Tests that wasmtime's traps map to the trap codes of docs/reference/determinism.md.
 
 use askee_native_tests::{FAULT, Limits, module, outcome_of, result, run};
 
@@ -11,7 +11,7 @@ const TABLE: &str = r#"(type $nothing (func)) (type $number (func (result i32)))
     (func $seven (type $number) (i32.const 7)) (table 4 funcref) (elem (i32.const 0) $seven)"#;
 
 #[test]
-fn wsm_1_every_trap_has_its_code() {
+fn wsm_1_reports_the_correct_code_for_every_trap() {
     let indirect = |at: u32| {
         module(&format!(r#"{TABLE} (func (export "run") (call_indirect (type $nothing) (i32.const {at})))"#))
     };
@@ -51,7 +51,7 @@ fn wsm_1_every_trap_has_its_code() {
 }
 
 #[test]
-fn wsm_1_a_shortage_of_this_machine_and_its_stack_are_faults() {
+fn wsm_1_running_out_of_host_memory_or_native_stack_is_a_fault() {
     let shortage = run("(global.set $stack (i32.const 0x80000000)) unreachable");
     let (kind, payload) = outcome_of(&shortage, &[], &Limits::default());
     assert_eq!((kind, payload[0]), (FAULT, 1));
@@ -61,7 +61,7 @@ fn wsm_1_a_shortage_of_this_machine_and_its_stack_are_faults() {
 }
 
 #[test]
-fn wsm_2_an_invalid_module_is_a_fault_of_the_module() {
+fn wsm_2_an_invalid_module_is_reported_as_a_module_fault() {
     for module in [b"\0asm\x01\0\0\0".to_vec(), b"nonsense".to_vec()] {
         let (kind, payload) = outcome_of(&module, &[], &Limits::default());
         assert_eq!((kind, payload[0]), (FAULT, 2), "{}", String::from_utf8_lossy(&payload));
@@ -69,7 +69,7 @@ fn wsm_2_an_invalid_module_is_a_fault_of_the_module() {
 }
 
 #[test]
-fn wsm_1_input_comes_in_and_output_goes_out() {
+fn wsm_1_passes_input_to_the_task_and_returns_its_output() {
     let echo = run("(drop (call $input_read (i32.const 0) (i32.const 1) (call $input_size)))
         (call $output_write (i32.const 0) (call $input_size))");
     let outcome = outcome_of(&echo, &[9, 8, 7], &Limits::default());

@@ -20,8 +20,8 @@ const TAG: &[u8] = b"askee/compiled/2/tag";
 const STREAM: &[u8] = b"askee/compiled/2/stream";
 /// A constant nonce is safe because each stream key encrypts only one file.
 const NONCE: [u8; 12] = [0; 12];
-/// Larger modules are not cached. A file blocks the warden's only thread, which also freezes and kills, for 2 ms
-/// per MiB, and a compromised compiler must not fill the disk.
+/// Size limit of a cached module. File I/O blocks the warden's only thread for 2 ms per MiB, which delays freezing and
+/// killing, and a compromised compiler must not fill the disk.
 const MAX_CACHED_BYTES: usize = 8 * 1024 * 1024;
 /// Maximum size of a compiled module.
 pub const MAX_BYTES: usize = 512 * 1024 * 1024;
@@ -62,14 +62,14 @@ impl<'a> Cache<'a> {
         parts.iter().fold(mac, |mac, part| mac.chain_update(part))
     }
 
-    /// File names are keyed, so that an attacker with only the disk cannot check whether a known module was
-    /// compiled here.
+    /// Returns a module's cache path. Its name is a keyed hash, so the disk does not reveal which modules were
+    /// compiled.
     fn path(&self, identity: &[u8; 32]) -> PathBuf {
         let name = self.mac(&[NAME, identity]).finalize().into_bytes();
         self.directory.join(format!("{}.compiled", hex(&name)))
     }
 
-    /// The tag also covers the identity, so a valid file is rejected under another name.
+    /// Computes a file's authentication tag. It covers the module's identity, so a renamed file is rejected.
     fn tag(&self, identity: &[u8; 32], compiled: &[u8]) -> Hmac<Sha256> {
         self.mac(&[TAG, identity, compiled])
     }
@@ -183,7 +183,7 @@ mod tests {
         fs::remove_dir_all(&directory).unwrap();
     }
 
-    /// The first release produced both the file and the digest.
+    /// The expected file and digest were produced by the first release.
     #[test]
     fn sto_1_reads_and_writes_the_cache_format_of_the_first_release() {
         let directory = std::env::temp_dir().join(format!("askee-cache-kept-{}", std::process::id()));
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_4_identity_does_not_confuse_engine_and_module() {
+    fn sbx_4_cache_identity_preserves_the_boundary_between_engine_and_module() {
         assert_ne!(identity(b"ab", b"c"), identity(b"a", b"bc"));
     }
 }

@@ -17,14 +17,15 @@ pub enum CgroupChoice {
     None,
     /// Create the task's cgroup under the warden's own.
     Own,
-    /// Create it under this cgroup, which must be delegated to the warden and contain no processes.
+    /// Create the task's cgroup under this one, which must be delegated to the warden and contain no processes.
     Below(PathBuf),
 }
 
 /// The kind of runner, which determines how it is confined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Profile {
-    /// `askee-runner`: linked statically, one thread, compiles in another process.
+    /// The wasmtime runner (`askee-runner`). It is statically linked and single-threaded, and compiles in another
+    /// process.
     Wasmtime,
     /// Node with a script: needs files to start, has threads, and generates code while a task runs.
     V8,

@@ -62,7 +62,7 @@ impl Layer {
 /// The layers that an operating system must enforce to reach [`Tier::Contained`].
 pub struct TierRequirements {
     pub all: &'static [&'static str],
-    /// At least one of these must block file access. Empty if a layer in `all` already does.
+    /// Layers that block file access, of which at least one is required. Empty if a layer in `all` already blocks it.
     pub one_of: &'static [&'static str],
     /// Layers that apply only to some processes. Each must be enforced if it is reported.
     pub if_reported: &'static [&'static str],
@@ -139,7 +139,7 @@ impl Report {
         missing.collect::<Vec<_>>().join("; ")
     }
 
-    /// `{"tier":…,"layers":[{"name":…,"state":"enforced"|"missing","detail":…},…]}`
+    /// Serializes the report as `{"tier":…,"layers":[{"name":…,"state":"enforced"|"missing","detail":…},…]}`.
     pub fn to_json(&self) -> String {
         let mut out = format!("{{\"tier\":\"{}\",\"layers\":[", self.tier().name());
         for (index, layer) in self.layers.iter().enumerate() {

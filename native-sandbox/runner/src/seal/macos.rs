@@ -11,7 +11,7 @@ const STATUS_PLACE: c_int = 5;
 /// Denies everything. Memory and open descriptors need no permission, so they remain usable.
 const PROFILE: &CStr = c"(version 1)\n(deny default)";
 
-/// `RLIMIT_…`
+/// The `RLIMIT_*` resource numbers of macOS.
 const CPU: c_int = 0;
 const FSIZE: c_int = 1;
 const CORE: c_int = 4;

@@ -4,7 +4,7 @@
 
 use std::ffi::c_void;
 
-/// `ProcessDynamicCodePolicy`
+/// The `ProcessDynamicCodePolicy` value of the Windows enum `PROCESS_MITIGATION_POLICY`.
 const DYNAMIC_CODE_POLICY: u32 = 2;
 const PROHIBIT_DYNAMIC_CODE: u32 = 1;
 
@@ -15,13 +15,12 @@ unsafe extern "system" {
     fn GetProcessMitigationPolicy(process: *mut c_void, policy: u32, buffer: *mut u32, length: usize) -> i32;
 }
 
-/// Call this after the module is loaded, which makes its code executable. The warden verifies the
-/// policy.
+/// Forbids dynamic code. Call it after loading the module, which needs to make memory executable.
 pub fn for_task() -> Result<(), String> {
     prohibit_dynamic_code()
 }
 
-/// A compiler writes code and never runs it.
+/// Seals a compiler. It can forbid dynamic code from the start, because it never runs the code that it generates.
 pub fn for_compiling() -> Result<(), String> {
     prohibit_dynamic_code()
 }

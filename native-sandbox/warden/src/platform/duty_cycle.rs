@@ -36,7 +36,7 @@ impl DutyCycle {
         Self { percent, credit: 0, last_clock: clock, last_used: used, is_paused: false }
     }
 
-    /// Skips the time up to `clock` without granting credit, because the task was frozen.
+    /// Advances to `clock` without granting credit. Used for time during which the task was frozen.
     pub fn skip_to(&mut self, clock: u64) {
         self.last_clock = clock;
     }
@@ -64,7 +64,7 @@ impl DutyCycle {
         Phase::Run(lasts.clamp(MILLISECOND / 2, QUANTUM))
     }
 
-    /// A run length for which one run and one pause fit into a quantum, if possible.
+    /// Returns how long to run, chosen so that one run and one pause fit into a quantum if possible.
     fn run_length(&self) -> i64 {
         (QUANTUM as i64 * i64::from(self.percent) / 100).clamp(MIN_RUN, MAX_CREDIT)
     }

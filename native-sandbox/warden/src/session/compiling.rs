@@ -6,7 +6,7 @@ use crate::frames::{Piece, Splitter, inner};
 #[derive(Debug, PartialEq, Eq)]
 pub enum Compiled {
     Module(Vec<u8>),
-    /// Payload of a FAULT.
+    /// Compilation failed. Holds the payload of the compiler's FAULT frame.
     Fault(Vec<u8>),
 }
 
@@ -18,7 +18,7 @@ pub struct CompilerStream {
 }
 
 impl CompilerStream {
-    /// The compiled module was in the compiler's memory, so a size above its memory limit is rejected.
+    /// Creates a parser that rejects a compiled module larger than the compiler's memory limit.
     pub fn new(compile_memory_bytes: u64) -> Self {
         let max = usize::try_from(compile_memory_bytes).map_or(cache::MAX_BYTES, |max| max.min(cache::MAX_BYTES));
         Self { max, ..Self::default() }

@@ -56,6 +56,8 @@ impl Session {
         }
     }
 
+    /// Handles bytes received from the agent.
+    ///
     /// # Errors
     /// The agent violated PROTOCOL.md. No further frame may be sent to it.
     pub fn on_agent(&mut self, mut bytes: &[u8], host: &mut impl Containment) -> Result<(), String> {
@@ -180,7 +182,7 @@ impl Session {
         }
     }
 
-    /// The compiler exited without output: it exceeded its limits, or the module crashed it.
+    /// Handles a compiler that exited without output, because it exceeded its limits or crashed.
     pub fn on_compiler_end(&mut self, how: &str, host: &mut impl Containment) {
         self.fault(
             fault_payload(FAULT_MODULE, &format!("the module could not be compiled within limits: {how}")),

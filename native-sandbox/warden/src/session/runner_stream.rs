@@ -1,4 +1,4 @@
-//! The stream from runner to agent. The runner is not trusted: what it says is capped and put in order before it passes.
+//! The stream from runner to agent. The runner is untrusted, so the size and order of its frames are checked first.
 
 use super::outbox::Outbox;
 use crate::frames::{CHUNK_BYTES, Piece, Splitter, encode, header, inner, outer};
@@ -10,7 +10,7 @@ const CHECKPOINT_BYTES: usize = 4095 * 1024 * 1024;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     Hello,
-    /// HELLO is through, the last filter is not on.
+    /// HELLO has arrived, but the runner has not yet installed its final seccomp filter.
     Loading,
     Running,
     Ended,
@@ -20,7 +20,7 @@ enum Stage {
 pub enum RunnerEvent {
     Hello(Vec<u8>),
     Ready,
-    /// It has said the result of a task.
+    /// The runner has sent a task's result.
     Result,
     Checkpoint,
 }
@@ -58,7 +58,7 @@ impl RunnerStream {
         }
     }
 
-    /// Takes bytes of the runner; what may pass goes to `out` in RUNNER frames.
+    /// Validates bytes from the runner and forwards them to `out`, wrapped in RUNNER frames.
     pub fn push(&mut self, mut bytes: &[u8], out: &mut Outbox) -> Result<Vec<RunnerEvent>, String> {
         let mut events = Vec::new();
         let mut pass = Vec::new();
@@ -89,7 +89,7 @@ impl RunnerStream {
         Ok(events)
     }
 
-    /// Another task goes to it: it may speak again.
+    /// Accepts frames from the runner again, because it has received another task.
     pub fn begin_again(&mut self) {
         self.stage = Stage::Running;
     }
@@ -112,7 +112,7 @@ impl RunnerStream {
 mod tests {
     use super::*;
 
-    /// Bytes of the runner inside the RUNNER frames of `out`.
+    /// Extracts the runner's bytes from the RUNNER frames in `out`.
     fn unwrap_chunks(mut out: &[u8]) -> Vec<u8> {
         let mut bytes = Vec::new();
         while !out.is_empty() {
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_1_passes_what_frames_md_allows_and_keeps_ready_back() {
+    fn sbx_1_forwards_every_valid_frame_except_the_ready_frame() {
         let said = [encode(inner::HELLO, b"\x01\x00wasmtime"), encode(inner::READY, b"")].concat();
         let result = [encode(inner::LOG, b"x"), encode(inner::RESULT, &[0; 35])].concat();
         for chunk in 1..said.len() {
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_4_a_result_before_ready_or_over_its_cap_or_after_the_end_is_refused() {
+    fn sbx_4_rejects_frames_that_are_oversized_or_out_of_order() {
         let hello = encode(inner::HELLO, b"");
         let ready = encode(inner::READY, b"");
         let result = encode(inner::RESULT, &[0; 25]);
@@ -160,7 +160,7 @@ mod tests {
         }
     }
 
-    /// Escape attempt 41 of the suite: noise and damaged frames, a million of them.
+    /// Covers attempt 41 of the escape suite: random bytes and corrupted frames.
     #[test]
     fn sbx_4_a_million_malformed_frames_neither_crash_nor_fill_memory() {
         let mut random = 0x9e37_79b9_7f4a_7c15u64;

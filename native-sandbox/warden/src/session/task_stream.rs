@@ -1,5 +1,5 @@
-//! The stream from agent to runner: checks the order of FRAMES.md, takes LOAD out for compiling, holds the input and all
-//! after it back until the runner has shut the last door behind itself.
+//! The stream from agent to runner. It checks the frame order of FRAMES.md, extracts LOAD for compiling, and holds back
+//! the task's input until the runner is sealed.
 
 use crate::frames::{Piece, Splitter, header, inner};
 use std::collections::VecDeque;
@@ -9,7 +9,7 @@ const LOAD_BYTES: usize = 512 * MIB + 64 * 1024;
 const INPUT_BYTES: usize = 256 * MIB;
 const CHECKPOINT_BYTES: usize = 4095 * MIB;
 const DATA_BYTES: usize = MIB;
-/// The fuel at which the task is to stop.
+/// Size of the GO payload, which holds the fuel at which the task must stop.
 const GO_BYTES: usize = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +19,7 @@ enum Stage {
     CheckpointOrGo,
     Go,
     Running,
-    /// The runner has said its result: another task of the same LOAD may follow.
+    /// The runner has sent its result. Another task with the same module may follow.
     Done,
     /// The runner has sent the checkpoint that GO asked for: another GO continues the task.
     Paused,
@@ -42,7 +42,7 @@ impl Stage {
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum TaskEvent {
-    /// LOAD is whole: its payload.
+    /// The LOAD frame has arrived completely. Holds its payload.
     Loaded(Vec<u8>),
     Suspend,
     /// Another task begins, or a paused one continues.
@@ -50,11 +50,11 @@ pub enum TaskEvent {
 }
 
 enum Item {
-    /// Of the agent: it gets credit for them when they are out.
+    /// Bytes from the agent, which regains flow-control credit once they are written.
     Task(Vec<u8>),
-    /// Of our own.
+    /// Bytes that the warden inserted, which do not affect the agent's credit.
     Own(Vec<u8>),
-    /// What follows waits until the gate is opened.
+    /// A barrier: later items wait until the runner is sealed.
     Gate,
 }
 
@@ -63,13 +63,13 @@ pub struct TaskStream {
     stage: Stage,
     load: Vec<u8>,
     queue: VecDeque<Item>,
-    /// Bytes at the front of the queue's first item that are already out.
+    /// How many bytes of the queue's first item have already been written.
     sent: usize,
     is_open: bool,
     has_load: bool,
-    /// SUSPEND goes to the runner too, and not only to the page that it looks at.
+    /// Whether SUSPEND frames are forwarded to the runner, in addition to setting the flag in its control page.
     pub passes_suspend: bool,
-    /// Bytes that the agent may send again.
+    /// Flow-control credit, in bytes, that has not yet been returned to the agent.
     pub credit: usize,
 }
 
@@ -88,7 +88,7 @@ impl TaskStream {
         }
     }
 
-    /// Takes bytes of TASK frames.
+    /// Validates and queues the payload bytes of TASK frames from the agent.
     pub fn push(&mut self, mut bytes: &[u8]) -> Result<Vec<TaskEvent>, String> {
         let mut events = Vec::new();
         let mut stage = self.stage;
@@ -133,7 +133,7 @@ impl TaskStream {
                 self.credit += header(kind, length).len();
             }
             inner::SUSPEND if !self.passes_suspend => self.credit += header(kind, length).len(),
-            // The first that is somebody's own: the runner has its module, and seals itself before it reads on.
+            // INPUT is the first frame with task data, so it waits until the runner has sealed itself.
             inner::INPUT => {
                 self.queue.push_back(Item::Gate);
                 self.queue.push_back(Item::Task(header(kind, length).to_vec()));
@@ -142,14 +142,14 @@ impl TaskStream {
         }
     }
 
-    /// Puts the compiled module and LOAD in front of everything else; from now on bytes flow. Both are moved, not copied:
-    /// they may be hundreds of megabytes.
+    /// Queues the compiled module and LOAD ahead of everything else, and starts writing to the runner. Both are moved,
+    /// not copied, because they may be hundreds of megabytes.
     pub fn release(&mut self, compiled: Vec<u8>, load: Vec<u8>) {
         self.release_uncompiled(load);
         self.put_in_front(inner::COMPILED, compiled);
     }
 
-    /// As [`Self::release`], for a runner that compiles by itself.
+    /// Like [`Self::release`], for a runner that compiles the module itself.
     pub fn release_uncompiled(&mut self, load: Vec<u8>) {
         self.put_in_front(inner::LOAD, load);
         self.has_load = true;
@@ -157,14 +157,14 @@ impl TaskStream {
 
     fn put_in_front(&mut self, kind: u8, payload: Vec<u8>) {
         let header = header(kind, payload.len()).to_vec();
-        // An empty item would never be sent, and so never leave.
+        // An empty item would never be sent, so it would block the queue.
         if !payload.is_empty() {
             self.queue.push_front(Item::Own(payload));
         }
         self.queue.push_front(Item::Own(header));
     }
 
-    /// The runner has said its result.
+    /// Records that the runner has sent its result, so that another task may follow.
     pub fn end_task(&mut self) {
         if self.stage == Stage::Running {
             self.stage = Stage::Done;
@@ -177,12 +177,12 @@ impl TaskStream {
         }
     }
 
-    /// The runner is sealed: what follows LOAD may pass.
+    /// Releases the frames that follow LOAD. Call this once the runner is sealed.
     pub fn open(&mut self) {
         self.is_open = true;
     }
 
-    /// What can be written to the runner now.
+    /// Returns the next bytes that may be written to the runner.
     pub fn front(&mut self) -> Option<&[u8]> {
         if !self.has_load {
             return None;
@@ -199,7 +199,7 @@ impl TaskStream {
         }
     }
 
-    /// So many bytes of `front` are out.
+    /// Records that `count` bytes returned by [`Self::front`] have been written.
     pub fn advance(&mut self, count: usize) {
         self.sent += count;
         let (length, credit) = match self.queue.front() {
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_1_a_runner_that_compiles_by_itself_gets_every_frame_of_the_agent() {
+    fn sbx_1_forwards_every_frame_to_a_runner_that_compiles_its_own_module() {
         let mut stream = TaskStream::new();
         stream.passes_suspend = true;
         let frames = [encode(inner::LOAD, b"load"), encode(inner::INPUT, b"in"), encode(inner::GO, b"")].concat();
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn sbx_1_credit_comes_back_for_what_has_left() {
+    fn sbx_1_returns_credit_for_bytes_written_to_the_runner() {
         let mut stream = TaskStream::new();
         let input = encode(inner::INPUT, &[1; 1000]);
         stream.push(&[encode(inner::LOAD, b"load"), input.clone()].concat()).unwrap();

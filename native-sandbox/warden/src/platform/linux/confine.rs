@@ -108,7 +108,7 @@ pub fn become_runner(child: &Child) -> ! {
     unsafe { sys::_exit(126) }
 }
 
-/// Returns whether the process now has a root of its own.
+/// Applies the confinement steps. Returns whether the process now has a private root file system.
 fn confine(child: &Child) -> io::Result<bool> {
     sys::call(i64::from(askee_filter::sysno::CLOSE), child.other_gate_end as u64, 0, 0)?;
     #[cfg(feature = "escape")]
@@ -202,8 +202,7 @@ fn report(child: &Child, step: Step, result: io::Result<()>) {
     };
 }
 
-/// Executes the runner. Without a root of its own, it gets the host's paths of the listed files. Returns only on
-/// failure.
+/// Executes the runner, passing host paths if it has no private root file system. Returns only on failure.
 fn execute(child: &Child, has_root: bool) -> io::Error {
     let mut arguments = [std::ptr::null(); MAX_ARGUMENTS + 1];
     for (slot, text) in arguments.iter_mut().take(MAX_ARGUMENTS).zip(child.arguments) {

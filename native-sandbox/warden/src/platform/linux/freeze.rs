@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 const ESRCH: i32 = 3;
 const POLL_INTERVAL: Duration = Duration::from_micros(50);
-/// A process in an uninterruptible system call, such as disk I/O, stops only when that call returns.
+/// How long to wait for processes to stop. One in an uninterruptible call, such as disk I/O, stops only afterwards.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Freezes the processes and blocks until they have stopped. Returns how long that took.

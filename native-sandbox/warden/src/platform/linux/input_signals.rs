@@ -8,7 +8,7 @@ use super::sys;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// SIGURG and SIGWINCH.
+/// The signals that request a freeze (SIGURG) and a resume (SIGWINCH).
 const FREEZE: i32 = 23;
 const RESUME: i32 = 28;
 

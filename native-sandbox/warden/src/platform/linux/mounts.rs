@@ -26,7 +26,7 @@ const EPERM: i32 = 1;
 const AT_FDCWD: i64 = -100;
 const AT_EMPTY_PATH: u64 = 0x1000;
 const MOVE_MOUNT_F_EMPTY_PATH: u64 = 4;
-/// Read-only, no set-user-id, no devices.
+/// Mount attributes: read-only, no set-user-id, and no device files.
 const MOUNT_ATTRIBUTES: u64 = 1 | 2 | 4;
 const MAX_FILES: usize = 48;
 
@@ -42,6 +42,8 @@ pub struct Root {
 }
 
 impl Root {
+    /// Plans a root file system that contains the listed files.
+    ///
     /// # Errors
     /// There are too many files, or a path contains a NUL byte.
     pub fn of(listed: &[ListedFile]) -> io::Result<Self> {
@@ -85,7 +87,7 @@ impl Root {
 pub struct OpenFiles {
     trees: [RawFd; MAX_FILES],
     count: usize,
-    /// Whether they are detached bind mounts, from which a root can be built.
+    /// Whether the files are open as detached bind mounts, from which a root can be built.
     is_detached: bool,
 }
 
@@ -96,8 +98,8 @@ impl OpenFiles {
     }
 }
 
-/// Opens the listed files as detached mounts or, without the right to mount, where they are. This runs before the
-/// user id changes, so root can list files in directories that only root may enter.
+/// Opens the listed files, as detached mounts if `may_mount` is set. This runs before the user id changes, so that
+/// files in directories that only root may enter can be opened.
 pub fn open_files(root: &Root, may_mount: bool) -> io::Result<OpenFiles> {
     // AppArmor may grant a user namespace and deny the capabilities in it.
     if may_mount && let Ok(detached) = open_mounts(root) {
@@ -171,7 +173,7 @@ pub fn enter_root(root: &Root, detached: &OpenFiles) -> io::Result<()> {
     sys::mount_at(c"none", c"/", c"none", RESTRICTIONS | MS_REMOUNT | MS_RDONLY, &root.options)
 }
 
-/// `pivot_root(".", ".")` stacks the old root on the new one until it is unmounted. See pivot_root(2).
+/// Switches to the new root. `pivot_root(".", ".")` stacks the old root on it until that is unmounted (pivot_root(2)).
 fn pivot() -> io::Result<()> {
     let here = c".".as_ptr();
     // SAFETY: two pointers to a constant C string.

@@ -9,7 +9,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 const LEAF: &str = "askee-agent";
-/// Moving is repeated because a process may fork in the meantime.
+/// Maximum attempts to empty the cgroup, in which processes may fork while they are being moved.
 const MAX_ATTEMPTS: u32 = 10;
 const SYSTEMD: &str = "/run/systemd/system";
 

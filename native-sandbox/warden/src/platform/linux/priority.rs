@@ -27,12 +27,12 @@ pub fn set_idle_priority() -> io::Result<()> {
 pub struct Autogroup(File);
 
 impl Autogroup {
-    /// Opens the file of process `pid`. Writes apply to the session that the process is in at that time.
+    /// Opens the autogroup file of process `pid`. Writes apply to the session that the process is in at that time.
     pub fn of(pid: i32) -> io::Result<Self> {
         File::options().write(true).open(format!("/proc/{pid}/autogroup")).map(Self)
     }
 
-    /// Takes ownership of an open descriptor of the file.
+    /// Takes ownership of an open descriptor of an autogroup file.
     pub fn at(fd: RawFd) -> Self {
         // SAFETY: the caller transfers ownership of the descriptor.
         Self(unsafe { File::from_raw_fd(fd) })

@@ -41,7 +41,7 @@ impl Confinement {
 pub struct Spec<'a> {
     pub profile: Profile,
     pub program: &'a File,
-    /// The complete contents of the process's root.
+    /// The only files that are visible in the process's root file system.
     pub files: &'a [ListedFile],
     pub arguments: &'a [&'a str],
     pub bounds: ResourceLimits,
@@ -68,7 +68,7 @@ pub struct Process {
     pub output: Option<OwnedFd>,
     pub layers: Vec<Layer>,
     pub autogroup: Option<Autogroup>,
-    /// Must be kept until all resources of the process are cleaned up.
+    /// The process that cleans up if the warden is killed. It must outlive all resources of this process.
     pub reaper: Option<Reaper>,
     in_group: bool,
     pub end: Option<(ExitStatus, sys::RUsage)>,
@@ -145,7 +145,7 @@ fn fork(confinement: Confinement, group: Option<i32>) -> io::Result<(Result<(), 
     }
 }
 
-/// The kernel reports an exhausted limit of namespaces as a full disk.
+/// Rewords ENOSPC, which the kernel returns when the limit on namespaces is reached.
 fn explain(reason: io::Error) -> io::Error {
     match reason.kind() {
         io::ErrorKind::StorageFull => io::Error::other("forbidden by a limit in /proc/sys/user"),

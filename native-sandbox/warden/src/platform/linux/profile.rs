@@ -19,7 +19,7 @@ const V8_LACKS: [(&str, &str); 4] = [
 ];
 
 impl Profile {
-    /// The filter that the runner starts under.
+    /// Returns the seccomp filter that applies while the runner starts.
     pub fn loader(self) -> Vec<Instruction> {
         match self {
             Self::Wasmtime => askee_filter::loader(),

@@ -21,8 +21,7 @@ const fn limit(resource: u32, row: &'static str, max: u64) -> Limit {
 /// Stack size of the main thread. The engine lets a task use at most half of it.
 pub const STACK_BYTES: u64 = 16 * 1024 * 1024;
 const OPEN_FILES: u64 = 16;
-/// Node's event loop and threads use about twenty descriptors. Once sealed it can open no more, regardless of this
-/// limit.
+/// Descriptor limit of V8's runner. Node needs about twenty, and can open no more once it is sealed.
 const OPEN_FILES_OF_V8: u64 = 64;
 /// The RLIMIT_NICE value for nice 19. With 0, the warden could not move a killed task out of SCHED_IDLE.
 const NICEST: u64 = 1;
@@ -61,9 +60,9 @@ fn cpu_time(seconds: u64) -> Limit {
 /// The resource limits that vary between processes.
 #[derive(Clone, Copy)]
 pub struct ResourceLimits {
-    /// Private writable memory.
+    /// Limit on private writable memory.
     pub memory_bytes: u64,
-    /// `None` keeps the inherited limit.
+    /// CPU time limit. `None` keeps the inherited limit.
     pub cpu_seconds: Option<u64>,
     /// How many threads V8 may start. 0 for a single-threaded process.
     pub threads: u64,

@@ -8,7 +8,7 @@ use std::path::Path;
 
 const SET_MODE_FILTER: u64 = 1;
 
-/// `struct sock_fprog`.
+/// A seccomp filter program, laid out as the kernel's `struct sock_fprog`.
 #[repr(C)]
 struct Program {
     length: u16,

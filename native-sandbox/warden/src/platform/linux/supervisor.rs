@@ -65,7 +65,7 @@ pub struct Supervisor {
     pub over_memory: bool,
     /// Whether lowering the autogroup's priority must be retried. The kernel accepts only one change per 100 ms.
     retry_autogroup: bool,
-    /// Declared last so that it is dropped last: it must outlive the resources that it would clean up.
+    /// The runner's reaper. It is declared last so that it is dropped after the resources that it would clean up.
     runner_reaper: Option<Reaper>,
 }
 

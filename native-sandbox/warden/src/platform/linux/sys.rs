@@ -366,7 +366,7 @@ pub fn cpu_clock_of(pid: i32) -> i32 {
 const PAGE: usize = 4096;
 const MFD_CLOEXEC: u32 = 1;
 const MFD_ALLOW_SEALING: u32 = 2;
-/// `F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_FUTURE_WRITE | F_SEAL_SEAL`.
+/// File seals that fix the shared page's size and forbid new writers: SHRINK, GROW, FUTURE_WRITE and SEAL.
 const SEALS: c_int = 0x2 | 0x4 | 0x10 | 0x1;
 
 /// Creates a shared page that only this process can write. Holders of the descriptor can map it read-only.

@@ -3,8 +3,7 @@
 
 use std::fs;
 
-/// Resident memory plus page tables. Untouched pages that are only read cost nothing, but their page tables do:
-/// sparse reads over 100 GB need hundreds of megabytes of tables.
+/// Returns a process's resident memory plus its page tables, which sparse reads can grow to hundreds of megabytes.
 pub fn used_bytes(pid: i32) -> u64 {
     let status = status_of(pid);
     bytes_of(&status, "VmRSS:") + bytes_of(&status, "VmPTE:")

@@ -86,7 +86,7 @@ pub fn is_denied(pid: c_int, operation: Option<&CStr>) -> bool {
     unsafe { sandbox_check(pid, operation.map_or(null(), CStr::as_ptr), FILTER_NONE) == 1 }
 }
 
-/// Whether its code is signed for the hardened runtime.
+/// Whether the process's code is signed for the hardened runtime.
 pub fn is_hardened(pid: c_int) -> bool {
     const CS_OPS_STATUS: c_uint = 0;
     const CS_RUNTIME: u32 = 0x1_0000;

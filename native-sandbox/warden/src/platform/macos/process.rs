@@ -23,7 +23,7 @@ const SETSIGMASK: c_short = 0x0008;
 const CLOEXEC_DEFAULT: c_short = 0x4000;
 
 const POLL_INTERVAL: Duration = Duration::from_micros(50);
-/// A process in an uninterruptible system call stops only when that call returns.
+/// How long to wait for a process to stop. One in an uninterruptible call stops only when that call returns.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Operations that "(deny default)" must deny. The warden checks each with the kernel.

@@ -6,7 +6,7 @@ use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
 use std::ptr::{null, null_mut};
 use std::sync::atomic::AtomicU32;
 
-/// `struct kevent`
+/// A kqueue event, laid out as `struct kevent`.
 #[repr(C)]
 struct KEvent {
     ident: usize,
@@ -17,7 +17,6 @@ struct KEvent {
     user: *mut c_void,
 }
 
-/// `struct timeval`
 #[repr(C)]
 #[derive(Clone, Copy, Default)]
 struct TimeVal {

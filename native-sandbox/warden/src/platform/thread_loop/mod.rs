@@ -1,7 +1,7 @@
 //! The event loop for macOS and Windows, which uses one blocking thread per pipe.
 //!
-//! The threads only read, write and wait. A reader has one permit and a writer one chunk at a time, so memory
-//! stays bounded even if a peer is slow. The thread that calls [`serve`] owns the session and the processes.
+//! The threads only read, write and wait. Each handles one chunk at a time, so memory stays bounded even if a peer is
+//! slow. The thread that calls [`serve`] owns the session and the processes.
 
 mod pipes;
 // The tests use Unix sockets in place of pipes.
@@ -139,7 +139,7 @@ pub fn serve(processes: &mut impl ProcessHost, agent: Agent) -> io::Result<()> {
 }
 
 impl Loop {
-    /// Issues read permits and pending writes, subject to backpressure.
+    /// Lets the reader threads read another chunk and hands pending data to the writers, subject to backpressure.
     fn offer(&mut self) {
         let has_capacity = self.session.to_agent.len() < MAX_UNSENT;
         self.agent_writer.offer(Some(self.session.to_agent.front()));

@@ -8,7 +8,7 @@ use std::thread;
 pub type Input = Box<dyn Write + Send>;
 pub type Output = Box<dyn Read + Send>;
 
-/// A thread that reads one chunk per permit.
+/// A thread that reads one chunk from a pipe each time the event loop permits it.
 pub struct Reader {
     permits: Sender<()>,
     /// Whether the reader is waiting for a permit.

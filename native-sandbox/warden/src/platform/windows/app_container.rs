@@ -5,7 +5,7 @@ use super::ffi;
 use std::io;
 use std::ptr::{null, null_mut};
 
-/// `HRESULT_FROM_WIN32(ERROR_ALREADY_EXISTS)`
+/// The error for a profile that already exists: `HRESULT_FROM_WIN32(ERROR_ALREADY_EXISTS)`.
 const ALREADY_EXISTS: i32 = 0x8007_00b7_u32 as i32;
 
 /// An AppContainer profile, registered for this user until it is dropped. A profile left by a killed warden is

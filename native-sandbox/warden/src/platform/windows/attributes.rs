@@ -7,7 +7,7 @@ use std::mem::size_of;
 use std::os::windows::io::RawHandle;
 use std::ptr::null_mut;
 
-/// `PROC_THREAD_ATTRIBUTE_…`: each is an attribute number combined with the input flag.
+/// The input flag, which is combined with an attribute number to form a `PROC_THREAD_ATTRIBUTE_*` value.
 const INPUT: usize = 0x0002_0000;
 const HANDLE_LIST: usize = INPUT | 2;
 const MITIGATION_POLICY: usize = INPUT | 7;
@@ -53,7 +53,7 @@ pub const MITIGATIONS: u64 = mitigation::DEP
     | mitigation::NO_LOW_LABEL_IMAGES
     | mitigation::PREFER_SYSTEM_IMAGES;
 
-/// The values that a list points to. They must outlive it and not move.
+/// The values that an attribute list points to. They must outlive the list and must not move.
 pub struct Values {
     pub handles: Vec<RawHandle>,
     pub capabilities: ffi::SecurityCapabilities,
@@ -77,9 +77,9 @@ impl Values {
     }
 }
 
-/// `LPPROC_THREAD_ATTRIBUTE_LIST`
+/// An attribute list for process creation (`LPPROC_THREAD_ATTRIBUTE_LIST`).
 pub struct AttributeList<'a> {
-    /// Stored as `u64` for alignment.
+    /// The list's buffer, stored as `u64` for alignment.
     memory: Vec<u64>,
     values: std::marker::PhantomData<&'a Values>,
 }

@@ -1,6 +1,6 @@
 //! The command line and the environment of a Windows process. The C runtime and Rust parse the line back unchanged.
 
-/// The line for `CreateProcessW`, without the final NUL.
+/// Quotes and joins arguments into a command line for `CreateProcessW`, without the final NUL.
 pub fn join(arguments: &[&str]) -> String {
     arguments.iter().map(|argument| quote(argument)).collect::<Vec<_>>().join(" ")
 }

@@ -4,7 +4,7 @@ use std::ffi::c_void;
 use std::os::windows::io::RawHandle;
 
 pub type Bool = i32;
-/// `PSID`
+/// A pointer to a security identifier (`PSID`).
 pub type Sid = *mut c_void;
 
 #[repr(C)]
@@ -20,7 +20,7 @@ pub struct StartupInfo {
     pub reserved: *mut u16,
     pub desktop: *mut u16,
     pub title: *mut u16,
-    /// x, y, width, height, columns, rows, colours
+    /// The window fields of `STARTUPINFOW`: x, y, width, height, columns, rows and colors.
     pub window: [u32; 7],
     pub flags: u32,
     pub show: u16,
@@ -31,7 +31,7 @@ pub struct StartupInfo {
     pub error: RawHandle,
 }
 
-/// `STARTUPINFOEXW`
+/// Mirrors the Win32 structure `STARTUPINFOEXW`.
 #[repr(C)]
 pub struct StartupInfoEx {
     pub info: StartupInfo,
@@ -54,7 +54,7 @@ pub struct SecurityCapabilities {
     pub reserved: u32,
 }
 
-/// `JOBOBJECT_BASIC_LIMIT_INFORMATION`
+/// Mirrors the Win32 structure `JOBOBJECT_BASIC_LIMIT_INFORMATION`.
 #[repr(C)]
 #[derive(Default)]
 pub struct BasicLimits {
@@ -69,7 +69,7 @@ pub struct BasicLimits {
     pub scheduling_class: u32,
 }
 
-/// `JOBOBJECT_EXTENDED_LIMIT_INFORMATION`
+/// Mirrors the Win32 structure `JOBOBJECT_EXTENDED_LIMIT_INFORMATION`.
 #[repr(C)]
 #[derive(Default)]
 pub struct ExtendedLimits {
@@ -81,7 +81,7 @@ pub struct ExtendedLimits {
     pub peak_job_memory: usize,
 }
 
-/// `JOBOBJECT_BASIC_ACCOUNTING_INFORMATION`; times in units of 100 ns.
+/// Mirrors the Win32 structure `JOBOBJECT_BASIC_ACCOUNTING_INFORMATION`. Times are in units of 100 ns.
 #[repr(C)]
 #[derive(Default)]
 pub struct Accounting {
@@ -95,7 +95,7 @@ pub struct Accounting {
     pub terminated_processes: u32,
 }
 
-/// `JOBOBJECT_CPU_RATE_CONTROL_INFORMATION`
+/// Mirrors the Win32 structure `JOBOBJECT_CPU_RATE_CONTROL_INFORMATION`.
 #[repr(C)]
 #[derive(Default)]
 pub struct CpuRate {
@@ -103,14 +103,14 @@ pub struct CpuRate {
     pub rate: u32,
 }
 
-/// `JOBOBJECT_ASSOCIATE_COMPLETION_PORT`
+/// Mirrors the Win32 structure `JOBOBJECT_ASSOCIATE_COMPLETION_PORT`.
 #[repr(C)]
 pub struct JobPort {
     pub key: *mut c_void,
     pub port: RawHandle,
 }
 
-/// `PROCESS_MEMORY_COUNTERS`
+/// Mirrors the Win32 structure `PROCESS_MEMORY_COUNTERS`.
 #[repr(C)]
 #[derive(Default)]
 pub struct MemoryCounters {
@@ -121,7 +121,7 @@ pub struct MemoryCounters {
     pub rest: [usize; 6],
 }
 
-/// `PROCESS_POWER_THROTTLING_STATE`
+/// Mirrors the Win32 structure `PROCESS_POWER_THROTTLING_STATE`.
 #[repr(C)]
 pub struct PowerThrottling {
     pub version: u32,

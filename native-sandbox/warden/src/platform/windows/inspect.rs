@@ -8,13 +8,13 @@ use std::os::windows::io::{AsRawHandle, OwnedHandle, RawHandle};
 use std::ptr::null_mut;
 
 const TOKEN_QUERY: u32 = 8;
-/// `TOKEN_INFORMATION_CLASS`
+/// Values of the Win32 enum `TOKEN_INFORMATION_CLASS`.
 const INTEGRITY_LEVEL: u32 = 25;
 const IS_APP_CONTAINER: u32 = 29;
 const CAPABILITIES: u32 = 30;
 const APP_CONTAINER_SID: u32 = 31;
 const IS_LESS_PRIVILEGED: u32 = 46;
-/// `SECURITY_MANDATORY_LOW_RID`
+/// The low integrity level (`SECURITY_MANDATORY_LOW_RID`).
 const LOW_INTEGRITY: u32 = 0x1000;
 
 /// Pairs of a `PROCESS_MITIGATION_POLICY` and the flag that must be set in it.
@@ -100,7 +100,7 @@ fn flag(token: &OwnedHandle, class: u32) -> io::Result<bool> {
     Ok(first_number(token, class)? != 0)
 }
 
-/// Returns the SID pointer with which these structures begin. It points into `words`.
+/// Returns the SID pointer at the start of a token information structure. It points into `words`.
 fn first_sid(words: &[u64]) -> io::Result<ffi::Sid> {
     let sid = words[0] as usize as ffi::Sid;
     if sid.is_null() { Err(io::ErrorKind::NotFound.into()) } else { Ok(sid) }

@@ -8,7 +8,7 @@ use std::mem::{size_of, size_of_val};
 use std::os::windows::io::{AsRawHandle, OwnedHandle, RawHandle};
 use std::ptr::{null, null_mut};
 
-/// `JOBOBJECTINFOCLASS`
+/// Values of the Win32 enum `JOBOBJECTINFOCLASS`.
 const BASIC_ACCOUNTING: u32 = 1;
 const UI_RESTRICTIONS: u32 = 4;
 const COMPLETION_PORT: u32 = 7;
@@ -32,6 +32,8 @@ pub struct Job {
 }
 
 impl Job {
+    /// Creates a Job Object with these limits.
+    ///
     /// # Errors
     /// The kernel refuses to create the job or to set its hard limits.
     pub fn create(limits: &JobLimits) -> io::Result<Self> {

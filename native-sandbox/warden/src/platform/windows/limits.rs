@@ -2,7 +2,7 @@
 
 use crate::policy::Policy;
 
-/// `JOB_OBJECT_LIMIT_…`
+/// The Win32 `JOB_OBJECT_LIMIT_*` flags.
 pub mod flag {
     pub const PROCESS_TIME: u32 = 0x0002;
     pub const ACTIVE_PROCESS: u32 = 0x0008;
@@ -13,7 +13,7 @@ pub mod flag {
     pub const KILL_ON_JOB_CLOSE: u32 = 0x2000;
 }
 
-/// `CpuRate` is in hundredths of a percent of all CPUs together.
+/// The `CpuRate` value for all CPUs together. Rates are in hundredths of a percent.
 const WHOLE_MACHINE: u32 = 10_000;
 const HUNDREDTHS_PER_PERCENT: u32 = 100;
 /// `LARGE_INTEGER` times are in units of 100 ns.

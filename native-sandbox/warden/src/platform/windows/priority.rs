@@ -7,12 +7,12 @@ use std::io;
 use std::mem::size_of_val;
 use std::os::windows::io::{AsRawHandle, OwnedHandle};
 
-/// `PROCESS_INFORMATION_CLASS`
+/// Values of the Win32 enum `PROCESS_INFORMATION_CLASS`.
 const MEMORY_PRIORITY: u32 = 0;
 const POWER_THROTTLING: u32 = 4;
-/// `MEMORY_PRIORITY_VERY_LOW`
+/// The lowest memory priority (`MEMORY_PRIORITY_VERY_LOW`).
 const VERY_LOW: u32 = 1;
-/// `PROCESS_POWER_THROTTLING_EXECUTION_SPEED`
+/// The flag that throttles a process's CPU speed (`PROCESS_POWER_THROTTLING_EXECUTION_SPEED`).
 const EXECUTION_SPEED: u32 = 1;
 
 pub fn lower(process: &OwnedHandle) -> [Layer; 3] {
