@@ -21,21 +21,29 @@ const SHORTCUT = join(HOME, 'AppData/Roaming/Microsoft/Windows/Start Menu/Progra
 const SCHEME_KEY = 'HKCU\\Software\\Classes\\askee'
 const [NODE] = bundledCommand(join(APP, 'resources'), { platform: 'win32', arch: 'x64' })
 const AGENT = /node\.exe.*askee\.js.agent/
+const RUNNER = /sandbox.child/
 const PORT = 9222
 const MEASURED_MS = 20_000
+const SAMPLING_MS = 5
+/** The unit in which Linux reports CPU time. */
+const TICK_MS = 10
 /** Tasks run at once, freeze on input and resume after three quiet seconds. The test machine's own load is ignored. */
 const RULES =
   'away: full\nhere: quiet\nmetered: work\nprocessor: off\nnetwork: off\nmemory: off\nbattery: off\ntemperature: off'
-/** Moves the mouse every 100 ms. */
+/** Prints the time, and from then on moves the mouse every 100 ms. */
 const MOVE_MOUSE = `const move = require('koffi').load('user32.dll').func('void mouse_event(uint32_t, int, int, uint32_t, uintptr_t)')
 let step = 3
-setInterval(() => move(1, (step = -step), 0, 0, 0), 100)`
+const nudge = () => move(1, (step = -step), 0, 0, 0)
+console.log(Date.now())
+nudge()
+setInterval(nudge, 100)`
 
 describe('the Windows app under Wine', () => {
   const mesh = new TestMesh()
   const page = new AppPage(PORT)
   let requester: RunningAgent
   let client: ControlClient
+  let campaign: string
   let hasFailed = false
 
   const askee = (args: string) => run(['cmd', '/c', `askee ${args}`])
@@ -62,14 +70,14 @@ describe('the Windows app under Wine', () => {
     await page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
     takeScreenshot(screenshot)
   }
-  const acceptInvitation = async (name: string): Promise<void> => {
+  const acceptInvitation = async (name: string, cpuPercentMax: number): Promise<void> => {
     const { link } = await requester.client.createInvitation({
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
       name,
       validForMs: 3_600_000,
       lifetimeMs: 3_600_000,
-      cpuPercentMax: 25,
+      cpuPercentMax,
       ramMbMax: 512,
       storageGbMax: 1,
       bandwidthMbpsMax: 100,
@@ -84,6 +92,24 @@ describe('the Windows app under Wine', () => {
       await page.press('Agree')
       return (await liveConsents()).length === 1
     })
+  }
+  const startEndlessTask = async (): Promise<string> => {
+    const modules = await compileModules(['endless'])
+    const { id } = await requester.client.submit({
+      purpose: PURPOSE,
+      kind: 'scientific-compute',
+      module: await requester.client.putBlock(readFileSync(modules.path('endless'))),
+      inputs: [await requester.client.putBlock(Uint8Array.of(0))],
+      resources: { fuel: '9000000000000000', memoryBytes: 65_536, outputBytes: 16, wallTimeMs: 900_000 },
+      f: 0,
+      deadlineMs: 3_600_000,
+      minReputation: 0,
+    })
+    modules.remove()
+    await expect.poll(async () => (await client.status()).worker.leases[0]?.state).toBe('running')
+    await expect.poll(() => cpuPercent(2000)).toBeGreaterThan(5)
+    for (const pid of [`${process.pid}`, ...processes(/node\.exe|wineserver/)]) prioritize(pid)
+    return id
   }
 
   beforeAll(async () => {
@@ -121,7 +147,7 @@ describe('the Windows app under Wine', () => {
   })
 
   it('DSK-1 opens an askee:// link, and grants the consent only when the user agrees', async () => {
-    await acceptInvitation('Prime School')
+    await acceptInvitation('Prime School', 25)
   })
 
   it('DSK-1 computes for a requester on Linux', async () => {
@@ -131,21 +157,7 @@ describe('the Windows app under Wine', () => {
   })
 
   it('GOV-7 holds a busy task to 25 ± 5 % of a CPU, and reports its usage', async () => {
-    const modules = await compileModules(['endless'])
-    await requester.client.submit({
-      purpose: PURPOSE,
-      kind: 'scientific-compute',
-      module: await requester.client.putBlock(readFileSync(modules.path('endless'))),
-      inputs: [await requester.client.putBlock(Uint8Array.of(0))],
-      resources: { fuel: '9000000000000000', memoryBytes: 65_536, outputBytes: 16, wallTimeMs: 900_000 },
-      f: 0,
-      deadlineMs: 3_600_000,
-      minReputation: 0,
-    })
-    modules.remove()
-    await expect.poll(async () => (await client.status()).worker.leases[0]?.state).toBe('running')
-    await expect.poll(() => cpuPercent(2000)).toBeGreaterThan(5)
-    for (const pid of processes(/node\.exe|wineserver/)) prioritize(pid)
+    campaign = await startEndlessTask()
     const percent = await cpuPercent(MEASURED_MS)
     process.stdout.write(`CPU share over ${MEASURED_MS / 1000} s: ${percent.toFixed(1)} %\n`)
     expect(Math.abs(percent - 25)).toBeLessThan(5)
@@ -154,27 +166,13 @@ describe('the Windows app under Wine', () => {
     await shows(/Prime School/, 'working')
   })
 
-  it('GOV-2 freezes the task while the mouse moves, and resumes the same task afterwards', async () => {
-    const leases = async () => (await client.status()).worker.leases.map(({ lease }) => lease)
-    const before = await leases()
-    const mouse = start([windowsPath(NODE), '-e', MOVE_MOUSE], {
-      cwd: join(APP, 'resources/askee/node_modules/askee'),
-    })
-    await expect.poll(state).toBe('waiting')
-    expect(await cpuPercent(3000)).toBeLessThan(1)
-    takeScreenshot('frozen')
-    mouse.child.kill()
-    await expect.poll(state).toBe('working')
-    await expect.poll(() => cpuPercent(2000)).toBeGreaterThan(10)
-    expect(await leases()).toEqual(before)
-  })
-
   it('CON-5 ends the task when the consent is revoked', async () => {
     await askee('consent revoke --all')
     await shows(/Nobody may use/, 'revoked')
     expect((await client.status()).worker.leases).toEqual([])
     // A spare runner may still be starting.
     await expect.poll(() => cpuPercent(2000)).toBeLessThan(1)
+    await requester.client.cancelCampaign(campaign, 'the test is over')
   })
 
   it('UPD-1 restarts the agent twice under one supervisor, and the window follows', async () => {
@@ -190,8 +188,31 @@ describe('the Windows app under Wine', () => {
     await shows(/Nobody may use/, 'restarted')
   })
 
+  it('GOV-2 freezes a task within 250 ms of mouse input, and resumes the same task afterwards', async () => {
+    // With a lower share, the task would often be paused already when the input comes.
+    await acceptInvitation('Second School', 100)
+    await startEndlessTask()
+    const leases = async () => (await client.status()).worker.leases.map(({ lease }) => lease)
+    const before = await leases()
+    for (let round = 0; round < 3; round++) {
+      const stopped = waitUntilRunnersStop()
+      const mouse = start([windowsPath(NODE), '-e', MOVE_MOUSE], {
+        cwd: join(APP, 'resources/askee/node_modules/askee'),
+      })
+      const delay = (await stopped) - Number(mouse.output().stdout)
+      process.stdout.write(`frozen ${delay} ms after the input\n`)
+      expect(delay).toBeGreaterThan(-SAMPLING_MS - TICK_MS)
+      expect(delay).toBeLessThan(250)
+      await expect.poll(state).toBe('waiting')
+      takeScreenshot('frozen')
+      mouse.child.kill()
+      await expect.poll(state).toBe('working')
+      await expect.poll(() => cpuPercent(1000)).toBeGreaterThan(50)
+    }
+    expect(await leases()).toEqual(before)
+  })
+
   it('DSK-2 keeps the consents when it is installed over a running app', async () => {
-    await acceptInvitation('Second School')
     await install()
     expect(processes(/Programs.Askee/)).toEqual([])
     startApp()
@@ -235,17 +256,32 @@ function processes(pattern: RegExp): string[] {
   return readdirSync('/proc').filter((pid) => /^\d+$/.test(pid) && pattern.test(readProc(`${pid}/cmdline`)))
 }
 
-/** The CPU use of all task runners, as the Linux kernel accounts it: independent of what the agent measures. */
+/** The CPU time of processes in milliseconds, from the Linux kernel: independent of what the agent measures. */
+function readCpuTime(pids: readonly string[]): number {
+  // Fields 14 and 15 of stat.
+  return pids
+    .flatMap((pid) => readProc(`${pid}/stat`).split(') ')[1]?.split(' ').slice(11, 13) ?? [])
+    .reduce((sum, ticks) => sum + TICK_MS * Number(ticks), 0)
+}
+
+/** Measures the CPU use of all task runners, as a percentage of one core. */
 async function cpuPercent(periodMs: number): Promise<number> {
-  const runners = processes(/sandbox.child/)
-  // Fields 14 and 15 of stat, in ticks of 10 ms.
-  const usedMs = () =>
-    runners
-      .flatMap((pid) => readProc(`${pid}/stat`).split(') ')[1]?.split(' ').slice(11, 13) ?? [])
-      .reduce((sum, ticks) => sum + 10 * Number(ticks), 0)
-  const [begun, before] = [performance.now(), usedMs()]
+  const runners = processes(RUNNER)
+  const [begun, before] = [performance.now(), readCpuTime(runners)]
   await sleep(periodMs)
-  return (100 * (usedMs() - before)) / (performance.now() - begun)
+  return (100 * (readCpuTime(runners) - before)) / (performance.now() - begun)
+}
+
+/** Waits until the task runners have used no CPU for two seconds, and returns the time when they last used any. */
+async function waitUntilRunnersStop(): Promise<number> {
+  const runners = processes(RUNNER)
+  let last = { at: Date.now(), cpuTime: readCpuTime(runners) }
+  while (Date.now() - last.at < 2000) {
+    await sleep(SAMPLING_MS)
+    const cpuTime = readCpuTime(runners)
+    if (cpuTime !== last.cpuTime) last = { at: Date.now(), cpuTime }
+  }
+  return last.at
 }
 
 /** Raises a process's priority if allowed, so that only the limit, and not other load on this machine, holds it back. */

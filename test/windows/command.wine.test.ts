@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ControlClient } from '@askee/client'
 import { systemClock } from '@askee/core'
@@ -9,7 +9,7 @@ import loadWabt from 'wabt'
 import { newKeys, publicKeys } from '../../packages/updates/test/published.ts'
 import { grant, TestMesh, until } from '../e2e/mesh.ts'
 import { isReachable, windowsClient } from './control.ts'
-import { CHECKOUT } from './prepare.ts'
+import { CHECKOUT, PYTHON } from './prepare.ts'
 import { adaptNode, boot, DRIVE, run, shutDown, start, type WindowsProcess, windowsPath } from './wine.ts'
 
 const WORK = join(DRIVE, 'my work')
@@ -24,6 +24,10 @@ const CAT = `(module
   (func (export "_start")
     (drop (call $read (i32.const 0) (i32.const 0) (i32.const 1) (i32.const 4)))
     (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8)))))`
+const PYTHON_SCRIPT = `import askee, json, pathlib
+inputs = ["text", bytes(range(256)), pathlib.Path("inputs/bä c.txt")]
+results = askee.map("cat.wasm", inputs, data="data", f=0, purpose="copying", kind="scientific-compute")
+print(json.dumps([result.output.hex() for result in sorted(results, key=lambda result: result.index)]))`
 
 describe('the command line under Wine', () => {
   const mesh = new TestMesh()
@@ -92,6 +96,15 @@ describe('the command line under Wine', () => {
       'a.txt\r\n',
       'bä c.txt\r\n',
     ])
+  })
+
+  it('CMP-9 maps a program over inputs from Python, through the named pipe', async ({ skip }) => {
+    skip(!existsSync(PYTHON), 'no Python for Windows: install micromamba')
+    writeFileSync(join(WORK, 'map.py'), PYTHON_SCRIPT)
+    const env = { PYTHONPATH: windowsPath(join(CHECKOUT, 'packages/python/src')) }
+    const outputs = await run([windowsPath(PYTHON), 'map.py'], { cwd: WORK, env })
+    const inputs = ['text', Uint8Array.from({ length: 256 }, (_, byte) => byte), 'bä c.txt\r\n']
+    expect(JSON.parse(outputs)).toEqual(inputs.map((input) => Buffer.from(input).toString('hex')))
   })
 
   it('UPD-1 updates twice while the agent runs, which restarts in each new version', async () => {

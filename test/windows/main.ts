@@ -1,15 +1,15 @@
 /**
  * `npm run test:windows [-- app|command|packages [FILE…]]`: tests Askee for Windows under Wine. The default is `app` and `command`.
  * - `app`: the installer and the desktop app, from installation to removal. Screenshots go to `dist/screenshots`.
- * - `command`: the README's first command, and the installed command line.
- * - `packages`: the packages' own tests, except those in `wine-gaps.ts`.
+ * - `command`: the README's first command, the installed command line and, if micromamba is installed, the Python client.
+ * - `packages`: the packages' own tests, except those in `wine-gaps.ts`. The log goes to `dist/windows-packages.log`.
  *
  * After the downloads, everything runs on a virtual screen and in a network namespace that has only loopback.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { prepareCheckout, prepareInstaller } from './prepare.ts'
+import { prepareCheckout, prepareInstaller, preparePython } from './prepare.ts'
 import { DRIVE } from './wine.ts'
 
 const TOOLS = ['wine', 'makensis', 'x86_64-w64-mingw32-gcc', 'xvfb-run', 'openbox', 'import', 'ip']
@@ -25,6 +25,7 @@ if (missing.length > 0) fail(`${missing.join(', ')} missing. On Debian: apt inst
 mkdirSync(DRIVE, { recursive: true, mode: 0o700 })
 prepareCheckout()
 if (parts.includes('app')) prepareInstaller()
+if (parts.includes('command')) preparePython()
 
 const config = fileURLToPath(new URL('vitest.config.ts', import.meta.url))
 const tests = ['vitest', 'run', '--config', config, ...parts.map((name) => `${name}.wine`)]

@@ -1,8 +1,9 @@
-import { readFileSync, rmSync } from 'node:fs'
-import { join, win32 } from 'node:path'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join, win32 } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { CHECKOUT } from './prepare.ts'
-import { boot, DRIVE, NODE, run, shutDown, start, windowsPath } from './wine.ts'
+import { boot, DRIVE, NODE, run, shutDown, start, type WindowsProcess, windowsPath } from './wine.ts'
 import { WINE_GAPS } from './wine-gaps.ts'
 
 interface Report {
@@ -16,6 +17,8 @@ interface Report {
 }
 
 const REPORT = join(DRIVE, 'packages.json')
+const LOG = fileURLToPath(new URL('../../dist/windows-packages.log', import.meta.url))
+const PROGRESS_PERIOD_MS = 20_000
 const named: readonly string[] = JSON.parse(process.env.ASKEE_WINE_TESTS ?? '[]')
 
 afterAll(shutDown)
@@ -35,9 +38,10 @@ it("CLI-1 passes the packages' tests under Wine, except for Wine's own gaps", {
     '--reporter=json',
   ]
   const filters = named.length > 0 ? named : ['packages/']
-  const { stderr } = await start([...vitest, `--outputFile.json=${windowsPath(REPORT)}`, ...filters], {
-    cwd: CHECKOUT,
-  }).exited
+  const tests = start([...vitest, `--outputFile.json=${windowsPath(REPORT)}`, ...filters], { cwd: CHECKOUT })
+  const progress = setInterval(() => reportProgress(tests), PROGRESS_PERIOD_MS)
+  const { stderr } = await tests.exited.finally(() => clearInterval(progress))
+  reportProgress(tests)
   const report: Report = JSON.parse(readFileSync(REPORT, 'utf8'))
   const failures = report.testResults.flatMap(({ name, message, assertionResults }) => {
     const file = win32.relative(windowsPath(CHECKOUT), name).replaceAll('\\', '/')
@@ -55,3 +59,12 @@ it("CLI-1 passes the packages' tests under Wine, except for Wine's own gaps", {
   expect(report.numPassedTests, stderr).toBeGreaterThan(0)
   expect(failures.filter((failure) => !WINE_GAPS.some((gap) => gap.test(failure)))).toEqual([])
 })
+
+/** Saves the output so far in the log, and prints how many tests have ended. */
+function reportProgress(tests: WindowsProcess): void {
+  const { stdout, stderr } = tests.output()
+  mkdirSync(dirname(LOG), { recursive: true })
+  writeFileSync(LOG, stdout + stderr)
+  const count = (mark: string) => stdout.split(`\n ${mark} `).length - 1
+  process.stdout.write(`so far ${count('✓')} passed and ${count('×')} failed: see ${LOG}\n`)
+}

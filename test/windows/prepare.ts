@@ -1,5 +1,5 @@
 /** Downloads and builds what the tests under Wine need. This is their only step that uses the network. */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import {
   cpSync,
   existsSync,
@@ -21,6 +21,16 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 /** A copy of the checkout, with the dependencies for Windows. */
 export const CHECKOUT = join(DRIVE, 'my askee')
 export const INSTALLER = join(DRIVE, 'setup.exe')
+export const PYTHON = join(DRIVE, 'python/python.exe')
+
+/** Installs CPython for Windows from conda-forge. Without micromamba it does nothing, and the Python test is skipped. */
+export function preparePython(): void {
+  if (existsSync(PYTHON)) return
+  const selection = ['--platform', 'win-64', '--override-channels', '--channel', 'conda-forge', 'python=3.12']
+  spawnSync('micromamba', ['create', '--yes', '--quiet', '--prefix', dirname(PYTHON), ...selection], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
+}
 
 /** Builds the installer with the test Electron. */
 export function prepareInstaller(): void {
