@@ -2,20 +2,20 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from
 import { join } from 'node:path'
 import { extractSync } from 'tar'
 import { nodePackage } from '../../apps/cli/bin/node-package.js'
-import type { Target } from '../../apps/desktop/scripts/electron.ts'
+import type { BuildTarget } from '../../apps/desktop/scripts/electron.ts'
 import { npm } from '../npm.ts'
 import { findIncompatibility } from '../program-format.ts'
 import { ROOT } from './build.ts'
-import { nativePrograms } from './native.ts'
+import { collectNativePrograms } from './native.ts'
 
 /**
  * Installs the package `askee` for the target in `folder/node_modules/askee`, with its Node, native libraries and warden. npm
  * verifies every download against the digests of the lock file.
  */
-export function stageAgent(folder: string, target: Target): void {
+export function stageAgent(folder: string, target: BuildTarget): void {
   const { platform, arch } = target
   const system = `${platform}-${arch}`
-  const programs = nativePrograms(target)
+  const programs = collectNativePrograms(target)
   const askee = join(folder, 'node_modules/askee')
   const tarball = join(folder, 'askee.tgz')
   mkdirSync(askee, { recursive: true })
@@ -52,8 +52,8 @@ export function stageAgent(folder: string, target: Target): void {
   }
 }
 
-/** npm ignores an optional package that it cannot download, but the agent needs these. */
-function assertComplete(askee: string, { platform, arch }: Target): void {
+/** Throws if a platform-specific package is missing. npm silently skips optional packages that it cannot download. */
+function assertComplete(askee: string, { platform, arch }: BuildTarget): void {
   const lock: { packages: Record<string, Record<'os' | 'cpu', string | string[] | undefined>> } = JSON.parse(
     readFileSync(join(askee, 'npm-shrinkwrap.json'), 'utf8'),
   )

@@ -1,43 +1,43 @@
-/** What the installers of all systems share. */
+/** Types and build steps shared by the installers for all operating systems. */
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { FuseV1Options, FuseVersion, flipFuses } from '@electron/fuses'
-import type { ElectronBuild, Target } from '../../apps/desktop/scripts/electron.ts'
+import type { BuildTarget, ElectronBuild } from '../../apps/desktop/scripts/electron.ts'
 
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url))
-export const DIST = join(ROOT, 'dist')
+export const DIST_DIRECTORY = join(ROOT, 'dist')
 export const VERSION: string = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version
 /** The app's icon, a PNG of 256 by 256 pixels. */
-export const ICON = join(ROOT, 'installers/icon.png')
-/** The first version of Electron that has fuses. The one for tests is older. */
+export const ICON_PATH = join(ROOT, 'installers/icon.png')
+/** The first Electron version that supports `@electron/fuses`. The tests use an older version. */
 const FUSES_SINCE = 12
 
-export interface Build {
-  readonly target: Target
-  /** A temporary directory. */
+export interface InstallerBuild {
+  readonly target: BuildTarget
+  /** The temporary directory in which the installer is assembled. */
   readonly stage: string
-  /** The agent as `stageAgent` installed it. The packer moves this directory. */
+  /** The directory into which `stageAgent` installed the agent. `pack` moves it into the installer. */
   readonly agent: string
   /** Undefined if Electron is not available. */
   readonly electron: ElectronBuild | undefined
   readonly compress: boolean
 }
 
-export interface System {
+export interface InstallerBuilder {
   readonly platform: NodeJS.Platform
   /** The supported CPUs, the most common one first. */
   readonly architectures: readonly [string, ...string[]]
-  /** @throws Error that says how to install a missing tool */
+  /** Throws an error with installation instructions if a required build tool is missing. */
   checkTools(): void
-  /** Returns the paths of the installer's files. */
-  pack(build: Build): Promise<readonly string[]>
+  /** Builds the installer and returns the paths of its files. */
+  pack(build: InstallerBuild): Promise<readonly string[]>
 }
 
 /** The installer's path without its extension. An installer without Electron is named differently, so that it is not released. */
-export function installerName({ target, electron }: Build): string {
-  const name = join(DIST, `Askee-${VERSION}-${target.arch}`)
+export function buildInstallerPath({ target, electron }: InstallerBuild): string {
+  const name = join(DIST_DIRECTORY, `Askee-${VERSION}-${target.arch}`)
   if (electron !== undefined) return name
   process.stderr.write(
     'Without Electron, this installer has no tray icon and opens the window in the browser.\n',
@@ -69,6 +69,6 @@ export async function copyElectron({ folder, program }: ElectronBuild, to: strin
 }
 
 /** Runs a tool. Its output goes to stderr, because stdout lists the installer's files. */
-export function run(command: string, ...args: readonly string[]): void {
+export function runTool(command: string, ...args: readonly string[]): void {
   execFileSync(command, args, { cwd: ROOT, stdio: ['ignore', 2, 2] })
 }

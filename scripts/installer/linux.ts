@@ -3,11 +3,20 @@ import { spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ElectronBuild } from '../../apps/desktop/scripts/electron.ts'
-import { addApp, type Build, copyElectron, DIST, ROOT, run, type System, VERSION } from './build.ts'
+import {
+  addApp,
+  copyElectron,
+  DIST_DIRECTORY,
+  type InstallerBuild,
+  type InstallerBuilder,
+  ROOT,
+  runTool,
+  VERSION,
+} from './build.ts'
 
 const DEB = join(ROOT, 'installers/linux/deb')
 
-export const linux: System = {
+export const linuxBuilder: InstallerBuilder = {
   platform: 'linux',
   architectures: ['x64', 'arm64'],
   checkTools() {
@@ -24,7 +33,7 @@ export const linux: System = {
   },
 }
 
-function packCommand(build: Build): string {
+function packCommand(build: InstallerBuild): string {
   const root = join(build.stage, 'askee')
   for (const folder of ['usr/bin', 'usr/lib']) mkdirSync(join(root, folder), { recursive: true })
   renameSync(build.agent, join(root, 'usr/lib/askee'))
@@ -40,7 +49,7 @@ function packCommand(build: Build): string {
   })
 }
 
-async function packDesktop(build: Build, electron: ElectronBuild): Promise<string> {
+async function packDesktop(build: InstallerBuild, electron: ElectronBuild): Promise<string> {
   const root = join(build.stage, 'askee-desktop')
   const folder = join(root, 'usr/lib/askee-desktop')
   renameSync(await copyElectron(electron, folder), join(folder, 'askee-desktop'))
@@ -62,7 +71,7 @@ async function packDesktop(build: Build, electron: ElectronBuild): Promise<strin
   })
 }
 
-/** Adds an AppArmor profile and the maintainer scripts that load and unload it. @param postinst has a line `#APPARMOR#` */
+/** Adds an AppArmor profile and its maintainer scripts. The code that loads it replaces `#APPARMOR#` in `postinst`. */
 function addProfile(root: string, name: string, postinst: string): void {
   const fragment = (file: string): string =>
     readFileSync(join(DEB, file), 'utf8').replaceAll('#PROFILE#', name)
@@ -80,7 +89,7 @@ function install(name: string, path: string, mode = 0o644): void {
 }
 
 function packFolder(
-  { stage, target, compress }: Build,
+  { stage, target, compress }: InstallerBuild,
   name: string,
   fields: Readonly<Record<string, string>>,
 ): string {
@@ -101,8 +110,8 @@ function packFolder(
   const licences = ['LICENSE-APACHE', 'LICENSE-MIT'].map((file) => readFileSync(join(ROOT, file), 'utf8'))
   writeFileSync(join(documents, 'copyright'), licences.join('\n'))
   // Set permissions regardless of the umask: root runs these files, so only root may change them.
-  run('chmod', '-R', 'u+rwX,go+rX,go-w', root)
-  const file = join(DIST, `${name}_${VERSION}_${architecture}.deb`)
-  run('dpkg-deb', '--root-owner-group', compress ? '-Zxz' : '-Znone', '--build', root, file)
+  runTool('chmod', '-R', 'u+rwX,go+rX,go-w', root)
+  const file = join(DIST_DIRECTORY, `${name}_${VERSION}_${architecture}.deb`)
+  runTool('dpkg-deb', '--root-owner-group', compress ? '-Zxz' : '-Znone', '--build', root, file)
   return file
 }

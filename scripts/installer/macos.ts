@@ -2,17 +2,17 @@
 import { cpSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { create } from 'tar'
-import { bundledCommand } from '../../apps/desktop/src/agent/command.ts'
+import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { APP_ID } from '../../apps/desktop/src/identity.ts'
 import {
   addApp,
-  type Build,
+  buildInstallerPath,
   copyElectron,
-  ICON,
-  installerName,
+  ICON_PATH,
+  type InstallerBuild,
+  type InstallerBuilder,
   ROOT,
-  run,
-  type System,
+  runTool,
   VERSION,
 } from './build.ts'
 
@@ -43,7 +43,7 @@ const ELECTRON_INFO = {
   NSSupportsAutomaticGraphicsSwitching: true,
 }
 
-export const macos: System = {
+export const macosBuilder: InstallerBuilder = {
   platform: 'darwin',
   architectures: ['arm64', 'x64'],
   checkTools() {
@@ -53,9 +53,9 @@ export const macos: System = {
   pack,
 }
 
-async function pack(build: Build): Promise<string[]> {
+async function pack(build: InstallerBuild): Promise<string[]> {
   const app = await assembleBundle(build)
-  const name = installerName(build)
+  const name = buildInstallerPath(build)
   if (process.platform !== 'darwin') {
     process.stderr.write(
       'Only a Mac can sign the app. Before its first start: codesign --force --deep --sign - Askee.app\n',
@@ -66,10 +66,10 @@ async function pack(build: Build): Promise<string[]> {
   }
   // Changing the fuses and Info.plist broke Electron's signature, and Apple silicon runs no code without one.
   const entitlements = join(ROOT, 'installers/macos/entitlements.plist')
-  run('codesign', '--force', '--deep', '--sign', '-', '--entitlements', entitlements, app)
+  runTool('codesign', '--force', '--deep', '--sign', '-', '--entitlements', entitlements, app)
   symlinkSync('/Applications', join(dirname(app), 'Applications'))
   const format = build.compress ? 'UDZO' : 'UDRO'
-  run(
+  runTool(
     'hdiutil',
     'create',
     '-ov',
@@ -85,13 +85,13 @@ async function pack(build: Build): Promise<string[]> {
 }
 
 /** Builds `Askee.app` in a directory of its own, and returns its path. */
-export async function assembleBundle({ stage, agent, electron, target }: Build): Promise<string> {
+export async function assembleBundle({ stage, agent, electron, target }: InstallerBuild): Promise<string> {
   const app = join(stage, 'image/Askee.app')
   const program = join(app, 'Contents/MacOS/Askee')
   const resources = join(app, 'Contents/Resources')
   mkdirSync(dirname(app))
   if (electron === undefined) {
-    const node = relative(resources, bundledCommand(resources, target)[0])
+    const node = relative(resources, locateBundledCommand(resources, target)[0])
     const script = `#!/bin/sh\nresources=\${0%/*}/../Resources\nexec "$resources/${node}" "$resources/app/launcher.js" "$@"\n`
     mkdirSync(dirname(program), { recursive: true })
     writeFileSync(program, script, { mode: 0o755 })
@@ -102,7 +102,7 @@ export async function assembleBundle({ stage, agent, electron, target }: Build):
     for (const name of ['LICENSE', 'LICENSES.chromium.html']) cpSync(join(copy, name), join(resources, name))
   }
   addApp(resources, agent)
-  writeFileSync(join(resources, 'askee.icns'), icns(readFileSync(ICON)))
+  writeFileSync(join(resources, 'askee.icns'), icns(readFileSync(ICON_PATH)))
   const info = plist({ ...INFO, ...(electron === undefined ? { LSUIElement: true } : ELECTRON_INFO) })
   writeFileSync(
     join(app, 'Contents/Info.plist'),

@@ -10,12 +10,14 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { getElectron } from '../../apps/desktop/scripts/electron.ts'
 import { stageAgent } from './agent.ts'
-import { DIST, type System } from './build.ts'
-import { linux } from './linux.ts'
-import { macos } from './macos.ts'
-import { windows } from './windows.ts'
+import { DIST_DIRECTORY, type InstallerBuilder } from './build.ts'
+import { linuxBuilder } from './linux.ts'
+import { macosBuilder } from './macos.ts'
+import { windowsBuilder } from './windows.ts'
 
-const SYSTEMS = new Map<string, System>(Object.entries({ windows, macos, linux }))
+const SYSTEMS = new Map<string, InstallerBuilder>(
+  Object.entries({ windows: windowsBuilder, macos: macosBuilder, linux: linuxBuilder }),
+)
 
 try {
   await main()
@@ -40,8 +42,8 @@ async function main(): Promise<void> {
 
   const target = { platform, arch }
   const electron = await getElectron(target)
-  mkdirSync(DIST, { recursive: true })
-  const stage = mkdtempSync(join(DIST, 'installer-'))
+  mkdirSync(DIST_DIRECTORY, { recursive: true })
+  const stage = mkdtempSync(join(DIST_DIRECTORY, 'installer-'))
   try {
     const agent = join(stage, 'agent')
     stageAgent(agent, target)

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { cache } from '../../apps/cli/bin/bundle.js'
-import type { Target } from '../../apps/desktop/scripts/electron.ts'
-import { ROOT, run } from './build.ts'
+import type { BuildTarget } from '../../apps/desktop/scripts/electron.ts'
+import { ROOT, runTool } from './build.ts'
 
 const WORKSPACE = join(ROOT, 'native-sandbox')
 
@@ -11,7 +11,7 @@ const WORKSPACE = join(ROOT, 'native-sandbox')
  * Returns the target's native programs by file name: those in `ASKEE_NATIVE_DIR`, or else a fresh build. Prints a warning if
  * the warden or the runner is missing; tasks then run on the portable executor.
  */
-export function nativePrograms(target: Target): ReadonlyMap<string, string> {
+export function collectNativePrograms(target: BuildTarget): ReadonlyMap<string, string> {
   const folder = process.env.ASKEE_NATIVE_DIR || build(target)
   const suffix = target.platform === 'win32' ? '.exe' : ''
   const programs = new Map<string, string>()
@@ -29,12 +29,12 @@ export function nativePrograms(target: Target): ReadonlyMap<string, string> {
   return programs
 }
 
-/** Returns the output directory, or undefined if the programs cannot be built here. */
-function build({ platform, arch }: Target): string | undefined {
+/** Builds the native programs and returns their directory, or undefined if they cannot be built on this machine. */
+function build({ platform, arch }: BuildTarget): string | undefined {
   if (platform !== process.platform || arch !== process.arch)
     return platform === 'win32' ? crossBuildWarden('x86_64-pc-windows-gnu') : undefined
   if (process.env.ASKEE_NATIVE !== 'skip')
-    run(process.execPath, 'scripts/build-native.ts', '--optional', '--quiet')
+    runTool(process.execPath, 'scripts/build-native.ts', '--optional', '--quiet')
   return join(WORKSPACE, 'target/release')
 }
 

@@ -1,2 +1,2 @@
-export declare function rebrand(bytes: Buffer, png: Buffer, version: string): Buffer
-export declare function ico(png: Buffer): Buffer
+export declare function rebrandExecutable(bytes: Buffer, png: Buffer, version: string): Buffer
+export declare function encodeIco(png: Buffer): Buffer

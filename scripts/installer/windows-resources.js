@@ -2,7 +2,7 @@
 import { Data, NtExecutable, NtExecutableResource, Resource } from 'resedit'
 
 /** Replaces Electron's icon and name, which the taskbar, the Task Manager and the firewall's prompt show. */
-export function rebrand(bytes, png, version) {
+export function rebrandExecutable(bytes, png, version) {
   const program = NtExecutable.from(bytes, { ignoreCert: true })
   const resources = NtExecutableResource.from(program)
   for (const { id, lang } of Resource.IconGroupEntry.fromEntries(resources.entries).slice(0, 1))
@@ -26,7 +26,7 @@ export function rebrand(bytes, png, version) {
 }
 
 /** Wraps a PNG of 256 by 256 pixels in Windows' icon format. */
-export function ico(png) {
+export function encodeIco(png) {
   const file = new Data.IconFile()
   file.icons.push({ data: iconOf(png) })
   return Buffer.from(file.generate())

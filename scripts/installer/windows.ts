@@ -2,38 +2,43 @@
 import { spawnSync } from 'node:child_process'
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
-import { bundledCommand } from '../../apps/desktop/src/agent/command.ts'
+import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { APP_ID } from '../../apps/desktop/src/identity.ts'
 import {
   addApp,
-  type Build,
+  buildInstallerPath,
   copyElectron,
-  ICON,
-  installerName,
+  ICON_PATH,
+  type InstallerBuild,
+  type InstallerBuilder,
   ROOT,
-  run,
-  type System,
+  runTool,
   VERSION,
 } from './build.ts'
-import { ico, rebrand } from './windows-resources.js'
+import { encodeIco, rebrandExecutable } from './windows-resources.js'
 
-export const windows: System = { platform: 'win32', architectures: ['x64'], checkTools: findMakensis, pack }
+export const windowsBuilder: InstallerBuilder = {
+  platform: 'win32',
+  architectures: ['x64'],
+  checkTools: findMakensis,
+  pack,
+}
 
-async function pack(build: Build): Promise<string[]> {
+async function pack(build: InstallerBuild): Promise<string[]> {
   const app = join(build.stage, 'app')
-  const icon = readFileSync(ICON)
+  const icon = readFileSync(ICON_PATH)
   if (build.electron !== undefined) {
     const program = await copyElectron(build.electron, app)
-    writeFileSync(join(app, 'Askee.exe'), rebrand(readFileSync(program), icon, VERSION))
+    writeFileSync(join(app, 'Askee.exe'), rebrandExecutable(readFileSync(program), icon, VERSION))
     rmSync(program)
   }
   addApp(join(app, 'resources'), build.agent)
-  writeFileSync(join(app, 'askee.ico'), ico(icon))
+  writeFileSync(join(app, 'askee.ico'), encodeIco(icon))
   for (const name of ['LICENSE-APACHE', 'LICENSE-MIT']) cpSync(join(ROOT, name), join(app, name))
-  const [node, script] = bundledCommand(join(app, 'resources'), build.target).map((path) =>
+  const [node, script] = locateBundledCommand(join(app, 'resources'), build.target).map((path) =>
     relative(app, path).replaceAll(sep, '\\'),
   )
-  const file = `${installerName(build)}-setup.exe`
+  const file = `${buildInstallerPath(build)}-setup.exe`
   const definitions = {
     APP: app,
     OUT: file,
@@ -45,7 +50,7 @@ async function pack(build: Build): Promise<string[]> {
     ...(build.compress ? { COMPRESS: 1 } : {}),
   }
   const options = Object.entries(definitions).map(([name, value]) => `-D${name}=${value}`)
-  run(
+  runTool(
     findMakensis(),
     '-V2',
     '-WX',

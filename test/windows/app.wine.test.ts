@@ -1,25 +1,34 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { setPriority } from 'node:os'
+import { availableParallelism, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { ControlClient } from '@askee/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { bundledCommand } from '../../apps/desktop/src/agent/command.ts'
+import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { AppPage } from '../desktop/page.ts'
 import { PURPOSE, type RunningAgent, submitPrimes, TestMesh, until } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import { isReachable, windowsClient } from './control.ts'
-import { INSTALLER } from './prepare.ts'
-import { adaptNode, boot, DRIVE, HOME, run, shutDown, start, windowsPath } from './wine.ts'
+import { connectToWindowsAgent, isReachable } from './control.ts'
+import { INSTALLER_PATH } from './prepare.ts'
+import {
+  bootWine,
+  DRIVE_DIRECTORY,
+  patchNodeForWine,
+  runInWine,
+  shutDownWine,
+  startInWine,
+  toWindowsPath,
+  WINDOWS_HOME,
+} from './wine.ts'
 
 const SCREENSHOTS = fileURLToPath(new URL('../../dist/screenshots/', import.meta.url))
-const APP = join(HOME, 'AppData/Local/Programs/Askee')
-const DATA = join(HOME, 'AppData/Local/askee/Data')
-const SHORTCUT = join(HOME, 'AppData/Roaming/Microsoft/Windows/Start Menu/Programs/Askee.lnk')
+const APP = join(WINDOWS_HOME, 'AppData/Local/Programs/Askee')
+const DATA = join(WINDOWS_HOME, 'AppData/Local/askee/Data')
+const SHORTCUT = join(WINDOWS_HOME, 'AppData/Roaming/Microsoft/Windows/Start Menu/Programs/Askee.lnk')
 const SCHEME_KEY = 'HKCU\\Software\\Classes\\askee'
-const [NODE] = bundledCommand(join(APP, 'resources'), { platform: 'win32', arch: 'x64' })
+const [NODE] = locateBundledCommand(join(APP, 'resources'), { platform: 'win32', arch: 'x64' })
 const AGENT = /node\.exe.*askee\.js.agent/
 const RUNNER = /sandbox.child/
 const PORT = 9222
@@ -27,10 +36,10 @@ const MEASURED_MS = 20_000
 const SAMPLING_MS = 5
 /** The unit in which Linux reports CPU time. */
 const TICK_MS = 10
-/** Tasks run at once, freeze on input and resume after three quiet seconds. The test machine's own load is ignored. */
+/** Rules under which tasks freeze on input and resume three seconds later, regardless of the machine's load. */
 const RULES =
-  'away: full\nhere: quiet\nmetered: work\nprocessor: off\nnetwork: off\nmemory: off\nbattery: off\ntemperature: off'
-/** Prints the time, and from then on moves the mouse every 100 ms. */
+  'away: full\nhere: full\nmetered: work\nprocessor: off\nnetwork: off\nmemory: off\nbattery: off\ntemperature: off'
+/** A script that prints the time and then moves the mouse every 100 ms. */
 const MOVE_MOUSE = `const move = require('koffi').load('user32.dll').func('void mouse_event(uint32_t, int, int, uint32_t, uintptr_t)')
 let step = 3
 const nudge = () => move(1, (step = -step), 0, 0, 0)
@@ -46,11 +55,11 @@ describe('the Windows app under Wine', () => {
   let campaign: string
   let hasFailed = false
 
-  const askee = (args: string) => run(['cmd', '/c', `askee ${args}`])
+  const askee = (args: string) => runInWine(['cmd', '/c', `askee ${args}`])
   const startApp = () =>
-    start(
+    startInWine(
       [
-        windowsPath(join(APP, 'Askee.exe')),
+        toWindowsPath(join(APP, 'Askee.exe')),
         '--no-sandbox',
         '--disable-gpu',
         `--remote-debugging-port=${PORT}`,
@@ -62,8 +71,8 @@ describe('the Windows app under Wine', () => {
   const state = async () => (await client.state().catch(() => undefined))?.state
   const liveConsents = async () => (await client.consents()).filter(({ live }) => live)
   const install = async (): Promise<void> => {
-    await run([windowsPath(INSTALLER), '/S'])
-    adaptNode(NODE)
+    await runInWine([toWindowsPath(INSTALLER_PATH), '/S'])
+    patchNodeForWine(NODE)
   }
   const shows = async (text: RegExp, screenshot: string): Promise<void> => {
     await expect.poll(() => page.text()).toMatch(text)
@@ -84,7 +93,7 @@ describe('the Windows app under Wine', () => {
       maxDurationHours: 1,
       minReputation: 0,
     })
-    start(await linkHandler(link))
+    startInWine(await linkHandler(link))
     await shows(new RegExp(`${name}[^]*Agree`), 'consent')
     expect(await liveConsents()).toEqual([])
     // The button ignores clicks for the first second.
@@ -114,9 +123,9 @@ describe('the Windows app under Wine', () => {
 
   beforeAll(async () => {
     for (const folder of [APP, DATA, SHORTCUT]) rmSync(folder, { recursive: true, force: true })
-    await boot()
+    await bootWine()
     requester = await mesh.start('requester')
-    client = await windowsClient(DATA)
+    client = await connectToWindowsAgent(DATA)
   })
   // Each step builds on the one before it.
   beforeEach(({ skip, onTestFailed }) => {
@@ -127,7 +136,7 @@ describe('the Windows app under Wine', () => {
     })
   })
   afterAll(async () => {
-    shutDown()
+    shutDownWine()
     await mesh.stop()
   })
 
@@ -135,14 +144,14 @@ describe('the Windows app under Wine', () => {
     await install()
     const warden = join(APP, 'resources/askee/node_modules/askee/lib/native/win32-x64/askee-warden.exe')
     expect([NODE, warden, SHORTCUT].filter((path) => !existsSync(path))).toEqual([])
-    expect(await linkHandler('LINK')).toEqual([windowsPath(join(APP, 'Askee.exe')), 'LINK'])
+    expect(await linkHandler('LINK')).toEqual([toWindowsPath(join(APP, 'Askee.exe')), 'LINK'])
     expect(await askee('--version')).toMatch(/^\d+\.\d+\.\d+/)
   })
 
   it('DSK-1 starts the agent and shows its window', async () => {
     startApp()
     await shows(/Nobody may use/, 'first-start')
-    writeFileSync(join(DRIVE, 'rules.txt'), RULES)
+    writeFileSync(join(DRIVE_DIRECTORY, 'rules.txt'), RULES)
     expect(await askee('rules set - < rules.txt')).toContain('away: full')
   })
 
@@ -161,7 +170,9 @@ describe('the Windows app under Wine', () => {
     const percent = await cpuPercent(MEASURED_MS)
     process.stdout.write(`CPU share over ${MEASURED_MS / 1000} s: ${percent.toFixed(1)} %\n`)
     expect(Math.abs(percent - 25)).toBeLessThan(5)
-    expect((await client.status()).worker.processor?.used).toBeGreaterThan(0)
+    // The agent reports a percentage of all CPUs.
+    const reported = ((await client.status()).worker.processor?.used ?? 0) * availableParallelism()
+    expect(Math.abs(reported - 25)).toBeLessThan(10)
     await page.evaluate('location.hash = "now"')
     await shows(/Prime School/, 'working')
   })
@@ -196,7 +207,7 @@ describe('the Windows app under Wine', () => {
     const before = await leases()
     for (let round = 0; round < 3; round++) {
       const stopped = waitUntilRunnersStop()
-      const mouse = start([windowsPath(NODE), '-e', MOVE_MOUSE], {
+      const mouse = startInWine([toWindowsPath(NODE), '-e', MOVE_MOUSE], {
         cwd: join(APP, 'resources/askee/node_modules/askee'),
       })
       const delay = (await stopped) - Number(mouse.output().stdout)
@@ -223,24 +234,24 @@ describe('the Windows app under Wine', () => {
   it('DSK-2 ends the consents and notifies the requester when it is uninstalled, and keeps the data', async () => {
     await expect.poll(async () => (await client.status()).peers).toContain(requester.node)
     // The uninstaller continues in a copy of itself.
-    await run([windowsPath(join(APP, 'Uninstall.exe')), '/S'])
+    await runInWine([toWindowsPath(join(APP, 'Uninstall.exe')), '/S'])
     await expect.poll(() => existsSync(APP) || processes(/Un_A\.exe|Programs.Askee/).length > 0).toBe(false)
     expect([existsSync(SHORTCUT), existsSync(DATA)]).toEqual([false, true])
-    await expect(run(['reg', 'query', SCHEME_KEY])).rejects.toThrow(/exited with 1/)
+    await expect(runInWine(['reg', 'query', SCHEME_KEY])).rejects.toThrow(/exited with 1/)
 
     // Only an agent can read the data.
     await install()
-    start(['cmd', '/c', 'askee agent --network local --no-mdns'])
+    startInWine(['cmd', '/c', 'askee agent --network local --no-mdns'])
     await expect.poll(state).toBe('unused')
     const confirmed = (await client.consentHistory()).filter(({ act }) => act === 'told')
     expect(new Set(confirmed.map(({ consent }) => consent)).size).toBe(2)
   })
 })
 
-/** The command that the registry names for a link. Wine's own `start` ignores the handlers of a single user. */
+/** Returns the command that the registry has for `askee://` links. Wine's `start` ignores per-user handlers. */
 async function linkHandler(link: string): Promise<string[]> {
-  await run(['reg', 'export', SCHEME_KEY, 'streams\\scheme.reg', '/y'])
-  const entries = readFileSync(join(DRIVE, 'streams/scheme.reg'), 'utf16le')
+  await runInWine(['reg', 'export', SCHEME_KEY, 'streams\\scheme.reg', '/y'])
+  const entries = readFileSync(join(DRIVE_DIRECTORY, 'streams/scheme.reg'), 'utf16le')
   expect(entries).toContain('"URL Protocol"=""')
   const command: string = JSON.parse(/\\command\]\s+@=(".*")/.exec(entries)?.[1] ?? '""')
   return [...command.matchAll(/"(.*?)"/g)].map(([, word = '']) => (word === '%1' ? link : word))

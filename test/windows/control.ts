@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { type ControlClient, controlAddress, createControlClient } from '@askee/client'
 import { until } from '../e2e/mesh.ts'
-import { DRIVE, NODE, start, windowsPath } from './wine.ts'
+import { DRIVE_DIRECTORY, startInWine, toWindowsPath, WINDOWS_NODE } from './wine.ts'
 
 const FORWARD = `const net = require('net')
 net.createServer((outer) => {
@@ -13,13 +13,13 @@ net.createServer((outer) => {
   for (const [from, to] of [[outer, inner], [inner, outer]]) from.on('error', () => to.destroy()).pipe(to)
 }).listen(0, '127.0.0.1', function () { console.log(this.address().port) })`
 
-/** A client for the Windows agent in `data`. Linux cannot open its named pipe, so two processes forward it over loopback. */
-export async function windowsClient(data: string): Promise<ControlClient> {
-  const pipe = controlAddress(windowsPath(join(data, 'control.sock')), 'win32')
-  const forwarder = start([NODE, '-e', FORWARD, pipe])
+/** Connects to the Windows agent with this data directory. Linux cannot open its named pipe, so it is forwarded over TCP. */
+export async function connectToWindowsAgent(data: string): Promise<ControlClient> {
+  const pipe = controlAddress(toWindowsPath(join(data, 'control.sock')), 'win32')
+  const forwarder = startInWine([WINDOWS_NODE, '-e', FORWARD, pipe])
   await until('the forwarder', async () => forwarder.output().stdout.endsWith('\n'))
   const port = Number(forwarder.output().stdout)
-  const socket = join(mkdtempSync(join(DRIVE, 'streams/control-')), 'socket')
+  const socket = join(mkdtempSync(join(DRIVE_DIRECTORY, 'streams/control-')), 'socket')
   const server = createServer((outer) => pipeline(outer, connect(port, '127.0.0.1'), outer, () => undefined))
   await once(server.listen(socket).unref(), 'listening')
   return createControlClient(socket)

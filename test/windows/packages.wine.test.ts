@@ -2,8 +2,17 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, win32 } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
-import { CHECKOUT } from './prepare.ts'
-import { boot, DRIVE, NODE, run, shutDown, start, type WindowsProcess, windowsPath } from './wine.ts'
+import { WINDOWS_CHECKOUT } from './prepare.ts'
+import {
+  bootWine,
+  DRIVE_DIRECTORY,
+  runInWine,
+  shutDownWine,
+  startInWine,
+  toWindowsPath,
+  WINDOWS_NODE,
+  type WindowsProcess,
+} from './wine.ts'
 import { WINE_GAPS } from './wine-gaps.ts'
 
 interface Report {
@@ -16,21 +25,21 @@ interface Report {
   }[]
 }
 
-const REPORT = join(DRIVE, 'packages.json')
+const REPORT = join(DRIVE_DIRECTORY, 'packages.json')
 const LOG = fileURLToPath(new URL('../../dist/windows-packages.log', import.meta.url))
 const PROGRESS_PERIOD_MS = 20_000
 const named: readonly string[] = JSON.parse(process.env.ASKEE_WINE_TESTS ?? '[]')
 
-afterAll(shutDown)
+afterAll(shutDownWine)
 
 it("CLI-1 passes the packages' tests under Wine, except for Wine's own gaps", {
   timeout: 4 * 3_600_000,
 }, async () => {
   rmSync(REPORT, { force: true })
-  await boot()
-  await run([NODE, 'scripts/build.ts', '--quiet', '--no-window'], { cwd: CHECKOUT })
+  await bootWine()
+  await runInWine([WINDOWS_NODE, 'scripts/build.ts', '--quiet', '--no-window'], { cwd: WINDOWS_CHECKOUT })
   const vitest = [
-    NODE,
+    WINDOWS_NODE,
     'node_modules/vitest/vitest.mjs',
     'run',
     '--maxWorkers=2',
@@ -38,13 +47,15 @@ it("CLI-1 passes the packages' tests under Wine, except for Wine's own gaps", {
     '--reporter=json',
   ]
   const filters = named.length > 0 ? named : ['packages/']
-  const tests = start([...vitest, `--outputFile.json=${windowsPath(REPORT)}`, ...filters], { cwd: CHECKOUT })
+  const tests = startInWine([...vitest, `--outputFile.json=${toWindowsPath(REPORT)}`, ...filters], {
+    cwd: WINDOWS_CHECKOUT,
+  })
   const progress = setInterval(() => reportProgress(tests), PROGRESS_PERIOD_MS)
   const { stderr } = await tests.exited.finally(() => clearInterval(progress))
   reportProgress(tests)
   const report: Report = JSON.parse(readFileSync(REPORT, 'utf8'))
   const failures = report.testResults.flatMap(({ name, message, assertionResults }) => {
-    const file = win32.relative(windowsPath(CHECKOUT), name).replaceAll('\\', '/')
+    const file = win32.relative(toWindowsPath(WINDOWS_CHECKOUT), name).replaceAll('\\', '/')
     const failed = assertionResults.filter(({ status }) => status === 'failed')
     return [
       ...(message === '' ? [] : [`${file}: ${message}`]),

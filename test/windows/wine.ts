@@ -16,20 +16,21 @@ import {
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 
-/** Drive W:, where the tests work: on Z:, programs would find Linux's /proc and /dev. It is kept between runs. */
-export const DRIVE = process.env.ASKEE_WINE_DIR ?? join(tmpdir(), `askee-wine-${process.getuid?.()}`)
-/** Windows' Node and npm, on the PATH as after installing Node. */
-export const NODE_FOLDER = join(DRIVE, 'nodejs')
-const PREFIX = join(DRIVE, 'prefix')
-/** Paths with a space and a letter outside ASCII are common on Windows. */
+/** The directory behind drive W:, kept between runs. Tests avoid Z:, where programs would find Linux's /proc and /dev. */
+export const DRIVE_DIRECTORY =
+  process.env.ASKEE_WINE_DIR ?? join(tmpdir(), `askee-wine-${process.getuid?.()}`)
+/** The folder with Node and npm for Windows. It is on Wine's PATH. */
+export const NODE_FOLDER = join(DRIVE_DIRECTORY, 'nodejs')
+const PREFIX = join(DRIVE_DIRECTORY, 'prefix')
+/** The Windows user name. It has a space and a non-ASCII letter, as many real ones do. */
 const USER = 'Zoë Test'
-export const NODE = windowsPath(join(NODE_FOLDER, 'node.exe'))
-export const HOME = join(PREFIX, 'drive_c/users', USER)
+export const WINDOWS_NODE = toWindowsPath(join(NODE_FOLDER, 'node.exe'))
+export const WINDOWS_HOME = join(PREFIX, 'drive_c/users', USER)
 
-/** Programs built with Rust 1.78 or newer import this function, which Wine 8 lacks. */
+/** C source of `ProcessPrng`, which Wine 8 lacks and programs built with Rust 1.78 or newer import. */
 const PROCESS_PRNG = `char SystemFunction036(void *, unsigned long);
 __declspec(dllexport) int ProcessPrng(void *to, unsigned long long size) { return SystemFunction036(to, size); }`
-/** Chromium exits unless it finds Windows' standard fonts. */
+/** Registry entries for Windows' standard fonts, without which Chromium exits. */
 const FONTS = String.raw`REGEDIT4
 
 [HKEY_LOCAL_MACHINE\Software\Microsoft\Windows NT\CurrentVersion\Fonts]
@@ -41,12 +42,12 @@ const FONTS = String.raw`REGEDIT4
 "Segoe UI"="Tahoma"
 `
 
-export interface Options {
+export interface RunOptions {
   readonly cwd?: string
   readonly env?: Readonly<Record<string, string>>
 }
 
-export interface Result {
+export interface ProcessOutput {
   readonly status: number | null
   readonly stdout: string
   readonly stderr: string
@@ -55,20 +56,23 @@ export interface Result {
 /** A running Windows program. */
 export interface WindowsProcess {
   readonly child: ChildProcess
-  /** Its output so far. */
-  output(): Result
-  readonly exited: Promise<Result>
+  /** Returns the program's output so far. */
+  output(): ProcessOutput
+  readonly exited: Promise<ProcessOutput>
 }
 
-/** The Windows path of a file below {@link DRIVE}. */
-export function windowsPath(path: string): string {
+/** The Windows path of a file below {@link DRIVE_DIRECTORY}. */
+export function toWindowsPath(path: string): string {
   const onC = relative(join(PREFIX, 'drive_c'), path)
-  return (onC.startsWith('..') ? `W:/${relative(DRIVE, path)}` : `C:/${onC}`).replaceAll('/', '\\')
+  return (onC.startsWith('..') ? `W:/${relative(DRIVE_DIRECTORY, path)}` : `C:/${onC}`).replaceAll('/', '\\')
 }
 
 /** Starts a Windows program. Its standard streams are files, because Node under Wine cannot use Unix pipes. */
-export function start(command: readonly string[], { cwd = DRIVE, env }: Options = {}): WindowsProcess {
-  const folder = mkdtempSync(join(DRIVE, 'streams/run-'))
+export function startInWine(
+  command: readonly string[],
+  { cwd = DRIVE_DIRECTORY, env }: RunOptions = {},
+): WindowsProcess {
+  const folder = mkdtempSync(join(DRIVE_DIRECTORY, 'streams/run-'))
   const [stdin = '', stdout = '', stderr = ''] = ['in', 'out', 'err'].map((name) => join(folder, name))
   writeFileSync(stdin, '')
   const stdio = [openSync(stdin, 'r'), openSync(stdout, 'a'), openSync(stderr, 'a')]
@@ -83,24 +87,24 @@ export function start(command: readonly string[], { cwd = DRIVE, env }: Options 
 }
 
 /** Runs a Windows program and returns its standard output. @throws Error with its output if it fails */
-export async function run(command: readonly string[], options?: Options): Promise<string> {
-  const { status, stdout, stderr } = await start(command, options).exited
+export async function runInWine(command: readonly string[], options?: RunOptions): Promise<string> {
+  const { status, stdout, stderr } = await startInWine(command, options).exited
   if (status !== 0) throw new Error(`${command.join(' ')} exited with ${status}\n${stdout}${stderr}`)
   return stdout
 }
 
 /** Starts Wine's server, and sets up Windows on the first run. */
-export async function boot(): Promise<void> {
-  rmSync(join(DRIVE, 'streams'), { recursive: true, force: true })
-  for (const folder of [PREFIX, join(DRIVE, 'streams')]) mkdirSync(folder, { recursive: true })
+export async function bootWine(): Promise<void> {
+  rmSync(join(DRIVE_DIRECTORY, 'streams'), { recursive: true, force: true })
+  for (const folder of [PREFIX, join(DRIVE_DIRECTORY, 'streams')]) mkdirSync(folder, { recursive: true })
   execFileSync('wineserver', ['--persistent'], { env: environment(), stdio: 'ignore' })
-  await run(['wineboot'])
+  await runInWine(['wineboot'])
   const library = join(PREFIX, 'drive_c/windows/system32/bcryptprimitives.dll')
   if (existsSync(join(PREFIX, 'dosdevices/w:'))) return
-  await run(['winecfg', '-v', 'win10'])
+  await runInWine(['winecfg', '-v', 'win10'])
   cpSync('/usr/share/wine/fonts', join(PREFIX, 'drive_c/windows/Fonts'), { recursive: true })
   writeFileSync(join(PREFIX, 'drive_c/fonts.reg'), FONTS)
-  await run(['regedit', '/S', 'C:\\fonts.reg'])
+  await runInWine(['regedit', '/S', 'C:\\fonts.reg'])
   if (!existsSync(library))
     execFileSync('x86_64-w64-mingw32-gcc', ['-shared', '-xc', '-', '-ladvapi32', '-o', library], {
       input: PROCESS_PRNG,
@@ -109,13 +113,13 @@ export async function boot(): Promise<void> {
 }
 
 /** Ends every program of this Wine prefix. */
-export function shutDown(): void {
+export function shutDownWine(): void {
   for (const option of ['--kill', '--wait'])
     spawnSync('wineserver', [option], { env: environment(), stdio: 'ignore' })
 }
 
-/** Wine 8 implements VirtualAlloc2 only in part, which crashes V8. A Node that cannot find the function does without it. */
-export function adaptNode(path: string): void {
+/** Patches node.exe so that V8 does not use VirtualAlloc2, whose incomplete implementation in Wine 8 crashes it. */
+export function patchNodeForWine(path: string): void {
   const program = readFileSync(path)
   const at = program.indexOf('\0VirtualAlloc2\0')
   if (at < 0) return
@@ -138,6 +142,8 @@ function environment(): Record<string, string | undefined> {
     WINEPREFIX: PREFIX,
     WINEDEBUG: '-all',
     WINEDLLOVERRIDES: 'mscoree,mshtml,winedbg.exe,winemenubuilder.exe=d',
-    WINEPATH: [NODE_FOLDER, join(HOME, 'AppData/Local/Microsoft/WindowsApps')].map(windowsPath).join(';'),
+    WINEPATH: [NODE_FOLDER, join(WINDOWS_HOME, 'AppData/Local/Microsoft/WindowsApps')]
+      .map(toWindowsPath)
+      .join(';'),
   }
 }

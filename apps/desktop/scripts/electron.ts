@@ -4,13 +4,13 @@ import { join, resolve } from 'node:path'
 import { errorText } from '@askee/core'
 import { cache } from '../../cli/bin/bundle.js'
 
-/** An operating system and CPU, named as by Node. */
-export interface Target {
+/** The operating system and CPU to build for, with the values of `process.platform` and `process.arch`. */
+export interface BuildTarget {
   readonly platform: string
   readonly arch: string
 }
 
-/** An unpacked Electron. */
+/** The paths of an unpacked Electron distribution and of its executable. */
 export interface ElectronBuild {
   readonly folder: string
   readonly program: string
@@ -26,7 +26,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
  * the reason and returns undefined if the download fails.
  * @throws Error if the named folder has no Electron for the target
  */
-export async function getElectron({ platform, arch }: Target): Promise<ElectronBuild | undefined> {
+export async function getElectron({ platform, arch }: BuildTarget): Promise<ElectronBuild | undefined> {
   const require = createRequire(import.meta.url)
   const { version } = require('electron/package.json')
   const named = process.env.ASKEE_ELECTRON || undefined

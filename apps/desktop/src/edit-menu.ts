@@ -2,7 +2,7 @@ import type { Words } from '@askee/dashboard/words'
 import type { ContextMenuParams, MenuItemConstructorOptions } from 'electron'
 
 /** The window's context menu. Electron has none by default, and users paste links with the mouse. */
-export function editMenu(
+export function buildEditMenu(
   { edit }: Words,
   { isEditable, selectionText }: Pick<ContextMenuParams, 'isEditable' | 'selectionText'>,
 ): MenuItemConstructorOptions[] {

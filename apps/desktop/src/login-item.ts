@@ -10,13 +10,17 @@ export interface LoginItem {
 }
 
 /** The option that starts the app without its window. */
-export const HIDDEN = '--hidden'
+export const HIDDEN_OPTION = '--hidden'
 
-/** @param command the command line that starts this app */
-export function loginItem(app: App, command: readonly string[], platform = process.platform): LoginItem {
+/** Creates the setting that runs `command`, this app's command line, at login. */
+export function createLoginItem(
+  app: App,
+  command: readonly string[],
+  platform = process.platform,
+): LoginItem {
   if (platform !== 'linux') {
     // Windows finds the entry by its arguments. macOS ignores them, and reports `wasOpenedAtLogin` instead.
-    const args = [HIDDEN]
+    const args = [HIDDEN_OPTION]
     return {
       isSet: () => app.getLoginItemSettings({ args }).openAtLogin,
       set: (isWanted) => app.setLoginItemSettings({ openAtLogin: isWanted, args }),
@@ -33,13 +37,13 @@ export function loginItem(app: App, command: readonly string[], platform = proce
       }
       mkdirSync(folder, { recursive: true })
       // Start hidden: the window opens only when the user asks for it.
-      writeFileSync(file, desktopEntry([...command, HIDDEN]))
+      writeFileSync(file, formatDesktopEntry([...command, HIDDEN_OPTION]))
     },
   }
 }
 
-/** Desktop Entry Specification, "The Exec key": arguments in quotes, with four characters escaped. */
-export function desktopEntry(command: readonly string[]): string {
+/** Returns a Linux autostart file for the command, quoted as the Desktop Entry Specification requires. */
+export function formatDesktopEntry(command: readonly string[]): string {
   const quoted = command.map((part) => `"${part.replace(/["`$\\]/g, '\\$&').replace(/%/g, '%%')}"`)
   const exec = quoted.join(' ').replace(/\\/g, '\\\\')
   return `[Desktop Entry]\nType=Application\nName=Askee\nExec=${exec}\nX-GNOME-Autostart-enabled=true\n`

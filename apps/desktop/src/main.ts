@@ -1,17 +1,17 @@
 import { join } from 'node:path'
-import { agentProgram } from './agent/program.ts'
+import { resolveAgentProgram } from './agent/program.ts'
 import type { Electron } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { runShell } from './shell.ts'
 
-/** Only Electron can resolve this module, and other files import only its types. */
+/** Loads the `electron` module, which exists only inside Electron. Other files import only its types. */
 declare const require: (name: 'electron') => Electron
 declare const __dirname: string
 
 const electron = require('electron')
 const { isPackaged } = electron.app
 const args = process.argv.slice(isPackaged ? 1 : 2)
-const program = agentProgram(process.resourcesPath, args)
+const program = resolveAgentProgram(process.resourcesPath, args)
 // The default, `Askee`, would be the agent's data directory `askee`, because macOS ignores case.
 if (process.platform === 'darwin')
   electron.app.setPath('userData', join(electron.app.getPath('appData'), APP_ID))

@@ -5,16 +5,16 @@ import type { MenuItemConstructorOptions } from 'electron'
 import { monitorAgent } from './agent/monitor.ts'
 import type { AgentProgram } from './agent/process.ts'
 import type { AgentStatus } from './agent/status.ts'
-import { findLinkArgument, isLink } from './deep-link.ts'
+import { findLinkArgument, isInvitationLink } from './deep-link.ts'
 import type { Electron } from './electron.ts'
 import { APP_ID } from './identity.ts'
-import { HIDDEN, loginItem } from './login-item.ts'
-import { renewalRequests, type TrayAction, type TrayItem, trayModel } from './tray/model.ts'
+import { createLoginItem, HIDDEN_OPTION } from './login-item.ts'
+import { buildTrayModel, listRenewalRequests, type TrayAction, type TrayItem } from './tray/model.ts'
 import { describeStatus } from './tray/sentence.ts'
 import { loadMessages } from './tray/words.ts'
-import { agentWindow, PARTITION } from './window.ts'
+import { createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
-/** Duration of "run anyway". It must match the menu's label. */
+/** How long the menu item "run anyway" overrides the user's rules. It must match the item's label. */
 const ANYWAY_MS = 30 * 60_000
 /** How often the menu is checked for consents that have become due for renewal. */
 const RENEWAL_PERIOD_MS = 60_000
@@ -45,10 +45,10 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   const client = createControlClient(init.socket)
   // The agent starts more slowly than Electron, so start both in parallel.
   const agent = monitorAgent(client, init.program)
-  const window = agentWindow(electron, client, () => words)
+  const window = createAgentWindow(electron, client, () => words)
   let link = findLinkArgument(init.args)
   /** Whether to show the window once the agent is ready, as after a manual start or a link. */
-  let shouldShow = link !== null || !init.args.includes(HIDDEN)
+  let shouldShow = link !== null || !init.args.includes(HIDDEN_OPTION)
 
   const show = (): void => {
     const screen = link === null ? 'now' : `join/${encodeURIComponent(link)}`
@@ -59,18 +59,18 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   const openApp = (given: string | null): void => {
     link = given ?? link
     shouldShow = true
-    const seen = agent.status().agent
-    if (seen === 'gone' || seen === 'stopped') agent.start()
-    if (seen === 'answers' && app.isReady()) show()
+    const current = agent.status().agent
+    if (current === 'gone' || current === 'stopped') agent.start()
+    if (current === 'answers' && app.isReady()) show()
   }
   // macOS delivers links through this event, even before the app is ready.
   app.on('open-url', (event, url) => {
     event.preventDefault()
-    if (isLink(url)) openApp(url)
+    if (isInvitationLink(url)) openApp(url)
   })
   app.on('second-instance', (_event, argv) => {
     if (argv.includes(QUIT)) void perform({ type: 'quit' })
-    else if (!argv.includes(HIDDEN)) openApp(findLinkArgument(argv))
+    else if (!argv.includes(HIDDEN_OPTION)) openApp(findLinkArgument(argv))
   })
   app.on('activate', () => openApp(null))
   // The icon stays when the window is closed.
@@ -81,12 +81,12 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   // On Linux the package's desktop entry registers the scheme, and this call would block on shell scripts.
   if (process.platform !== 'linux') app.setAsDefaultProtocolClient('askee', file, first)
 
-  const { cookies } = electron.session.fromPartition(PARTITION)
+  const { cookies } = electron.session.fromPartition(STORAGE_PARTITION)
   let words = await loadMessages(cookies, app.getLocale())
   // A checkout is started through npm, which a login item cannot do.
-  const atLogin = app.isPackaged ? loginItem(app, init.self) : null
+  const atLogin = app.isPackaged ? createLoginItem(app, init.self) : null
   let notification: InstanceType<typeof Notification> | undefined
-  const tell = (title: string, body: string, onClick?: () => void): void => {
+  const notify = (title: string, body: string, onClick?: () => void): void => {
     process.stderr.write(`${title} ${body}\n`)
     if (!Notification.isSupported()) return
     // The reference keeps the click handler alive.
@@ -106,12 +106,12 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   const draw = (status: AgentStatus): void => {
     // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
     if (process.env.TZ === undefined) delete process.env.TZ
-    for (const { consent, text, key } of renewalRequests(status, words)) {
+    for (const { consent, text, key } of listRenewalRequests(status, words)) {
       if (announced.has(key)) continue
       announced.add(key)
-      tell(text, words.renewal.because, () => void perform({ type: 'open', screen: `consent/${consent}` }))
+      notify(text, words.renewal.because, () => void perform({ type: 'open', screen: `consent/${consent}` }))
     }
-    const model = trayModel(status, { words, startsAtLogin: atLogin?.isSet() ?? null })
+    const model = buildTrayModel(status, { words, startsAtLogin: atLogin?.isSet() ?? null })
     // Replacing the menu would close it if it is open.
     if (JSON.stringify(model) === drawn) return
     drawn = JSON.stringify(model)
@@ -128,7 +128,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   agent.onChange((status) => {
     draw(status)
     const { say, because } = describeStatus(status, words)
-    if (status.agent === 'gone') tell(say, because)
+    if (status.agent === 'gone') notify(say, because)
     if (status.agent !== 'answers') {
       if (shouldShow) window.say({ say, because })
     } else if (shouldShow) show()
@@ -171,7 +171,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
       }
       await agent.poll()
     } catch (error) {
-      tell(words.failed, errorText(error))
+      notify(words.failed, errorText(error))
     }
   }
 }

@@ -10,11 +10,11 @@ export function mayNavigate(url: string, page: string): boolean {
 }
 
 /** Whether the page at `url` is granted a permission. */
-export function mayUse(permission: string, url: string, page: string): boolean {
+export function isPermissionAllowed(permission: string, url: string, page: string): boolean {
   return ALLOWED.includes(permission) && mayNavigate(url, page)
 }
 
-/** Null unless the URL belongs to a local web server. */
+/** Returns the URL's origin if it is a local web server, and null otherwise. */
 function originOf(url: string): string | null {
   try {
     const { protocol, hostname, origin } = new URL(url)

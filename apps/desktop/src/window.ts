@@ -1,26 +1,26 @@
 import type { ControlClient } from '@askee/client'
 import type { Sentence, Words } from '@askee/dashboard/words'
 import type { BrowserWindow as Window } from 'electron'
-import { editMenu } from './edit-menu.ts'
+import { buildEditMenu } from './edit-menu.ts'
 import type { Electron } from './electron.ts'
-import { noticePage } from './notice-page.ts'
-import { mayNavigate, mayUse } from './window-policy.ts'
+import { buildNoticeUrl } from './notice-page.ts'
+import { isPermissionAllowed, mayNavigate } from './window-policy.ts'
 
 /** The window's storage partition. It is persistent because it holds the language and theme. */
-export const PARTITION = 'persist:askee'
+export const STORAGE_PARTITION = 'persist:askee'
 
 /** The app's only window. It is destroyed when closed, to free its memory. */
 export interface AgentWindow {
   /** Shows a notice, unless the agent's page is already open. */
   say(sentence: Sentence): void
-  /** Opens or focuses the window at a screen. */
+  /** Opens or focuses the window, and navigates to the named dashboard screen. */
   open(screen: string): Promise<void>
   /** Call this after the agent restarts. Reloads an open window if the agent's port has changed. */
   follow(): Promise<void>
 }
 
-/** @param words returns the messages in the current language */
-export function agentWindow(
+/** Creates the controller of the app's window. `words` returns the messages in the current language. */
+export function createAgentWindow(
   { BrowserWindow, Menu }: Electron,
   client: ControlClient,
   words: () => Words,
@@ -28,32 +28,32 @@ export function agentWindow(
   let window: Window | undefined
   /** URL of the agent's page; empty until it is opened. */
   let page = ''
-  const shown = (): Window => {
+  const ensureWindow = (): Window => {
     if (window !== undefined) return window
-    const made = guarded(BrowserWindow, () => page)
+    const created = createGuardedWindow(BrowserWindow, () => page)
     made.webContents.on('context-menu', (_event, place) => {
-      const items = editMenu(words(), place)
+      const items = buildEditMenu(words(), place)
       if (items.length > 0) Menu.buildFromTemplate(items).popup()
     })
     made.on('closed', () => {
       window = undefined
       page = ''
     })
-    window = made
-    return made
+    window = created
+    return created
   }
   return {
     say(sentence) {
       // Another page may replace the notice before it has loaded.
       if (page === '')
-        void shown()
-          .loadURL(noticePage(sentence))
+        void ensureWindow()
+          .loadURL(buildNoticeUrl(sentence))
           .catch(() => undefined)
     },
     async open(screen) {
       // A login code works only once, so an open window logs in again.
       const { url } = await client.openWindow()
-      const opened = shown()
+      const opened = ensureWindow()
       page = `${url}&to=${screen}`
       await load(opened, page)
       if (opened.isMinimized()) opened.restore()
@@ -71,12 +71,12 @@ export function agentWindow(
   }
 }
 
-/** Load errors, by name and by number, that only mean that the page navigated elsewhere or was replaced. */
+/** Names and numbers of the harmless load errors that occur when another navigation interrupts a page load. */
 const IGNORED_LOAD_ERRORS: readonly unknown[] = ['ERR_FAILED', -2, 'ERR_ABORTED', -3]
 /** Electron 9, which the tests use, has unsafe defaults for these options. Current versions have removed them. */
 const OLD_PREFERENCES: object = { enableRemoteModule: false, worldSafeExecuteJavaScript: true }
 
-/** @throws Error without the URL, which contains a login code */
+/** Loads a URL in the window. Errors omit the URL, because it contains a login code. */
 async function load(window: Window, url: string): Promise<void> {
   try {
     await window.loadURL(url)
@@ -88,8 +88,8 @@ async function load(window: Window, url: string): Promise<void> {
   }
 }
 
-/** @param page returns the URL of the agent's page, which changes with the agent's port */
-function guarded(BrowserWindow: Electron['BrowserWindow'], page: () => string): Window {
+/** Creates a sandboxed window that can show only the agent's page, whose current URL `page` returns. */
+function createGuardedWindow(BrowserWindow: Electron['BrowserWindow'], page: () => string): Window {
   const window = new BrowserWindow({
     width: 1080,
     height: 760,
@@ -102,13 +102,13 @@ function guarded(BrowserWindow: Electron['BrowserWindow'], page: () => string): 
       nodeIntegration: false,
       webSecurity: true,
       ...OLD_PREFERENCES,
-      partition: PARTITION,
+      partition: STORAGE_PARTITION,
     },
   })
   const { webContents } = window
   webContents.session.setPermissionRequestHandler((contents, permission, answer, details) => {
     const wantsAudio = 'mediaTypes' in details && details.mediaTypes?.includes('audio')
-    answer(mayUse(wantsAudio ? 'audio' : permission, contents.getURL(), page()))
+    answer(isPermissionAllowed(wantsAudio ? 'audio' : permission, contents.getURL(), page()))
   })
   const stay = (event: { preventDefault(): void }, url: string): void => {
     if (!mayNavigate(url, page())) event.preventDefault()

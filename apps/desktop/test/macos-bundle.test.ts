@@ -14,7 +14,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { assembleBundle } from '../../../scripts/installer/macos.ts'
 import { installationOf } from '../../cli/src/update/installation.ts'
-import { bundledCommand } from '../src/agent/command.ts'
+import { locateBundledCommand } from '../src/agent/command.ts'
 
 const target = { platform: 'darwin', arch: 'arm64' }
 const FRAMEWORK = 'Contents/Frameworks/Electron Framework.framework'
@@ -38,7 +38,7 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
   })
   afterEach(() => rmSync(stage, { recursive: true }))
 
-  it('DSK-2 has the app, the agent and its Node where the app looks for them, and declares links and the camera', async () => {
+  it('DSK-2 has the file layout and Info.plist entries that the app needs', async () => {
     const folder = join(stage, 'dist')
     for (const file of ['LICENSE', 'LICENSES.chromium.html']) write(`dist/${file}`)
     write('dist/version', '45.8.2')
@@ -54,7 +54,7 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
     const app = await assembleBundle({ ...build(), electron: { folder, program } })
 
     const resources = join(app, 'Contents/Resources')
-    const [node, script] = bundledCommand(resources, target)
+    const [node, script] = locateBundledCommand(resources, target)
     const expected = [node, script, join(app, 'Contents/MacOS/Askee'), join(resources, 'app/main.js')]
     expect(expected.filter((path) => !existsSync(path))).toEqual([])
     expect(existsSync(join(resources, 'default_app.asar'))).toBe(false)
@@ -68,7 +68,7 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
     expect(info).toContain('<key>NSCameraUsageDescription</key>')
   })
 
-  it('DSK-2 starts the launcher on its own Node without Electron and without a PATH', async () => {
+  it('DSK-2 starts the launcher with the bundled Node if there is no Electron and no PATH', async () => {
     const program = join(await assembleBundle(build()), 'Contents/MacOS/Askee')
     expect(execFileSync(program, ['link'], { encoding: 'utf8', env: { PATH: '' } })).toBe(
       'launcher.js link\n',

@@ -12,7 +12,7 @@ import type { AgentStatus } from '../src/agent/status.ts'
 const ASKEE = fileURLToPath(new URL('../../cli/bin/askee.js', import.meta.url))
 const OPTIONS = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
 
-it('DSK-1 shows that a consent has ended at once, also between two tasks', async () => {
+it('DSK-1 shows the end of a consent immediately, even between two tasks', async () => {
   const working = { state: 'working', reasons: [], running: [] }
   const waiting = { ...working, state: 'waiting', reasons: [{ code: 'work/none', source: 'work' }] }
   let state: object = working
@@ -36,7 +36,7 @@ it('DSK-1 shows that a consent has ended at once, also between two tasks', async
   agent.close()
 })
 
-it('DSK-1 shows the newest state, also when an older answer comes after it', async () => {
+it('DSK-1 keeps the newest state when an older response arrives late', async () => {
   const slow = Promise.withResolvers<never[]>()
   let state = 'working'
   let consents = async (): Promise<never[]> => []
@@ -98,7 +98,7 @@ describe('the agent process', () => {
     rmSync(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 })
   })
 
-  it('DSK-1 starts, reports a crash once, and is not reported as gone after a stop', async () => {
+  it('DSK-1 is reported as gone once after a crash, but not after a requested stop', async () => {
     const seen: AgentStatus[] = []
     const agent = monitorAgent(client, {
       command: ['sh', '-c', 'echo $$ >"$0"; exec "$@"', pid, process.execPath, ASKEE],

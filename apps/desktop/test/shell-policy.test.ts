@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { App } from 'electron'
 import { describe, expect, it, vi } from 'vitest'
-import { askeeCommand } from '../src/agent/command.ts'
+import { locateAskeeCommand } from '../src/agent/command.ts'
 import { findLinkArgument } from '../src/deep-link.ts'
-import { desktopEntry, loginItem } from '../src/login-item.ts'
-import { mayNavigate, mayUse } from '../src/window-policy.ts'
+import { createLoginItem, formatDesktopEntry } from '../src/login-item.ts'
+import { isPermissionAllowed, mayNavigate } from '../src/window-policy.ts'
 
 const PAGE = 'http://127.0.0.1:4711/#login=x'
 
@@ -37,34 +37,34 @@ describe('links, permissions and startup', () => {
       expect(mayNavigate(url, PAGE)).toBe(false)
     }
     for (const permission of ['media', 'clipboard-sanitized-write']) {
-      expect(mayUse(permission, PAGE, PAGE)).toBe(true)
-      expect(mayUse(permission, 'https://example.org/', PAGE)).toBe(false)
+      expect(isPermissionAllowed(permission, PAGE, PAGE)).toBe(true)
+      expect(isPermissionAllowed(permission, 'https://example.org/', PAGE)).toBe(false)
     }
     for (const permission of ['geolocation', 'clipboard-read', 'audio']) {
-      expect(mayUse(permission, PAGE, PAGE)).toBe(false)
+      expect(isPermissionAllowed(permission, PAGE, PAGE)).toBe(false)
     }
   })
 
   it('DSK-1 quotes any program path in the login entry', () => {
-    expect(desktopEntry(['/opt/my "apps"/100% $HOME', '--hidden'])).toContain(
+    expect(formatDesktopEntry(['/opt/my "apps"/100% $HOME', '--hidden'])).toContain(
       String.raw`Exec="/opt/my \\"apps\\"/100%% \\$HOME" "--hidden"`,
     )
   })
 
   it('DSK-1 starts at login without a window on Windows', () => {
     const app = { setLoginItemSettings: vi.fn(), getLoginItemSettings: vi.fn(() => ({ openAtLogin: true })) }
-    const item = loginItem(app as unknown as App, ['Askee.exe'], 'win32')
+    const item = createLoginItem(app as unknown as App, ['Askee.exe'], 'win32')
     item.set(true)
     expect(app.setLoginItemSettings).toHaveBeenCalledWith({ openAtLogin: true, args: ['--hidden'] })
     expect(item.isSet()).toBe(true)
     expect(app.getLoginItemSettings).toHaveBeenCalledWith({ args: ['--hidden'] })
   })
 
-  it.runIf(process.platform === 'linux')('DSK-1 starts at login without a window', () => {
+  it.runIf(process.platform === 'linux')('DSK-1 starts at login without a window on Linux', () => {
     const folder = mkdtempSync(join(tmpdir(), 'askee-login-'))
     vi.stubEnv('XDG_CONFIG_HOME', folder)
     try {
-      const item = loginItem({} as App, ['/usr/bin/askee-desktop'])
+      const item = createLoginItem({} as App, ['/usr/bin/askee-desktop'])
       item.set(true)
       const entry = readFileSync(join(folder, 'autostart/askee.desktop'), 'utf8')
       expect(entry).toContain('Exec="/usr/bin/askee-desktop" "--hidden"\n')
@@ -79,12 +79,12 @@ describe('links, permissions and startup', () => {
   it('DSK-1 uses the configured, the bundled or the installed agent', () => {
     const resources = mkdtempSync(join(tmpdir(), 'askee-resources-'))
     try {
-      expect(askeeCommand(resources, '["node","x.js"]')).toEqual(['node', 'x.js'])
-      expect(askeeCommand(resources, undefined)).toEqual(['askee'])
+      expect(locateAskeeCommand(resources, '["node","x.js"]')).toEqual(['node', 'x.js'])
+      expect(locateAskeeCommand(resources, undefined)).toEqual(['askee'])
       const bin = join(resources, 'askee/node_modules/askee/lib/apps/cli/bin')
       mkdirSync(bin, { recursive: true })
       writeFileSync(join(bin, 'askee.js'), '')
-      expect(askeeCommand(resources, undefined)).toEqual([
+      expect(locateAskeeCommand(resources, undefined)).toEqual([
         expect.stringContaining(resources),
         join(bin, 'askee.js'),
       ])

@@ -3,7 +3,7 @@ import { wordsIn } from '@askee/dashboard/words'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
-import { type TrayItem, trayModel } from '../src/tray/model.ts'
+import { buildTrayModel, type TrayItem } from '../src/tray/model.ts'
 import { loadMessages } from '../src/tray/words.ts'
 
 const context = { words: wordsIn('en'), startsAtLogin: false }
@@ -92,12 +92,12 @@ describe('the tray', () => {
       'Askee ended at 21:09.\nNothing runs. disk full',
     ],
     [{ agent: 'stopped' }, 'stopped', 'You stopped Askee.\nNothing runs until you start it again.'],
-  ] as const)('DSK-1 shows a state by its shape and in a sentence: %#', (status, icon, tip) => {
-    expect(trayModel(status, context)).toMatchObject({ icon, tip })
+  ] as const)('DSK-1 shows each agent state as an icon and a sentence: %#', (status, icon, tip) => {
+    expect(buildTrayModel(status, context)).toMatchObject({ icon, tip })
   })
 
   it('DSK-1 offers only the actions that are possible', () => {
-    const acts = (status: AgentStatus) => labels(trayModel(status, context).items)
+    const acts = (status: AgentStatus) => labels(buildTrayModel(status, context).items)
     const working = acts(answers({ state: 'working', running: [running] }, [consent]))
     expect(working).toEqual(expect.arrayContaining(['15 minutes', 'Finish, then stop', 'End this consent']))
     expect(working).not.toContain('Resume')
@@ -123,7 +123,7 @@ describe('the tray', () => {
     fc.assert(
       fc.property(fc.string({ unit, maxLength: 100, size: 'max' }), (name) => {
         const status = answers({ state: 'working', running: [{ ...running, name }] }, [{ ...consent, name }])
-        for (const label of labels(trayModel(status, context).items)) {
+        for (const label of labels(buildTrayModel(status, context).items)) {
           expect(label).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u)
           expect([...label].length).toBeLessThan(80)
         }
@@ -137,7 +137,7 @@ describe('a consent that is about to expire', () => {
   const renewals = (hoursLeft: number, hoursInAll: number, renewalsLeft = 1): TrayItem[] => {
     const expires = Date.now() + hoursLeft * HOUR
     const expiring = { ...consent, expires, changed: expires - hoursInAll * HOUR, renewalsLeft }
-    const { items } = trayModel(answers({}, [expiring]), context)
+    const { items } = buildTrayModel(answers({}, [expiring]), context)
     return items.filter((item) => item.type === 'act' && item.act.type === 'renew')
   }
 

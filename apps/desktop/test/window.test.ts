@@ -2,13 +2,13 @@ import type { ControlClient } from '@askee/client'
 import { wordsIn } from '@askee/dashboard/words'
 import type { BrowserWindowConstructorOptions } from 'electron'
 import { expect, it, vi } from 'vitest'
-import { editMenu } from '../src/edit-menu.ts'
+import { buildEditMenu } from '../src/edit-menu.ts'
 import type { Electron } from '../src/electron.ts'
-import { agentWindow } from '../src/window.ts'
+import { createAgentWindow } from '../src/window.ts'
 
 const failure = (code: string, url: string) => Object.assign(new Error(`${code} loading '${url}'`), { code })
 
-it('DSK-1 focuses an open window for a link, and keeps the login code out of errors', async () => {
+it('DSK-1 reuses an open window for a link without leaking the login code in errors', async () => {
   let shown = ''
   const focus = vi.fn()
   class BrowserWindow {
@@ -25,7 +25,7 @@ it('DSK-1 focuses an open window for a link, and keeps the login code out of err
     readonly show = vi.fn()
     readonly focus = focus
     readonly isMinimized = () => false
-    /** Like Electron, this fails for the page that is already loaded. */
+    /** Rejects if the page is already loaded, as Electron does. */
     async loadURL(url: string) {
       const wasThere = shown !== ''
       if (url.includes('broken')) throw failure('ERR_CONNECTION_REFUSED', url)
@@ -36,7 +36,7 @@ it('DSK-1 focuses an open window for a link, and keeps the login code out of err
   }
   const openWindow = async () => ({ url: 'http://127.0.0.1:4711/#login=secret' })
   const make = () =>
-    agentWindow({ BrowserWindow } as unknown as Electron, { openWindow } as ControlClient, () =>
+    createAgentWindow({ BrowserWindow } as unknown as Electron, { openWindow } as ControlClient, () =>
       wordsIn('en'),
     )
   const window = make()
@@ -68,8 +68,10 @@ it('DSK-1 follows the agent to another port and keeps the current screen', async
   }
   let port = 4711
   const openWindow = async () => ({ url: `http://127.0.0.1:${port}/#login=code` })
-  const window = agentWindow({ BrowserWindow } as unknown as Electron, { openWindow } as ControlClient, () =>
-    wordsIn('en'),
+  const window = createAgentWindow(
+    { BrowserWindow } as unknown as Electron,
+    { openWindow } as ControlClient,
+    () => wordsIn('en'),
   )
   await window.open('now')
   await window.follow()
@@ -79,9 +81,9 @@ it('DSK-1 follows the agent to another port and keeps the current screen', async
   expect(loaded[1]).toBe('http://127.0.0.1:4712/#login=code&to=rules')
 })
 
-it('DSK-1 DIS-4 lets a link be pasted by mouse, and text be copied', () => {
+it('DSK-1 DIS-4 offers paste and copy in the context menu', () => {
   const offers = (isEditable: boolean, selectionText: string) =>
-    editMenu(wordsIn('de'), { isEditable, selectionText }).map(({ label, role }) => [label, role])
+    buildEditMenu(wordsIn('de'), { isEditable, selectionText }).map(({ label, role }) => [label, role])
   expect(offers(true, '')).toContainEqual(['Einfügen', 'paste'])
   expect(offers(false, '12D3KooW')).toEqual([['Kopieren', 'copy']])
   expect(offers(false, ' ')).toEqual([])

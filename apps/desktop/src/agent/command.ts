@@ -3,10 +3,11 @@ import { join } from 'node:path'
 import { nodePackage } from '../../../cli/bin/node-package.js'
 
 /**
- * The agent that the installers for Windows and macOS put into the app, with its own Node: an app does not have the shell's PATH.
+ * Returns the paths of the Node executable and the `askee` script that are bundled with the Windows and macOS apps.
+ * Node is bundled because an app does not get the shell's PATH.
  * @param resources the app's resources folder
  */
-export function bundledCommand(
+export function locateBundledCommand(
   resources: string,
   { platform, arch }: { readonly platform: string; readonly arch: string } = process,
 ): readonly [node: string, script: string] {
@@ -16,8 +17,8 @@ export function bundledCommand(
 }
 
 /** Locates the `askee` command: `ASKEE_COMMAND` (as JSON), the bundled one, or the installed one (Debian). */
-export function askeeCommand(resources: string, named = process.env.ASKEE_COMMAND): readonly string[] {
+export function locateAskeeCommand(resources: string, named = process.env.ASKEE_COMMAND): readonly string[] {
   if (named !== undefined) return JSON.parse(named)
-  const bundled = bundledCommand(resources)
+  const bundled = locateBundledCommand(resources)
   return existsSync(bundled[1]) ? bundled : ['askee']
 }

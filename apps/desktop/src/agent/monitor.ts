@@ -20,11 +20,10 @@ export interface AgentMonitor {
   status(): AgentStatus
   /** Calls the listener with the current status and with every change. */
   onChange(listener: (status: AgentStatus) => void): void
-  /** Calls the listener whenever the agent answers again. A quick restart does not change the status. */
+  /** Calls the listener on every reconnection, even after a restart too quick to change the status. */
   onReconnect(listener: () => void): void
   /** Starts the agent if it is not running. */
   start(): void
-  /** Stops the agent. */
   stop(): Promise<void>
   /** Polls at once, to show the outcome of an action. */
   poll(): Promise<void>
@@ -35,63 +34,63 @@ export interface AgentMonitor {
 /** Monitors the agent, and starts it if it is not running. */
 export function monitorAgent(client: ControlClient, program: AgentProgram): AgentMonitor {
   let status: AgentStatus = { agent: 'starting' }
-  let tell: (status: AgentStatus) => void = () => undefined
+  let notify: (status: AgentStatus) => void = () => undefined
   let reconnected = (): void => undefined
-  /** Whether the agent is our child process, whose exit reports the cause. */
-  let isOwn = false
-  let isToStop = false
-  let isLeft = false
+  /** Whether this app started the agent, and therefore learns why it exits. */
+  let isChild = false
+  let isStopRequested = false
+  let isClosed = false
   /** When the agent was started or last answered. */
   let lastSeenAt = Number.NEGATIVE_INFINITY
 
-  const see = (next: AgentStatus): void => {
-    if (isLeft || JSON.stringify(next) === JSON.stringify(status)) return
+  const setStatus = (next: AgentStatus): void => {
+    if (isClosed || JSON.stringify(next) === JSON.stringify(status)) return
     status = next
-    tell(status)
+    notify(status)
   }
-  let looks = 0
-  /** Sequence number of the last poll that was applied, or after which the agent exited. */
-  let newest = 0
-  const over = (why: string | null): void => {
-    newest = ++looks
-    see(isToStop ? { agent: 'stopped' } : { agent: 'gone', since: systemClock.now(), why })
-    isToStop = false
+  let pollCount = 0
+  /** Responses to polls with a lower sequence number than this are stale. */
+  let minSequence = 0
+  const handleExit = (why: string | null): void => {
+    minSequence = ++pollCount
+    setStatus(isStopRequested ? { agent: 'stopped' } : { agent: 'gone', since: systemClock.now(), why })
+    isStopRequested = false
   }
   let workedAt = Number.NEGATIVE_INFINITY
   const poll = async (): Promise<void> => {
-    const turn = ++looks
+    const sequence = ++pollCount
     const [state, consents] = await Promise.all([client.state(), client.consents()])
     // This response is stale: the agent may have exited or been replaced since.
-    if (turn < newest) return poll()
-    newest = turn
+    if (sequence < minSequence) return poll()
+    minSequence = sequence
     const now = systemClock.monotonic()
     lastSeenAt = now
     if (state.state === 'working') workedAt = now
     // Keep showing "working" between two short tasks, unless the consents changed.
     const isSame = status.agent === 'answers' && JSON.stringify(status.consents) === JSON.stringify(consents)
     if (isSame && isIdle(state) && now - workedAt < PAUSE_BETWEEN_TASKS_MS) return
-    see({ agent: 'answers', state, consents })
+    setStatus({ agent: 'answers', state, consents })
   }
   const start = (): void => {
     lastSeenAt = systemClock.monotonic()
-    isOwn = true
-    see({ agent: 'starting' })
+    isChild = true
+    setStatus({ agent: 'starting' })
     startAgentProcess(program, (why) => {
-      isOwn = false
+      isChild = false
       // A clean exit means that the user stopped it, from the tray, the window or the command line.
-      if (why === null) isToStop = true
-      over(why)
+      if (why === null) isStopRequested = true
+      handleExit(why)
     })
   }
   const follow = async (): Promise<void> => {
     let isFirst = true
-    while (!isLeft) {
+    while (!isClosed) {
       try {
         await poll()
         if (!isFirst) reconnected()
         isFirst = false
         for await (const { type } of client.events()) {
-          if (isLeft) return
+          if (isClosed) return
           if (type === 'state') await poll()
         }
       } catch {
@@ -99,11 +98,12 @@ export function monitorAgent(client: ControlClient, program: AgentProgram): Agen
       }
       if (isFirst) start()
       isFirst = false
-      const shouldShow = isOwn && systemClock.monotonic() - lastSeenAt < TIMEOUT_MS
-      if (!shouldShow && (status.agent === 'answers' || status.agent === 'starting')) {
+      const mayStillAnswer = isChild && systemClock.monotonic() - lastSeenAt < TIMEOUT_MS
+      if (!mayStillAnswer && (status.agent === 'answers' || status.agent === 'starting')) {
         // For an agent that is not our child, a removed socket indicates a clean exit.
-        isToStop ||= process.platform !== 'win32' && !existsSync(join(program.dataDirectory, 'control.sock'))
-        over(null)
+        isStopRequested ||=
+          process.platform !== 'win32' && !existsSync(join(program.dataDirectory, 'control.sock'))
+        handleExit(null)
       }
       await systemTimers.sleep(status.agent === 'starting' ? START_PERIOD_MS : RETRY_PERIOD_MS)
     }
@@ -117,8 +117,8 @@ export function monitorAgent(client: ControlClient, program: AgentProgram): Agen
   return {
     status: () => status,
     onChange(listener) {
-      tell = listener
-      tell(status)
+      notify = listener
+      notify(status)
     },
     onReconnect(listener) {
       reconnected = listener
@@ -126,11 +126,11 @@ export function monitorAgent(client: ControlClient, program: AgentProgram): Agen
     start,
     poll,
     async stop() {
-      isToStop = true
+      isStopRequested = true
       await client.stop()
     },
     close() {
-      isLeft = true
+      isClosed = true
       stopPolling()
     },
   }

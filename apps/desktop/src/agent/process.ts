@@ -40,7 +40,7 @@ export function startAgentProcess(program: AgentProgram, onEnd: (why: string | n
     child.once('error', (error) => end(error.message))
     child.once('exit', (code, signal) => {
       if (code === 0) end(null)
-      else end(signal === null ? (lastLine(path) ?? `exit code ${code}`) : signal)
+      else end(signal === null ? (readLastLine(path) ?? `exit code ${code}`) : signal)
     })
     child.unref()
   } finally {
@@ -49,7 +49,7 @@ export function startAgentProcess(program: AgentProgram, onEnd: (why: string | n
 }
 
 /** The last non-empty line of a file; null if there is none. */
-export function lastLine(path: string): string | null {
+export function readLastLine(path: string): string | null {
   let file: number
   try {
     file = openSync(path, 'r')

@@ -4,7 +4,7 @@ import type { ConsentView, StateView } from '@askee/client'
 export type AgentStatus =
   | { readonly agent: 'starting' }
   | { readonly agent: 'answers'; readonly state: StateView; readonly consents: readonly ConsentView[] }
-  /** `why` is the last line of its log, if any. */
+  /** The agent crashed or does not answer. `why` is the last line of its log, if any. */
   | { readonly agent: 'gone'; readonly since: number; readonly why: string | null }
-  /** The user stopped it. */
+  /** The user stopped the agent. */
   | { readonly agent: 'stopped' }

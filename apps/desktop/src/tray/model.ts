@@ -2,9 +2,9 @@ import { type ConsentView, isDueForRenewal, type PauseRequest } from '@askee/cli
 import { systemClock } from '@askee/core'
 import type { Words } from '@askee/dashboard/words'
 import type { AgentStatus } from '../agent/status.ts'
-import { describeStatus, quoted } from './sentence.ts'
+import { describeStatus, quoteRequesterName } from './sentence.ts'
 
-/** Each state has its own shape, so that it does not depend on color. */
+/** The tray icons. Each has its own shape, so that users can tell them apart without color. */
 export type TrayIcon = 'working' | 'paused' | 'waiting' | 'unasked' | 'problem' | 'stopped'
 
 /** An action that a menu item triggers. */
@@ -30,14 +30,14 @@ export interface TrayModel {
 
 export interface TrayContext {
   readonly words: Words
-  /** Null if starting at login is not supported. */
+  /** Whether the app starts at login; null if that is not supported. */
   readonly startsAtLogin: boolean | null
 }
 
 const MINUTE_MS = 60_000
 
 /** Computes the icon and menu for the agent's status. */
-export function trayModel(status: AgentStatus, { words, startsAtLogin }: TrayContext): TrayModel {
+export function buildTrayModel(status: AgentStatus, { words, startsAtLogin }: TrayContext): TrayModel {
   const { say, because } = describeStatus(status, words)
   const items: TrayItem[] = [
     { type: 'text', label: say },
@@ -68,17 +68,17 @@ export function trayModel(status: AgentStatus, { words, startsAtLogin }: TrayCon
 export interface RenewalRequest {
   readonly consent: string
   readonly text: string
-  /** Differs for each term of each consent, so that each is announced once. */
+  /** Identifies the consent and its current term, so that the user is notified once per term. */
   readonly key: string
 }
 
-export function renewalRequests(status: AgentStatus, words: Words): RenewalRequest[] {
+export function listRenewalRequests(status: AgentStatus, words: Words): RenewalRequest[] {
   if (status.agent !== 'answers') return []
   return status.consents
     .filter((consent) => isDueForRenewal(consent, systemClock.now()))
     .map(({ id, name, purpose, expires }) => ({
       consent: id,
-      text: words.renewal.say(quoted(name ?? purpose, words), expires),
+      text: words.renewal.say(quoteRequesterName(name ?? purpose, words), expires),
       key: `${id} ${expires}`,
     }))
 }
@@ -143,7 +143,7 @@ function pauses({ now: { pauses }, tray }: Words): TrayItem[] {
 function allowed({ id, name, purpose }: ConsentView, words: Words): TrayItem {
   return {
     type: 'more',
-    label: quoted(name ?? purpose, words),
+    label: quoteRequesterName(name ?? purpose, words),
     items: [
       { type: 'act', label: words.tray.show, act: { type: 'open', screen: `consent/${id}` } },
       { type: 'act', label: words.tray.end, act: { type: 'revoke', consent: id } },

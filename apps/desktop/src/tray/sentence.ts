@@ -10,20 +10,21 @@ export function describeStatus(status: AgentStatus, words: Words): Sentence {
   if (status.agent === 'starting') return { say: text.starting, because: text.startingWhy }
   if (status.agent === 'stopped') return { say: text.stopped, because: text.stoppedWhy }
   if (status.agent === 'gone') {
-    const because = status.why === null ? text.goneWhy : `${text.goneWhy} ${plain(status.why, 3 * MAX_NAME)}`
+    const because =
+      status.why === null ? text.goneWhy : `${text.goneWhy} ${sanitize(status.why, 3 * MAX_NAME)}`
     return { say: text.gone(status.since), because }
   }
-  return sentenceOf(status.state, words, (name) => quoted(name, words))
+  return sentenceOf(status.state, words, (name) => quoteRequesterName(name, words))
 }
 
 /** A requester's name, sanitized, shortened and quoted. */
-export function quoted(name: string, words: Words): string {
-  return words.quoted(plain(name, MAX_NAME))
+export function quoteRequesterName(name: string, words: Words): string {
+  return words.quoted(sanitize(name, MAX_NAME))
 }
 
 /** Removes control and bidirectional characters, and truncates the text. */
-function plain(text: string, most: number): string {
+function sanitize(text: string, maxLength: number): string {
   const line = text.replace(/[\p{C}\p{Zl}\p{Zp}]+/gu, ' ').trim()
   const characters = [...line]
-  return characters.length <= most ? line : `${characters.slice(0, most - 1).join('')}…`
+  return characters.length <= maxLength ? line : `${characters.slice(0, maxLength - 1).join('')}…`
 }
