@@ -196,6 +196,8 @@ describe('the Windows app under Wine', () => {
     }
     expect(processes(AGENT)).toHaveLength(2)
     expect(await client.status()).toMatchObject({ node })
+    const { port } = new URL((await client.openWindow()).url)
+    await expect.poll(() => page.evaluate('location.port')).toBe(port)
     await shows(/Nobody may use/, 'restarted')
   })
 

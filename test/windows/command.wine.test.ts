@@ -111,7 +111,11 @@ describe('the command line under Wine', () => {
     skip(!existsSync(WINDOWS_PYTHON), 'no Python for Windows: install micromamba')
     writeFileSync(join(WORK, 'map.py'), PYTHON_SCRIPT)
     const env = { PYTHONPATH: toWindowsPath(join(WINDOWS_CHECKOUT, 'packages/python/src')) }
-    const outputs = await runInWine([toWindowsPath(WINDOWS_PYTHON), 'map.py'], { cwd: WORK, env })
+    // Python cannot use standard streams that Linux opened.
+    const command = `${toWindowsPath(WINDOWS_PYTHON)} map.py < NUL > map.json 2> map.log`
+    const { status } = await startInWine(['cmd', '/c', command], { cwd: WORK, env }).exited
+    expect(status, readFileSync(join(WORK, 'map.log'), 'utf8')).toBe(0)
+    const outputs = readFileSync(join(WORK, 'map.json'), 'utf8')
     const inputs = ['text', Uint8Array.from({ length: 256 }, (_, byte) => byte), 'bä c.txt\r\n']
     expect(JSON.parse(outputs)).toEqual(inputs.map((input) => Buffer.from(input).toString('hex')))
   })

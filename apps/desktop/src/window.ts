@@ -31,11 +31,11 @@ export function createAgentWindow(
   const ensureWindow = (): Window => {
     if (window !== undefined) return window
     const created = createGuardedWindow(BrowserWindow, () => page)
-    made.webContents.on('context-menu', (_event, place) => {
+    created.webContents.on('context-menu', (_event, place) => {
       const items = buildEditMenu(words(), place)
       if (items.length > 0) Menu.buildFromTemplate(items).popup()
     })
-    made.on('closed', () => {
+    created.on('closed', () => {
       window = undefined
       page = ''
     })

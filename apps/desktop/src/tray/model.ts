@@ -43,7 +43,7 @@ export function buildTrayModel(status: AgentStatus, { words, startsAtLogin }: Tr
     { type: 'text', label: say },
     { type: 'text', label: because },
     { type: 'line' },
-    ...renewalRequests(status, words).flatMap((request) => renewalItems(request, words)),
+    ...listRenewalRequests(status, words).flatMap((request) => renewalItems(request, words)),
     ...actionItems(status, words),
     { type: 'line' },
   ]
