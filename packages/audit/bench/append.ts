@@ -10,7 +10,7 @@ import { createVault, type Database, openDatabase } from '@askee/store'
 import { AUDIT_MIGRATIONS, type AuditLog, createAuditLog } from '../src/index.ts'
 
 const EVENTS = 5_000
-/** The log's own maximum batch size. */
+/** Events per transaction, equal to the audit log's maximum batch size. */
 const BATCH = 500
 const SINGLE = 300
 /** Number of distinct subjects, each with its own key. */
@@ -30,16 +30,16 @@ const RAW = [
   },
 ]
 
-/** Events per CPU second. */
+/** Throughput of each variant, in events per CPU second. */
 export interface AppendRates {
   readonly log: number
-  /** The log, with one transaction per event. */
+  /** The rate of the audit log with one transaction per event. */
   readonly single: number
-  /** Plain inserts of an entry and its content. */
+  /** The rate of plain SQL inserts of an entry and its content. */
   readonly raw: number
 }
 
-/** Medians over several rounds, each of which runs all three variants. */
+/** Measures append throughput and returns each variant's median over `rounds` rounds. */
 export async function measureAppend(rounds = 5): Promise<AppendRates> {
   const taken: AppendRates[] = []
   for (let i = 0; i < rounds; i++) {

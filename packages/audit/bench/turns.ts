@@ -38,7 +38,7 @@ const database = openDatabase(join(directory, 'audit.db'), AUDIT_MIGRATIONS, {
 const plain = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 let ahead = 0
 const clock = { ...systemClock, now: () => systemClock.now() + ahead }
-/** CPU microseconds of each event-loop turn, which is independent of other load. */
+/** CPU time of each event-loop turn in microseconds. Unlike wall time, it does not depend on other load. */
 const turnTimes: number[] = []
 let resumed = 0
 const timers: Timers = {

@@ -15,7 +15,6 @@ const KEY_HASH_BYTES = 4
 const ED25519 = 1
 const COSIGNATURE_V1 = 4
 
-/** The part of a node's identity that signs notes. */
 export interface NoteSigner {
   readonly id: NodeId
   sign(message: Uint8Array): Uint8Array
@@ -25,10 +24,7 @@ export interface NoteSigner {
 export interface Checkpoint {
   /** The node that owns the log. */
   readonly origin: NodeId
-  /**
-   * The log's name, from its start record (`own/log-start-record.ts`). A node that starts over uses a new
-   * name. Empty in old checkpoints that predate log names.
-   */
+  /** The log's name, which changes when the node starts a new log. Empty in checkpoints that predate log names. */
   readonly log: string
   readonly size: number
   readonly root: Hash
@@ -44,15 +40,15 @@ export interface Cosignature {
 
 /** A parsed checkpoint with verified signatures. */
 export interface SignedCheckpoint extends Checkpoint {
-  /** The signed text. */
+  /** The checkpoint's text without its signature lines. */
   readonly text: string
-  /** Text and signature lines. */
+  /** The complete C2SP signed note: the text followed by its signature lines. */
   readonly note: string
   readonly cosignatures: readonly Cosignature[]
 }
 
 const ORIGIN_PREFIX = 'askee/audit/'
-/** 16 random bytes, hexadecimal. */
+/** Matches a log's name, which is 16 random bytes in hexadecimal. */
 export const LOG_NAME = /^[0-9a-f]{32}$/
 
 /**
@@ -76,10 +72,7 @@ export function signCheckpoint(
   return `${text}\n${signatureLine(origin, signer.id, ED25519, signer.sign(utf8(text)))}`
 }
 
-/**
- * Creates a cosignature line, by which a witness attests that it has seen this text and nothing contradicting
- * it.
- */
+/** Returns a witness's cosignature line, which attests that it has seen no checkpoint that contradicts `text`. */
 export function cosign(witness: NoteSigner, text: string, now: Timestamp): string {
   const seconds = Math.floor(now / 1000)
   const time = new Uint8Array(8)

@@ -49,14 +49,13 @@ const contentSchema = z.strictObject({
 })
 
 /**
- * A leaf of the tree. The action, outcome and time are in the clear; subject and details appear only as a
- * commitment.
+ * A leaf of the audit log's Merkle tree. Action, outcome and time are plaintext; the rest is present only as a hash.
  */
 export interface LogEntry {
   readonly at: Timestamp
   readonly action: string
   readonly outcome: AuditEvent['outcome']
-  /** SHA-256 of the salted content. The salt is encrypted with the content, which prevents guessing. */
+  /** SHA-256 of the event's salted content. The salt stays secret, so the content cannot be guessed from the hash. */
   readonly content: Uint8Array
 }
 
@@ -76,7 +75,7 @@ export function checkEvent(event: AuditEvent): void {
   }
 }
 
-/** Encodes an event as a tree entry and a content for the vault. */
+/** Splits an event into its Merkle tree entry and its salted content, which the caller must encrypt. */
 export function composeEntry(
   event: AuditEvent,
   at: Timestamp,
@@ -95,14 +94,14 @@ export function composeEntry(
 
 export { SALT_BYTES }
 
-/** @throws AskeeError `codec/*` */
+/** @throws AskeeError `codec/*` if the bytes are not a valid entry */
 export function parseEntry(bytes: Uint8Array): LogEntry {
   const { v: _, ...entry } = decode(bytes, entrySchema, MAX_ENTRY_BYTES)
   return entry
 }
 
 /**
- * Decodes an entry's event after checking the content against the entry's commitment.
+ * Decodes an event from its decrypted content, after checking the content against the hash in its log entry.
  * @throws AskeeError `codec/*`, or `audit/content` on a mismatch
  */
 export function parseContent(bytes: Uint8Array, entry: LogEntry): AuditEvent {

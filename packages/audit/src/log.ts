@@ -17,25 +17,25 @@ import { type SubjectTags, subjectTags } from './subject.ts'
 /** Maximum events per transaction. A batch shares one disk sync. */
 const MAX_BATCH = 500
 
-/** Default limit of `about`. */
+/** How many indexes `AuditLog.about` returns by default. */
 const MAX_ABOUT = 1_000
 /** Maximum number of damaged keys logged per transaction. */
 const MAX_DAMAGED_KEYS_PER_BATCH = 100
-/** The event that records a damaged key and the number of contents lost with it. */
+/** The action that logs a damaged encryption key and the number of event contents lost with it. */
 const KEY_DAMAGED = 'audit.key-damaged'
 const DAMAGE_SUBJECT = 'audit-damage'
 
 export interface AuditLogComponents {
-  /** Opened with `AUDIT_MIGRATIONS`. */
+  /** The log's database, which must be opened with `AUDIT_MIGRATIONS`. */
   readonly database: Database
-  /** Must use the same database. */
+  /** Encrypts the event contents. It must be stored in `database`. */
   readonly vault: Vault
   readonly clock: Clock
   readonly random: Random
 }
 
 export interface AuditLogInit {
-  /** A 32-byte key that pseudonymizes subjects in the index. */
+  /** A 32-byte HMAC key with which subjects are pseudonymized in the database. */
   readonly subjectKey: Uint8Array
 }
 
@@ -50,7 +50,7 @@ export interface ReadEntry {
 export interface InclusionProof {
   readonly index: number
   readonly size: number
-  /** The encoded entry, to hash with `leafHash`. */
+  /** The encoded entry, whose `leafHash` is the leaf that is proven. */
   readonly entry: Uint8Array
   readonly hashes: readonly Hash[]
 }
@@ -64,16 +64,22 @@ export interface AuditLog extends AuditSink {
    * @throws AskeeError `audit/range`
    */
   root(size?: number): Hash
-  /** @throws AskeeError `audit/range`, `audit/content`, `store/*` */
+  /**
+   * Returns the entry at `index` with its decrypted event.
+   * @throws AskeeError `audit/range`, `audit/content`, `store/*`
+   */
   read(index: number): ReadEntry
   /**
-   * The salted bytes that an entry committed to, which `parseContent` verifies.
+   * Returns an entry's decrypted but unparsed content, or why it is gone. `parseContent` verifies and decodes it.
    * @throws AskeeError `audit/range`, `store/*`
    */
   content(index: number): Uint8Array | 'erased' | 'purged'
-  /** Indexes of a subject's stored contents: the newest `limit` below `before`, in ascending order. */
+  /** The indexes of the newest `limit` entries about a subject that come before index `before`, in ascending order. */
   about(subject: string, limit?: number, before?: number): readonly number[]
-  /** @throws AskeeError `audit/range` */
+  /**
+   * Proves that entry `index` is in the Merkle tree of the first `size` entries, by default all.
+   * @throws AskeeError `audit/range`
+   */
   prove(index: number, size?: number): InclusionProof
   /**
    * A consistency proof that the log of size `first` is a prefix of that of size `second`.
@@ -157,7 +163,7 @@ class DatabaseLog implements AuditLog {
     }
   }
 
-  /** Logs damaged keys and the contents that they affect, so that no loss goes unrecorded. */
+  /** Appends an event for each damaged vault key that is not logged yet, so that no data loss goes unrecorded. */
   #logDamagedKeys(): void {
     const { vault, database } = this.#components
     if (vault.damaged(1).length === 0) return
@@ -252,8 +258,8 @@ class DatabaseLog implements AuditLog {
 }
 
 /**
- * Whether a subject's key can be unwrapped. Call it outside a transaction: the vault caches a key only if it
- * was opened where no rollback can undo it.
+ * False if the subject's vault key is damaged. Call it outside a transaction, because the vault does not cache keys
+ * that are read inside one.
  */
 function isKeyUsable(vault: Vault, tag: string): boolean {
   try {
@@ -265,7 +271,7 @@ function isKeyUsable(vault: Vault, tag: string): boolean {
   }
 }
 
-/** The vault location to which an entry's content is bound. */
+/** The associated data that binds an encrypted content to its log entry. */
 export function vaultLocationOf(index: number) {
   return { record: `audit/${index}`, path: 'content', version: 1 }
 }

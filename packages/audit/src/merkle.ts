@@ -25,14 +25,14 @@ function sha256(...parts: readonly Uint8Array[]): Hash {
 }
 
 /**
- * The hashes of complete subtrees: level 0 is the leaves, `at(l, i)` covers leaves i·2^l to (i+1)·2^l − 1. A tree of n
- * leaves has one of them for each i < floor(n / 2^l).
+ * Looks up the hashes of a Merkle tree's complete subtrees. Level 0 is the leaves, and `at(level, i)` is the hash of
+ * the `i`-th run of 2^level leaves.
  */
 export interface CompleteSubtrees {
   at(level: number, index: number): Hash
 }
 
-/** The subtrees that leaf number `index` completes, from its own hash upwards. */
+/** The hashes of the subtrees that become complete when leaf `index` is appended, starting with the leaf itself. */
 export function completedBy(index: number, leaf: Hash, subtrees: CompleteSubtrees): Hash[] {
   const completed = [leaf]
   for (let level = 0, at = index; at % 2 === 1; level++, at = (at - 1) / 2) {
@@ -41,15 +41,13 @@ export function completedBy(index: number, leaf: Hash, subtrees: CompleteSubtree
   return completed
 }
 
-/** Root of the first `size` leaves; O(log size) hashes are read. */
+/** The Merkle root of the first `size` leaves. It reads O(log size) hashes. */
 export function rootOf(size: number, subtrees: CompleteSubtrees): Hash {
   checkSize(size)
   return size === 0 ? EMPTY_ROOT : rangeHash(0, size, subtrees)
 }
 
-/**
- * The hash of `count` leaves from `start`, which must be a multiple of `count` rounded up to a power of two.
- */
+/** The Merkle hash of `count` leaves from `start`, which must be aligned to the smallest power of two ≥ `count`. */
 function rangeHash(start: number, count: number, subtrees: CompleteSubtrees): Hash {
   const level = Math.log2(count)
   if (Number.isInteger(level)) return subtrees.at(level, start / count)
@@ -58,7 +56,7 @@ function rangeHash(start: number, count: number, subtrees: CompleteSubtrees): Ha
 }
 
 /**
- * PATH(index, D[size]) of RFC 6962, section 2.1.1: from the leaf's sibling to the top.
+ * The Merkle inclusion proof of leaf `index`, from its sibling up to the root (RFC 6962, section 2.1.1).
  * @throws AskeeError `audit/range`
  */
 export function inclusionProof(index: number, size: number, subtrees: CompleteSubtrees): Hash[] {
@@ -78,7 +76,7 @@ function path(index: number, start: number, count: number, subtrees: CompleteSub
 }
 
 /**
- * PROOF(first, D[second]) of RFC 6962, section 2.1.2: shows that the first tree is a prefix of the second.
+ * The Merkle proof that the tree of `first` leaves is a prefix of the tree of `second` (RFC 6962, section 2.1.2).
  * @throws AskeeError `audit/range`
  */
 export function consistencyProof(first: number, second: number, subtrees: CompleteSubtrees): Hash[] {
@@ -89,7 +87,10 @@ export function consistencyProof(first: number, second: number, subtrees: Comple
   return first === 0 || first === second ? [] : subproof(first, 0, second, subtrees, 'known')
 }
 
-/** @param root `known` if this subtree is the first tree itself, whose root the verifier has */
+/**
+ * SUBPROOF of RFC 6962, section 2.1.2.
+ * @param root `known` if the verifier already has the root hash of these `first` leaves
+ */
 function subproof(
   first: number,
   start: number,
@@ -178,7 +179,7 @@ function checkSize(size: number): void {
   if (!isSize(size)) throw new AskeeError('audit/range', `expected a tree's size, received ${size}`)
 }
 
-/** The greatest power of two below `count`, which is at least 2. */
+/** The greatest power of two that is less than `count`. Requires `count` ≥ 2. */
 function greatestPowerBelow(count: number): number {
   let power = 1
   while (power * 2 < count) power *= 2

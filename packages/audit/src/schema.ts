@@ -1,6 +1,6 @@
 import { appendOnly, type Migration, VAULT_MIGRATIONS } from '@askee/store'
 
-/** Database migrations of the log, following those of the vault that encrypts its contents. */
+/** The audit database's migrations, starting with those of the vault that encrypts the event contents. */
 export const AUDIT_MIGRATIONS: readonly Migration[] = [
   ...VAULT_MIGRATIONS,
   {

@@ -2,7 +2,7 @@ import { AskeeError } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { CompleteSubtrees, Hash } from './merkle.ts'
 
-/** Database access to the hashes of a log's complete subtrees. */
+/** Reads and writes the hashes of the Merkle tree's complete subtrees in the database. */
 export class StoredSubtrees implements CompleteSubtrees {
   readonly #select: ReturnType<Database['prepare']>
   readonly #insert: ReturnType<Database['prepare']>
@@ -26,7 +26,7 @@ export class StoredSubtrees implements CompleteSubtrees {
     return Uint8Array.from(hash)
   }
 
-  /** @param completed the result of `completedBy` for this leaf */
+  /** Stores the hashes of the subtrees that appending leaf number `leaf` completed, from level 0 upwards. */
   add(leaf: number, completed: readonly Hash[]): void {
     for (const [level, hash] of completed.entries()) {
       const index = Math.floor(leaf / 2 ** level)

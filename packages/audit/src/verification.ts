@@ -16,7 +16,7 @@ export interface VerificationReport {
   readonly checkpoints: number
   /** The number of audit key seals that match the log. */
   readonly seals: number
-  /** What the recorded audit key proves. Null if none was given. */
+  /** The prefix of the log that seals prove unchanged. Null if `verifyLog` got no `notedKey`. */
   readonly sealed: SealedPart | null
   readonly contents: ContentCounts
   /** The first hundred findings. */
@@ -34,17 +34,16 @@ export interface VerificationComponents extends YielderComponents {
 
 /** Entries per query. */
 const PAGE = 64
-/** Entries per yielder unit for checks that need no hashing or decryption. */
+/** How many entries cost one `Yielder` unit in checks that need no hashing or decryption. */
 const LIGHT_ENTRIES = 64
 
 /**
- * Recomputes the whole log. It checks each entry against its stored hash, each signed root against the
- * entries, each content against its commitment, and each missing content against the removal events. A
- * consistent rewrite by someone with all keys is detected only through `known` or `notedKey`.
- *
- * It yields to the event loop, uses four bits per entry, and includes entries appended meanwhile.
- * @param known checkpoints stored by witnesses, as notes
- * @param notedKey the id of an audit key that was recorded elsewhere
+ * Verifies the whole audit log: entries against their stored hashes, checkpoints against the recomputed roots, contents
+ * against their entries, and missing contents against the purge and erasure events. A consistent rewrite by someone
+ * with all keys is detected only through `known` or `notedKey`. It yields to the event loop, uses four bits per entry,
+ * and includes entries appended meanwhile.
+ * @param known signed checkpoints that witnesses have stored
+ * @param notedKey the ID of an audit key that was written down outside this machine
  */
 export async function verifyLog(
   components: VerificationComponents,
@@ -208,7 +207,7 @@ class StoredHashes {
   }
 }
 
-/** Reports contents without an entry, and entries with a negative index. */
+/** Reports content rows that belong to no log entry, and entries with a negative index. */
 async function findOrphans(database: Database, findings: Findings, yielder: Yielder): Promise<void> {
   const negative = database.prepare('SELECT min(idx) FROM audit_entries').pluck().get() as number | null
   if ((negative ?? 0) < 0)

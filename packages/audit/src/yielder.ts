@@ -1,11 +1,11 @@
 import type { Timers } from '@askee/core'
 
 /**
- * Work units per event-loop turn. A unit, such as decrypting one content, takes 40 µs on an idle machine and
- * ten times that under load. This bounds the delay of urgent work, such as killing tasks after a revocation.
+ * How many units of work run before yielding to the event loop. A unit, such as decrypting one event, takes 40 µs on an
+ * idle machine and ten times that under load. This bounds the delay of urgent work, such as a revocation.
  */
 export const UNITS_PER_TURN = 8
-/** The cost of verifying one signature. */
+/** The `Yielder` cost of verifying one signature. */
 export const SIGNATURE_UNITS = 3
 
 export interface YielderComponents {
@@ -16,7 +16,7 @@ export interface YielderComponents {
 
 /** Cooperatively yields to the event loop during long work, based on counted units rather than time. */
 export interface Yielder {
-  /** Counts work and yields when a turn is used up. Hold no database cursor across it: other writes may run. */
+  /** Counts work and yields after every `UNITS_PER_TURN` units. Other writes may run then, so keep no cursor open. */
   spend(units: number): Promise<void>
 }
 

@@ -79,7 +79,7 @@ describe('exports', () => {
   })
 
   const stranger = createIdentity(systemRandom)
-  /** Hides the erasure event, which appears both among the entries and as a removal item. */
+  /** Removes every readable trace of the erasure event from an export. */
   function hideErasure({ items, removals }: Parameters<Change>[0]): void {
     removals.splice(0)
     items.find(({ index }) => index === 14)!.content = 'withheld'

@@ -157,7 +157,7 @@ describe('the Merkle tree', () => {
   })
 })
 
-/** Copies a proof with one bit flipped. */
+/** Returns a copy of a Merkle proof with one bit flipped. */
 function flipped(proof: readonly Hash[], which: number, bit: number): Hash[] {
   const changed = proof.map((hash) => Uint8Array.from(hash))
   const hash = changed[which % changed.length] as Hash

@@ -20,7 +20,7 @@ function checkpoint({ log, database }: OpenLog): string {
 const verify = (fixture: OpenLog, known: readonly string[] = []) =>
   verifyLog({ ...fixture, origin: owner.id }, known)
 
-/** Twenty entries with signed checkpoints after 8 and 20. */
+/** Creates a log of twenty entries, with signed checkpoints at sizes 8 and 20. */
 async function written(name?: string): Promise<OpenLog & { note: string }> {
   const fixture = await logs.open(name)
   for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))

@@ -254,7 +254,7 @@ describe('witnesses', () => {
   })
 })
 
-/** Copies the start records, as an older copy of the data directory would have them. */
+/** Copies the log start records to another database, to simulate an older copy of the same data directory. */
 function copyStartRecords(from: OpenLog, to: OpenLog): void {
   const rows = from.database.prepare('SELECT statement FROM audit_beginnings').pluck().all()
   for (const row of rows) to.database.prepare('INSERT INTO audit_beginnings (statement) VALUES (?)').run(row)

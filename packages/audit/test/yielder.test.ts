@@ -22,7 +22,7 @@ const owner = createIdentity(systemRandom)
 const gdpr = COMPLIANCE_PROFILES.get('gdpr') as ComplianceProfile
 const hipaa = COMPLIANCE_PROFILES.get('hipaa') as ComplianceProfile
 
-/** Counts content decryptions, the costliest step, per event-loop turn. */
+/** Counts how many event contents are decrypted in each event-loop turn. Decryption is the costliest step. */
 class Meter {
   turns = 0
   maxPerTurn = 0

@@ -6,8 +6,8 @@ import { AskeeError, shellQuote, type Timestamp } from '@askee/core'
 import { type Certificate, fromPem, NODE_REVOCATION_RETENTION } from '@askee/keys/authority'
 
 /**
- * The name of an issuer's certificate, list and key. Intermediates are numbered from 1, and the first has no suffix. None
- * replaces another, so an interrupted renewal leaves the earlier ones intact.
+ * The base name of an issuer's certificate, revocation list and key. Each renewal adds an intermediate with the next
+ * number and overwrites nothing, so an interrupted renewal leaves the earlier ones intact.
  */
 export type AuthorityName = 'root' | 'intermediate' | `intermediate-${number}`
 
@@ -19,7 +19,7 @@ export interface Intermediate {
 
 export interface AuthorityCertificates {
   readonly root: Certificate
-  /** Sorted by ordinal. The last one issues node certificates. */
+  /** The intermediate certificates, oldest first. The last one issues node certificates. */
   readonly intermediates: readonly [Intermediate, ...Intermediate[]]
 }
 
@@ -46,8 +46,8 @@ export function newestOf({ intermediates }: Pick<AuthorityCertificates, 'interme
 }
 
 /**
- * The intermediates that still need a revocation list, because node certificates that they issued may be valid.
- * @param revoked serial numbers on the root's list
+ * The intermediates that still need a revocation list, because certificates that they issued may still be valid.
+ * @param revoked the serial numbers that the root has revoked
  */
 export function stillListed(
   { intermediates }: Pick<AuthorityCertificates, 'intermediates'>,
@@ -72,7 +72,7 @@ export async function certificatesOf(directory: string): Promise<AuthorityCertif
   return { root, intermediates: [first, ...others] }
 }
 
-/** The intermediates in a folder, sorted by ordinal. Empty if the folder is missing. */
+/** Reads the intermediate certificates in a folder, oldest first. Returns none if the folder is missing. */
 export async function intermediatesOf(directory: string): Promise<readonly Intermediate[]> {
   const files = existsSync(directory) ? await readdir(directory) : []
   const ordinals = files.flatMap((file) => {

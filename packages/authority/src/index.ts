@@ -48,19 +48,19 @@ const parts = { clock: systemClock, random: systemRandom }
 
 /** The state of an authority after `recoverAuthority`. */
 export interface RecoveredAuthority {
-  /** The number of the root's new list, and how many certificates it revokes. */
+  /** The CRL number of the root's new revocation list, and how many certificates are on it. */
   readonly root: { readonly number: number; readonly revoked: number }
-  /** The number of the newest intermediate's list, and how many node certificates all current lists revoke. */
+  /** The CRL number of the newest intermediate's list, and the total number of revoked node certificates. */
   readonly intermediate: { readonly number: number; readonly revoked: number }
 }
 
 /**
- * Creates an authority: a root, an intermediate, and their first revocation lists.
+ * Creates a certificate authority: a root, an intermediate, and their first revocation lists.
  * @param init.name the organisation's name, at most 40 characters
- * @param init.keys `take` reuses existing keys and continues their revocation lists, as after an interrupted init. The default,
- * `new`, refuses existing keys, which belong to an authority in another folder
- * @throws AskeeError `agent/authority-exists`, `agent/authority-keys-held`, `agent/authority-list-older` if published lists are
- * missing, and the errors of opening the keys
+ * @param init.keys `take` reuses existing keys and continues their revocation lists, as after an interrupted init. The
+ *   default, `new`, fails if keys exist, because they belong to an authority in another folder
+ * @throws AskeeError `agent/authority-exists`, `agent/authority-keys-held`, `agent/authority-list-older` if published
+ *   lists are missing, and the errors of opening the keys
  */
 export async function initAuthority(
   init: AuthorityInit & { readonly name: string; readonly keys?: 'new' | 'take' },
@@ -161,9 +161,10 @@ export async function openAuthority<T>(
 }
 
 /**
- * Rebuilds a lost authority state from the revocation lists in the folder, which the operator confirms to be the newest.
+ * Rebuilds an authority's lost state from the revocation lists in its folder, which must be the newest ones.
  * @param init.loss `accept` also allows outdated or missing lists
- * @throws AskeeError `agent/no-authority`, `agent/authority-list-older`, `agent/authority-key`, `store/in-use`, `keys/*`
+ * @throws AskeeError `agent/no-authority`, `agent/authority-list-older`, `agent/authority-key`, `store/in-use`,
+ *   `keys/*`
  */
 export async function recoverAuthority(
   init: AuthorityInit & { readonly loss?: 'refuse' | 'accept' },
@@ -199,19 +200,18 @@ export async function recoverAuthority(
   })
 }
 
-/** The result of `renewIntermediate`. */
 export interface RenewedIntermediate {
-  /** The serial number in hexadecimal. `notAfter` is the expiry, in milliseconds since 1970. */
+  /** The new certificate's serial number in hexadecimal. */
   readonly serial: string
   readonly notAfter: number
-  /** The base name of its certificate and list files. */
+  /** The base name of the new intermediate's certificate and revocation list files. */
   readonly name: string
   readonly old: { readonly serial: string; readonly isRevoked: boolean }
 }
 
 /**
- * Creates a new intermediate with a new key. The previous one stops issuing, and its list is published until its certificates
- * expire. If it is revoked, they are invalid at once.
+ * Creates a new intermediate certificate with a new key, which issues all further node certificates. Those of the
+ * previous intermediate stay valid until they expire, unless it is revoked.
  * @param init.revokeOld the reason for revoking the previous intermediate. Default: it is not revoked
  * @throws AskeeError as `openAuthority`
  */

@@ -37,12 +37,12 @@ type Allowed = readonly Capability[] | ((node: NodeId) => readonly Capability[])
 /** An organisation's certificate authority with its keys unlocked. */
 export interface OpenAuthority {
   /**
-   * Issues a node certificate. It needs only the intermediate's key, and renews the intermediate's list once half of its
-   * one-day validity has passed.
+   * Issues a node certificate with the intermediate's key; the root's key is not needed. It also republishes the
+   * intermediate's revocation list if less than half of that list's one-day validity remains.
    * @param request a node's certificate request, at most five minutes old
    * @param allowed the capabilities that may be granted. A function can refuse the node by throwing
-   * @throws AskeeError `certificate/request`, `codec/*`, `signature/*`, `agent/authority-root-list` if the root's list is not
-   * current, `agent/authority-intermediate` if the intermediate is expired or revoked
+   * @throws AskeeError `certificate/request`, `codec/*`, `signature/*`, `agent/authority-root-list` if the root's list
+   *   is not current, `agent/authority-intermediate` if the intermediate is expired or revoked
    */
   issue(request: Uint8Array, allowed: Allowed): Promise<IssuedCertificate>
   /**
@@ -51,13 +51,16 @@ export interface OpenAuthority {
    * @throws AskeeError `certificate/serial`, `certificate/unknown-serial`, `certificate/list-full`
    */
   revoke(serial: string, reason: CertificateRevocationReason, origin?: 'own' | 'any'): Promise<void>
-  /** Publishes current revocation lists, without which no certificate verifies. It needs the root's key. */
+  /** Publishes fresh revocation lists, using the root's key. Certificates verify only while the lists are current. */
   publishLists(): Promise<void>
   /** Publishes the revocation list of one issuer. */
   publishList(which: AuthorityName): Promise<void>
 }
 
-/** @param loadState returns the current state of an issuer */
+/**
+ * Builds an authority from its unlocked keys and its certificates.
+ * @param loadState returns an issuer's current revocation state
+ */
 export function authorityOf(
   directory: string,
   { store, signer }: OpenKeys,
@@ -94,7 +97,7 @@ export function authorityOf(
   }
   const listed = async () =>
     stillListed(certificates, await publishedRevoked(locationOf('root')), systemClock.now())
-  /** The issuers on whose lists a serial number belongs. */
+  /** Returns the issuers whose revocation lists must include a serial number to revoke it. */
   const listsFor = async (serial: string, origin?: 'own' | 'any'): Promise<readonly AuthorityName[]> => {
     if (intermediates.some(({ certificate }) => serialOf(certificate) === serial)) return ['root']
     const issuer = all.find(({ certificate }) => isSerialOf({ publicKey: publicKeyOf(certificate) }, serial))

@@ -15,9 +15,9 @@ import { lockDirectory } from '@askee/store'
 import { type AuthorityName, intermediateName } from './files.ts'
 
 export interface AuthorityInit {
-  /** The folder with the public certificates and revocation lists, and with the keys unless they are in a token. */
+  /** The folder with the certificates, the revocation lists and, unless a PKCS#11 token has them, the keys. */
   readonly directory: string
-  /** With `pkcs11`, the root and intermediate keys are generated in the token and never leave it. */
+  /** How the private keys are protected. With `pkcs11` they are generated in the token and never leave it. */
   readonly deviceKey: DeviceKeyChoice
 }
 
@@ -80,8 +80,8 @@ function openSigner(
 const MAX_UNKNOWN_KEYS = 100
 
 /**
- * Creates the key of the next intermediate and returns its ordinal. An existing key is skipped: it stems from an interrupted
- * renewal or is newer than a restored folder, and may have signed certificates.
+ * Creates the key of the next intermediate and returns its ordinal. Ordinals that already have a key are skipped,
+ * because that key may have signed certificates before an interrupted renewal or a restore.
  * @param from the first ordinal to try
  * @throws AskeeError `keys/key-held` if a hundred ordinals are taken
  */
@@ -102,7 +102,7 @@ export function publicKeyOf(certificate: Certificate): Uint8Array {
   return Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')])
 }
 
-/** @throws AskeeError `agent/authority-key` */
+/** @throws AskeeError `agent/authority-key` unless the certificate is for the signer's key */
 export function assertKeyOf(certificate: Certificate, { publicKey }: CertificateSigner, path: string): void {
   if (bytesEqual(publicKeyOf(certificate), publicKey)) return
   throw new AskeeError(

@@ -39,7 +39,7 @@ export interface ListLocation {
   readonly directory: string
   readonly which: AuthorityName
   readonly store: KeyStore
-  /** The certificate of the list's signer. */
+  /** The certificate of the authority that signs the revocation list. */
   readonly issuer: Certificate
 }
 
@@ -56,7 +56,7 @@ async function readState({ store, which }: ListLocation): Promise<StoredState | 
   return stored === undefined ? undefined : decode(stored, stateSchema, MAX_STATE_BYTES)
 }
 
-/** Reads and verifies the published list, or returns why that failed. */
+/** Reads and verifies the published revocation list. On failure it returns the reason instead of throwing. */
 async function readPublished(
   location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
 ): Promise<(RevocationList & { readonly digest: string }) | { readonly why: string }> {
@@ -69,10 +69,7 @@ async function readPublished(
   }
 }
 
-/**
- * When the published list expires. Returns 0 if it is missing, has another issuer, or is not valid yet because the clock was
- * ahead.
- */
+/** The expiry time of the published revocation list, or 0 if it is missing, has another issuer or is not valid yet. */
 export async function publishedUntil(
   location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
   now: Timestamp,
@@ -81,7 +78,7 @@ export async function publishedUntil(
   return 'why' in list || list.from > now ? 0 : list.until
 }
 
-/** The serial numbers on the published list. Empty if this issuer has no valid list. */
+/** The serial numbers on an issuer's published revocation list. Empty if it has no valid list. */
 export async function publishedRevoked(
   location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
 ): Promise<ReadonlySet<string>> {
@@ -90,8 +87,8 @@ export async function publishedRevoked(
 }
 
 /**
- * The issuer's state, read from the list that it published last. A list that is newer than the stored state is accepted because
- * of its signature, so that neither a crash nor a restored old state loses a revocation.
+ * Reads an issuer's state from its last published revocation list. A validly signed list that is newer than the stored
+ * state is accepted, so that neither a crash nor a restored backup loses a revocation.
  * @throws AskeeError `agent/authority-state-missing`, `agent/authority-list-older`
  */
 export async function lastPublished(location: ListLocation): Promise<AuthorityState> {
@@ -101,8 +98,8 @@ export async function lastPublished(location: ListLocation): Promise<AuthoritySt
 }
 
 /**
- * Rebuilds a lost state from the published list. The next list number exceeds any that was published.
- * @param loss `accept` also allows an outdated or missing list, which makes certificates that were revoked since valid again
+ * Rebuilds an issuer's lost state from its published revocation list, with a CRL number above all earlier ones.
+ * @param loss `accept` also allows an outdated or missing list, which undoes any later revocations
  * @throws AskeeError `agent/authority-list-older`
  */
 export async function recoverFrom(
@@ -122,8 +119,8 @@ export async function recoverFrom(
 }
 
 /**
- * The initial state of an authority that reuses existing keys. It continues their lists, and is empty only if none is known, as
- * after an interrupted init.
+ * The initial state of an issuer that reuses an existing key: that of its published revocation list, or an empty state
+ * if it never published one.
  * @throws AskeeError `agent/authority-list-older`
  */
 export async function takeOver(location: ListLocation, now: Timestamp): Promise<AuthorityState> {
@@ -132,7 +129,7 @@ export async function takeOver(location: ListLocation, now: Timestamp): Promise<
   return isKnown ? recoverFrom(location, now, 'refuse') : { listNumber: freshNumber(now), revoked: [] }
 }
 
-/** A number above that of any earlier list, since fewer than one list per second is published. */
+/** A CRL number above all earlier ones: the time in seconds, since fewer than one list per second is published. */
 function freshNumber(now: Timestamp): number {
   return Math.floor(now / 1000)
 }
@@ -155,7 +152,7 @@ async function reconcile(location: ListLocation, state: StoredState): Promise<Au
   return { listNumber: number, revoked }
 }
 
-/** Publishes a list. It is written before the state, so that after a crash in between the authority continues from the list. */
+/** Writes a revocation list, then the issuer's state, which can be rebuilt from the list after a crash. */
 export async function publishList(
   location: ListLocation,
   state: AuthorityState,

@@ -37,7 +37,7 @@ export async function verifyIssued(
   return verifyNodeCertificate({ node, intermediate }, trust, capability)
 }
 
-/** The intermediate that the certificate names as its issuer. Falls back to the newest, against which verification then fails. */
+/** The intermediate that a node certificate names as its issuer, or else the newest, so that verification fails. */
 function issuerOf(node: Certificate, certificates: AuthorityCertificates): Intermediate {
   let issuer: string | undefined
   try {

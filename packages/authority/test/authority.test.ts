@@ -90,7 +90,7 @@ describe('a certificate authority', () => {
       fromPem(readFileSync(at(init, LIST), 'latin1'), 'X509 CRL'),
       fromPem(readFileSync(at(init, 'intermediate.pem'), 'latin1'), 'CERTIFICATE'),
     )
-  /** Direct access to the authority's key store, as an earlier version or an attacker has. */
+  /** Opens the authority's key store directly, to simulate an earlier version or tampering. */
   const withStore = async (
     { directory, deviceKey }: AuthorityInit,
     use: (store: Awaited<ReturnType<typeof openKeyStore>>) => Promise<void>,

@@ -7,7 +7,7 @@ export interface Closable {
   close(): unknown
 }
 
-/** An unlocked data directory and the system ports: what a service needs to run on a node. */
+/** What every service of a node needs: the unlocked data directory, clock, timers, randomness and logger. */
 export interface NodeContext {
   readonly clock: Clock
   readonly timers: Timers

@@ -24,7 +24,7 @@ export type DeviceKeyChoice =
   | {
       readonly provider: 'passphrase'
       readonly passphraseFile: string
-      /** Called if the key opens only with the passphrase as an earlier version misread it. */
+      /** Called if the key opens only when the passphrase file is decoded the way that an earlier version did. */
       readonly onWarning?: (warning: string) => void
     }
   | {
@@ -33,13 +33,13 @@ export type DeviceKeyChoice =
       readonly token: string
       readonly pinFile: string
     }
-  /** A key that exists only in this process, so its data is unreadable afterwards. */
+  /** A key that is never stored, so everything that it encrypts is unreadable once the process exits. */
   | { readonly provider: 'memory'; readonly key: Uint8Array }
 
 /** The paths of the device key's files and of the secrets that it wraps. */
 export type DeviceKeyPaths = Pick<AgentPaths, 'directory' | 'deviceKey' | 'passphraseKey' | 'secrets'>
 
-/** Temporary files left by a crash. After a late crash one is a hard link to the key itself. */
+/** Matches temporary device key files that a crash left behind. One may be a hard link to the real key file. */
 const PARTIAL = /^device\.(?:key|passphrase)\.[0-9a-f]+\.partial$/
 
 /**
@@ -134,8 +134,8 @@ export async function assertCanReopen(choice: DeviceKeyChoice): Promise<void> {
 }
 
 /**
- * The keychain account of a data directory, which is its real path. Earlier versions used the path as typed, so
- * those spellings are tried too if the directory has secrets.
+ * Returns the keychain account name of a data directory, which is its real path. Earlier versions used the path as
+ * typed, so those spellings are returned as `formerAccounts` if the directory already has secrets.
  */
 export async function keychainAccounts(
   paths: Pick<DeviceKeyPaths, 'directory' | 'secrets'>,
@@ -146,7 +146,7 @@ export async function keychainAccounts(
   return { account, formerAccounts: (await holdsSecrets(paths)) ? [...former] : [] }
 }
 
-/** Deletes temporary files without overwriting them, because one may be a hard link to the key. */
+/** Deletes leftover temporary key files. They are not overwritten, because one may be a hard link to the real key. */
 async function sweepPartials({ deviceKey }: DeviceKeyPaths): Promise<void> {
   const keys = dirname(deviceKey)
   if (!existsSync(keys)) return
@@ -157,7 +157,7 @@ async function holdsSecrets({ secrets }: Pick<DeviceKeyPaths, 'secrets'>): Promi
   return existsSync(secrets) && (await readdir(secrets)).some((name) => name.endsWith('.secret'))
 }
 
-/** Refuses to create a new device key beside existing secrets, which it could not decrypt. */
+/** Throws if the device key's file is missing but wrapped secrets exist, which a new key could not decrypt. */
 async function assertNotLost(path: string, paths: DeviceKeyPaths): Promise<void> {
   if (existsSync(path) || !(await holdsSecrets(paths))) return
   if (existsSync(paths.passphraseKey)) {

@@ -5,9 +5,9 @@ import { lockDirectory } from '@askee/store'
 import { agentPaths } from './paths.ts'
 
 const LOCK = 'lock'
-/** Paths relative to a data directory, so that the spelling and length of its own path do not matter. */
+/** The agent's paths relative to its data directory, whose own spelling and length then do not matter. */
 const RELATIVE = agentPaths('.', 'control.sock')
-/** The entries that an agent creates. The desktop app adds `agent.log`. */
+/** The file and folder names that an agent creates in its data directory. The desktop app adds `agent.log`. */
 const OWN_NAMES = new Set([
   ...Object.values(RELATIVE).filter((path) => dirname(path) === '.'),
   'control.sock',
@@ -17,8 +17,8 @@ const OWN_NAMES = new Set([
 const AUXILIARY_SUFFIX = /(?:-(?:wal|shm|journal)|\.next)$/
 
 /**
- * Whether `directory` holds the keys or data of an agent, even if it never started there or files are missing.
- * It takes two of the agent's files: any one of these names may also occur in a user's project.
+ * Whether `directory` is an agent's data directory, even an incomplete one. At least two of the agent's files must be
+ * present, because any single name may also occur in a user's project.
  */
 export function isDataDirectory(directory: string): boolean {
   const { generations, storeKey, deviceKey, passphraseKey, consents, audit } = RELATIVE
@@ -73,7 +73,7 @@ export function eraseData(directory: string): string[] {
   return left
 }
 
-/** False for a link that dangles or leads to a device such as /dev/null. */
+/** Whether a symbolic link leads to a file or directory, as opposed to nothing or a device such as /dev/null. */
 function holdsData(link: string): boolean {
   if (!existsSync(link)) return false
   const target = lstatSync(realpathSync(link))

@@ -5,13 +5,13 @@ import { type DeviceKey, type KeyStore, openKeyStore } from '@askee/keys'
 import type { FolderRecord, Generations } from '@askee/store'
 import type { AgentPaths } from './paths.ts'
 
-/** The folder's name in the generations file, relative to the data directory. */
+/** The key under which the rollback record (the generations file) tracks the secrets folder. */
 const FOLDER = 'keys/secrets'
 const SUFFIX = '.secret'
-/** The secret that identifies this incarnation of the folder. Restoring the keys creates a new one. */
+/** The name of the secret that holds the secrets folder's random ID. Restoring a key backup creates a new ID. */
 const EPOCH = 'epoch'
 const EPOCH_BYTES = 16
-/** Matches the name of a rotating key. A newly created folder has none. */
+/** Matches the secret names of rotating keys, which end in a key ID. A newly created folder has none. */
 const ROTATING = /\.[0-9a-f]{32}$/
 
 export interface KeyFilesComponents {
@@ -22,25 +22,25 @@ export interface KeyFilesComponents {
 
 /** Rollback detection for the wrapped secrets of a data directory. */
 export interface KeyFiles {
-  /** The files that were rolled back, removed or resurrected. */
+  /** Lists the key files that were rolled back, are missing, or reappeared after their deletion. */
   older(): Promise<readonly string[]>
   /**
-   * Opens the key store and records every later change.
+   * Opens the key store, which from then on records every change for rollback detection.
    * @throws AskeeError `store/rolled-back` for a file that is not current, or the decryption error if it is damaged
    */
   open(): Promise<KeyStore>
-  /** Accepts the current files at the next open. Only for the user's explicit command. */
+  /** Makes the next `open` accept the key files as they are. Call it only on the user's explicit command. */
   forget(): void
 }
 
-/** Gives a new key store its epoch, so that its files are not mistaken for a rollback. */
+/** Gives a new secrets folder its random ID, so that it is not mistaken for a rolled-back copy of an earlier one. */
 export async function beginKeyFiles(store: KeyStore): Promise<void> {
   await store.secret(EPOCH, EPOCH_BYTES)
 }
 
 /**
- * Sets up rollback detection.
- * @param store a key store on the same folder
+ * Sets up rollback detection for the secrets folder.
+ * @param store a key store that is open on that folder
  */
 export async function keyFiles(
   { deviceKey, random, generations }: KeyFilesComponents,

@@ -4,14 +4,14 @@ import { AskeeError, errorCode, fileErrorReason, shellQuote } from '@askee/core'
 import { decodeFirstLine } from '@askee/keys'
 
 const MAX_SECRET_FILE_BYTES = 2048
-/** Any but the tab. They appear when UTF-32, or UTF-16 without a byte order mark, is read as another encoding. */
+/** Matches control characters other than tab, which indicate UTF-32, or UTF-16 without a byte order mark. */
 const CONTROL_CHARACTER = /[^\P{Cc}\t]/u
-/** Converting the file in place would lock its owner out of keys that an earlier version locked with it. */
+/** Advice not to convert the passphrase file in place, because existing keys may open only with its exact bytes. */
 const KEEP_IT =
   'Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
 
 /**
- * The first line of a UTF-8 or UTF-16 file that only its owner can read: a passphrase or a PIN.
+ * Reads a passphrase or PIN: the first line of a UTF-8 or UTF-16 file that only its owner can read.
  * @throws AskeeError `agent/secret-file`, also for any other encoding, and for control characters
  */
 export async function readSecretFile(path: string): Promise<string> {
@@ -30,10 +30,10 @@ export async function readSecretFile(path: string): Promise<string> {
 }
 
 /**
- * Unlocks existing keys with the passphrase in a file. Earlier versions kept a byte order mark as part of the passphrase and
- * replaced every byte that is not UTF-8, so those readings are tried as well.
- * @param unlock must throw `keys/wrong-passphrase`, and change nothing, if the passphrase does not fit
- * @param onLegacy receives the start of a warning if only an earlier reading fits
+ * Calls `unlock` with the passphrase in a file. If that fails, it decodes the file as earlier versions did, which kept
+ * the byte order mark and replaced every byte that is not UTF-8, and tries again.
+ * @param unlock must throw `keys/wrong-passphrase`, and change nothing, if the passphrase is wrong
+ * @param onLegacy receives a warning if only the earlier decoding works
  * @throws AskeeError `agent/secret-file`, and whatever `unlock` throws
  */
 export async function unlockWithPassphraseFile<T>(

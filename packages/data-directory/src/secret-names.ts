@@ -1,8 +1,8 @@
-/** Key store names of the secrets that a feature creates and backups include. */
+/** Names of key store secrets that are created on demand and included in key backups. */
 
-/** Decrypts this node's backups. The user keeps a copy on paper or in shares. */
+/** The name of the secret that decrypts this node's backups. The user keeps a copy on paper or in shares. */
 export const RECOVERY_KEY = 'recovery'
-/** The node's binding to an owner root. */
+/** The name of the secret that links this node to its owner root. */
 export const OWNER_ROOT = 'owner-root'
-/** The genesis record of the node's personality. */
+/** The name of the secret that holds the personality's seed and creation time. */
 export const PERSONALITY = 'personality'

@@ -15,17 +15,17 @@ export interface Secrets {
   readonly node: Identity
   /** The identity of the machine's user. */
   readonly owner: Identity
-  /** Authenticates cached compiled modules. Only this agent's wardens receive it. */
+  /** The MAC key of the compiled-module cache. It is passed only to this agent's wardens. */
   readonly compiledKey: Uint8Array
-  /** Pseudonymizes the subjects in the audit log's index. */
+  /** The HMAC key with which the audit log pseudonymizes its subjects. */
   readonly subjectKey: Uint8Array
   /** Wraps the keys of the audit log's vault. */
   readonly vaultKey: VaultKey
   /** The store key and rollback record for all databases and the block store. */
   readonly sealing: Sealing & { readonly generations: Generations }
   /**
-   * Key files that were rolled back; empty unless `olderKeys` is `report`. If there are any, changes to secrets are
-   * not recorded.
+   * The key files that were rolled back. Empty unless the `olderKeys` option is `report`. While there are any, changes
+   * to secrets are not recorded for rollback detection.
    */
   readonly olderKeys: readonly string[]
   /** Accepts the rolled-back key files at the next start. */
@@ -34,15 +34,14 @@ export interface Secrets {
 
 const KEY_BYTES = 32
 /**
- * Secrets that are created before the first database. If one is missing later, recreating it would make this another
- * node.
+ * The secrets that are created before any database. They are never recreated, which would change the node's identity.
  */
 const FIRST = ['node', 'owner', 'audit-subjects'] as const
 
 export interface SecretsInit {
   /**
-   * What to do if keys exist but the generations file is missing. `make` is for a user who restored the databases:
-   * it is then written with the first of them. Default: `refuse`.
+   * What to do if keys exist but the rollback record (the generations file) is missing. `make` starts a new record, for
+   * a user who restored the databases on purpose. Default: `refuse`.
    */
   readonly lostGenerations?: 'refuse' | 'make'
   /**
@@ -53,14 +52,12 @@ export interface SecretsInit {
 }
 
 /**
- * Unlocks the secrets of a data directory, or creates them all if it is new. Plaintext seeds of an earlier version
- * are migrated once, if no database was ever opened.
- *
- * A wiped directory differs from a new one because the generations file is written before the first secret, and
- * records each database and secret before it is created. Deleting everything gives a new node and owner.
+ * Unlocks the secrets of a data directory, or creates them if it is new. Plaintext seeds of an earlier version are
+ * migrated once, if no database was ever opened. The generations file records each database and secret before it is
+ * created, so a partly wiped directory is not mistaken for a new one.
  * @throws AskeeError `keys/*`, `store/wrong-key`, `store/damaged`, `agent/secret-file`, `agent/keys-missing` if data
- * exists without its keys, `agent/generations-missing` if keys exist without that file, `store/rolled-back` if a
- * secret is outdated, missing or resurrected
+ *   exists without its keys, `agent/generations-missing` if keys exist without the generations file,
+ *   `store/rolled-back` if a secret is outdated, missing or reappeared
  */
 export async function openSecrets(
   choice: DeviceKeyChoice,
@@ -71,7 +68,7 @@ export async function openSecrets(
   return openSecretsWith(await openDeviceKey(choice, paths, random), paths, random, init)
 }
 
-/** Like `openSecrets`, with an open device key. It closes the key on failure; otherwise the caller must. */
+/** Like `openSecrets`, but with an open device key. It closes that key on failure; otherwise the caller must. */
 export async function openSecretsWith(
   deviceKey: DeviceKey,
   paths: AgentPaths,

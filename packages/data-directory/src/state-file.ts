@@ -18,7 +18,7 @@ export interface StateFile<T> {
   write(value: T): void
 }
 
-/** @param name the file's base name, to which the encryption is also bound */
+/** Opens the state file called `name`. The name is authenticated, so files cannot be swapped. */
 export function stateFile<S extends z.ZodType>(
   { paths, secrets, random, logger }: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
   name: string,

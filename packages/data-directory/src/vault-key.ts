@@ -5,16 +5,15 @@ import type { KeyWrapping } from '@askee/store'
 export interface VaultKey {
   readonly wrapping: KeyWrapping
   /**
-   * Whether a key needed the device key to unwrap. The vault must then be rotated, or it could not be restored from
-   * a backup.
+   * Whether the vault still has a key wrapped by the device key. It must then be rotated to be restorable elsewhere.
    */
   isOutdated(): boolean
 }
 
 /**
- * The vault's wrapping key, which is a secret that backups include. Older vaults, wrapped by the device key, still
- * open.
- * @param secret wiped by the call
+ * Creates the key that wraps the audit vault's keys, from a secret that backups include. Unwrapping falls back to the
+ * device key, which older vaults used.
+ * @param secret 32 bytes, which this call zeroes
  */
 export function openVaultKey(deviceKey: DeviceKey, secret: Uint8Array, random: Random): VaultKey {
   const own = wrapUnderSecret(secret, random)

@@ -14,7 +14,7 @@ const home = () => agentPaths(join(folder, `${homes++}`))
 const software = { provider: 'software' } as const
 const open = (paths: ReturnType<typeof home>, random = systemRandom) => openSecrets(software, paths, random)
 
-/** A random source that throws after a number of calls, to simulate a crash between any two steps of key creation. */
+/** A random source that throws after `calls` calls, to simulate a crash at any step of key creation. */
 function endingAfter(calls: number): Random {
   let left = calls
   return {
@@ -26,7 +26,7 @@ function endingAfter(calls: number): Random {
   }
 }
 
-/** A directory in which databases were opened. */
+/** Creates a data directory in which a database has already been opened. */
 async function used() {
   const paths = home()
   const { sealing, node } = await open(paths)

@@ -11,9 +11,9 @@ const MAX_RESPONSE_BYTES = 2 * MAX_POLICY_BYTES
 const problemSchema = z.object({ code: z.string().max(64), detail: z.string().max(2000) })
 
 export interface ServiceConnection {
-  /** Host and port. */
+  /** The fleet server's address as `host:port`. */
   readonly at: string
-  /** The ID of the key that the server must present. */
+  /** The node ID of the key that the server must present in the TLS handshake. */
   readonly service: NodeId
   readonly identity: Identity
   /** This machine's client certificate, or null before it has one. */

@@ -29,7 +29,7 @@ const codeSchema = z.strictObject({
 /** The contents of a join code, which admits a machine to a fleet. */
 export interface FleetCode {
   readonly name: string
-  /** Host and port of the service. */
+  /** The fleet server's address as `host:port`. */
   readonly at: string
   /** The ID of the key that authenticates the server and signs policies. */
   readonly service: NodeId
@@ -66,11 +66,11 @@ export function readCode(text: string): FleetCode {
 const policySchema = z.strictObject({
   v: z.literal(1),
   number: z.number().int().min(1),
-  /** The signing time, which is later than that of the previous policy. */
+  /** When the policy was signed. It is always later than the previous policy's time. */
   at: z.number().int(),
   /** The text of a rules file. Null leaves each machine's rules unchanged. */
   rules: z.string().max(65_536).nullable(),
-  /** Links of invitations that every machine accepts on the offered terms. */
+  /** The invitation links that every machine of the fleet accepts, on the terms that they offer. */
   invitations: z.array(z.string().max(16_384)).max(MAX_INVITATIONS),
   /** Addresses of nodes that every machine stays connected with. */
   peers: z.array(z.string().max(512)).max(MAX_PEERS),
@@ -108,12 +108,12 @@ export const reportSchema = z.object({
   /** The machine's host name. */
   host: z.string().max(255),
   version: z.string().max(64),
-  /** The state as in `askee why --json`. */
+  /** The machine's work state, as `askee why --json` reports it. */
   state: z.string().max(32),
   reason: z.string().max(64).nullable(),
   /** Messages about parts of the policy that could not be applied. */
   problems: z.array(z.string().max(1000)).max(100),
-  /** The number of its current policy, or 0 if it has none. */
+  /** The number of the policy that the machine has applied, or 0 if it has none. */
   policy: z.number().int().min(0),
 })
 export type MachineReport = z.output<typeof reportSchema>

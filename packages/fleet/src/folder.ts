@@ -48,16 +48,16 @@ const settingsSchema = z.strictObject({
   name: z.string(),
   at: z.string(),
   service: z.string(),
-  /** Whether machines that joined at another address should switch to this one. */
+  /** Whether the server's address has changed, so that machines must be redirected to `at`. */
   moved: z.boolean().default(false),
 })
 const codeSchema = z.strictObject({ left: z.number().int(), until: z.number() })
 const lastReport = {
-  /** Null until its first report. */
+  /** When the machine last reported, or null if it has not reported yet. */
   seen: z.number().nullable(),
   report: reportSchema.nullable(),
 }
-/** Earlier versions stored the last report in this file. */
+/** A machine's registration file. It has the last report's fields only because earlier versions stored them here. */
 const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
 const lastReportSchema = z.strictObject(lastReport)
 export interface FleetMachine extends z.output<typeof machineSchema> {
@@ -65,8 +65,8 @@ export interface FleetMachine extends z.output<typeof machineSchema> {
 }
 
 /**
- * A fleet's state, stored in the folder of its certificate authority. Each item has its own file, so that the server and the
- * operator's commands never write the same one concurrently.
+ * A fleet's state on disk, in the folder of its certificate authority. Each machine, report and join code has its own
+ * file, so that the server and the operator's commands never write the same file concurrently.
  */
 export interface FleetFolder {
   readonly name: string
@@ -78,12 +78,13 @@ export interface FleetFolder {
   machine(node: string): FleetMachine | undefined
   /** The address to which machines should switch, or undefined if the server has not moved. */
   movedTo(): string | undefined
-  /** Stores a machine's report. A removal is in a separate file, so no report can undo it. */
+  /** Stores a machine's status report. It cannot undo the machine's removal, which is recorded in another file. */
   keepReport(node: string, report: MachineReport): void
   /** Registers a machine that joined with a code, even if it was removed before. */
   letIn(node: NodeId): void
   /**
-   * Validates a join code. @param use `join` also consumes one of its uses
+   * Validates a join code.
+   * @param use `look` only checks the code, and `join` also consumes one of its uses
    * @throws AskeeError `fleet/code` if it is unknown, expired or used up
    */
   useCode(secret: Uint8Array, use: 'look' | 'join'): void
@@ -130,7 +131,7 @@ export async function retryWhileLocked<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The server runs as the folder's owner, who could not read files written by root. */
+/** Refuses to run as root on another user's folder, because that user's server could not read files written by root. */
 function assertNotRootForOtherUser(directory: string): void {
   const { uid } = statSync(directory)
   if (uid === 0 || process.geteuid?.() !== 0) return
@@ -279,7 +280,7 @@ function policyPath(directory: string): string {
   return join(directory, 'fleet', 'policy.signed')
 }
 
-/** The file is named by the secret's digest, so that a directory listing reveals no code. */
+/** The path of a join code's file. It is named by the secret's hash, so that a directory listing reveals no code. */
 function codePath(directory: string, secret: Uint8Array): string {
   return join(
     directory,
@@ -310,8 +311,8 @@ function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | u
 }
 
 /**
- * Writes without fsync, because thousands of machines report every minute. The next report replaces one that a power failure
- * lost or truncated.
+ * Writes a machine's report without fsync, because thousands of machines report every minute. A report that a power
+ * failure loses or truncates is soon replaced.
  */
 function writeReport(path: string, report: z.output<typeof lastReportSchema>): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })

@@ -34,7 +34,7 @@ import {
 const HOUR = 3_600_000
 const CHECK_IN_INTERVAL: Milliseconds = 60_000
 const CERTIFICATE_HOURS = 72
-/** A consent from the policy is renewed this long before it expires, as often as its terms allow. */
+/** How long before its expiry a consent granted by the fleet's policy is renewed, if its terms allow that. */
 const RENEW_BEFORE: Milliseconds = 24 * HOUR
 
 const stateSchema = z.strictObject({
@@ -59,13 +59,13 @@ const stateSchema = z.strictObject({
 })
 type MembershipState = z.output<typeof stateSchema>
 
-/** State that outlives a membership. */
+/** The state that this machine keeps after it leaves a fleet. */
 const historySchema = z.strictObject({
-  /** The code in the code file when this machine left. It never rejoins automatically with that code. */
+  /** The join code that was in the code file when this machine left. It is not used to rejoin automatically. */
   left: z.string().nullable(),
-  /** Consents that a fleet revoked, as opposed to the user. They may be granted again. */
+  /** The IDs of consents that a fleet, not the user, revoked. A later policy may grant them again. */
   ended: z.array(z.string()),
-  /** Consents that a fleet granted, as opposed to the user. Only these end with its policy. Missing in files of older versions. */
+  /** The IDs of consents that a fleet, not the user, granted. A policy revokes only these. Absent in older files. */
   given: z.array(z.string()).optional(),
 })
 const MAX_HISTORY = 1000
@@ -73,7 +73,10 @@ const MAX_HISTORY = 1000
 /** This machine's membership in a fleet, whose operator sets its rules and grants its consents. */
 export interface FleetMembership extends Startable {
   view(): FleetView
-  /** @throws AskeeError `fleet/*` */
+  /**
+   * Joins the fleet that a join code names.
+   * @throws AskeeError `fleet/*`
+   */
   join(code: string): Promise<void>
   /**
    * Checks in with the server now.
@@ -90,9 +93,9 @@ export interface FleetMembershipParts {
   readonly mesh: Pick<Mesh, 'dial' | 'peers'>
   readonly invitations: Invitations
   readonly executor: Executor
-  /** The agent's version, for its reports. */
+  /** The agent's version, which is reported to the fleet server. */
   readonly version: string
-  /** A file with a join code. The machine joins that fleet unless it belongs to one. */
+  /** The path of a file with a join code. A machine that is in no fleet joins that fleet automatically. */
   readonly codeFile: string | undefined
   readonly governorService: {
     readonly rulesService: { set(rules: Rules): unknown }
@@ -162,8 +165,8 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
   }
 
   /**
-   * Grants the consent for an invitation, unless the user has already answered it. One that expired or that a fleet revoked is
-   * granted again.
+   * Grants the consent that an invitation asks for, unless the user has already answered it. A consent that expired, or
+   * that a fleet revoked, is granted again.
    */
   const accept = async (link: string): Promise<ConsentEntry> => {
     const { manifest, peers } = await invitations.open(link, stopping.signal)
@@ -270,7 +273,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
     return callFleetServer(to, '/v1/check-in', status, answerSchema, stopping.signal)
   }
 
-  /** Switches to the server's new address if it answers there. */
+  /** Switches to the server's new address `at`, provided that the server responds there. */
   const followMove = async (fleet: MembershipState, at: string): Promise<MembershipState> => {
     const moved = { ...fleet, at }
     try {
@@ -377,7 +380,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
   }
 }
 
-/** The message for the operator, who may not be at this machine. */
+/** Explains to the fleet's operator why a consent is inactive on this machine. */
 function inactiveConsentMessage({ id, phase }: ConsentEntry): string {
   const name = id.slice(0, 8)
   const remedy = phase === 'suspended' ? ` At the machine: askee consent resume ${name}` : ''

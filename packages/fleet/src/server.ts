@@ -17,7 +17,7 @@ import { certificateRequestSchema, MAX_POLICY_BYTES, reportSchema } from './docu
 import { openFleet, retryWhileLocked, withIdentity } from './folder.ts'
 
 const HOUR = 3_600_000
-/** Revocation lists are valid for one day, and the server's certificate for three. */
+/** How often the server renews its revocation lists, which last one day, and its certificate, which lasts three. */
 const RENEWAL_INTERVAL = 8 * HOUR
 const SERVER_CERTIFICATE_HOURS = 72
 
@@ -122,7 +122,7 @@ export async function serveFleet(
   }
 }
 
-/** Issues the server's certificate and publishes current revocation lists, without which no certificate verifies. */
+/** Issues the server's TLS certificate, and publishes the fresh revocation lists that verification requires. */
 async function issueServerCertificate(init: AuthorityInit, identity: Identity): Promise<string> {
   const { pem } = await retryWhileLocked(() =>
     openAuthority(init, async (authority) => {
@@ -140,8 +140,8 @@ async function issueServerCertificate(init: AuthorityInit, identity: Identity): 
 }
 
 /**
- * Unlocking the keys may take a second, so concurrent requests share one unlock. After a power failure all machines ask at
- * once.
+ * Returns a function that runs work with the unlocked authority. Concurrent calls share one unlock, which may take a
+ * second, because after a power failure all machines request certificates at once.
  */
 function sharedAuthority(
   init: AuthorityInit,

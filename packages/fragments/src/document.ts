@@ -7,7 +7,7 @@ import { type FragmentKind, KIND_NAMES } from './kinds.ts'
 const DOMAIN = 'askee/fragment/1'
 /** Maximum size of a fragment's body. */
 const MAX_BODY_BYTES = 16 * 1024
-/** Maximum size including signer and signature. */
+/** Maximum size of a signed fragment, including signer and signature. */
 export const MAX_FRAGMENT_BYTES = MAX_BODY_BYTES + 256
 const MAX_FIELDS = 4
 
@@ -17,7 +17,7 @@ const schema = z.strictObject({
   node: z.string().max(64),
   kind: z.enum(KIND_NAMES),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
-  /** Each field is encrypted with its own key. */
+  /** The fragment's encrypted values by field name. Each field has its own key. */
   fields: z
     .record(z.string().regex(/^[a-z]{1,16}$/), z.instanceof(Uint8Array))
     .refine((fields) => Object.keys(fields).length <= MAX_FIELDS, `expected at most ${MAX_FIELDS} fields`),
@@ -28,13 +28,13 @@ export interface Fragment {
   readonly owner: NodeId
   readonly node: NodeId
   readonly kind: FragmentKind
-  /** When it was signed. A later fragment replaces an earlier one. */
+  /** When the fragment was signed. A newer fragment replaces an older one of the same owner and kind. */
   readonly at: Timestamp
   readonly fields: Readonly<Record<string, Uint8Array>>
   readonly bytes: Uint8Array
 }
 
-/** @param owner the owner's signing key, which is the same on every node that it uses */
+/** Signs a fragment with its owner's key, which stays the same when the owner moves to another node. */
 export function signFragment(
   owner: Identity,
   { node, kind, at, fields }: Pick<Fragment, 'node' | 'kind' | 'at' | 'fields'>,
@@ -42,13 +42,16 @@ export function signFragment(
   return signDocument(owner, DOMAIN, { v: 1, node, kind, at, fields })
 }
 
-/** @throws AskeeError `codec/*`, `signature/*` */
+/**
+ * Parses a fragment and verifies its signature.
+ * @throws AskeeError `codec/*`, `signature/*`
+ */
 export function verifyFragment(bytes: Uint8Array): Fragment {
   const { signer, value } = verifyDocument(bytes, DOMAIN, schema, { maxBytes: MAX_BODY_BYTES })
   return { ...value, owner: signer, node: value.node as NodeId, bytes }
 }
 
-/** A fragment's 32-byte DHT address. The closest nodes store it. */
+/** A fragment's 32-byte key in the DHT. The nodes closest to this key store the fragment. */
 export function addressOf(owner: NodeId, kind: FragmentKind): Uint8Array {
   return createHash('sha256')
     .update(utf8(`${DOMAIN}\0${owner}\0${kind}`))

@@ -11,7 +11,7 @@ export type FragmentErrorCode =
 
 /** Total memory for other nodes' fragments. */
 export const MAX_STORED_FRAGMENT_BYTES = 4 * 1024 * 1024
-/** Maximum fragments per node: enough for two owners, in case one was restored onto that node. */
+/** Maximum number of fragments stored for one node: three kinds for each of two owners, as after a restore. */
 const MAX_PER_NODE = 6
 
 interface Entry {
@@ -79,7 +79,7 @@ export class FragmentStore {
     this.#bytes = 0
   }
 
-  /** Evicts a larger fragment if needed, so that a few peers cannot fill the store. */
+  /** If the store is full, evicts its largest fragment for a smaller one, so that a few peers cannot fill it. */
   #evictFor(size: number, growth: number): void {
     if (this.#bytes + growth <= MAX_STORED_FRAGMENT_BYTES) return
     const sizes = [...this.#entries].map(

@@ -9,7 +9,7 @@ interface Kind {
 
 /** The lifetime and replication factor of each kind of fragment. */
 export const FRAGMENT_KINDS = {
-  /** The owner's identity. Still readable when three of the five holders are down or lying. */
+  /** The owner's identity. It stays readable when three of its five holders are offline or dishonest. */
   core: { lifetime: 3_600_000, copies: 5 },
   relationships: { lifetime: 300_000, copies: 3 },
   /** The owner's current activity. */

@@ -30,7 +30,7 @@ export interface FragmentPublisherComponents {
   /** A 32-byte secret from which each field's encryption key is derived. */
   readonly secret: Uint8Array
   /**
-   * Supplies each kind's content at every refresh. Returning null stops publishing until `changed` is called.
+   * For each kind of fragment, supplies its content at every refresh. Null pauses publishing until `changed` is called.
    */
   readonly fields: { readonly [Kind in FragmentKind]?: () => FragmentFields | null }
   readonly clock: Clock
@@ -46,29 +46,29 @@ export type FragmentFields = Readonly<Record<string, unknown>>
 export interface FragmentPlacement {
   readonly kind: FragmentKind
   readonly holders: readonly NodeId[]
-  /** When it was last stored. Null if no node holds it. */
+  /** When a holder last accepted the fragment. Null if no node holds it. */
   readonly at: Timestamp | null
 }
 
 /** Keeps this node's fragments replicated on other nodes, and retrieves them. */
 export interface FragmentPublisher extends Startable {
-  /** Signals new content. It is published soon if that kind is idle, and otherwise at the next refresh. */
+  /** Reports that a fragment has new content, which is published at the next refresh, or soon if none is scheduled. */
   changed(kind: FragmentKind): void
   placements(): readonly FragmentPlacement[]
   /**
-   * Retrieves the newest version that an honest holder has.
+   * Retrieves and decrypts the newest version of this owner's fragment from the nodes that hold it.
    * @throws AskeeError `mesh/*` if the lookup fails, `codec/schema` if an incompatible version wrote it
    */
   find<S extends z.ZodType>(kind: FragmentKind, schema: S): Promise<z.output<S> | undefined>
 }
 
-/** Nodes to try when the closest ones are not enough: one Kademlia bucket. */
+/** How many nodes are tried if too few of the closest ones accept or have a fragment. It is one Kademlia bucket. */
 const CANDIDATES = 20
 /** How often to look up the closest nodes again, since they change with churn. */
 const LOOKUP_PERIOD: Milliseconds = 1_500_000
 /** Initial retry delay for a fragment with too few holders. It doubles on each retry. */
 const FIRST_RETRY: Milliseconds = 30_000
-/** Debounces peer events, which arrive in bursts. */
+/** Delay before republishing after a peer connects or disconnects, because such events arrive in bursts. */
 const DEBOUNCE: Milliseconds = 2000
 /** How long to skip a node that declined or does not support the protocol. */
 const DECLINE_BACKOFF: Milliseconds = 60_000
@@ -87,7 +87,7 @@ interface Publication {
   /** When the fragment is next published. Infinite while there is no content. */
   due: Milliseconds
   cancel: () => void
-  /** `again`: another run was requested while this one was in progress. */
+  /** Whether the fragment is being published. `again` means that another run was requested meanwhile. */
   placing: 'no' | 'yes' | 'again'
 }
 

@@ -1,12 +1,12 @@
 import type { ProtocolLimits, ProtocolName } from '@askee/core'
 import { MAX_FRAGMENT_BYTES } from './document.ts'
 
-/** Stores the fragment in the request. The response is empty. */
+/** The protocol by which a node asks a peer to store a fragment. The response is empty. */
 export const KEEP: ProtocolName = '/askee/fragments/keep/1'
-/** Requests the fragment at a 32-byte address. The response is empty if there is none. */
+/** The protocol for fetching the fragment at a 32-byte address. The response is empty if there is none. */
 export const FIND: ProtocolName = '/askee/fragments/find/1'
 
-/** An owner has three fragments; the shortest-lived is refreshed every 15 seconds. */
+/** Limits for store requests. An owner has three fragments, and refreshes each at most every 15 seconds. */
 export const KEEP_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_FRAGMENT_BYTES,
   maxResponseBytes: 0,

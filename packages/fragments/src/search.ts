@@ -9,16 +9,13 @@ export interface Search {
   readonly candidates: readonly NodeId[]
   /** Number of nodes queried in parallel. */
   readonly width: number
-  /**
-   * `first`: return the first valid response, for immutable fragments. `newest`: also wait for parallel
-   * queries.
-   */
+  /** Whether to return the first valid response, as for immutable fragments, or the newest of the parallel ones. */
   readonly wanted: 'first' | 'newest'
   /** Queries one node. Returns undefined unless it responds with a valid fragment. */
   readonly ask: (node: NodeId) => Promise<Fragment | undefined>
 }
 
-/** Queries candidates until one has the fragment. One honest response is enough. */
+/** Queries the candidate nodes in parallel batches until one returns a valid fragment. */
 export function search(
   { candidates, width, wanted, ask }: Search,
   timers: Timers,

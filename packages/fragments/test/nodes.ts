@@ -19,7 +19,7 @@ export interface TestHolder {
 /** Schema of a fragment whose only field counts its publications. */
 export const VERSIONED = z.strictObject({ version: z.number() })
 
-/** Creates one owner and `count` holders on a virtual clock. */
+/** Creates an in-memory network with `count` fragment holders and one owner identity, on a virtual clock. */
 export async function holders(count: number) {
   const time = new VirtualTime()
   const network = createMemoryMeshNetwork({ clock: time, timers: time })
@@ -43,7 +43,7 @@ export async function holders(count: number) {
     return one
   }
   for (let i = 0; i < count; i += 1) await add(`holder-${i}`)
-  /** @param known the nodes in the publisher's routing table before any lookup; defaults to all */
+  /** Creates a fragment publisher on a new node. `known` is its initial routing table, by default all nodes. */
   const own = async (
     name: string,
     fields: FragmentPublisherComponents['fields'],

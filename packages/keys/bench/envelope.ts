@@ -12,13 +12,13 @@ import { createIdentity, createOpener, createPeerKeys, createSealer, kidOf } fro
 import { parseEnvelope } from '../src/sealing/envelope.ts'
 import { sealingKeyPair } from '../src/sealing/suites.ts'
 
-/** Messages per CPU second, as medians of interleaved rounds. */
+/** Envelope throughput in messages per CPU second. Each figure is the median of several rounds. */
 export interface EnvelopeFigures {
   readonly seal: number
   readonly open: number
   readonly sealDouble: number
   readonly openDouble: number
-  /** The bare primitives, without header, replay protection or parsing. */
+  /** The rates of the bare cryptographic primitives, without header, replay protection or parsing. */
   readonly rawSeal: number
   readonly rawOpen: number
 }
@@ -101,7 +101,7 @@ interface RawEnvelope {
   readonly signature: Buffer
 }
 
-/** X25519, HKDF-SHA256, AES-256-GCM and Ed25519 with synchronous calls of node:crypto. */
+/** The benchmark's baseline: X25519, HKDF-SHA256, AES-256-GCM and Ed25519 called directly through node:crypto. */
 function rawParty(body: Uint8Array): { seal(): RawEnvelope; open(one: RawEnvelope): void } {
   const recipient = generateKeyPairSync('x25519')
   const signer = generateKeyPairSync('ed25519')
@@ -134,7 +134,7 @@ function rawParty(body: Uint8Array): { seal(): RawEnvelope; open(one: RawEnvelop
   }
 }
 
-/** The control for the figures above: how many of 1,000 tampered envelopes are accepted. It must be 0. */
+/** Counts how many of 1,000 tampered envelopes are accepted, which must be 0 for the benchmark to be valid. */
 export async function forgeriesTaken(): Promise<number> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
   const { pair, publicKey } = await sealingKeyPair('sealing', systemRandom.bytes(32))

@@ -1,6 +1,6 @@
 /**
- * Measures the memory of an idle session, and of the worst case in limits.md, where the peer withholds as much as it
- * can. `node --expose-gc packages/keys/bench/session-memory.ts`.
+ * Measures the memory of an idle session, and of one whose peer forces it to buffer as much as the limits allow. Run
+ * `node --expose-gc packages/keys/bench/session-memory.ts`.
  */
 import { systemClock, systemRandom } from '@askee/core'
 import { rootOf, signCheckpoint } from '../src/sessions/checkpoint.ts'
@@ -12,9 +12,9 @@ import { type SessionPair, sessionPair } from '../test/support/session-pair.ts'
 
 const SESSIONS = 200
 const WINDOW = 1024
-/** Messages that a checkpoint covers before they arrive. */
+/** The maximum number of messages that a session checkpoint may cover before they arrive. */
 const PROMISED = 256
-/** Messages that wait for a checkpoint, in each direction. */
+/** The maximum number of messages per direction that no session checkpoint covers yet. */
 const UNCOVERED = 511
 const TYPE = 'bench/1'
 
@@ -23,8 +23,8 @@ function pair(): SessionPair {
 }
 
 /**
- * Bob's side of a session in which Alice sends the maximum number of unsigned messages and acknowledges none of his
- * checkpoints.
+ * Builds the worst case for memory: a session whose peer sends as many unsigned messages as allowed and acknowledges no
+ * checkpoint.
  */
 function filled(): Session {
   const { a, b, alice, bob, keys } = pair()

@@ -9,10 +9,10 @@ export interface SessionFigures {
   readonly opened: number
   /** 99th percentile of the time from received bytes to body, in milliseconds. */
   readonly p99: number
-  /** The rate of bare Ed25519 verifications of the same bytes. */
+  /** Bare Ed25519 verifications of the same bytes per CPU second, as a baseline. */
   readonly rawVerified: number
   readonly rawP99: number
-  /** Milliseconds for 100 verifications, which is what signing every message of a batch would cost. */
+  /** 99th percentile, in milliseconds, of verifying 100 signatures: the cost if every message were signed. */
   readonly hundredP99: number
 }
 
@@ -23,7 +23,7 @@ const QUESTION = { typ: TYPE, kinds: [FRAME_KINDS.request] }
 const ANSWER = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
 
 /**
- * Measures session messages.
+ * Measures how fast session messages are verified and decrypted.
  * @param forms the encodings of both sides; default: plain
  * @param messages the number of messages per round
  */
@@ -85,7 +85,7 @@ export function measureSessions(
 }
 
 interface Sample {
-  /** Per CPU second. */
+  /** Operations per CPU second. */
   readonly perSecond: number
   readonly p99: number
 }

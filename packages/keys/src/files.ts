@@ -68,8 +68,8 @@ export async function replaceFile(path: string, bytes: Uint8Array, random: Rando
 }
 
 /**
- * Creates a file with mode 0600 unless it exists.
- * @returns the file's contents, so concurrent creators all get the winner's bytes
+ * Atomically creates a file with mode 0600 unless it exists.
+ * @returns the file's actual contents, so that concurrent callers all get the same bytes
  */
 export async function createFile(path: string, bytes: Uint8Array, random: Random): Promise<Uint8Array> {
   const temporary = await writeTemporary(path, bytes, random)

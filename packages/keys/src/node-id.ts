@@ -2,8 +2,8 @@ import { AskeeError, concat, type NodeId } from '@askee/core'
 import { base58btc } from 'multiformats/bases/base58'
 
 /**
- * A libp2p peer id of an Ed25519 key: identity multihash (0x00, length 36) over the protobuf
- * `PublicKey { Type = Ed25519 (1), Data = 32 bytes }` (libp2p specification "peer-ids").
+ * The bytes before the Ed25519 key in a libp2p peer ID: an identity multihash header (0x00, length 36) and the header
+ * of the protobuf `PublicKey` (libp2p specification "peer-ids").
  */
 const PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20)
 

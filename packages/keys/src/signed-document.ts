@@ -20,7 +20,7 @@ const envelopeSchema = z.strictObject({
 export interface SignedDocument<T> {
   readonly signer: NodeId
   readonly value: T
-  /** The whole envelope as received. */
+  /** The complete signed document as it was received. */
   readonly bytes: Uint8Array
 }
 
@@ -29,16 +29,16 @@ function signedBytes(domain: string, body: Uint8Array): Uint8Array {
 }
 
 /**
- * `{ body: dag-cbor(value), signer, signature }` in dag-cbor; the signature covers domain, a zero byte and body, so
- * that no document can pass for one of another kind.
- * @param domain kind and version, e.g. `askee/receipt/1`
+ * Signs a value and encodes it as dag-cbor `{ body, signer, signature }`. The signature also covers `domain`, so that a
+ * document of one kind cannot pass for another.
+ * @param domain the document's kind and version, such as `askee/receipt/1`
  */
 export function signDocument(identity: Identity, domain: string, value: unknown): Uint8Array {
   const body = encode(value)
   return encode({ body, signer: identity.id, signature: identity.sign(signedBytes(domain, body)) })
 }
 
-/** The signer of a document that has already been verified. */
+/** Reads the signer of a signed document without verifying the signature. */
 export function signerOf(bytes: Uint8Array): NodeId {
   return decode(bytes, envelopeSchema, bytes.byteLength).signer as NodeId
 }

@@ -1,6 +1,6 @@
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
-/** UTF-16 is recognized by its byte order mark, or else by zero bytes, which UTF-8 text does not contain. */
+/** Detects a text file's encoding. UTF-16 is recognized by its byte order mark or by zero bytes. */
 function encodingOf(bytes: Uint8Array): Encoding {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'

@@ -112,7 +112,7 @@ describe('certificates', () => {
         { node: node.id, capabilities: [], life: span },
       ),
     })
-  /** A certificate from the test intermediate with arbitrary contents. */
+  /** Issues a certificate from the test intermediate with arbitrary, possibly invalid contents. */
   const odd = async (
     at: TestAuthority,
     spki: Uint8Array,

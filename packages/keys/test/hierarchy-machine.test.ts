@@ -16,7 +16,7 @@ const HOUR = 3_600_000
 const POLICY = { activeFor: 24 * HOUR, lead: HOUR, grace: 24 * HOUR }
 const START = 1_700_000_000_000
 
-/** Runs a chain's effects immediately, as the key ring does, and records what peers would see. */
+/** Drives a key chain's state machine synchronously, and records what peers would receive. */
 class Chain {
   state: ChainState = emptyChain('sealing', POLICY)
   now = START
@@ -71,7 +71,7 @@ class Chain {
   }
 }
 
-/** The states reachable by allowed transitions. After a long suspend a key takes several at once. */
+/** The key states that can be reached from `from` by any number of allowed transitions. */
 function reachable(from: KeyRecord['state']): KeyRecord['state'][] {
   const next = Object.values(KEY_TRANSITIONS).filter(([a]) => a === from)
   return next.flatMap(([, to]) => [to, ...reachable(to)])

@@ -10,7 +10,7 @@ import { type TestAuthority, testAuthority, useSignerStore } from './support/tes
 useSignerStore()
 
 describe('mutual TLS', () => {
-  /** The peer identity that each end sees, or the reason why the handshake failed. */
+  /** Runs a mutual TLS handshake and returns the peer identity that each end sees, or why it failed. */
   async function handshake(
     server: TestAuthority,
     serverNode: Identity,

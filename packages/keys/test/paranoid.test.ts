@@ -48,7 +48,7 @@ interface Node {
   reopen(): Promise<void>
 }
 
-/** Nodes that receive each other's key documents immediately. */
+/** Creates two nodes that receive each other's public keys and revocations immediately. */
 async function nodes(time: VirtualTime): Promise<[Node, Node]> {
   const directories: PeerKeys[] = []
   const make = async (): Promise<Node> => {

@@ -24,7 +24,7 @@ const MINUTE = 60_000
 const folder = mkdtempSync(join(tmpdir(), 'askee-revocation-records-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** A virtual clock that can be set. */
+/** A virtual clock whose wall time can be set forward or back. */
 class SetClock extends VirtualTime {
   shift = 0
   override now(): number {

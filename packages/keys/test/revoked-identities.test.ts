@@ -28,7 +28,7 @@ const PAUSE = 11_000
 const root = createIdentity(random)
 
 let homes = 0
-/** A store whose writes fail while the disk is full. */
+/** Wraps a key store so that its writes fail while `disk.isFull` is true. */
 function onDisk(store: KeyStore, disk: { readonly isFull: boolean }): KeyStore {
   return {
     ...store,
@@ -45,7 +45,7 @@ async function newStore(): Promise<KeyStore> {
   return openKeyStore({ directory: name, deviceKey, random })
 }
 
-/** A revocation of a new node, by the given root. */
+/** Creates a node identity and its revocation by the owner root `by`. */
 function newRevocation(by = root, at = NOW): { readonly node: NodeId; readonly document: Uint8Array } {
   const lost = createIdentity(random)
   return {
@@ -141,7 +141,7 @@ describe('revoked identities', () => {
     const friend = createIdentity(random)
     const { peerKeys } = await open(counted, time, (id) => id === friend.id)
     const [one, two, known] = [newRevocation(), newRevocation(), newRevocation(friend)]
-    /** What a new process would read, without stopping this one or advancing time. */
+    /** Loads the revoked identities from disk as a new process would, without stopping the running store. */
     const found = async () => (await open(store, time)).isVoid
 
     peerKeys.acceptVoid(one.document)

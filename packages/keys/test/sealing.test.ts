@@ -36,7 +36,7 @@ interface Party {
   readonly sealer: Sealer
   readonly opener: Opener
   readonly peerKeys: ReturnType<typeof createPeerKeys>
-  /** The IDs of keys that this party no longer has, with the reason. */
+  /** The IDs of the keys that this party has lost, each with the error code that using it gives. */
   readonly lost: Map<string, string>
 }
 
@@ -95,7 +95,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
   )
 }
 
-/** The envelope with a modified header, validly signed by `by`. */
+/** Returns the envelope with a modified header and a valid signature of `by`. */
 function resigned(envelope: ParsedEnvelope, by: Identity, change: Partial<EnvelopeHeader> = {}): Uint8Array {
   const hdr = encodeHeader({ ...envelope.header, ...change })
   const { enc, ct } = envelope

@@ -6,7 +6,7 @@ import { Session, type SessionInit } from '../src/sessions/session.ts'
 import { SESSION_LIMITS, SessionTable } from '../src/sessions/table.ts'
 import { sessionPair } from './support/session-pair.ts'
 
-/** The real limits with fewer slots, because filling all of them takes seconds. */
+/** The default session limits with a smaller table, because filling the real one takes seconds. */
 const LIMITS = { ...SESSION_LIMITS, sessions: 400 }
 const { sessions: PLACES, spareAfter } = LIMITS
 const STRANGERS = PLACES / 4
@@ -22,7 +22,7 @@ interface Table {
   left(kind: string): number
 }
 
-/** Peers whose names begin with `friend` are known. */
+/** Creates a session table in which peers whose names begin with `friend` count as known. */
 function table(): Table {
   const time = new VirtualTime(1_700_000_000_000)
   const { a, alice, keys } = sessionPair(time)

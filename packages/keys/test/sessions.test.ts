@@ -24,7 +24,7 @@ import {
 } from './support/session-frames.ts'
 import { type SessionPair, sessionPair } from './support/session-pair.ts'
 
-/** A frame from Alice with an invalid checkpoint. */
+/** Builds a frame from Alice whose session checkpoint is modified to be invalid. */
 function withCheckpoint(
   pair: SessionPair,
   change: Partial<Checkpoint>,

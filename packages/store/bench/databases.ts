@@ -14,9 +14,9 @@ type Kind = 'plain' | 'sealed' | 'chacha20' | 'sqlcipher'
 export interface DatabaseRates {
   readonly insert: number
   readonly get: number
-  /** Reads with a cache of 100 pages, so that nearly every read decrypts. */
+  /** The rate of reads with a cache of only 100 pages, so that nearly every read decrypts a page. */
   readonly coldGet: number
-  /** Single-row transactions. Time spent waiting for the disk is not counted. */
+  /** The rate of single-row transactions, not counting time spent waiting for the disk. */
   readonly commit: number
 }
 
@@ -82,7 +82,7 @@ function rate(operations: number, body: () => void): number {
 export const median = (values: readonly number[]): number =>
   [...values].sort((a, b) => a - b)[values.length >> 1] as number
 
-/** Medians over `rounds` rounds, with the kinds interleaved. */
+/** Benchmarks each kind of database in turn for `rounds` rounds, and returns the median rates. */
 export function measureDatabases(
   rounds: number,
   kinds: readonly Kind[] = ['plain', 'sealed'],

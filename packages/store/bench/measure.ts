@@ -6,9 +6,9 @@ import { type DatabaseRates, measureDatabases } from './databases.ts'
  */
 export function measureEncryption(rounds = 5): {
   readonly ratio: number
-  /** The same ratio for ChaCha20-Poly1305, the other cipher that authenticates pages. */
+  /** The same ratio with ChaCha20-Poly1305, the alternative cipher that also authenticates pages. */
   readonly chacha20: number
-  /** The control: batched inserts against single-row transactions, a slowdown that the benchmark must detect. */
+  /** How much slower single-row transactions are than batches: a control that shows that slowdowns are detected. */
   readonly rowByRow: number
 } {
   const rates = measureDatabases(rounds, ['plain', 'sealed', 'chacha20'])

@@ -5,7 +5,7 @@ import { concat } from '@askee/core'
 export const NONCE_BYTES = 12
 export const TAG_BYTES = 16
 const ALGORITHM = 'aes-256-gcm'
-/** Without this option, Node accepts a truncated tag of four bytes. */
+/** Requires a full-length tag. Without this option, Node accepts a tag truncated to four bytes. */
 const OPTIONS = { authTagLength: TAG_BYTES }
 
 // Keys are passed as KeyObjects: even including their creation, Node is three times faster with them than with raw

@@ -11,7 +11,7 @@ export type Database = SQLite
 
 /** One numbered schema migration. It must never change after its release. */
 export interface Migration {
-  /** Consecutive, starting at 1. */
+  /** The migration's number. Numbers are consecutive and start at 1. */
   readonly version: number
   readonly sql: string
   /** Converts existing data. It runs after `sql`, in the same transaction. */
@@ -44,8 +44,8 @@ export function openDatabase(path: string, migrations: readonly Migration[], sea
 }
 
 /**
- * Runs the checks of `openDatabase` without migrating. An accepted restore or a requested encryption does take
- * effect.
+ * Verifies an encrypted database as `openDatabase` does, without migrating its schema. It still writes to the file if a
+ * restore was accepted or encryption of a plaintext file was requested.
  * @throws AskeeError as `openDatabase`, except `store/newer-schema`
  */
 export function checkDatabase(path: string, sealing: Sealing): void {
@@ -53,7 +53,7 @@ export function checkDatabase(path: string, sealing: Sealing): void {
 }
 
 /**
- * The current state of an encrypted database, to be stored on another machine and later passed to `checkNotOlder`.
+ * Returns a digest of an encrypted database's current state, to be stored elsewhere and passed to `checkNotOlder`.
  * @throws AskeeError `store/not-sealed`
  */
 export function fingerprint(database: Database): Fingerprint {

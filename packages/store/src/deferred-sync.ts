@@ -2,7 +2,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 import type { Database } from './database.ts'
 
-/** Commits that do not block the event loop on fsync, which can take tenths of a second on a busy disk. */
+/** Lets transactions commit without blocking the event loop on fsync, which can take tenths of a second. */
 export interface DeferredSync {
   /**
    * Runs a transaction without syncing. Its writes are visible at once, but a power failure can lose them until
@@ -11,7 +11,7 @@ export interface DeferredSync {
   late<T>(transaction: () => T): T
   /** Resolves when all earlier commits are durable. If it rejects, the caller should retry. */
   synced(): Promise<void>
-  /** Must be called before the database is closed. */
+  /** Closes the handle on the write-ahead log. Call it before closing the database. */
   close(): Promise<void>
 }
 

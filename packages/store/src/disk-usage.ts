@@ -4,7 +4,7 @@ import { join } from 'node:path'
 const DEFAULT_ALLOCATION_UNIT = 4096
 /** `stat` reports allocated space in units of this size on every platform. */
 const STAT_BLOCK_BYTES = 512
-/** A directory entry with a name of about 70 characters, in directory blocks that may be only a third full. */
+/** The estimated disk space of one directory entry: a 70-character name, in blocks that may be only a third full. */
 const DIRECTORY_ENTRY_BYTES = 256
 
 /** The disk space that a file of `length` bytes uses: whole allocation units plus its directory entry. */

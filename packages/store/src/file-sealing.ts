@@ -8,7 +8,7 @@ const CHECK_BYTES = 16
 export interface FileSealing {
   /**
    * Encrypts a file's contents.
-   * @param name is authenticated, so that no other file can be substituted
+   * @param name the file's name, which is authenticated so that files cannot be swapped
    */
   seal(name: string, plain: Uint8Array): Uint8Array
   /**

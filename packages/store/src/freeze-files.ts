@@ -3,7 +3,7 @@ import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { databaseKey, unlock } from './encryption/cipher.ts'
 
-/** A database whose main file stays unchanged until `release`, while writes continue in its log. */
+/** A database whose main file stays unchanged until `release`, while writes continue in its write-ahead log. */
 export interface FrozenDatabase {
   readonly path: string
   release(): void

@@ -20,7 +20,7 @@ const KEY = new Uint8Array(32).fill(7)
 const SCHEMA = [{ version: 1, sql: 'CREATE TABLE n (x INTEGER PRIMARY KEY, y INTEGER) STRICT' }]
 
 let number = 0
-/** A store in its own folder. Every `open` rereads the generations file, as a new process would. */
+/** Creates a store in its own folder. Every `open` rereads the generations file, as a new process would. */
 function newStore(): {
   path: string
   seen: string

@@ -17,17 +17,14 @@ import { oneDatabase } from './support/one-database.ts'
 
 const folder = temporaryFolder()
 const work = join(folder, 'work')
-/**
- * Every byte this close to either end of a file is flipped, which covers headers and plaintext parts. Most files are
- * smaller.
- */
+/** Every byte within this distance of a file's start or end is corrupted, which covers all headers. */
 const EDGE_BYTES = 400
-/** Fixed sample positions in the middle of a larger file, where one digest, page or chunk covers all bytes alike. */
+/** How many bytes are corrupted in the rest of a larger file, where the same check protects every byte. */
 const MIDDLE_POSITIONS = 500
 /** `ASKEE_FLIPS=all` flips every byte of every file, which is slow. */
 const ALL = process.env.ASKEE_FLIPS === 'all'
 
-/** Opens only the part of the store that is needed to check a flip in this file. */
+/** Returns a function that flips a bit in `file` and classifies the outcome without opening the whole store. */
 async function judgeOf(
   stored: StoreSnapshot,
   file: string,

@@ -17,9 +17,9 @@ import {
 
 const folder = temporaryFolder()
 const work = join(folder, 'work')
-/** Sample positions per file. hostile-disk.heavy.test.ts uses hundreds. */
+/** How many byte positions are corrupted per file. hostile-disk.heavy.test.ts uses hundreds. */
 const SAMPLES = 2
-/** Selects the sample positions. */
+/** The seed that selects which byte positions are corrupted. */
 const SEED = 26
 
 let standings: Readonly<Record<'closed' | 'crashed' | 'older', StoreSnapshot>>
@@ -27,7 +27,7 @@ beforeAll(async () => {
   standings = await makeSnapshots(folder, 40)
 })
 
-/** The corruption must be reported, unless it is harmless in this file. */
+/** Asserts that a corruption was reported with the file's name, unless it is harmless in that file. */
 function expectNamed(state: 'closed' | 'crashed', file: string, where: string, outcome: Outcome): void {
   const expected = mayPass(state, file) ? ['named', 'whole'] : ['named']
   expect({ state, where, ...outcome }).toEqual({

@@ -14,7 +14,7 @@ const CHUNK = 256 * 1024
 
 let number = 0
 const place = (): string => join(folder, `${number++}`)
-/** The damage reports, in order. */
+/** The errors that the block store passed to `onDamaged`, in order. */
 const reports: AskeeError[] = []
 const open = (directory: string, maxBytes = 2 ** 30, key: Uint8Array | undefined = KEY) =>
   createBlockStore(

@@ -18,10 +18,7 @@ export interface ComplianceFinding {
     | 'compliance/hold-missing'
   /** Name of the rule. */
   readonly rule: string
-  /**
-   * The number of affected entries, then the first and last. 0 and null if the finding is about a missing
-   * event.
-   */
+  /** How many entries violate the rule. If an event is missing instead, it is 0, and `first` and `last` are null. */
   readonly count: number
   readonly first: number | null
   readonly last: number | null
@@ -33,10 +30,7 @@ export interface ComplianceCheckComponents extends YielderComponents {
   readonly database: Database
 }
 
-/**
- * The event for a person's erasure request. It is encrypted under that person's key, so erasure removes it
- * too.
- */
+/** The action that logs a person's erasure request. The erasure also makes this event unreadable. */
 export const ERASURE_REQUESTED = 'erasure.requested'
 
 interface CheckContext {
@@ -46,8 +40,8 @@ interface CheckContext {
 }
 
 /**
- * Checks the log against a profile at the time `now`. It reads each relevant content (about 30 µs each) in
- * pages, yields to the event loop between them, and retains none.
+ * Checks the audit log against a compliance profile at the time `now`. It reads the log in pages (about 30 µs per
+ * event), yields to the event loop between them, and retains no event.
  * @param region the default for events that name no region
  */
 export async function checkCompliance(
@@ -73,7 +67,7 @@ async function missingHoldFindings(parts: CheckContext): Promise<ComplianceFindi
   return tally.count === 0 ? [] : [finding('compliance/hold-missing', 'legal-hold', tally, text)]
 }
 
-/** The count, first and last of the entries that violate a rule. */
+/** Counts the entries that violate a rule, and remembers the first and last index. */
 class Tally {
   count = 0
   first: number | null = null
@@ -118,7 +112,7 @@ async function keptTooLong(
   })
 }
 
-/** Finds contents that were purged, or erased without a right to erasure, before their minimum retention. */
+/** Finds event contents removed before their minimum retention period, except under a right to erasure. */
 async function removedTooEarly(
   { log, database, yielder }: CheckContext,
   profile: ComplianceProfile,
@@ -185,7 +179,7 @@ async function missingPrerequisites(
   return tally
 }
 
-/** Finds entries older than `since` that no cosigned checkpoint covers. */
+/** Finds log entries older than `since` that are not covered by any checkpoint that a witness cosigned. */
 async function notCosigned({ database, yielder }: CheckContext, since: Timestamp): Promise<Tally> {
   const covered = database.prepare('SELECT max(size) FROM audit_cosignatures').pluck().get() as number | null
   const tally = new Tally()
@@ -196,7 +190,7 @@ async function notCosigned({ database, yielder }: CheckContext, since: Timestamp
   return tally
 }
 
-/** A request is encrypted under its subject's key, so one that is still readable was not carried out. */
+/** Finds erasure requests past their deadline. Erasure makes a request unreadable, so a readable one is still open. */
 async function overdueErasures(
   { log, database, yielder }: CheckContext,
   { erasure }: ComplianceProfile,

@@ -7,13 +7,13 @@ import { contentStateOf, contentsOf } from './scan.ts'
 
 export const DAY_MS = 86_400_000
 
-/** A content that has exceeded its rule's maximum retention. */
+/** A log entry whose content is older than its retention rule allows. */
 export interface ExpiredContent {
   readonly rule: RetentionRule
   readonly index: number
 }
 
-/** Yields expired contents in log order, skipping those that are erased or under legal hold. */
+/** Yields the entries whose contents have expired, in log order, except those erased or under legal hold. */
 export async function* expiredContents(
   { log, database, yielder }: { log: AuditLog; database: Database; yielder: Yielder },
   profile: ComplianceProfile,
@@ -36,7 +36,7 @@ export async function* expiredContents(
   }
 }
 
-/** The region named in the event, or else the default. */
+/** Returns `stated` if it is a valid region, and otherwise the default `region`. */
 function regionOf(stated: unknown, region: Region): Region {
   const parsed = regionSchema.safeParse(stated)
   return parsed.success ? parsed.data : region

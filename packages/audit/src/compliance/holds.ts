@@ -12,7 +12,7 @@ export function isHeld(database: Database, tag: string): boolean {
   return holdsOn(database, tag).length > 0
 }
 
-/** The numbers of a subject's active holds, oldest first. */
+/** The IDs of a subject's active legal holds, oldest first. */
 function holdsOn(database: Database, tag: string): number[] {
   return database
     .prepare('SELECT number FROM audit_legal_holds WHERE subject = ? AND released IS NULL ORDER BY number')
@@ -20,7 +20,7 @@ function holdsOn(database: Database, tag: string): number[] {
     .all(tag) as number[]
 }
 
-/** @throws AskeeError `audit/legal-hold` */
+/** @throws AskeeError `audit/legal-hold` if the subject is under legal hold */
 export function checkNotHeld(database: Database, tag: string): void {
   const holds = holdsOn(database, tag)
   if (holds.length === 0) return
@@ -32,7 +32,7 @@ export function checkNotHeld(database: Database, tag: string): void {
 }
 
 /**
- * Checks that a hold can be released: it is active, or it was logged and its row has since been removed.
+ * Checks that a legal hold can be released: it is active, or it was logged but its database row has disappeared.
  * @throws AskeeError `audit/not-held`
  */
 export async function checkReleasable(
@@ -53,32 +53,36 @@ export async function checkReleasable(
 }
 
 /**
- * Activates a new hold and returns its number. This precedes the log event, so a crash retains too much
- * rather than too little. Holds on one subject are independent.
+ * Activates a legal hold and returns its ID. Call it before logging the hold, so that a crash retains too much data
+ * rather than too little. A subject can have several independent holds.
  */
 export function insertHold(database: Database, tag: string): number {
   const insert = database.prepare('INSERT INTO audit_legal_holds (subject, held) VALUES (?, ?)')
   return Number(insert.run(tag, UNWRITTEN).lastInsertRowid)
 }
 
-/** @param index the log event that records the hold */
+/**
+ * Stores the index of the log event that recorded a legal hold.
+ * @param index the log event that records the hold
+ */
 export function linkHoldToEvent(database: Database, hold: number, index: number): void {
   database.prepare('UPDATE audit_legal_holds SET held = ? WHERE number = ?').run(index, hold)
 }
 
-/** @param index the log event that records the release */
+/**
+ * Marks a legal hold as released by the log event at `index`.
+ * @param index the log event that records the release
+ */
 export function endHold(database: Database, hold: number, index: number): void {
   database.prepare('UPDATE audit_legal_holds SET released = ? WHERE number = ?').run(index, hold)
 }
 
-/** Removes a hold whose log event could not be written. Has no effect on other holds. */
+/** Rolls back a legal hold whose log event could not be written. */
 export function withdrawHold(database: Database, hold: number): void {
   database.prepare('DELETE FROM audit_legal_holds WHERE number = ? AND held = ?').run(hold, UNWRITTEN)
 }
 
-/**
- * Links holds to their log events after a crash between the two writes. A hold without an event stays active.
- */
+/** Links legal holds to their log events where a crash prevented that. A hold without an event stays active. */
 export function relinkHoldsAfterCrash(log: AuditLog, database: Database): void {
   const crashed = database
     .prepare('SELECT number, subject FROM audit_legal_holds WHERE held = ?')
@@ -100,15 +104,15 @@ export function countHolds(database: Database): number {
   return count.pluck().get() as number
 }
 
-/** A hold that was logged and never released, but is not active: its row was tampered with. */
+/** A legal hold that was logged and never released, but is not active because its row was tampered with. */
 interface MissingHold {
-  /** The log event that recorded the hold. */
+  /** The index of the log event that recorded the hold. */
   readonly index: number
-  /** Undefined in old events that predate hold numbers. */
+  /** The hold's ID. Undefined for events that predate hold IDs. */
   readonly hold: number | undefined
 }
 
-/** @param tag limits the search to one subject */
+/** Finds legal holds that were logged and never released but are not active, for one subject if `tag` is given. */
 export async function missingHolds(
   { log, database, yielder }: { log: AuditLog; database: Database; yielder: Yielder },
   tag?: string,
@@ -140,7 +144,7 @@ export async function missingHolds(
   return missing
 }
 
-/** The hold number in a hold or release event. Undefined if the event was erased or predates hold numbers. */
+/** The legal hold's ID in the log event at `index`. Undefined if the event was erased or predates hold IDs. */
 function holdNumberAt(log: AuditLog, index: number): number | undefined {
   const event = contentStateOf(log, index)
   const hold = typeof event === 'string' ? undefined : event.content.hold

@@ -1,11 +1,11 @@
 import { AskeeError, errorText, parse } from '@askee/core'
 import { z } from 'zod'
 
-/** Where an event's data subjects live: stated in the event, or else configured for the node. */
+/** The jurisdiction of the people whom an event concerns. It selects the retention rule. */
 export const regionSchema = z.enum(['EU', 'US', 'other'])
 export type Region = z.output<typeof regionSchema>
 
-/** Action patterns: `consent.used`, `consent.*` or `*`. */
+/** A list of patterns for audit event actions, such as `consent.used`, `consent.*` or `*`. */
 const actions = z
   .array(
     z.string().regex(/^(\*|[a-z][a-z0-9-]*\.(\*|[a-z][a-z0-9-]*))$/, 'expected consent.used, consent.* or *'),
@@ -20,11 +20,11 @@ const retentionSchema = z
     name,
     actions,
     regions: z.union([z.literal('all'), z.array(regionSchema).min(1)]),
-    /** Minimum retention of the content. */
+    /** Minimum number of days for which an event's content must be retained. */
     leastDays: days,
-    /** Maximum retention of the content, or null for no limit. */
+    /** Maximum number of days for which an event's content may be retained, or null for no limit. */
     mostDays: days.nullable(),
-    /** The legal source of the figures, stating which are this project's own choice. */
+    /** The legal basis of the retention periods. It says which periods are this project's own choice. */
     source: text,
   })
   .refine(({ leastDays, mostDays }) => mostDays === null || leastDays <= mostDays, {
@@ -33,15 +33,15 @@ const retentionSchema = z
 export type RetentionRule = z.output<typeof retentionSchema>
 
 const evidenceSchema = z.discriminatedUnion('kind', [
-  /** Each `act` event must be preceded by a `needs` event about the same subject. */
+  /** Each event with the action `act` requires an earlier one about the same subject with the action `needs`. */
   z.strictObject({ kind: z.literal('before'), name, act: z.string(), needs: z.string(), source: text }),
-  /** An `act` event must occur at least every `days` days, once the log is that old. */
+  /** Requires an event with the action `act` at least every `days` days, once the log is that old. */
   z.strictObject({ kind: z.literal('every'), name, act: z.string(), days: days.min(1), source: text }),
   /** Every entry older than `days` days must be covered by a cosigned checkpoint. */
   z.strictObject({ kind: z.literal('cosigned'), name, days: days.min(1), source: text }),
 ])
 
-/** A compliance profile: a set of rules as data. */
+/** A compliance profile: the retention, evidence and erasure rules of one regulation. */
 const profileSchema = z
   .strictObject({
     id: name,

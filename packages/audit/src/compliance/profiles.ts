@@ -9,10 +9,10 @@ const CUSTODY = {
   mostDays: null,
   source: 'chain of custody; the acts name subjects only under the key that erasure destroys',
 }
-/** Events that reveal when a person's machine was active. */
+/** The actions of audit events that reveal when a person's machine was active. */
 const SESSIONS = ['consent.used', 'consent.told']
 
-/** The built-in profiles. They are a starting point for the responsible person, not legal advice. */
+/** The built-in compliance profiles by ID. They are a starting point, not legal advice. */
 export const COMPLIANCE_PROFILES: ReadonlyMap<string, ComplianceProfile> = new Map(
   [
     {

@@ -10,14 +10,14 @@ import { expiredContents } from './expired.ts'
 import { checkNotHeld, isHeld } from './holds.ts'
 import type { ComplianceProfile, Region } from './profile.ts'
 
-/** Destroying a key syncs to disk, so it takes a whole event-loop turn. */
+/** The `Yielder` cost of destroying a key. It syncs to disk, so it gets a whole event-loop turn. */
 const ERASE_UNITS = 1_000
 
 export interface RetentionComponents extends YielderComponents {
   readonly log: AuditLog
-  /** The log's own database. */
+  /** The database that stores `log`. */
   readonly database: Database
-  /** The log's own vault. */
+  /** The vault that encrypts the contents of `log`. */
   readonly vault: Vault
   readonly clock: Clock
 }
@@ -28,19 +28,19 @@ export interface PurgeResult {
   readonly count: number
   readonly first: number
   readonly last: number
-  /** The purged indexes, such as `1-4,9`. The log event contains them too. */
+  /** The indexes of the purged entries as ranges, such as `1-4,9`. */
   readonly positions: string
   readonly receipt: AuditReceipt
 }
 
-/** The number of contents that an erasure made unreadable. */
+/** The outcome of an erasure. `contents` is the number of event contents that became unreadable. */
 export interface ErasureResult {
   readonly contents: number
-  /** The last log event that lists them. */
+  /** The receipt of the last log event that lists the erased entries. */
   readonly receipt: AuditReceipt
 }
 
-/** Implements `Retention.purge`. */
+/** Deletes all event contents that exceed the profile's retention periods; see `Retention.purge`. */
 export async function purgeAll(
   components: RetentionComponents,
   profile: ComplianceProfile,
@@ -82,7 +82,7 @@ async function purgeBatch(parts: Parts, rule: string, indices: readonly number[]
 }
 
 /**
- * Deletes contents, and destroys the keys of subjects that have none left.
+ * Deletes the contents of the given entries, and destroys the keys of subjects that have no contents left.
  * @param event the log event that announced the purge
  */
 export async function deleteContents(
@@ -119,7 +119,7 @@ export async function deleteContents(
   database.pragma('wal_checkpoint(TRUNCATE)')
 }
 
-/** Implements `Retention.erase`. */
+/** Logs an erasure request and erases the subject unless it is under legal hold; see `Retention.erase`. */
 export async function erase(
   components: RetentionComponents,
   tag: string,
@@ -133,7 +133,7 @@ export async function erase(
 }
 
 /**
- * Logs which contents are erased, then destroys their key.
+ * Logs which entries belong to the subject, then destroys the subject's key.
  * @param request the log event of the erasure request
  */
 export async function destroy(
@@ -172,7 +172,7 @@ export async function destroy(
   return { contents, receipt }
 }
 
-/** Logs that an announced removal did not happen. */
+/** Logs that a purge or erasure failed after its event `first` had been written. */
 async function cancel(
   log: AuditLog,
   action: typeof PURGED | typeof ERASED,

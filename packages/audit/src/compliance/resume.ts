@@ -9,7 +9,7 @@ import { relinkHoldsAfterCrash } from './holds.ts'
 import { deleteContents, destroy, type RetentionComponents } from './remove.ts'
 import { contentStateOf } from './scan.ts'
 
-/** Implements `Retention.resume`. */
+/** Completes a purge or erasure that a crash interrupted, and returns whether there was one. */
 export async function resume(components: RetentionComponents): Promise<boolean> {
   const { log, database } = components
   relinkHoldsAfterCrash(log, database)
@@ -51,7 +51,7 @@ function newestRemoval(log: AuditLog, database: Database): { index: number; remo
   }
 }
 
-/** Whether a content is still stored, even if damaged. */
+/** Whether an entry's content is neither purged nor erased. A damaged content counts as present. */
 function isPresent(log: AuditLog, index: number): boolean {
   const state = contentStateOf(log, index)
   return state !== 'erased' && state !== 'purged'

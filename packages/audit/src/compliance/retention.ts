@@ -13,7 +13,7 @@ const MAX_REASON = 200
 
 /** A newly placed legal hold. */
 export interface LegalHold {
-  /** The hold's number, needed to release it. */
+  /** The hold's ID, which `release` needs. */
   readonly hold: number
   readonly receipt: AuditReceipt
 }
@@ -21,9 +21,8 @@ export interface LegalHold {
 /** Retention, legal holds and erasure of log contents (AUD-2). */
 export interface Retention {
   /**
-   * Deletes contents that exceed the profile's retention, except those under legal hold. Entries and hashes
-   * remain, so the tree stays verifiable. Events that list the contents are written before anything is
-   * deleted.
+   * Deletes event contents that exceed the profile's retention periods, except those under legal hold. The deletion is
+   * logged first. Entries and hashes remain, so the Merkle tree stays verifiable.
    */
   purge(profile: ComplianceProfile, region: Region): Promise<PurgeResult[]>
   /**
@@ -32,26 +31,26 @@ export interface Retention {
    */
   hold(subject: string, reason: string): Promise<LegalHold>
   /**
-   * Releases one hold by its number.
+   * Releases one legal hold by its ID.
    * @throws AskeeError `audit/not-held`, `audit/reason`
    */
   release(subject: string, hold: number, reason: string): Promise<AuditReceipt>
   /**
-   * Destroys a subject's key, which makes its contents unreadable in every copy and leaves the tree intact.
-   * Events that list the contents, without identifying the subject, are written first.
-   * @throws AskeeError `audit/legal-hold` (the request is still logged), `audit/custody` for the log's own
-   * subjects, `audit/reason`, `store/not-settled`
+   * Destroys a subject's key, which makes its events unreadable in every copy of the log and leaves the Merkle tree
+   * intact. The affected entries are logged first, without identifying the subject.
+   * @throws AskeeError `audit/legal-hold` (the request is still logged), `audit/custody` for the log's own subjects,
+   *   `audit/reason`, `store/not-settled`
    */
   erase(subject: string, reason: string): Promise<ErasureResult>
   /**
-   * Completes a removal that was logged but interrupted by a crash. Call it at startup. If it fails, `purge`
+   * Completes a purge or erasure that was logged but interrupted by a crash. Call it at startup. If it fails, `purge`
    * and `erase` retry it before removing anything else.
-   * @returns whether there was such a removal
+   * @returns whether there was anything to complete
    */
   resume(): Promise<boolean>
 }
 
-/** @param init.subjectKey the same key that the log uses */
+/** @param init.subjectKey the key that was passed to `createAuditLog` */
 export function createRetention(
   components: RetentionComponents,
   { subjectKey }: { subjectKey: Uint8Array },
@@ -60,7 +59,7 @@ export function createRetention(
   const tagOf = subjectTags(subjectKey)
   // Removals run one at a time, so a cancellation always refers to the newest.
   const queue = new SerialQueue()
-  /** Only the newest removal can be completed or cancelled, so that must happen before the next one starts. */
+  /** False while an interrupted purge or erasure may exist, which must be completed before the next one starts. */
   let isResumed = false
   const enqueue = <T>(work: () => Promise<T>): Promise<T> =>
     queue.run(async () => {

@@ -6,10 +6,10 @@ import type { Yielder } from '../yielder.ts'
 
 /** Rows per query. */
 const PAGE = 128
-/** The cost of scanning one page without decrypting, in yielder units. */
+/** The `Yielder` cost of scanning one page of rows without decrypting them. */
 const PAGE_UNITS = 8
 
-/** A content row without its encrypted data. */
+/** A row of the `audit_contents` table without its ciphertext. */
 export interface ContentMetadata {
   readonly idx: number
   readonly subject: string
@@ -19,7 +19,7 @@ export interface ContentMetadata {
   readonly isHeld: number
 }
 
-/** Iterates over all contents in log order, yielding to the event loop between pages. */
+/** Iterates over the metadata of all event contents in log order, yielding to the event loop between pages. */
 export async function* contentsOf(database: Database, yielder: Yielder): AsyncGenerator<ContentMetadata> {
   const page = database.prepare(
     `SELECT idx, subject, action, at, subject IN (${HELD_SUBJECTS}) AS isHeld
@@ -36,7 +36,7 @@ export async function* contentsOf(database: Database, yielder: Yielder): AsyncGe
   }
 }
 
-/** An entry with its subject tag, which is null if the content was purged. */
+/** An encoded log entry with the keyed hash of its subject, which is null if the entry's content was purged. */
 export interface EntryRow {
   readonly idx: number
   readonly entry: Uint8Array
@@ -60,10 +60,7 @@ export async function* entriesOf(database: Database, yielder: Yielder, from = 0)
   }
 }
 
-/**
- * An entry's event, or why it is unreadable. Damage does not throw, so that scans continue; verification
- * reports it.
- */
+/** Returns the event at `index`, or why it is unreadable. Damage is returned, not thrown, so that scans continue. */
 export function contentStateOf(log: AuditLog, index: number): AuditEvent | 'erased' | 'purged' | 'damaged' {
   try {
     return log.read(index).event
@@ -73,7 +70,7 @@ export function contentStateOf(log: AuditLog, index: number): AuditEvent | 'eras
   }
 }
 
-/** Whether a content's key was destroyed. Does not parse the content. */
+/** Whether the key that encrypts an entry's content was destroyed. */
 export function isErased(log: AuditLog, index: number): boolean {
   try {
     return log.content(index) === 'erased'

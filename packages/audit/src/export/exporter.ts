@@ -22,18 +22,18 @@ import {
   MAX_REASON,
 } from './format.ts'
 
-/** The subject of export events. */
+/** The audit subject under which exports are logged. */
 const SUBJECT = 'audit-exports'
-/** Space reserved in a file for everything but its items. */
+/** Bytes of an export file that are reserved for its header and signed trailer. */
 const END_BYTES = 128 * 1024
-/** The cost of one item with its proof, in yielder units. */
+/** The `Yielder` cost of exporting one entry with its inclusion proof. */
 const ITEM_UNITS = 4
-/** File parts, of about 700 bytes each, copied per yielder unit. */
+/** How many buffers, of about 700 bytes each, are copied for one unit of `Yielder` cost. */
 const PARTS_PER_UNIT = 64
 
 export interface ExporterComponents extends YielderComponents {
   readonly log: AuditLog
-  /** The log's own database. */
+  /** The database that stores `log`. */
   readonly database: Database
   readonly checkpointing: Checkpointing
   readonly identity: Identity
@@ -56,11 +56,10 @@ export interface ExportRequest {
 /** Exports parts of the log for others to verify (AUD-3). */
 export interface Exporter {
   /**
-   * Builds a file for `verifyExport` in memory, yielding to the event loop. The export and its digest are
-   * logged before this resolves. While an alarm is open, only entries signed earlier can be exported, and
-   * none whose removal is still unsigned.
-   * @throws AskeeError `audit/export-range`, `audit/export-too-large`, `audit/export-reason`,
-   * `audit/export-held`
+   * Builds an export file for `verifyExport` in memory, and logs the export with its digest. While a rollback or
+   * tampering alarm is open, the log cannot be signed, so an entry can be exported only if an earlier checkpoint covers
+   * it and any removal of its content.
+   * @throws AskeeError `audit/export-range`, `audit/export-too-large`, `audit/export-reason`, `audit/export-held`
    */
   make(request: ExportRequest): Promise<Uint8Array>
 }
@@ -155,15 +154,15 @@ class ExportFile {
   }
 
   /**
-   * @param sign returns the signed trailer, given the SHA-256 of everything before it
-   * @returns the SHA-256 of the file
+   * Appends the signed trailer and returns the SHA-256 of the whole file.
+   * @param sign creates the trailer from the SHA-256 of everything before it
    */
   end(sign: (items: string) => Uint8Array): string {
     this.#push(frame('end', sign(this.#hash.copy().digest('hex'))))
     return this.#hash.digest('hex')
   }
 
-  /** Concatenates the parts and releases them. */
+  /** Returns the complete file and frees the buffers that it was assembled from. */
   async bytes(yielder: Yielder): Promise<Uint8Array> {
     const bytes = new Uint8Array(this.#bytes)
     let at = 0
@@ -177,7 +176,7 @@ class ExportFile {
   }
 }
 
-/** Signs the log. Returns the error if an alarm or a damaged tree prevents that. */
+/** Signs a checkpoint of the log. Returns the error instead of throwing if an alarm or damage prevents that. */
 function trySign(checkpointing: Checkpointing): AskeeError | undefined {
   try {
     checkpointing.sign()
@@ -194,13 +193,13 @@ interface Collecting {
   readonly from: number
   readonly to: number
   readonly content: ExportRequest['content']
-  /** The first index that no checkpoint covers. */
+  /** The number of entries that the last signed checkpoint covers. */
   readonly signedSize?: number
-  /** Why later entries cannot be signed. */
+  /** The error that prevents signing the entries from `signedSize` on. */
   readonly signError?: AskeeError
 }
 
-/** Collects the file's items without proofs. Contents must be read before the checkpoint is signed. */
+/** Reads the entries to export, without proofs. Call it before signing the checkpoint that must cover them. */
 async function collect(
   components: ExporterComponents,
   { from, to, content, signedSize = Number.POSITIVE_INFINITY, signError }: Collecting,
@@ -308,7 +307,7 @@ function checkRequest(
   return { from, to: end }
 }
 
-/** The most recent unbroken run of readable export events, oldest first. */
+/** The log events of earlier exports, oldest first. It goes back no further than the newest unreadable one. */
 async function previousExports(
   { log, database }: ExporterComponents,
   yielder: Yielder,

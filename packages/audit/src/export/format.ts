@@ -7,12 +7,12 @@ import { MAX_PROOF_HASHES } from '../merkle.ts'
 
 /** Maximum file size. Longer logs are exported in parts. */
 export const MAX_EXPORT_BYTES = 64 * 1024 * 1024
-/** Maximum entries per file, which take a few seconds to export or verify. */
+/** Maximum number of entries per export file. That many take a few seconds to export or verify. */
 export const MAX_EXPORT_ENTRIES = 20_000
-/** Maximum number of earlier exports that a file lists. Each refers to its predecessor. */
+/** Maximum number of earlier exports that an export file lists as its chain of custody. */
 export const MAX_PREVIOUS_EXPORTS = 100
 export const MAX_REASON = 500
-/** Entries, earlier exports, and at most one removal event per entry. */
+/** Maximum number of items in a file: the entries, one removal event for each, and the earlier exports. */
 const MAX_ITEMS = 2 * MAX_EXPORT_ENTRIES + MAX_PREVIOUS_EXPORTS
 
 /** Domain separation string for an export's signature. */
@@ -35,20 +35,20 @@ const position = z.int().min(0)
 const digest = z.string().regex(/^[0-9a-f]{64}$/)
 
 export const itemSchema = z.strictObject({
-  /** A requested entry, the event of an earlier export, or the removal event of a requested entry's content. */
+  /** Whether the item is a requested entry, the record of an earlier export, or the record of a purge or erasure. */
   kind: z.enum(['entry', 'export', 'removal']),
   index: position,
   entry: bytes(MAX_ENTRY_BYTES),
   /** Inclusion proof for `index` under the checkpoint's root. */
   proof: z.array(hash).max(MAX_PROOF_HASHES),
-  /** The content that the entry committed to, or why it is absent. */
+  /** The entry's decrypted content, or why it is absent. */
   content: z.union([bytes(MAX_OPENED_BYTES), z.enum(['erased', 'purged', 'withheld', 'damaged'])]),
 })
 export type ExportItem = z.output<typeof itemSchema>
 /** Maximum size of an item in canonical encoding. */
 export const MAX_ITEM_BYTES = MAX_ENTRY_BYTES + MAX_OPENED_BYTES + 40 * MAX_PROOF_HASHES + 256
 
-/** The signed trailer at the end of the file. */
+/** The signed trailer at the end of an export file. */
 export const exportSchema = z.strictObject({
   v: z.literal(2),
   /** The node that owns the log. */
@@ -63,9 +63,7 @@ export const exportSchema = z.strictObject({
   to: position,
   /** This export's sequence number, starting at 1. */
   number: z.int().min(1),
-  /**
-   * The number of immediately preceding exports that have no proof, because an alarm prevented signing them.
-   */
+  /** How many exports just before this one have no inclusion proof, because an alarm prevented signing the log. */
   unproven: z.int().min(1).optional(),
   /** Signed checkpoint with its cosignatures. */
   note: z.string().max(MAX_NOTE_CHARACTERS),
@@ -103,7 +101,7 @@ export function frame(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
   return framed
 }
 
-/** The undecoded frames of a file. */
+/** An export file split into its frames, which are not decoded yet. */
 export interface Unframed {
   readonly items: readonly Uint8Array[]
   /** The signed trailer. */

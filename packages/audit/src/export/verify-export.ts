@@ -38,7 +38,6 @@ const envelopeSchema = z.strictObject({
   signature: z.instanceof(Uint8Array),
 })
 
-/** A verified entry of an export. */
 export interface ExportedEntry {
   readonly index: number
   readonly entry: LogEntry
@@ -55,19 +54,19 @@ export interface VerifiedExport {
   readonly to: number
   /** This export's sequence number, starting at 1. */
   readonly number: number
-  /** The number of preceding exports without a proof, because an alarm was open. */
+  /** How many exports just before this one have no inclusion proof, because an alarm prevented signing the log. */
   readonly unproven: number
   /** SHA-256 of the file, which the node's log also records. */
   readonly digest: string
   readonly checkpoint: SignedCheckpoint
   readonly entries: readonly ExportedEntry[]
-  /** Earlier exports, oldest first, each proven to be in the log at `index`. */
+  /** The records of earlier exports, oldest first, each with its verified position in the log. */
   readonly previous: readonly (ExportRecord & { readonly index: number })[]
-  /** The removal events in the file, oldest first. */
+  /** The purge and erasure events in the file, oldest first. */
   readonly removals: readonly ExportedRemoval[]
 }
 
-/** A removal event at position `index` of the log. */
+/** A purge or erasure event in an export file, with its position in the log. */
 export interface ExportedRemoval {
   readonly index: number
   readonly at: Timestamp
@@ -147,10 +146,10 @@ function parseTrailer(document: Uint8Array): { body: ExportBody; signer: string 
 
 const KINDS = ['entry', 'export', 'removal'] as const
 
-/** A decoded item. Its proof is dropped after checking, to save memory. */
+/** A decoded item of an export file. Its inclusion proof is dropped after checking, to save memory. */
 interface ReadItem {
   readonly index: number
-  /** Whether its inclusion proof is valid. */
+  /** Whether the item's Merkle inclusion proof is valid. */
   readonly isIncluded: boolean
   /** The parsed entry, or the parse error. */
   readonly read: ExportedEntry | AskeeError
@@ -178,7 +177,7 @@ function readItems(parts: readonly Uint8Array[], { size, root }: SignedCheckpoin
   return items
 }
 
-/** @throws AskeeError the item's parse error */
+/** Returns the item's parsed entry, or throws its parse error. */
 function entryOrThrow({ read }: ReadItem): ExportedEntry {
   if (read instanceof AskeeError) throw read
   return read
@@ -236,7 +235,7 @@ function readItem({ index, entry: bytes, content }: ExportItem): ExportedEntry |
   }
 }
 
-/** Parses the removal events, both those added for the export and those among its entries. */
+/** Parses the purge and erasure events among the exported `entries` and the `added` supporting items. */
 function removalsOf(
   entries: readonly ExportedEntry[],
   added: readonly ExportedEntry[],
@@ -264,8 +263,8 @@ function removalsOf(
 }
 
 /**
- * Checks that a later removal event covers every unreadable content. Positions outside the exported range are
- * ignored, because an attacker could choose huge ones.
+ * Checks that a later purge or erasure event accounts for every unreadable content. Positions outside the exported
+ * range are ignored, because an attacker could choose huge ones.
  */
 function checkRemovedContents(
   { from, to }: ExportBody,

@@ -4,10 +4,7 @@ import { openCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
 import { LOG_SUBJECT } from './log-start-store.ts'
 
-/**
- * Maximum number of open alarms. One suffices to suspend the node, and peers must not be able to grow the
- * table.
- */
+/** Maximum number of open alarms, so that peers cannot grow the table. One alarm already suspends the node. */
 const MAX_ALARMS = 32
 const ALARM = 'audit.alarm'
 
@@ -17,11 +14,11 @@ export type AlarmCode =
   | 'audit/rolled-back'
   /** The log does not match the root of one of its checkpoints. */
   | 'audit/forked'
-  /** A witness has a checkpoint of a log that this node does not know. */
+  /** A witness has a checkpoint of an earlier log of this node, of which this node has no record. */
   | 'audit/log-anew'
   /** A peer has proof that this log has two histories. */
   | 'audit/convicted'
-  /** A database is older than its checkpointed fingerprint, or was replaced. */
+  /** A database is older than the state recorded in a checkpoint, or (`store/swapped`) was replaced by another. */
   | 'store/rolled-back'
   | 'store/swapped'
 
@@ -31,7 +28,7 @@ export interface Alarm {
   /** The witness that supplied the evidence. Null if it came from this node's own checkpoints. */
   readonly witness: NodeId | null
   readonly text: string
-  /** The contradicting checkpoint, which can be passed to `verifyLog`. */
+  /** The signed checkpoint that contradicts the local state. It can be passed to `verifyLog`. */
   readonly note: string | null
   readonly at: Timestamp
 }
@@ -39,25 +36,25 @@ export interface Alarm {
 interface Unwritten {
   readonly log: string
   readonly alarm: Alarm
-  /** Progress of the two writes: to the alarm table, and to the log. */
+  /** Whether the alarm is in the alarm table yet. `logged` tracks the separate write to the audit log. */
   isStored: boolean
   logged: 'no' | 'pending' | 'yes'
 }
 
 interface AlarmsComponents {
   readonly log: AuditLog
-  /** The log's own database. */
+  /** The database that stores `log`. */
   readonly database: Database
   readonly logger: Logger
 }
 
 /**
- * Stores alarms. An alarm takes effect as soon as it is raised, even if it cannot be written, because
- * otherwise a full disk would open the consent gate. Failed writes are retried.
+ * Stores rollback and tampering alarms. An alarm takes effect even if it cannot be written, so that a full disk cannot
+ * make the node accept work again. Failed writes are retried.
  */
 export class AlarmStore {
   readonly #components: AlarmsComponents
-  /** Cached alarms of the log `#cachedLog`, which are read every second. */
+  /** Cache of the alarms of the log named `#cachedLog`, because they are polled every second. */
   #open: Alarm[] = []
   #cachedLog: string | undefined
   readonly #unwritten: Unwritten[] = []
@@ -105,7 +102,7 @@ export class AlarmStore {
     this.#dropWritten()
   }
 
-  /** Logs alarms that reached the table but not the log before a crash. */
+  /** Appends to the audit log the alarms that were stored but, because of a crash, not logged. */
   logMissing(log: string): void {
     const { log: own } = this.#components
     const events = own.about(LOG_SUBJECT).flatMap((index) => contentAt(own, index))
@@ -164,7 +161,7 @@ export class AlarmStore {
   }
 }
 
-/** Compares notes first: as a rolled-back log grows again, the same note yields a different code. */
+/** Whether two alarms are duplicates. One checkpoint can cause different codes as a rolled-back log grows again. */
 function isSame(open: Alarm, alarm: Alarm): boolean {
   if (open.witness !== alarm.witness) return false
   if (open.note !== null && open.note === alarm.note) return true
@@ -177,7 +174,7 @@ function logOf({ note }: Alarm): string | undefined {
   return note === null ? undefined : openCheckpoint(note).log
 }
 
-/** The content of an alarm event, or nothing if the entry is another event or unreadable. */
+/** Returns the content of the alarm event at `index` in an array, which is empty for other or unreadable events. */
 function contentAt(log: AuditLog, index: number): AuditEvent['content'][] {
   try {
     const { entry, event } = log.read(index)

@@ -4,19 +4,13 @@ import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 86_400_000
-/** Beyond this age, only two checkpoints per thirty days are retained. */
+/** Beyond this age in days, at most two checkpoints are retained per thirty-day period. */
 const DAYS_KEPT = 400
 const PERIOD_MS = 30 * DAY_MS
-/**
- * The number of recent witnesses whose last checkpoint is retained. Older witnesses are queried like new
- * ones.
- */
+/** Pruning retains the last cosigned checkpoint of this many of the most recent witnesses. */
 const WITNESSES_KEPT = 64
 
-/**
- * Limits the search to recent cosignatures, because it runs every few seconds. Earlier witnesses report their
- * own state.
- */
+/** Selects only recent cosignatures, to keep frequent queries fast. Other witnesses report their size on request. */
 const RECENT_COSIGNATURES = 'SELECT size, witness FROM audit_cosignatures ORDER BY size DESC LIMIT 1000'
 
 export interface NoteRow {
@@ -29,7 +23,6 @@ export class CheckpointTable {
   readonly #database: Database
   #last: { readonly text: string; readonly checkpoint: SignedCheckpoint } | undefined
 
-  /** @param database the log's database */
   constructor(database: Database) {
     this.#database = database
   }
@@ -63,7 +56,7 @@ export class CheckpointTable {
     return checkpoint?.cosignatures.length === 0 ? undefined : checkpoint
   }
 
-  /** Parses a row together with its cosignatures. */
+  /** Parses and verifies a stored checkpoint together with its stored cosignatures. */
   open({ size, note }: NoteRow): SignedCheckpoint {
     const lines = this.#database.prepare('SELECT line FROM audit_cosignatures WHERE size = ?').pluck()
     const text = note + (lines.all(size) as string[]).join('')
@@ -92,7 +85,7 @@ export class CheckpointTable {
     return select.all() as NodeId[]
   }
 
-  /** The largest size that the peer cosigned, or 0. */
+  /** The log size of the newest checkpoint that the peer cosigned, or 0. */
   lastCosignedBy(peer: NodeId): number {
     const select = this.#database
       .prepare(`SELECT max(size) FROM (${RECENT_COSIGNATURES}) WHERE witness = ?`)
@@ -101,10 +94,9 @@ export class CheckpointTable {
   }
 
   /**
-   * Deletes superseded checkpoints and returns how many. It retains:
-   * - the newest, and all from the last hour
-   * - the last one cosigned by each of the `WITNESSES_KEPT` most recent witnesses (bounded, because ids are
-   *   free)
+   * Deletes superseded checkpoints and returns their number. It retains:
+   * - the newest checkpoint, and all from the last hour
+   * - the last one cosigned by each of the `WITNESSES_KEPT` most recent witnesses
    * - the last one and the last cosigned one of each UTC day, or of each thirty days beyond `DAYS_KEPT`
    */
   prune(now: Timestamp): number {

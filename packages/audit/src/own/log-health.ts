@@ -9,7 +9,7 @@ import { findStoreRollback } from './store-fingerprints.ts'
 
 export interface LogHealthComponents {
   readonly log: AuditLog
-  /** The log's own database. */
+  /** The database that stores `log`. */
   readonly database: Database
   /** The start records of this node's logs. */
   readonly beginnings: LogStartStore
@@ -22,23 +22,20 @@ export interface LogHealthComponents {
 
 /** Detects rollback or modification of this node's data, and tracks the resulting alarms (STO-1). */
 export interface LogHealth {
-  /** The active log's alarms, oldest first. They persist until the owner accepts them. */
+  /** The current log's alarms, oldest first. They stay open until the owner calls `accept`. */
   alarms(): readonly Alarm[]
-  /** Whether an alarm is open. If so, no new consent or work is accepted and no cosignatures are requested. */
+  /** Whether an alarm is open, in which case the node grants no consent, takes no work and requests no cosignatures. */
   isHeld(): boolean
   /** @throws AskeeError with the code of the first open alarm */
   assertGood(): void
   /** @throws AskeeError `audit/nothing-to-accept` if no alarm is open */
   assertHeld(): void
-  /**
-   * Compares the newest local checkpoint with the log and databases, and logs alarms that a crash left
-   * unlogged.
-   */
+  /** Compares the log and databases with the newest local checkpoint, and logs any alarm that a crash left unlogged. */
   checkOwn(): void
-  /** Retries writing alarms, which are in effect meanwhile. Call it periodically. */
+  /** Retries storing the alarms whose writes failed. Call it periodically. */
   settle(): void
   /**
-   * Compares a witness's checkpoint of this node with the local state, and raises an alarm on a mismatch.
+   * Compares the checkpoint that a witness stored for this node with the local state. A mismatch raises an alarm.
    * @returns whether they match
    * @throws AskeeError `audit/checkpoint`, `audit/signature`, or `audit/origin` for another node's checkpoint
    */
@@ -46,8 +43,7 @@ export interface LogHealth {
   /** Raises an alarm because a peer proved that this log has two histories. */
   convicted(log: string, from: NodeId, text: string): void
   /**
-   * Accepts the current state on the owner's behalf, by starting a new log that ends those named in the
-   * alarms.
+   * Clears the alarms at the owner's request, by starting a new log and declaring the disputed logs ended.
    * @throws AskeeError `audit/nothing-to-accept`, `audit/reason`
    */
   accept(reason: string): Promise<LogStartRecord>

@@ -8,7 +8,7 @@ const DOMAIN = 'askee/audit/beginning/1'
 export const MAX_START_RECORD_BYTES = 2_048
 /** Maximum number of former logs that one start record lists. */
 export const MAX_FORMER_LOGS = 8
-/** The reason is one short line, because peers display it. */
+/** Maximum length of the reason for starting a new log. It is short because peers display it. */
 const MAX_REASON = 200
 
 const logName = z.string().regex(LOG_NAME)
@@ -27,16 +27,15 @@ const startRecordSchema = z.strictObject({
   former: z.array(z.strictObject({ log: logName, size: z.int().min(0) })).max(MAX_FORMER_LOGS),
 })
 
-/** An earlier log of this node, with its largest known size. */
+/** An earlier audit log of this node, with the largest number of entries that it is known to have had. */
 export interface FormerLog {
   readonly log: string
   readonly size: number
 }
 
 /**
- * The owner's signed statement that a node starts a new log, and that the listed former logs have ended. It
- * lets a node that lost its log, or was rolled back, declare that openly instead of being treated as a forger
- * forever.
+ * The owner's signed statement that a node starts a new audit log and that the listed former logs have ended. It lets a
+ * node recover from a lost or rolled-back log without witnesses treating it as a forger forever.
  */
 export interface LogStartRecord {
   readonly owner: NodeId
@@ -45,11 +44,11 @@ export interface LogStartRecord {
   readonly at: Timestamp
   readonly reason: string
   readonly former: readonly FormerLog[]
-  /** The signed statement. */
+  /** The encoded record with its signature. */
   readonly bytes: Uint8Array
 }
 
-/** @throws AskeeError `audit/reason` */
+/** @throws AskeeError `audit/reason` unless the reason is one line of 1 to 200 characters */
 export function signLogStartRecord(
   owner: Identity,
   record: Omit<LogStartRecord, 'owner' | 'bytes'>,
@@ -63,7 +62,10 @@ export function signLogStartRecord(
   return openLogStartRecord(signDocument(owner, DOMAIN, body))
 }
 
-/** @throws AskeeError `audit/beginning` */
+/**
+ * Parses a log start record and verifies its signature.
+ * @throws AskeeError `audit/beginning`
+ */
 export function openLogStartRecord(bytes: Uint8Array): LogStartRecord {
   try {
     const { signer, value } = verifyDocument(bytes, DOMAIN, startRecordSchema, {

@@ -10,13 +10,13 @@ import {
   signLogStartRecord,
 } from './log-start-record.ts'
 
-/** The subject of the log's own events. */
+/** The audit subject of events about the log itself, such as its start and its alarms. */
 export const LOG_SUBJECT = 'audit-log'
 const NAME_BYTES = 16
 
 export interface LogStartStoreComponents {
   readonly log: AuditLog
-  /** The log's own database. */
+  /** The database that stores `log`. */
   readonly database: Database
   readonly node: NodeId
   /** The machine owner's identity. Only the owner can start a log. */
@@ -25,21 +25,21 @@ export interface LogStartStoreComponents {
   readonly random: Random
 }
 
-/** The start records of this node's logs. The entries of all these logs share one tree. */
+/** Stores this node's log start records. A new log gets a new name but continues the same Merkle tree. */
 export interface LogStartStore {
   /** The start record of the active log. */
   current(): LogStartRecord
-  /** Whether a log with this name was started here or declared ended. */
+  /** Whether this node started a log with this name or declared it ended. */
   knows(log: string): boolean
   /**
-   * A start record of the active log that also lists `log` as ended, for a witness that still tracks that
-   * log. Needed because one record lists only `MAX_FORMER_LOGS` logs.
+   * Returns a start record of the current log that lists the earlier `log` as ended, for a witness that still tracks
+   * it. The stored record may omit it, because it lists at most `MAX_FORMER_LOGS` logs.
    * @param log a name for which `knows` is true
    */
   naming(log: string): Uint8Array
   /**
-   * Starts a new log. The start is logged and on disk before any peer learns of it.
-   * @param former earlier logs to end, in addition to those started here
+   * Starts a new log. Its start record is on disk before any peer learns of it.
+   * @param former earlier logs to declare ended, in addition to those that this store started
    * @throws AskeeError `audit/reason`
    */
   begin(reason: string, former: readonly FormerLog[]): Promise<LogStartRecord>
@@ -112,10 +112,7 @@ class FormerLogs {
   }
 }
 
-/**
- * Merges lists of logs, keeping each log's largest size. Newer logs come last, ending with this node's
- * latest.
- */
+/** Merges two lists of ended logs, keeping each log's largest size. This node's latest log comes last. */
 function merge(own: readonly FormerLog[], more: readonly FormerLog[]): FormerLog[] {
   const sizes = new Map<string, number>()
   for (const { log, size } of [...own, ...more]) {

@@ -18,13 +18,12 @@ const sealSchema = z.strictObject({
 })
 
 /**
- * An audit key's last signature before its secret is destroyed, over the log's state and the next key. Anyone
- * who recorded one of these keys can detect later changes to sealed entries, even by a thief with all current
- * keys.
+ * The signature that an audit key makes just before it is destroyed, over the log's root and the next key's ID. Anyone
+ * who noted the key's ID can detect later changes to those entries, even by a thief of all current keys.
  */
 export interface Seal {
   readonly node: NodeId
-  /** The id of the sealing key (`kidOf`). */
+  /** The ID of the audit key that signed this seal. */
   readonly key: string
   readonly at: Timestamp
   readonly size: number
@@ -34,13 +33,13 @@ export interface Seal {
 
 export interface SealLogComponents {
   readonly log: AuditLog
-  /** The log's database. */
+  /** The database that stores `log`. */
   readonly database: Database
   readonly node: NodeId
   readonly clock: Clock
 }
 
-/** Signs the log's current size and root with an audit key, naming the key that follows. */
+/** Signs and stores the log's current size and root with an audit key. `next` is the ID of that key's successor. */
 export function sealLog(
   { log, database, node, clock }: SealLogComponents,
   key: Identity,
@@ -58,7 +57,10 @@ export function sealLog(
   database.prepare('INSERT INTO audit_seals (size, statement) VALUES (?, ?)').run(size, statement)
 }
 
-/** @throws AskeeError `audit/seal` */
+/**
+ * Parses a seal of the audit log and verifies its signature.
+ * @throws AskeeError `audit/seal`
+ */
 export function openSeal(bytes: Uint8Array): Seal {
   try {
     const { signer, value } = verifyDocument(bytes, DOMAIN, sealSchema, { maxBytes: MAX_SEAL_BYTES })

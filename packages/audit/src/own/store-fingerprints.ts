@@ -10,8 +10,8 @@ export function storeFingerprintLines(databases: readonly Database[]): string[] 
 }
 
 /**
- * Returns an error if a database is older than its fingerprint in a checkpoint. Ignores other extension
- * lines, and those of databases that are not open.
+ * Returns an error if a database is older than the fingerprint in a checkpoint's extension lines. Unrelated lines, and
+ * those of databases that are not in `databases`, are ignored.
  */
 export function findStoreRollback(
   databases: readonly Database[],

@@ -21,24 +21,24 @@ export class PositionSet {
 
 type EffectiveRemoval = Exclude<Removal, { kind: 'cancelled' }>
 
-/** Tracks which contents are covered by removal events, in two bits per entry. */
+/** Tracks which log entries are listed by a purge or erasure event, using two bits per entry. */
 export class RemovalCoverage {
   readonly #covered = { purged: new PositionSet(), erased: new PositionSet() }
   /**
-   * The events of the newest removal, the only one that can still be cancelled. They are added to the bit
-   * sets later, so that a cancellation does not clear bits of earlier removals.
+   * The events of the newest purge or erasure. They are kept out of the bit sets while a later event can still cancel
+   * them.
    */
   #newest: { index: number; removal: EffectiveRemoval }[] = []
   readonly #from: number
   readonly #to: number
 
-  /** @param range the entries to track; others use no memory */
+  /** Tracks only the entries with indexes from `from` up to, but not including, `to`. */
   constructor({ from, to }: { from: number; to: number } = { from: 0, to: Number.MAX_SAFE_INTEGER }) {
     this.#from = from
     this.#to = to
   }
 
-  /** Add all removals in log order before calling `has`. */
+  /** Records the purge or erasure event at `index`. Add all events in log order before calling `has`. */
   add(index: number, removal: Removal): void {
     if (removal.kind === 'cancelled') {
       if (this.#newest.some((event) => event.index === removal.cancels)) this.#newest = []
@@ -65,9 +65,7 @@ export class RemovalCoverage {
   }
 }
 
-/**
- * Whether two events belong to one removal. A large one needs several, since each lists at most 500 contents.
- */
+/** Whether two events are parts of one erasure. An erasure of more than 500 entries is logged in several events. */
 export function isSameRemoval(before: EffectiveRemoval | undefined, next: EffectiveRemoval): boolean {
   return before?.kind === 'erased' && next.kind === 'erased' && before.request === next.request
 }

@@ -12,20 +12,20 @@ const EVENT_UNITS = 3
 
 export interface RemovalComponents extends YielderComponents {
   readonly log: AuditLog
-  /** The log's own database. */
+  /** The database that stores `log`. */
   readonly database: Database
 }
 
-/** A removal that was not cancelled, with the position and time of its event. */
+/** A purge or erasure that was not cancelled, with the index and time of its log event. */
 export interface RemovalEvent {
   readonly index: number
   readonly at: Timestamp
   readonly removal: Exclude<Removal, { kind: 'cancelled' }>
 }
 
-/** A summary of one removal event, for display. */
+/** A summary of one purge or erasure event, for display. */
 export interface RemovalSummary {
-  /** The index of the removal event. */
+  /** The index of the event in the audit log. */
   readonly index: number
   readonly at: Timestamp
   readonly kind: 'purged' | 'erased'
@@ -33,13 +33,12 @@ export interface RemovalSummary {
   readonly because: string
   readonly count: number
   readonly positions: string
-  /** The number of listed contents that are still readable because the removal was interrupted. */
+  /** How many of the listed entries are still readable because the purge or erasure was interrupted. */
   readonly left: number
 }
 
 /**
- * Yields removal events from index `from`, oldest first. Skips cancelled, malformed and unreadable ones;
- * verification reports the latter two.
+ * Yields purge and erasure events from index `from`, oldest first, skipping cancelled, malformed and unreadable ones.
  */
 export async function* removalEvents(
   { log, database }: { log: AuditLog; database: Database },
@@ -52,7 +51,7 @@ export async function* removalEvents(
        ORDER BY idx LIMIT ${PAGE}`,
     )
     .pluck()
-  /** Held back, because a later event may cancel them. */
+  /** The events of the newest removal, buffered because a later event may cancel them. */
   let newest: RemovalEvent[] = []
   let next = from
   for (;;) {
@@ -79,7 +78,7 @@ export async function* removalEvents(
   yield* newest
 }
 
-/** Lists all removals, oldest first. */
+/** Lists all purges and erasures of the audit log, oldest first. */
 export async function listRemovals(components: RemovalComponents): Promise<RemovalSummary[]> {
   const { log } = components
   const yielder = createYielder(components)

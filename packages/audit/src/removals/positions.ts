@@ -6,9 +6,9 @@ export interface PositionRange {
   readonly last: number
 }
 
-/** Maximum positions per list, so that any list fits in an event's content. */
+/** Maximum number of entry indexes in one purge or erasure event, so that the list fits in the event's content. */
 export const MAX_POSITIONS = 500
-/** 500 numbers of 15 digits with their commas. */
+/** Maximum length of a formatted list: 15 digits and a comma for each position. */
 const MAX_TEXT = 16 * MAX_POSITIONS
 const TEXT = /^\d{1,15}(-\d{1,15})?(,\d{1,15}(-\d{1,15})?)*$/
 

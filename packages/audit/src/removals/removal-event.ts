@@ -7,7 +7,7 @@ export const PURGED = 'audit.purged'
 /** The action logged when an erasure request destroys a subject's key. */
 export const ERASED = 'audit.erased'
 
-/** The subject of removal events. It is never erased, because they are the proof of what was removed. */
+/** The audit subject of purge and erasure events. It cannot be erased, because those events prove what was removed. */
 export const REMOVALS_SUBJECT = 'audit-retention'
 
 const position = z.int().min(0)
@@ -16,7 +16,7 @@ const purgedSchema = z.strictObject({ rule: z.string().min(1).max(160), ...which
 const erasedSchema = z.strictObject({ request: position, ...which })
 const cancelledSchema = z.strictObject({ cancels: position })
 
-/** The entries whose contents a removal covers. */
+/** The log entries whose contents a purge or erasure removed. */
 export interface RemovedContents {
   readonly count: number
   readonly first: number
@@ -24,15 +24,15 @@ export interface RemovedContents {
   readonly ranges: readonly PositionRange[]
 }
 
-/** A parsed removal event. */
+/** A parsed log event that records a purge, an erasure, or the cancellation of either. */
 export type Removal =
   | (RemovedContents & { readonly kind: 'purged'; readonly rule: string })
-  /** `request` is the index of the erasure request. */
+  /** An erasure. `request` is the log index of the event that requested it. */
   | (RemovedContents & { readonly kind: 'erased'; readonly request: number })
-  /** The removal whose first event is at index `cancels` failed. */
+  /** Cancels a failed purge or erasure. `cancels` is the log index of that removal's first event. */
   | { readonly kind: 'cancelled'; readonly cancels: number }
 
-/** Builds the content of a removal event. */
+/** Builds the content of the log event that records a purge or erasure. */
 export function removalContent(
   why: { rule: string } | { request: number },
   positions: readonly number[],
@@ -47,8 +47,7 @@ export function removalContent(
 }
 
 /**
- * Parses the removal event at `index`, or returns undefined for other events. A removal may cover only
- * earlier entries.
+ * Parses a purge or erasure event, which may list only entries before `index`. Returns undefined for other events.
  * @throws AskeeError `audit/removal`
  */
 export function parseRemoval(index: number, { action, outcome, content }: AuditEvent): Removal | undefined {
@@ -82,15 +81,15 @@ function checkedRanges(
   throw new AskeeError('audit/removal', 'its count, first and last do not match its positions')
 }
 
-/** The log's own events that concern a person, and are erased with that person's data. */
+/** The `audit.*` actions that concern a person, whose events are erased with that person's data. */
 const PERSONAL_AUDIT_ACTIONS: ReadonlySet<string> = new Set(['audit.held', 'audit.released'])
 
-/** Whether a subject belongs to the log's own record of removals, exports and verifications. */
+/** Whether a subject is reserved for the log's own records, such as removals and exports, and so cannot be erased. */
 export function isCustodySubject(subject: string): boolean {
   return subject.startsWith('audit-')
 }
 
-/** Whether an action's content may be removed in this way. The log's own events are never purged. */
+/** Whether the content of an event with this action may be purged or erased. `audit.*` events are never purged. */
 export function isRemovable(kind: 'purged' | 'erased', action: string): boolean {
   return !action.startsWith('audit.') || (kind === 'erased' && PERSONAL_AUDIT_ACTIONS.has(action))
 }

@@ -5,7 +5,7 @@ import type { Frontier } from '../frontier.ts'
 import { SIGNATURE_UNITS } from '../yielder.ts'
 import { type Findings, MAX_FINDINGS } from './findings.ts'
 
-/** Maximum notes per query. A page of entries never has more. */
+/** Maximum number of checkpoints per query, more than one page of log entries can have. */
 const MAX_AT_ONCE = 256
 
 interface Note {
@@ -13,14 +13,14 @@ interface Note {
   readonly note: string
 }
 
-/** Compares local and witnessed checkpoints with the tree's root as verification reaches each one's size. */
+/** Compares local and witnessed checkpoints with the Merkle roots that verification recomputes entry by entry. */
 export class CheckpointVerifier {
   readonly #select: ReturnType<Database['prepare']>
   readonly #origin: NodeId
   readonly #findings: Findings
-  /** Checkpoints from witnesses, smallest size last. */
+  /** Unchecked checkpoints from witnesses, in descending order of log size. */
   readonly #known: SignedCheckpoint[]
-  /** Local checkpoints, smallest size last. */
+  /** Unchecked local checkpoints, in descending order of log size. */
   #own: Note[] = []
   #after = -1
   /** The largest size at which the log matched a checkpoint. */
@@ -41,16 +41,13 @@ export class CheckpointVerifier {
     return this.#checked
   }
 
-  /** Loads the local checkpoints up to `size`, which the tree must not pass before the next call. */
+  /** Loads the next local checkpoints, up to log size `size`. Call it again before the tree grows beyond that. */
   load(size: number): void {
     this.#own = (this.#select.all(this.#after, size) as Note[]).reverse()
     this.#after = size
   }
 
-  /**
-   * Compares the checkpoints at the tree's current size.
-   * @returns the cost in yielder units
-   */
+  /** Compares the tree's root with the checkpoints of its current size, and returns the work's `Yielder` cost. */
   check(tree: Frontier): number {
     let units = 0
     for (let next = this.#own.at(-1); next?.size === tree.size; next = this.#own.at(-1)) {

@@ -6,7 +6,7 @@ import { PositionSet, RemovalCoverage } from '../removals/coverage.ts'
 import { isRemovable, parseRemoval } from '../removals/removal-event.ts'
 import type { Findings, VerificationFinding } from './findings.ts'
 
-/** A content's columns, which are null if its row is missing. */
+/** The `audit_contents` columns of a log entry. All are null if the entry has no such row. */
 export interface ContentRow {
   readonly subject: string | null
   readonly action: string | null
@@ -14,14 +14,14 @@ export interface ContentRow {
   readonly sealed: Uint8Array | null
 }
 
-/** The number of contents in each state. */
+/** How many log entries have readable, erased, purged or lost contents. */
 export interface ContentCounts {
   readonly readable: number
-  /** Covered by an erasure event. */
+  /** Contents whose key was destroyed by a logged erasure. */
   readonly erased: number
-  /** Covered by a purge event. */
+  /** Contents that were deleted by a logged purge. */
   readonly purged: number
-  /** Modified, damaged, or missing without a removal event. */
+  /** Contents that are modified, damaged, or missing without a logged purge or erasure. */
   readonly lost: number
 }
 
@@ -31,8 +31,8 @@ const UNEXPLAINED = {
 }
 
 /**
- * Verifies contents against their entries' commitments. Each unreadable content must be covered by a later
- * removal event, which takes four bits per entry to track.
+ * Verifies event contents against the hashes in their log entries, and checks that a purge or erasure event accounts
+ * for each unreadable one. It uses four bits per entry.
  */
 export class ContentVerifier {
   readonly #vault: Vault
@@ -91,7 +91,7 @@ export class ContentVerifier {
     this.#findings.at(code, index, why)
   }
 
-  /** Checks that a removed content has a removal event. Call it for each entry after reading the whole log. */
+  /** Reports an entry whose content is gone without a logged removal. Call it after the whole log has been read. */
   checkRemoved(index: number): void {
     for (const kind of ['purged', 'erased'] as const) {
       if (!this.#removed[kind].has(index)) continue

@@ -30,7 +30,7 @@ interface Found {
   readonly why: string
 }
 
-/** Collects up to `MAX_FINDINGS` findings, merging adjacent entries with the same fault. */
+/** Collects up to `MAX_FINDINGS` verification findings, merging those of adjacent entries with the same problem. */
 export class Findings {
   readonly #listed: { found: Found; says: 'which' | 'all' }[] = []
   readonly #last = new Map<VerificationFinding['code'], Found>()
@@ -45,14 +45,14 @@ export class Findings {
     return this.#last.has(code)
   }
 
-  /** Reports a fault of one entry. The entry's index is prefixed to the text. */
+  /** Reports a problem with one entry. The finding's text is `why`, prefixed with the entry's index. */
   at(code: VerificationFinding['code'], index: number, why: string): void {
     const last = this.#last.get(code)
     if (last?.why === why && last.to === index - 1) last.to = index
     else this.#add({ code, from: index, to: index, why }, 'which')
   }
 
-  /** Reports a fault of a range, with the text as given. */
+  /** Reports a problem with the entries `from` to `to`. Unlike `at`, it adds no prefix to the text. */
   over(code: VerificationFinding['code'], from: number, to: number, text: string): void {
     this.#add({ code, from, to, why: text }, 'all')
   }

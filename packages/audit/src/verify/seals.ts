@@ -11,7 +11,8 @@ export interface SealedPart {
   /** The time of the last seal in the chain, or null if there is none. */
   readonly at: Timestamp | null
   /**
-   * The key due to seal next. If it is not the active key, it was revoked or the log was rewritten from here.
+   * The ID of the audit key that should sign the next seal. If that is not the active key, the key was revoked or the
+   * log was rewritten after this point.
    */
   readonly next: string
 }
@@ -21,7 +22,7 @@ interface Row {
   readonly statement: Uint8Array
 }
 
-/** Compares each seal with the tree's root as verification reaches its size. */
+/** Compares the audit keys' seals with the Merkle roots that verification recomputes entry by entry. */
 export class SealVerifier {
   readonly #origin: NodeId
   readonly #findings: Findings
@@ -42,10 +43,7 @@ export class SealVerifier {
     return this.#good.length
   }
 
-  /**
-   * Compares the seals at the tree's current size.
-   * @returns the cost in yielder units
-   */
+  /** Compares the tree's root with the seals of its current size, and returns the work's `Yielder` cost. */
   check(tree: Frontier): number {
     let units = 0
     for (let next = this.#waiting.at(-1); next?.size === tree.size; next = this.#waiting.at(-1)) {
@@ -68,7 +66,7 @@ export class SealVerifier {
     )
   }
 
-  /** Follows the unbroken chain of seals from a key. Reports a key that appears in no seal. */
+  /** Follows the chain of seals from the audit key with ID `key`. Reports a finding if no seal mentions that key. */
   since(key: string): SealedPart {
     const first = this.#good.findIndex((seal) => seal.key === key)
     if (first < 0) {

@@ -2,7 +2,7 @@ import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 
 const DAY: Milliseconds = 86_400_000
 
-/** A node witnessed for at least this long cannot be evicted by an unknown peer. */
+/** Once a node's log has been witnessed for this long, an unknown peer cannot evict it from the witness's table. */
 export const ESTABLISHED_AFTER: Milliseconds = DAY
 
 /** A node whose logs this node witnesses. */
@@ -18,14 +18,11 @@ export type Admission =
   | { readonly state: 'refused' }
 
 /**
- * Decides whether to witness a new node, and which node to evict for it. Ids are free and every applicant is
- * connected, so neither fact earns a slot.
- * - Nodes with a live consent or a connection are never evicted (`isProtected`).
- * - An unknown peer evicts only nodes witnessed for less than `ESTABLISHED_AFTER`, so a flood of ids evicts
- *   itself.
- * - A node with a live consent evicts any unprotected node.
- *
- * The node witnessed for the shortest time is evicted first.
+ * Decides whether a witness accepts a new node and, if its table is full, which node it evicts.
+ * - Nodes for which `isProtected` is true are never evicted.
+ * - A newcomer with a live consent may evict any other node.
+ * - An unknown peer may evict only nodes witnessed for less than `ESTABLISHED_AFTER`, so a Sybil flood evicts itself.
+ * Among the candidates, the node witnessed for the shortest time is evicted.
  */
 export function admit(
   entries: readonly WitnessedNode[],

@@ -30,30 +30,30 @@ import type { RollbackDetector } from './rollback-detector.ts'
 
 /** Minimum interval between checkpoints. None is signed if the log has not grown. */
 const SIGN_PERIOD_MS = 1_000
-/** Witnesses are contacted less often, because they are volunteers' machines. */
+/** Interval between cosignature requests. It exceeds the signing interval to spare the witnesses' machines. */
 const COSIGN_PERIOD_MS = 10_000
 const PRUNE_PERIOD_MS = 3_600_000
-/** Target number of cosignatures: one witness may be offline, and one may collude with the owner. */
+/** Target number of cosignatures, which allows for one witness being offline and one colluding with the owner. */
 const WITNESSES = 3
 /** Maximum number of peers contacted in one round. */
 const ASKED_PER_ROUND = 8
 
 export interface CheckpointingComponents {
   readonly log: AuditLog
-  /** The log's own database. */
+  /** The database that stores `log`. */
   readonly database: Database
   /** The start records of this node's logs. */
   readonly beginnings: LogStartStore
   /** Tracks alarms about this node's log. */
   readonly standing: LogHealth
-  /** Checks a peer's stored checkpoints before it is asked to cosign. */
+  /** Compares the checkpoints that a peer has stored with this log, before that peer is asked to cosign. */
   readonly inquiry: RollbackDetector
   readonly identity: Identity
   readonly mesh: Mesh
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  /** Encrypted databases whose fingerprints are signed too, so that witnesses can reveal their rollback. */
+  /** Encrypted databases whose fingerprints are included in checkpoints, so that witnesses can expose a rollback. */
   readonly stores?: readonly Database[]
 }
 
@@ -67,19 +67,19 @@ export interface CheckpointingInit {
 export interface Checkpointing extends Startable {
   /** The newest checkpoint, with its cosignatures so far. */
   latest(): SignedCheckpoint | undefined
-  /** The active log's newest cosigned checkpoint. No witness has seen later entries. */
+  /** The current log's newest checkpoint that a witness has cosigned. */
   cosigned(): SignedCheckpoint | undefined
   /** The newest checkpoint of at least `size` entries, preferring cosigned ones. */
   covering(size: number): SignedCheckpoint | undefined
   /**
    * Signs a checkpoint of the whole log now.
-   * @throws AskeeError with an open alarm's code, because signing a second root for a witnessed size would
-   * incriminate an honest node
+   * @throws AskeeError with the alarm's code while an alarm is open, because the checkpoint might contradict one that
+   *   witnesses have, which would be evidence of a fork
    */
   sign(): SignedCheckpoint
   /**
-   * Requests cosignatures of the newest checkpoint until there are enough. Does nothing while an alarm is
-   * open, so that an honest node neither spreads a disputed history nor incriminates itself.
+   * Asks witnesses to cosign the newest checkpoint until enough have. Does nothing while an alarm is open, because the
+   * checkpoint might contradict one that they have.
    * @returns the number of cosignatures
    */
   cosign(signal?: AbortSignal): Promise<number>
@@ -96,7 +96,7 @@ class LogCheckpointing implements Checkpointing {
   readonly #components: CheckpointingComponents
   readonly #init: CheckpointingInit
   readonly #checkpoints: CheckpointTable
-  /** Peers whose stored checkpoints were found consistent since startup. */
+  /** The peers whose stored checkpoints of this log have been checked against it since startup. */
   readonly #checkedPeers = new Set<NodeId>()
   #cancels: (() => void)[] = []
   #round: Promise<number> | undefined
@@ -257,10 +257,7 @@ class LogCheckpointing implements Checkpointing {
     if (pruned > 0) logger.debug({ pruned }, 'superfluous checkpoints deleted')
   }
 
-  /**
-   * Logs errors such as a full disk, which would crash the agent if a timer threw them. The next period
-   * retries.
-   */
+  /** Wraps a timer callback so that its errors, such as a full disk, are logged instead of crashing the agent. */
   #guarded(what: string, action: () => void): () => void {
     return () => {
       try {

@@ -6,7 +6,7 @@ import { type Hash, MAX_PROOF_HASHES } from '../merkle.ts'
 
 const DOMAIN = 'askee/audit/growth/1'
 /**
- * Maximum size of a note that a witness accepts, enough for about twenty signatures. It bounds the
+ * Maximum length of a signed checkpoint that a witness accepts, enough for about twenty signatures. It bounds the
  * verification work and disk space that a peer can cause.
  */
 export const MAX_WITNESSED_CHARACTERS = 4_096
@@ -16,24 +16,24 @@ const hash = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength === 32,
 
 const claimSchema = z.strictObject({
   note: z.string().max(MAX_WITNESSED_CHARACTERS),
-  /** The size that the witness is assumed to know, or 0. */
+  /** The log size of the last checkpoint that the witness is believed to have, or 0. */
   from: z.int().min(0),
-  /** The log's root at that size. */
+  /** The log's Merkle root at size `from`. */
   root: hash,
   /** Consistency proof from size `from` to this checkpoint. */
   proof: z.array(hash).max(MAX_PROOF_HASHES),
 })
 
 /**
- * A signed claim that a checkpoint extends an earlier state, including the proof. If only the checkpoint were
- * signed, an invalid proof would not incriminate the owner: anyone relaying it could have altered it.
+ * A node's signed claim that a checkpoint extends an earlier state of its log. The signature covers the consistency
+ * proof, so that an invalid proof is evidence against the node and cannot be blamed on a relay.
  */
 export interface GrowthClaim {
   readonly checkpoint: SignedCheckpoint
   readonly from: number
   readonly root: Hash
   readonly proof: readonly Hash[]
-  /** The signed document. */
+  /** The encoded claim with its signature. */
   readonly bytes: Uint8Array
 }
 
@@ -44,7 +44,10 @@ export function signClaim(
   return signDocument(node, DOMAIN, claim)
 }
 
-/** @throws AskeeError `audit/claim`, `audit/checkpoint`, `audit/signature`, `audit/origin` */
+/**
+ * Parses a claim and verifies that the owner of the log signed it.
+ * @throws AskeeError `audit/claim`, `audit/checkpoint`, `audit/signature`, `audit/origin`
+ */
 export function openClaim(bytes: Uint8Array): GrowthClaim {
   const { signer, value } = verified(bytes)
   const checkpoint = openCheckpoint(value.note)

@@ -14,11 +14,11 @@ import { evidenceDigest, type ForkEvidence, MAX_EVIDENCE_BYTES, openEvidence } f
 import type { EvidenceStore } from './evidence-store.ts'
 import { EVIDENCE_LIMITS, EVIDENCE_PROTOCOL, evidenceResponseSchema } from './protocol.ts'
 
-/** The number of newest proofs sent to a peer when it connects. */
+/** How many of the newest pieces of fork evidence are sent to a peer when it connects. */
 const PROOFS_PER_PEER = 8
-/** Retry interval for peers that did not accept a proof, perhaps because they were starting. */
+/** Interval at which fork evidence is resent to peers that did not accept it, for example while starting. */
 const RETRY_MS = 30_000
-/** Maximum number of remembered pairs of peer and sent proof. */
+/** Maximum size of the set that remembers which evidence was sent to which peer. */
 const MAX_SENT = 10_000
 
 export interface EvidenceExchangeComponents {

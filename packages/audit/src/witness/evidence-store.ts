@@ -5,25 +5,25 @@ import { type ForkEvidence, openEvidence } from './evidence.ts'
 /** Maximum number of stored proofs, of up to 16 KiB each. */
 const MAX_EVIDENCE = 1_000
 /**
- * Rate limit for proofs about unrelated nodes. An attacker can invent nodes and convict them, to waste disk
- * and bandwidth with valid but irrelevant proofs.
+ * Rate limit for fork evidence about nodes that this node has no relationship with. An attacker can create identities
+ * and fork their logs, to waste disk and bandwidth with valid but irrelevant evidence.
  */
 const UNRELATED_NODE_RATE = { burst: 10, perSecond: 1 / 60 }
 
 /** Evidence with its source and time of receipt. */
 export interface StoredEvidence extends ForkEvidence {
-  /** The peer that sent it, or this node if it was detected here. */
+  /** The peer that sent the evidence, or this node if it detected the fork itself. */
   readonly source: NodeId
   readonly at: Timestamp
 }
 
 export interface EvidenceStoreComponents {
-  /** Opened with `WITNESS_MIGRATIONS`. */
+  /** The witness database, which must be opened with `WITNESS_MIGRATIONS`. */
   readonly database: Database
   readonly clock: Clock
-  /** Whether a node is relevant here: this node witnesses it or works with it. */
+  /** Whether this node witnesses the given node or works with it. Evidence about other nodes is rate limited. */
   readonly concerns: (node: NodeId) => boolean
-  /** This node's id. New evidence against it is accepted regardless of the per-node limit. */
+  /** This node's ID. Evidence against this node is exempt from the per-node limit. */
   readonly self?: NodeId
 }
 
@@ -35,10 +35,7 @@ export interface EvidenceStoreInit {
 export interface EvidenceStore {
   /** Stores verified evidence, and notifies listeners if it is new. */
   add(evidence: ForkEvidence, source: NodeId): 'new' | 'known' | 'full'
-  /**
-   * Whether there is evidence against this log, or against so many of the node's logs that all are
-   * distrusted.
-   */
+  /** Whether there is fork evidence against this log. A node with four forked logs has all its logs distrusted. */
   has(node: NodeId, log: string): boolean
   /** Stored evidence, newest first. */
   list(count?: number): StoredEvidence[]
@@ -46,15 +43,15 @@ export interface EvidenceStore {
   of(node: NodeId): StoredEvidence[]
   /** Evidence not yet recorded in the audit log, for example after a crash. Oldest first. */
   untold(): StoredEvidence[]
-  /** Marks evidence as recorded in the audit log, or as not needing that. */
+  /** Removes evidence from the list of items that still have to be recorded in the audit log. */
   markTold(evidence: ForkEvidence): void
   /** Registers a listener for new evidence. Returns a function that unsubscribes. */
   onNew(listener: (evidence: StoredEvidence) => void): () => void
 }
 
 /**
- * Maximum proofs per node. A node could fork many invented logs to fill this table and everyone's audit log,
- * so at this limit all of its logs are distrusted.
+ * Maximum pieces of fork evidence per node, so that no node can fill the table by forking many logs. At this limit all
+ * of the node's logs are distrusted.
  */
 const MAX_PER_NODE = 4
 
@@ -77,7 +74,7 @@ export function createEvidenceStore(
     }[]
     return rows.map(({ bytes, source, at }) => ({ ...openEvidence(Uint8Array.from(bytes)), source, at }))
   }
-  /** Frees a slot for evidence against this node's active log, by dropping that against an ended one. */
+  /** Deletes the oldest evidence against this node itself, to make room for evidence against its current log. */
   const deleteOldestOwn = (): void => {
     database
       .prepare(
@@ -87,7 +84,7 @@ export function createEvidenceStore(
       .run(self, self)
   }
 
-  /** Frees a slot if the table is full, evicting the oldest proof about an unrelated node first. */
+  /** Evicts one item if the table is full, preferring evidence about unrelated nodes. Returns whether there is room. */
   const ensureCapacity = (isRelevant: boolean): boolean => {
     const rows = database.prepare('SELECT node, log FROM evidence ORDER BY at').all() as {
       node: NodeId

@@ -5,14 +5,14 @@ import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
 import { type GrowthClaim, MAX_CLAIM_BYTES, MAX_WITNESSED_CHARACTERS, openClaim } from './claim.ts'
 
-/** Enough for two documents and their envelope. */
+/** Maximum size of fork evidence: two signed documents and their framing. */
 export const MAX_EVIDENCE_BYTES = 16 * 1024
 
 const note = z.string().max(MAX_WITNESSED_CHARACTERS)
 const evidenceSchema = z.discriminatedUnion('kind', [
-  /** Two different roots for one size. */
+  /** Two signed checkpoints with the same log size but different roots. */
   z.strictObject({ v: z.literal(1), kind: z.literal('fork'), kept: note, received: note }),
-  /** A signed but invalid claim to extend the checkpoint `kept`. */
+  /** A signed claim, with an invalid proof, that the log extends the witness's stored checkpoint `kept`. */
   z.strictObject({
     v: z.literal(1),
     kind: z.literal('false-growth'),
@@ -40,9 +40,9 @@ export function evidenceDigest({ bytes }: ForkEvidence): string {
 }
 
 /**
- * Builds evidence if a claim contradicts a stored checkpoint of the same log. Returns undefined if the claim
- * is consistent or starts from another size.
- * @param kept the stored checkpoint, as a note
+ * Builds fork evidence if a claim contradicts a stored checkpoint of the same log. Returns undefined if the two are
+ * consistent, or cannot be compared because the claim starts from a different log size.
+ * @param kept the stored checkpoint, as a signed note
  */
 export function findContradiction(kept: string, claim: GrowthClaim): ForkEvidence | undefined {
   const before = openCheckpoint(kept)
@@ -87,10 +87,7 @@ function isFork(a: SignedCheckpoint, b: SignedCheckpoint): boolean {
   return a.size === b.size && !bytesEqual(a.root, b.root)
 }
 
-/**
- * Whether the claim has another root for the stored checkpoint's size, or an invalid consistency proof from
- * it.
- */
+/** Whether a claim to extend the checkpoint `kept` misstates that checkpoint's root or has an invalid proof. */
 function isFalseClaim(kept: SignedCheckpoint, { from, root, proof, checkpoint }: GrowthClaim): boolean {
   if (from !== kept.size) return false
   if (!bytesEqual(root, kept.root)) return true

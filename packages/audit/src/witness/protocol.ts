@@ -4,22 +4,22 @@ import { MAX_START_RECORD_BYTES } from '../own/log-start-record.ts'
 import { MAX_CLAIM_BYTES, MAX_WITNESSED_CHARACTERS } from './claim.ts'
 import { MAX_EVIDENCE_BYTES } from './evidence.ts'
 
-/** Requests a cosignature of the caller's checkpoint. */
+/** The protocol by which a node asks a witness to cosign its checkpoint. */
 export const WITNESS_PROTOCOL: ProtocolName = '/askee/audit/witness/2'
-/** Requests the checkpoints that a peer has stored of the caller's logs. Read-only. */
+/** The protocol by which a node asks a witness for the checkpoints that it has stored of that node's logs. */
 export const STORED_NOTES_PROTOCOL: ProtocolName = '/askee/audit/kept/1'
-/** Sends proof that a log has two histories. */
+/** The protocol by which peers send each other evidence of a forked audit log. */
 export const EVIDENCE_PROTOCOL: ProtocolName = '/askee/audit/evidence/1'
 
 /** Allowance for a document's signature and framing. */
 const ENVELOPE_BYTES = 512
 
-/** Maximum request and response size: a claim with its note and proof, and a start record. */
+/** Maximum size of a witness request or response. It fits a checkpoint, a consistency proof and a log start record. */
 export const MAX_WITNESS_BYTES = 32 * 1024
 /** Maximum number of logs that a witness tracks per node. */
 export const MAX_LOGS_PER_NODE = 4
 
-/** A node requests a cosignature about every ten seconds, and repeats it if the witness knows another size. */
+/** Limits for cosignature requests. A node sends one about every ten seconds, plus an occasional retry. */
 export const WITNESS_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_WITNESS_BYTES,
   maxResponseBytes: MAX_WITNESS_BYTES,
@@ -28,7 +28,7 @@ export const WITNESS_LIMITS: ProtocolLimits = {
   concurrency: 2,
 }
 
-/** Requested at each new connection and during verification. */
+/** Limits for requests for stored checkpoints, which a node sends when it connects and when it verifies its log. */
 export const STORED_NOTES_LIMITS: ProtocolLimits = {
   maxRequestBytes: 256,
   maxResponseBytes: MAX_WITNESS_BYTES,
@@ -37,7 +37,7 @@ export const STORED_NOTES_LIMITS: ProtocolLimits = {
   concurrency: 2,
 }
 
-/** Each request costs at most four signature verifications. */
+/** Limits for incoming fork evidence. Each request costs at most four signature verifications. */
 export const EVIDENCE_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_EVIDENCE_BYTES + ENVELOPE_BYTES,
   maxResponseBytes: 256,
@@ -49,9 +49,9 @@ export const EVIDENCE_LIMITS: ProtocolLimits = {
 const size = z.int().min(0)
 
 export const witnessRequestSchema = z.strictObject({
-  /** A signed growth claim, for `openClaim`. */
+  /** The encoded `GrowthClaim`: the checkpoint to cosign and its consistency proof, signed by the log's node. */
   claim: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_CLAIM_BYTES + ENVELOPE_BYTES),
-  /** The log's start record, for `openLogStartRecord`. Sent if the witness may not know the log. */
+  /** The encoded `LogStartRecord`. It is sent only if the witness may not know the log yet. */
   beginning: z
     .instanceof(Uint8Array)
     .refine((bytes) => bytes.byteLength <= MAX_START_RECORD_BYTES + ENVELOPE_BYTES)
@@ -60,7 +60,7 @@ export const witnessRequestSchema = z.strictObject({
 
 export const witnessResponseSchema = z.discriminatedUnion('state', [
   z.strictObject({ state: z.literal('cosigned'), line: z.string().max(1000) }),
-  /** The witness has another size or another log of this node: retry from that checkpoint. */
+  /** The witness's last checkpoint of this node is not the one that was assumed. Retry with a proof from `note`. */
   z.strictObject({ state: z.literal('known'), size, note: z.string().max(MAX_WITNESSED_CHARACTERS) }),
   /** The witness does not know this log: retry from size 0 with the start record. */
   z.strictObject({ state: z.literal('unknown') }),
@@ -69,7 +69,7 @@ export type WitnessResponse = z.output<typeof witnessResponseSchema>
 
 export const storedNotesRequestSchema = z.strictObject({ v: z.literal(1) })
 export const storedNotesResponseSchema = z.strictObject({
-  /** The last cosigned note of each of the caller's logs, newest log first. */
+  /** The last checkpoint that the witness cosigned for each of the caller's logs, newest log first. */
   notes: z.array(z.string().max(MAX_WITNESSED_CHARACTERS)).max(MAX_LOGS_PER_NODE),
 })
 

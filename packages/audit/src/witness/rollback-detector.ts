@@ -15,13 +15,13 @@ import { MAX_WITNESS_BYTES, STORED_NOTES_PROTOCOL, storedNotesResponseSchema } f
 
 /** Request timeout, longer than any honest response takes. */
 const TIMEOUT_MS = 5_000
-/** A peer that has just started may not be ready, so requests are retried. */
+/** Number of attempts per peer, because a peer that has just started may not be ready. */
 const ATTEMPTS = 3
 const RETRY_MS = 2_000
 /** Maximum peers queried by `askAll`. One stored checkpoint is enough to detect a rewritten log. */
 const MAX_QUERIED = 8
 
-/** Error codes meaning that a note is not a valid checkpoint of this node. */
+/** The error codes with which `LogHealth.judge` rejects a checkpoint that is malformed or belongs to another node. */
 const INVALID_NOTE_CODES: ReadonlySet<string> = new Set([
   'audit/checkpoint',
   'audit/signature',
@@ -34,13 +34,13 @@ export interface WitnessedNotes {
   readonly notes: readonly string[]
 }
 
-/** The result of querying connected peers. */
+/** The result of asking the connected peers for their stored checkpoints of this node's logs. */
 export interface WitnessResponses {
   /** The number of peers queried. */
   readonly asked: number
   /** The number of peers that responded. */
   readonly answered: number
-  /** The peers that have stored checkpoints. */
+  /** The responses that contained at least one checkpoint. */
   readonly kept: readonly WitnessedNotes[]
 }
 
@@ -57,17 +57,18 @@ export interface RollbackDetectorInit {
 }
 
 /**
- * Requests this node's stored checkpoints from each peer that connects, before sending it a new one. This is
- * the only way to detect a rollback of the whole data directory (STO-1).
+ * Asks each peer that connects for the checkpoints that it has stored of this node's log, and compares them with the
+ * local state. This is the only way to detect a rollback of the whole data directory (STO-1).
  */
 export interface RollbackDetector extends Startable {
   /**
-   * Whether a peer has responded since startup, or exhausted all attempts. Until then a rollback cannot be
-   * ruled out. It stays false without peers, but then no work arrives either.
+   * Whether the rollback check has finished with at least one peer since startup, by a response or by running out of
+   * attempts. It stays false without peers, but then no work arrives either.
    */
   isAnswered(): boolean
   /**
-   * @returns whether the peer responded and its checkpoints match the local state
+   * Fetches the checkpoints that a peer has stored of this node's logs, and compares them with the local state.
+   * @returns whether the peer responded and its checkpoints match
    * @throws if the comparison fails, for example on a disk error; the peer is then queried again
    */
   ask(peer: NodeId, signal?: AbortSignal): Promise<boolean>

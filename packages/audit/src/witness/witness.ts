@@ -37,24 +37,21 @@ import { type WitnessedLog, WitnessedLogs } from './witnessed-logs.ts'
 const MAX_NODES = 5_000
 /** Shared rate limit for admitting unknown peers, since each costs a disk write. */
 const NEWCOMER_RATE = { burst: 100, perSecond: 0.1 }
-/**
- * Shared rate limit for audit events that peers cause, since they control how often they restart or fork a
- * log.
- */
+/** Rate limit, over all peers, for the audit events that record a peer restarting or forking its log. */
 const PEER_EVENT_RATE = { burst: 20, perSecond: 1 / 3_600 }
-/** How long an ended log is retained before a newer log of the same node can replace it. */
+/** How long a witness keeps a node's ended log before it may be evicted for a newer log of that node. */
 const ENDED_LOG_RETENTION_MS = 90 * 86_400_000
 
 export interface WitnessComponents {
   readonly mesh: Mesh
   readonly identity: NoteSigner
-  /** Opened with `WITNESS_MIGRATIONS`. */
+  /** The witness database, which must be opened with `WITNESS_MIGRATIONS`. */
   readonly database: Database
-  /** Must use the same database. */
+  /** The store of fork evidence, which must use `database`. */
   readonly evidence: EvidenceStore
-  /** Records that a peer started a new log or forked one. */
+  /** Receives an audit event when a peer starts a new log or forks one. */
   readonly audit: AuditSink
-  /** Whether a node has a live consent here, which protects it from eviction. */
+  /** Whether this node has a live consent with the given node, which is then never evicted from the witnessed nodes. */
   readonly isConsented?: (node: NodeId) => boolean
   readonly clock: Clock
   readonly logger: Logger
@@ -70,7 +67,7 @@ export interface WitnessInit {
  * Cosigns other nodes' checkpoints after verifying a consistency proof, and stores the last one of each log.
  */
 export interface Witness extends Startable {
-  /** The last cosigned note of each of a node's logs, newest log first. */
+  /** The last checkpoint that this witness cosigned for each of a node's logs, newest log first. */
   kept(node: NodeId): string[]
   /** The number of witnessed nodes. */
   watched(): number
@@ -162,7 +159,7 @@ class LogWitness implements Witness {
     return this.#cosign(checkpoint)
   }
 
-  /** Handles an unknown log: a new node's first, or a known node's successor log. */
+  /** Handles a cosignature request for a log that this witness has not seen before. */
   #startLog(
     checkpoint: SignedCheckpoint,
     statement: Uint8Array | null,
@@ -196,7 +193,7 @@ class LogWitness implements Witness {
     if (admission.evict !== null) this.#logs.remove(admission.evict)
   }
 
-  /** Accepts a successor log, if the owner of the previous log signed its start record. */
+  /** Checks that a node's new log has the same owner as its previous one, and makes room for it. */
   #replaceLog({ owner, node, log, reason }: LogStartRecord, logs: readonly WitnessedLog[]): void {
     const { clock } = this.#components
     const [last] = logs.flatMap(({ beginning }) => beginning ?? [])
@@ -231,10 +228,7 @@ class LogWitness implements Witness {
     return { state: 'cosigned', line: cosign(identity, text, clock.now()) }
   }
 
-  /**
-   * Records evidence in the audit log. Evidence about unrelated nodes is rate limited, and otherwise only
-   * stored.
-   */
+  /** Records fork evidence in the audit log. Events about unrelated nodes are skipped beyond a rate limit. */
   #logEvidence(stored: StoredEvidence): void {
     const { node, log, kind, source } = stored
     const { evidence, mesh } = this.#components
@@ -247,7 +241,7 @@ class LogWitness implements Witness {
     )
   }
 
-  /** Whether a node has a live consent here or has been witnessed for a day. */
+  /** Whether this node has a live consent with `node`, or has witnessed its log for at least a day. */
   #isPartner(node: NodeId): boolean {
     return this.#isConsented(node) || this.#logs.witnessedFor(node) >= ESTABLISHED_AFTER
   }

@@ -10,7 +10,7 @@ export interface WitnessedLog {
   readonly root: Uint8Array
   readonly note: string
   readonly beginning: Uint8Array | null
-  /** When a newer log of the same node ended this one. */
+  /** When the node replaced this log with a newer one. Null for its current log. */
   readonly ended: Timestamp | null
 }
 
@@ -18,7 +18,7 @@ export interface WitnessedLog {
 export class WitnessedLogs {
   readonly #database: Database
 
-  /** @param database opened with `WITNESS_MIGRATIONS` */
+  /** @param database the witness database, opened with `WITNESS_MIGRATIONS` */
   constructor(database: Database) {
     this.#database = database
   }

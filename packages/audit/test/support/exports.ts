@@ -40,14 +40,11 @@ type Mutable<T> = T extends Uint8Array
       ? { -readonly [Key in keyof T]: Mutable<T[Key]> }
       : T
 
-/** A decoded, mutable export. */
 type Draft = Mutable<
   Omit<ExportBody, 'items'> & { items: ExportItem[]; previous: ExportItem[]; removals: ExportItem[] }
 >
 
-/**
- * Modifies an export. It is signed again if `signer` is given, and otherwise keeps its now invalid signature.
- */
+/** Returns a modified export file. It is re-signed by `signer` if given, and otherwise keeps its old signature. */
 export function altered(file: Uint8Array, change: (draft: Draft) => void, signer?: Identity): Uint8Array {
   const unframed = unframe(file)
   const envelope = decode(unframed.end, envelopeSchema, file.byteLength)

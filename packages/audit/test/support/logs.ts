@@ -55,10 +55,10 @@ export class Logs {
   }
 }
 
-/** A no-op device key. Real ones have their own tests. */
+/** A device key that does not encrypt. Real device keys are tested in `@askee/keys`. */
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 
-/** A profile under which all ordinary contents expire immediately. */
+/** A compliance profile under which every event, except those about the log itself, expires immediately. */
 export const PURGE_ALL = parseProfile({
   id: 'old',
   title: 'Nothing is kept',

@@ -16,7 +16,7 @@ import type { CertificateSigner } from './signer.ts'
 
 const REQUEST_DOMAIN = 'askee/certificate-request/1'
 const MAX_REQUEST_BYTES = 512
-/** A request is valid only within the clock skew, so that replaying an old one cannot certify an abandoned key. */
+/** Maximum age of a certificate request, so that replaying an old one cannot certify an abandoned key. */
 const REQUEST_LIFETIME = 5 * 60_000
 const HOUR = 3_600_000
 
@@ -41,13 +41,13 @@ export interface AuthorityComponents extends IssueComponents {
   /** Decides which of the requested capabilities a node receives. It throws to reject the request. */
   readonly grant: (node: NodeId, asked: readonly Capability[]) => readonly Capability[]
   /**
-   * Durably stores the state and its revocation list. The list is not returned before this resolves. The state can
-   * be rebuilt from the list and the authority's certificate (`readRevocationList`).
+   * Durably stores the authority's state and its new revocation list. The authority waits for this before it returns
+   * the list. The state can be rebuilt from the list with `readRevocationList`.
    */
   readonly keep: (state: AuthorityState, list: Uint8Array) => Promise<void>
   /**
-   * How long a revoked certificate must stay on a full list; longer than any certificate's lifetime. Default: for
-   * ever, as for intermediates. For nodes, use `NODE_REVOCATION_RETENTION`.
+   * How long after its revocation a certificate may be dropped from a full revocation list. It must exceed the
+   * certificate's lifetime: use `NODE_REVOCATION_RETENTION` for nodes. By default nothing is dropped.
    */
   readonly keepRevokedFor?: Milliseconds
 }
@@ -97,7 +97,7 @@ export function createAuthority(
     return bytes
   }
   /**
-   * Frees one entry of a full list. Only one expired entry is dropped, because a briefly wrong clock could otherwise
+   * If the revocation list is full, drops one expired entry. Only one is dropped, so that a briefly wrong clock cannot
    * empty the list.
    */
   const withFreeEntry = (held: readonly RevokedCertificate[]): readonly RevokedCertificate[] => {

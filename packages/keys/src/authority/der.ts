@@ -1,6 +1,6 @@
 /**
- * Tags of the DER (X.690) subset that revocation lists need. The X.509 library cannot read lists of more than a few
- * thousand entries, and takes minutes to write them.
+ * The DER (X.690) tags that revocation lists use. The lists are encoded here because the X.509 library cannot read more
+ * than a few thousand entries, and takes minutes to write them.
  */
 export const TAG = {
   boolean: 0x01,

@@ -25,18 +25,15 @@ export interface IssueComponents {
 
 const DAY = 86_400_000
 const ED25519_SPKI = fromHex('302a300506032b6570032100')
-/**
- * Serial numbers are positive and at most 20 bytes (RFC 5280). They are random, so they do not reveal how many were
- * issued.
- */
+/** Length of a serial number's random part, which hides how many were issued. RFC 5280 allows 20 bytes in all. */
 const SERIAL_RANDOM_BYTES = 10
-/** A checksum after the random part, which identifies the issuer and detects typos. */
+/** Length of the checksum that ends a serial number, which identifies the issuer and detects typos. */
 const SERIAL_CHECK_BYTES = 6
 
 interface Plan {
   readonly subject: string
   readonly issuer: string
-  /** SubjectPublicKeyInfo. */
+  /** The subject's public key as DER-encoded SubjectPublicKeyInfo. */
   readonly spki: Uint8Array
   readonly issuerSpki: Uint8Array
   readonly life: Milliseconds
@@ -173,7 +170,7 @@ function serialCheck(start: Uint8Array, issuerSpki: Uint8Array): Uint8Array {
   return createHash('sha256').update(bytes).digest().subarray(0, SERIAL_CHECK_BYTES)
 }
 
-/** Whether the authority issued this hexadecimal serial number. It detects typos and numbers of other authorities. */
+/** Whether a hexadecimal serial number has this issuer's checksum, which rules out typos and other issuers. */
 export function isSerialOf(issuer: Pick<CertificateSigner, 'publicKey'>, serial: string): boolean {
   if (serial.length !== 2 * (SERIAL_RANDOM_BYTES + SERIAL_CHECK_BYTES) || !/^[0-9a-f]+$/.test(serial)) {
     return false

@@ -12,7 +12,7 @@ export const SIGNING_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SH
 /** The runtime's WebCrypto implementation. */
 export const webCrypto = webcrypto as webcrypto.Crypto
 
-/** A WebCrypto facade that signs with `signer`, whose key may be in a token that WebCrypto cannot use. */
+/** A WebCrypto facade that signs with `signer`, so that the X.509 library can use keys in a PKCS#11 token. */
 export function cryptoOf(signer: CertificateSigner): webcrypto.Crypto {
   const subtle = {
     sign: async (_algorithm: unknown, _key: unknown, data: ArrayBuffer) =>
@@ -24,7 +24,7 @@ export function cryptoOf(signer: CertificateSigner): webcrypto.Crypto {
   return { subtle } as unknown as webcrypto.Crypto
 }
 
-/** A placeholder for the private key behind `cryptoOf(signer)`. */
+/** A dummy key for the X.509 library, which requires one although the WebCrypto facade does the signing. */
 export const SIGNING_KEY = { algorithm: SIGNING_ALGORITHM, type: 'private' } as unknown as webcrypto.CryptoKey
 
 /** SubjectPublicKeyInfo of a P-256 point. */

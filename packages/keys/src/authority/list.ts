@@ -25,9 +25,9 @@ export interface RevokedCertificate {
 
 /** The contents of a certificate revocation list (RFC 5280, 5). */
 export interface RevocationList {
-  /** Increases with every list, and stays below 2^48. */
+  /** The CRL number, which increases with every list and stays below 2^48. */
   readonly number: number
-  /** The validity period, rounded to seconds. */
+  /** The start of the list's validity, rounded to seconds like `until`. */
   readonly from: Timestamp
   readonly until: Timestamp
   readonly revoked: readonly RevokedCertificate[]
@@ -170,7 +170,7 @@ function numberOf(extensions: Element): number {
   return Buffer.from(digits).readUIntBE(0, digits.byteLength)
 }
 
-/** The value of the single expected extension. Any other extension is an error, because it must not be ignored. */
+/** Returns the value of the extension `oid`. Throws if any other extension is present, since it may be critical. */
 function extensionValue(extensions: Element, oid: Uint8Array): Uint8Array {
   const all = new DerReader(extensions.content)
   const one = new DerReader(all.next(TAG.sequence).content)

@@ -26,7 +26,7 @@ function pem(label: string, parts: readonly Uint8Array[]): string {
     .join('')
 }
 
-/** Enough for a revocation list of 20,000 entries. */
+/** Maximum length of a PEM text, enough for a revocation list of 20,000 entries. */
 const MAX_PEM_CHARACTERS = 1_500_000
 
 /**

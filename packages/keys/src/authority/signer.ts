@@ -5,11 +5,11 @@ import { openToken, type TokenInit } from '../device-key/pkcs11/token.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { p256FromSeed } from '../p256.ts'
 
-/** A P-256 key that signs certificates, in the key store or in a token. */
+/** A P-256 key that signs certificates. It is kept in the key store or in a PKCS#11 token. */
 export interface CertificateSigner {
-  /** Uncompressed point, 65 bytes. */
+  /** The public key as an uncompressed P-256 point of 65 bytes. */
   readonly publicKey: Uint8Array
-  /** ECDSA with SHA-256: r‖s, 64 bytes. */
+  /** Signs with ECDSA and SHA-256, and returns r‖s (64 bytes). */
   sign(message: Uint8Array): Promise<Uint8Array>
   close(): Promise<void>
 }

@@ -32,7 +32,7 @@ export interface TrustAnchors {
   readonly root: Certificate
   /** The newest revocation lists: the root's for intermediates, and the intermediate's for nodes. */
   readonly lists: { readonly root: Uint8Array; readonly intermediate: Uint8Array }
-  /** The highest list numbers seen so far. Older lists are rejected. */
+  /** The highest CRL numbers seen so far. Revocation lists with lower numbers are rejected. */
   readonly seen?: { readonly root: number; readonly intermediate: number }
   readonly now: Timestamp
 }
@@ -42,7 +42,7 @@ export interface VerifiedCertificate {
   readonly capabilities: readonly Capability[]
   readonly serial: string
   readonly notAfter: Timestamp
-  /** The numbers of the lists that were used. Store the highest for `TrustAnchors.seen`. */
+  /** The CRL numbers of the revocation lists that were used. Store the highest for `TrustAnchors.seen`. */
   readonly lists: { readonly root: number; readonly intermediate: number }
 }
 
@@ -204,7 +204,7 @@ function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: Ca
   return { node, capabilities: CAPABILITIES.filter((one) => named.includes(one)) }
 }
 
-/** Parses an issuer's list, and rejects it if it is expired or older than one already seen. */
+/** Parses a revocation list, and rejects it if it is not current or its CRL number is below `seen`. */
 function listOf(bytes: Uint8Array, issuer: Certificate, now: Timestamp, seen: number): RevocationList {
   const list = readRevocationList(bytes, issuer)
   if (list.from > now + 5 * 60_000 || list.until <= now) {

@@ -38,5 +38,5 @@ export type DeviceKeyErrorCode =
   | 'keys/pin-locked'
   | 'keys/pkcs11'
 
-/** Maximum size of a wrapped secret. Bulk data is encrypted with a wrapped key instead. */
+/** Maximum size of a secret that a device key can wrap. Larger data must be encrypted with a wrapped key. */
 export const MAX_SECRET_BYTES = 65_536

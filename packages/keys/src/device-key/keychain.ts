@@ -6,11 +6,11 @@ import { wrappingDeviceKey } from './wrapping.ts'
 export interface KeychainInit {
   /** The keychain service name, one per installation. */
   readonly service: string
-  /** The keychain account name. It must be canonical, not depend on how the user typed a path. */
+  /** The keychain account name. If it is a path, it must be canonical, so that every spelling finds the same key. */
   readonly account: string
   /**
-   * Earlier account names. If `account` has no entry, the first of these that exists is copied. The old entry stays,
-   * because something else may use it.
+   * Account names that earlier versions used. If `account` has no key, the first one found under these names is copied
+   * to it. The old entry is kept, because another installation may use it.
    */
   readonly formerAccounts?: readonly string[]
   readonly random: Random

@@ -8,11 +8,11 @@ import { WRAPPING_OVERHEAD, wrappingDeviceKey } from './wrapping.ts'
 
 const derive = promisify(argon2)
 
-/** Argon2id cost: more than twice OWASP's minimum, about 0.2 s of CPU per guess. */
+/** Argon2id memory cost. With `PASSES` it is over twice OWASP's minimum, about 0.2 s of CPU per guess. */
 const MEMORY_KIB = 64 * 1024
 const PASSES = 3
 const LANES = 1
-/** Higher costs in a file are rejected, because they would stall startup for minutes. */
+/** The highest Argon2id memory cost that a file may ask for. More would stall startup for minutes. */
 const MAX_MEMORY_KIB = 1024 * 1024
 const MAX_PASSES = 16
 const SALT_BYTES = 16
@@ -29,7 +29,7 @@ const bodySchema = z.strictObject({
   salt: z.instanceof(Uint8Array).refine((salt) => salt.byteLength === SALT_BYTES),
   wrapped: z.instanceof(Uint8Array).refine((wrapped) => wrapped.byteLength <= MAX_WRAPPED_BYTES),
 })
-/** The checksum distinguishes a damaged file from a wrong passphrase. */
+/** A passphrase-encrypted file. Its checksum distinguishes damage from a wrong passphrase. */
 const fileSchema = z.strictObject({ body: z.instanceof(Uint8Array), checksum: z.string().length(64) })
 
 type Cost = Pick<z.output<typeof bodySchema>, 'memoryKib' | 'passes' | 'lanes'>

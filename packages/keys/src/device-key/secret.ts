@@ -4,9 +4,9 @@ import { memoryCipher } from './memory-cipher.ts'
 import { wrappingDeviceKey } from './wrapping.ts'
 
 /**
- * A wrapping key made from a key store secret, with the device key's format. Use it for data that must be restorable
- * elsewhere: the secret is backed up, but the device key is not.
- * @param secret 32 bytes, wiped by the call
+ * Creates a `DeviceKey` from a key store secret, for wrapping data that must be restorable on another machine: backups
+ * include the secret but not the real device key.
+ * @param secret 32 bytes, which this call zeroes
  * @throws AskeeError `keys/device-key-file` for another length
  */
 export function wrapUnderSecret(secret: Uint8Array, random: Random): DeviceKey {

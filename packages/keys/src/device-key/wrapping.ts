@@ -15,7 +15,7 @@ export interface WrappingCipher {
 const VERSION = 1
 export const KEY_ID_BYTES = 8
 const CONTEXT_ID_BYTES = 8
-/** NIST SP 800-38D, 8.2.2 allows 2^32 random 96-bit nonces per key. A device key wraps a few dozen secrets a day. */
+/** Length of the random GCM nonce. NIST SP 800-38D, 8.2.2 allows 2^32 per key; a few dozen are used per day. */
 const NONCE_BYTES = 12
 export const TAG_BYTES = 16
 const HEADER_BYTES = 1 + KEY_ID_BYTES + CONTEXT_ID_BYTES + NONCE_BYTES

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { KeyStore } from '../key-store/index.ts'
 import type { ChainState, KeyRecord } from './chain.ts'
 
-/** A chain has a few dozen keys of a few hundred bytes. */
+/** Maximum size of a stored key chain, which has a few dozen keys of a few hundred bytes each. */
 const MAX_CHAIN_BYTES = 65_536
 
 const safe = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
@@ -36,7 +36,7 @@ function fileName(use: string): string {
   return `chain.${use}`
 }
 
-/** Loads a stored chain, with the use and policy of `empty`. Returns undefined at the first start. */
+/** Loads the stored chain of rotating keys for `empty.use`, with `empty.policy`. Undefined if none is stored. */
 export async function loadChain(store: KeyStore, empty: ChainState): Promise<ChainState | undefined> {
   const bytes = await store.read(fileName(empty.use))
   if (bytes === undefined) return undefined
@@ -48,7 +48,7 @@ export async function loadChain(store: KeyStore, empty: ChainState): Promise<Cha
   }
 }
 
-/** Caps a key's lifetime at the policy's. Version 0.1.0 created some keys for 90 days that now last one. */
+/** Caps a key's lifetime at `activeFor`, because version 0.1.0 gave 90 days to some keys that now last one day. */
 function shortened(key: KeyRecord, activeFor: Milliseconds): KeyRecord {
   return { ...key, expires: Math.min(key.expires, key.notBefore + activeFor) }
 }

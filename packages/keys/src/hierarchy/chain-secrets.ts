@@ -5,7 +5,7 @@ import type { ChainState } from './chain.ts'
 import { isOpenable } from './states.ts'
 import { type ChainUse, isSigning } from './uses.ts'
 
-/** Length of the seed of a key of any use. */
+/** Length of the seed from which a rotating key is derived. */
 export const SEED_BYTES = 32
 
 const SECRET_NAME = /^([a-z-]+)\.[0-9a-f]{32}$/
@@ -22,10 +22,9 @@ export async function publicKeyOf(use: ChainUse, seed: Uint8Array): Promise<Uint
 }
 
 /**
- * Reconciles the key store with a chain at startup, destroying secrets that belong to no key of the chain, as after
- * a crash or rollback. Secrets of dead keys stay until the chain's next step, because one may still have to sign for
- * its successor.
- * @returns `lost` if a key that peers may use has no secret
+ * At startup, destroys stored secrets that belong to no key of the chain, as after a crash or rollback. Secrets of
+ * retired keys are left to the state machine, because such a key may still have to sign for its successor.
+ * @returns `lost` if the secret of a key that peers may use is missing
  */
 export async function reconcileSecrets(store: KeyStore, chain: ChainState): Promise<'whole' | 'lost'> {
   const openable = new Set(
@@ -37,7 +36,7 @@ export async function reconcileSecrets(store: KeyStore, chain: ChainState): Prom
   return [...openable].every((name) => held.includes(name)) ? 'whole' : 'lost'
 }
 
-/** Whether two states need no write in between. Ticks come every minute and usually change nothing. */
+/** Whether two chain states have the same keys and revocations, so that the periodic tick can skip the disk write. */
 export function sameKeys(a: ChainState, b: ChainState): boolean {
   return (
     a.making === b.making &&

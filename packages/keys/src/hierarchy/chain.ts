@@ -4,7 +4,7 @@ import type { ChainUse, RotationPolicy } from './uses.ts'
 
 export type RevocationReason = 'compromised' | 'lost' | 'paranoid' | 'ended'
 
-/** The public part of one key in a chain. */
+/** The public data of one rotating key. */
 export interface KeyRecord {
   /** The key ID; see `kidOf`. */
   readonly kid: string
@@ -15,21 +15,21 @@ export interface KeyRecord {
   readonly expires: Timestamp
   /** The ID of the previous key in the chain. */
   readonly previous: string | null
-  /** Increases along the chain, and is at least the key's creation time in Unix milliseconds. */
+  /** The key's position in its chain. It always increases, and is at least the creation time in Unix milliseconds. */
   readonly sequence: number
 }
 
-/** An emergency revocation of every key up to `sequence`. */
+/** An emergency revocation of all keys of a chain whose sequence number is at most `sequence`. */
 export interface RevocationRecord {
   readonly sequence: number
   readonly kids: readonly string[]
   readonly revokedAt: Timestamp
-  /** After this time all the revoked keys have expired anyway. */
+  /** When the last revoked key would have expired, after which the revocation can be forgotten. */
   readonly until: Timestamp
   readonly reason: RevocationReason
 }
 
-/** A key that is being generated. */
+/** The parameters of the chain's next key while it is being generated. */
 export interface Successor {
   readonly sequence: number
   readonly notBefore: Timestamp
@@ -40,7 +40,7 @@ export interface Successor {
 export interface ChainState {
   readonly use: ChainUse
   readonly policy: RotationPolicy
-  /** Ordered by sequence. The newest few destroyed keys are kept as history. */
+  /** The keys in order of sequence number, including the last few destroyed ones as history. */
   readonly keys: readonly KeyRecord[]
   readonly revocations: readonly RevocationRecord[]
   readonly nextSequence: number
@@ -48,7 +48,7 @@ export interface ChainState {
 }
 
 export type ChainEvent =
-  /** The first event after every start. It repeats any interrupted effects. */
+  /** Sent once after every start, so that effects that a crash interrupted are repeated. */
   | { readonly type: 'loaded'; readonly now: Timestamp }
   | { readonly type: 'tick'; readonly now: Timestamp }
   | {

@@ -10,11 +10,11 @@ const REVOCATION_DOMAIN = 'askee/key-revocation/1'
 
 const KID_BYTES = 16
 const MAX_PUBLIC_KEY_BYTES = 133
-/** Maximum number of key IDs that one revocation lists. Its `sequence` revokes the rest too. */
+/** Maximum number of key IDs that a revocation lists. Unlisted keys are still revoked by their sequence numbers. */
 const MAX_KIDS = 64
 export const MAX_BUNDLE_BYTES = 1024
 export const MAX_REVOCATION_BYTES = 4096
-/** Maximum validity of a published key, which must not outlive the stored revocations. */
+/** Maximum validity of a published key, so that no key outlives the record of its revocation. */
 const MAX_LIFETIME = 400 * 86_400_000
 
 const kidSchema = z.string().regex(/^[0-9a-f]{32}$/)
@@ -45,8 +45,8 @@ const revocationSchema = z.strictObject({
 /** A public key with its validity period, signed by the node's identity. */
 export type KeyBundle = z.output<typeof bundleSchema>
 /**
- * Revokes every key of `use` up to `sequence`. For `signing` it revokes the node's identity, and with it all its key
- * bundles.
+ * A signed revocation of a node's keys for one `use`, up to the sequence number `sequence`. If `use` is `signing`, it
+ * revokes the node's identity and with it all the node's keys.
  */
 export type KeyRevocation = z.output<typeof revocationSchema>
 
@@ -103,7 +103,7 @@ export function verifyKeyRevocation(
   return { node: signer, revocation: value }
 }
 
-/** Whether a bundle may be used to seal or verify at `now`. */
+/** Whether `now` is within a published key's validity period. */
 export function isUsable(bundle: KeyBundle, now: Timestamp): boolean {
   return bundle.notBefore <= now && now < bundle.expires
 }

@@ -41,25 +41,25 @@ const answerSchema = z.strictObject({
 export interface KeyExchangeComponents {
   readonly mesh: Mesh
   readonly peerKeys: PeerKeys
-  /** This node's own documents; see `KeyRing.documents`. */
+  /** Returns this node's own signed public keys and revocations, which are served to peers. */
   readonly documents: KeyRing['documents']
-  /** Without it, a node that was offline learns of a revocation only from the revoking node itself. */
+  /** Revocations in the DHT. Without them, a node that missed the gossip must ask the revoking node itself. */
   readonly records?: RevocationRecords
   readonly logger: Logger
 }
 
-/** Distributes public keys between nodes: changes by gossip, and everything else on request. */
+/** Distributes public keys between nodes. New keys and revocations are gossiped, and any key can be requested. */
 export interface KeyExchange extends Startable, KeyAnnouncer {
   /**
-   * Returns a node's current key for a use, fetching it if none is known.
+   * Returns a node's current public key for the given purpose, fetching it if none is cached.
    * @throws AskeeError as `PeerKeys.current`, or a MeshErrorCode if the node is unreachable
    */
   current(node: NodeId, use: ChainUse, signal?: AbortSignal): Promise<KeyBundle>
-  /** Fetches all key documents of a node. Expired ones and those of other signers are ignored. */
+  /** Fetches a node's signed public keys and revocations, ignoring any that are expired or signed by another node. */
   fetch(node: NodeId, signal?: AbortSignal): Promise<void>
 }
 
-/** The sending half of the exchange. A key ring needs only this, so it can be created before the exchange that serves it. */
+/** Creates the sending half of the key exchange, which the key ring needs before the full exchange can exist. */
 export function createKeyAnnouncer({
   mesh,
   records,
@@ -90,7 +90,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   /** Revocation checks in progress, which concurrent callers share. */
   const checks = new Map<NodeId, Promise<void>>()
 
-  /** Checks for revocations that were missed, asking the node if it is connected and the DHT otherwise. Never throws. */
+  /** If due, looks for missed key revocations: at the node if it is connected, else in the DHT. Never throws. */
   const checkIfDue = (node: NodeId): Promise<void> => {
     const { records } = components
     const underWay = checks.get(node)

@@ -38,7 +38,7 @@ import {
 } from './uses.ts'
 
 /**
- * Announces signed key documents to peers. Failure is tolerable: revocations are rebroadcast, and bundles are
+ * Gossips this node's signed public keys and revocations. It may fail, because revocations are rebroadcast and keys are
  * fetched on demand.
  */
 export interface KeyAnnouncer {
@@ -55,7 +55,7 @@ export interface KeyRingComponents {
   readonly announcer: KeyAnnouncer
   /** Receives an event for every key that is published, revoked or destroyed. */
   readonly audit?: AuditSink
-  /** Lets the outgoing audit key seal the log and name its successor `next`, just before it is destroyed. */
+  /** Called with the outgoing audit key just before it is destroyed, to sign the log and its successor's ID `next`. */
   readonly sealLog?: (key: Identity, next: string) => void
 }
 
@@ -65,32 +65,31 @@ export interface KeyRingInit {
 
 /** This node's own rotating keys. */
 export interface KeyRing extends Startable {
-  /** Every key of every chain, for display. */
+  /** The public data of all rotating keys, for display. */
   keys(): readonly (KeyRecord & { readonly use: ChainUse })[]
-  /** The signed revocations and bundles that peers currently need. */
+  /** The signed revocations and signed public keys (bundles) that peers currently need. */
   documents(): { readonly revocations: Uint8Array[]; readonly bundles: Uint8Array[] }
   /**
    * The key pair that decrypts messages sealed to `kid`.
    * @throws AskeeError `keys/unknown-key`, `keys/key-expired` after its grace period, `keys/key-revoked`
    */
   keyPair(use: SealingUse, kid: string): Promise<SealingKeyPair>
-  /** The active signing key for a use. */
+  /** The active signing key for the given purpose. */
   signer(use: SigningUse): Promise<Identity>
-  /** Signs a message with the active key for a use. */
+  /** Signs a message with the active key for the given purpose. */
   sign(use: SigningUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }>
   /** Activates a new key now. The old one still decrypts messages in transit during its grace period. */
   rotate(use: ChainUse): Promise<void>
   /**
-   * Revokes all keys of the given uses (default: all), creates new ones and announces both. It resolves when the old
-   * secrets are destroyed and the announcer was called. It completes every step before rejecting with the first
-   * failure.
+   * Revokes and replaces all keys for the given purposes (default: all), and announces that. It resolves once the old
+   * secrets are destroyed. If a step fails, it still runs the others, then rejects with the first error.
    */
   emergency(reason: RevocationReason, uses?: readonly ChainUse[]): Promise<void>
   /** Revokes the node's identity permanently. The caller must create a new one. */
   revokeIdentity(reason: RevocationReason): Promise<void>
   /**
-   * Subscribes to keys that become unusable, by expiry of their grace period or by revocation; `signing` means the
-   * identity. Listeners run before any other effect. Returns a function that unsubscribes.
+   * Registers a listener for keys that are retired or revoked; the use `signing` stands for the node's identity. It is
+   * called before the key is destroyed. Returns a function that unsubscribes.
    */
   onDead(listener: (use: KeyUse, kid: string) => void): () => void
   /** Subscribes to keys that this process creates, before they are published. Returns a function that unsubscribes. */
@@ -98,7 +97,7 @@ export interface KeyRing extends Startable {
 }
 
 const TICK_PERIOD = 60_000
-/** Interval for rebroadcasting revocations. Bundles are fetched on demand instead. */
+/** Interval for rebroadcasting key revocations. Public keys are not rebroadcast, because peers can request them. */
 const REBROADCAST_INTERVAL = 3_600_000
 const IDENTITY_REVOCATION = 'identity-revocation'
 const FOR_EVER = Number.MAX_SAFE_INTEGER
@@ -115,9 +114,9 @@ class StoredKeyRing implements KeyRing {
   /** Cache of the signing keys that have been used. */
   readonly #signers = new Map<string, Identity>()
   readonly #cancels: (() => void)[] = []
-  /** Serializes events. */
+  /** Serializes the events of all key chains. */
   readonly #queue = new SerialQueue()
-  /** Uses with a failed effect that must be retried. */
+  /** The key chains whose last step partly failed and must be repeated at the next tick. */
   readonly #needsRetry = new Set<ChainUse>()
   readonly #listeners = new Set<(use: KeyUse, kid: string) => void>()
   readonly #createdListeners = new Set<(use: ChainUse, kid: string) => void>()
@@ -253,21 +252,21 @@ class StoredKeyRing implements KeyRing {
     for (const listener of this.#listeners) listener(use, kid)
   }
 
-  /** The stored revocation of this identity, which is rebroadcast for ever. One for a previous identity is ignored. */
+  /** Loads the stored revocation of this node's identity, if any. A revocation of a previous identity is ignored. */
   async #storedIdentityRevocation(): Promise<Uint8Array | undefined> {
     const kept = await this.#parts.store.read(IDENTITY_REVOCATION)
     if (kept === undefined) return undefined
     return verifyKeyRevocation(kept).node === this.#parts.identity.id ? kept : undefined
   }
 
-  /** Queues an event for a chain. The new state is stored before anything is announced. */
+  /** Queues an event for a key chain's state machine. The new state is stored before anything is announced. */
   #send(use: ChainUse, event: ChainEvent): Promise<void> {
     return this.#queue.run(() => this.#step(use, event))
   }
 
   /**
-   * Runs all effects even if some fail, so that a full audit log cannot stop an emergency halfway. Failed effects
-   * are retried at the next tick.
+   * Applies an event to a key chain and runs all its effects, even if some fail, so that a full disk cannot stop an
+   * emergency revocation halfway. Failed effects are retried at the next tick.
    */
   async #step(use: ChainUse, event: ChainEvent): Promise<void> {
     const before = this.#chains.get(use) as ChainState
@@ -331,10 +330,7 @@ class StoredKeyRing implements KeyRing {
     }
   }
 
-  /**
-   * Seals the log with the previous audit key, unless that is revoked. A failure costs one seal but does not block
-   * the rotation.
-   */
+  /** Seals the audit log with the outgoing audit key, unless it is revoked. A failure does not block the rotation. */
   async #sealLog(previous: string | null, next: string): Promise<void> {
     const key = this.#chains.get('audit')?.keys.find(({ kid }) => kid === previous)
     if (key === undefined || key.state === 'compromised') return
@@ -375,7 +371,7 @@ class StoredKeyRing implements KeyRing {
     }
   }
 
-  /** Queues an announcement separately from the chains, so that a slow network cannot delay an emergency. */
+  /** Announces a key or revocation in the background, so that a slow network cannot delay an emergency revocation. */
   #announce(kind: 'bundle' | 'revocation', document: Uint8Array): void {
     this.#announcing = this.#announcing
       .then(() => this.#parts.announcer.announce(kind, document))

@@ -2,7 +2,7 @@ import type { Timestamp } from '@askee/core'
 import { activeKey, type ChainEffect, type ChainEvent, type ChainState, type KeyRecord } from './chain.ts'
 import { type KeyState, transitionNumber } from './states.ts'
 
-/** Number of destroyed keys, and of revocations, that a chain keeps as history. */
+/** How many destroyed keys, and how many revocations, a key chain retains as history. */
 const MAX_HISTORY = 16
 /** Tolerated clock skew: peers may use a key this long before its `notBefore`. */
 const CLOCK_SKEW = 5 * 60_000
@@ -13,10 +13,8 @@ interface Step {
 }
 
 /**
- * The pure state machine of one key chain. Every change of a key's state is one of `KEY_TRANSITIONS`.
- *
- * A published key can decrypt until `expires + grace`, because a sender that missed its successor may use it until
- * `expires`. Only an emergency ends it sooner.
+ * The pure state machine that rotates the keys of one chain, following `KEY_TRANSITIONS`. Unless it is revoked, a
+ * published key can decrypt until `expires + grace`, because senders may use it until `expires`.
  */
 export function stepChain(state: ChainState, event: ChainEvent): Step {
   switch (event.type) {
@@ -51,8 +49,8 @@ function after(step: Step, effects: readonly ChainEffect[]): Step {
 }
 
 /**
- * Advances every key to its state at `now`, and requests a successor if one is due. The successor is created before
- * secrets are destroyed, because a key may have to sign for it.
+ * Advances every key to its state at `now`, and requests the next key if one is due. That request precedes any
+ * destruction, because the outgoing key may have to sign for its successor.
  */
 function settle(state: ChainState, now: Timestamp): Step {
   let keys = state.keys.map((key) => timed(expireIfFutureDated(key, state, now), state.policy.grace, now))
@@ -67,8 +65,7 @@ function settle(state: ChainState, now: Timestamp): Step {
 }
 
 /**
- * Expires a key that was created while the clock was ahead. No peer would accept it, and it would block a usable
- * one.
+ * Expires a key that was created while the clock was ahead, because peers would reject it and it would block rotation.
  */
 function expireIfFutureDated(key: KeyRecord, { policy }: ChainState, now: Timestamp): KeyRecord {
   const lead = key.state === 'pre-active' ? policy.lead : 0
@@ -82,7 +79,7 @@ function timed(key: KeyRecord, grace: number, now: Timestamp): KeyRecord {
   return key
 }
 
-/** Demotes a superseded key. Without a grace period it retires at once, so that a later thief cannot find it. */
+/** Moves a superseded key into its grace period, or retires it at once if the policy has none. */
 function replaced(key: KeyRecord, { policy }: ChainState): KeyRecord {
   const last = move(key, 'grace')
   return policy.grace === 0 ? move(last, 'retired') : last
@@ -95,8 +92,8 @@ function needsSuccessor(state: ChainState, now: Timestamp): boolean {
 }
 
 /**
- * Requests a new key. Its sequence follows the clock but never decreases, so a node that lost its chain continues
- * above what peers know.
+ * Starts generating a new key. Its sequence number is at least the current time, so that a node that lost its stored
+ * chain still continues above the numbers that peers know.
  */
 function makeAt(state: ChainState, notBefore: Timestamp, now: Timestamp): ChainState {
   const previous = state.keys.at(-1)?.kid ?? null

@@ -25,7 +25,7 @@ export type PeerKeyErrorCode =
   | 'keys/identity-revoked'
   | 'keys/no-peer-key'
 
-/** The verified public keys of other nodes, without revoked ones. */
+/** The cache of other nodes' verified public keys and revocations. */
 export interface PeerKeys {
   /**
    * Verifies and stores a signed key bundle.
@@ -40,21 +40,21 @@ export interface PeerKeys {
    */
   acceptRevocation(bytes: Uint8Array, from?: NodeId): boolean
   /**
-   * Applies an owner root's revocation of a node that adopted it. Anyone may deliver it.
-   * @param teller `person` if the local user issued it, which protects it from eviction by revocations from the mesh
+   * Applies the revocation of a node's identity by its owner root. Any peer may deliver it.
+   * @param teller `person` if the local user issued it, in which case revocations from the mesh cannot evict it
    * @returns whether it was new
    * @throws AskeeError `keys/not-adopted`, `keys/revocation-forged`, `codec/*`, `signature/*`
    */
   acceptVoid(bytes: Uint8Array, teller?: 'mesh' | 'person'): boolean
   /**
    * Restores revoked identities that this node verified before a restart.
-   * @param as their stored tier, or `told` for those that the local user revoked; by default it is determined again
+   * @param as their stored eviction tier, or `told` if the local user revoked them. By default the tier is recomputed
    */
   recallVoid(nodes: Iterable<NodeId>, as?: RevocationTier | 'told'): void
   /** The revoked identities that this node remembers. */
   readonly voids: RevokedIdentities
   /**
-   * The node's currently valid key for a use.
+   * Returns a node's currently valid public key for the given purpose.
    * @throws AskeeError `keys/no-peer-key`, `keys/revoked`, `keys/identity-revoked`
    */
   current(node: NodeId, use: ChainUse): KeyBundle
@@ -64,7 +64,7 @@ export interface PeerKeys {
    */
   assertIdentity(node: NodeId): void
   /**
-   * Subscribes to new revocations: of the keys of `use` up to `sequence`, or for `signing` of the node's identity.
+   * Registers a listener for revocations of a node's keys up to `sequence`, or of its identity if `use` is `signing`.
    * Returns a function that unsubscribes.
    */
   onVoid(listener: (node: NodeId, use: KeyUse, sequence: number) => void): () => void
@@ -72,26 +72,26 @@ export interface PeerKeys {
 
 /** Maximum number of nodes whose keys are cached. The least recently updated is evicted. */
 const MAX_NODES = 10_000
-/** The active key, its successor, and room for bundles that arrive out of order. */
+/** Maximum cached keys per node and purpose: the active key, its successor, and two that arrive out of order. */
 const MAX_BUNDLES = 4
 /** Tolerated clock skew, the same as for envelopes. */
 const CLOCK_SKEW = 5 * 60_000
 
 interface Chain {
   bundles: KeyBundle[]
-  /** Keys up to this sequence are revoked. */
+  /** Keys up to this sequence number are revoked. */
   revokedTo: number
-  /** After this time the revoked keys have expired anyway. */
+  /** When the last revoked key would have expired, after which the revocation can be forgotten. */
   revokedUntil: number
 }
 
 type Peer = Map<ChainUse, Chain>
 
 /**
- * Creates the cache of peers' keys.
- * @param maxNodes the limit on cached nodes, and on revoked identities of unknown peers
- * @param isKnown whether the user has a relationship with a node or owner root. Revocations of unknown peers never
- * evict theirs
+ * Creates the cache of peers' public keys.
+ * @param maxNodes the limit on cached nodes, and also on revoked identities of unknown peers
+ * @param isKnown whether the user has a relationship with a node or owner root, whose revocations then cannot be
+ *   evicted by those of unknown peers
  */
 export function createPeerKeys(
   clock: Clock,
@@ -222,10 +222,7 @@ function takeBundle(chain: Chain, bundle: KeyBundle, node: NodeId, now: number):
   return true
 }
 
-/**
- * The node to evict: the least recently updated one without an unexpired revocation, otherwise the least recently
- * updated.
- */
+/** Picks the least recently updated node for eviction, sparing those with an unexpired revocation if possible. */
 function oldest(peers: Map<NodeId, Peer>, now: number): NodeId {
   for (const [node, peer] of peers) {
     if ([...peer.values()].every((chain) => chain.revokedUntil <= now)) return node

@@ -5,9 +5,9 @@ import { saveChain } from './chain-file.ts'
 import { CHAIN_USES, ROTATION_POLICIES } from './uses.ts'
 
 /**
- * Revokes all rotating keys of an identity that was restored from a backup, so that peers stop using them at once.
- * Sequences follow the clock, so this covers every key created before `now` without knowing it. Call it before
- * starting the key ring; it overwrites existing chains.
+ * Revokes all rotating keys created before `now`, for an identity that was restored from a backup and no longer has
+ * them. This works without knowing the keys, because sequence numbers are timestamps. Call it before starting the key
+ * ring; it overwrites the stored chains.
  */
 export async function restartChains(store: KeyStore, now: Timestamp): Promise<void> {
   for (const use of CHAIN_USES) {

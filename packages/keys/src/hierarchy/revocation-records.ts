@@ -26,17 +26,14 @@ export interface RevocationRecordsComponents {
 
 /** Publishes key revocations in the DHT, for peers that missed the gossip and cannot reach the node. */
 export interface RevocationRecords {
-  /**
-   * Publishes this node's newest revocation of each use. The mesh republishes the record until it expires. Never
-   * throws.
-   */
+  /** Adds one of this node's key revocations to its DHT record, which is republished until it expires. Never throws. */
   put(document: Uint8Array): Promise<void>
   /** Whether a node's revocations should be checked: an hour after the last check, or a minute after a failed one. */
   isDue(node: NodeId): boolean
-  /** Records the outcome of a check. */
+  /** Schedules the next check of a node's revocations, according to the outcome of this one. */
   looked(node: NodeId, outcome: 'done' | 'failed'): void
   /**
-   * The documents in a node's record, which the caller must verify. Empty if there is no record.
+   * Fetches the unverified key revocations in a node's DHT record. Empty if there is no record.
    * @throws AskeeError if the lookup fails or takes more than five seconds
    */
   find(node: NodeId): Promise<readonly Uint8Array[]>
@@ -45,18 +42,15 @@ export interface RevocationRecords {
 const NAMESPACE = 'key-revocations'
 const NAME = 'all'
 const QUORUM = 1
-/** Keeps the whole record, with its fields and signature, below 8 KiB. */
+/** Maximum size of the DHT record's value, which keeps the whole signed record below 8 KiB. */
 const MAX_VALUE_BYTES = 7000
-/** An identity revocation is permanent but a record is not, so it is republished at each start. */
+/** Maximum lifetime of the DHT record. A permanent identity revocation is therefore republished at each start. */
 const MAX_LIFETIME = 400 * 86_400_000
-/** A lookup visits about a dozen nodes, and delays a message that is waiting to be sent. */
+/** Timeout of a DHT lookup, which visits about a dozen nodes while an outgoing message waits. */
 const FIND_TIMEOUT = 5000
-/** The same interval at which nodes rebroadcast their revocations. */
+/** How often a node's revocations are checked. It equals the interval at which nodes rebroadcast them. */
 const CHECK_INTERVAL = 3_600_000
-/**
- * Retry delay after a failed check, so that an offline node waits for the timeout once a minute and not for every
- * message.
- */
+/** Delay before retrying a failed revocation check, so that not every message waits for the lookup to time out. */
 const CHECK_RETRY_DELAY = 60_000
 /** Maximum number of nodes whose last check time is remembered. */
 const MAX_CHECKED_NODES = 10_000

@@ -1,10 +1,7 @@
-/**
- * The lifecycle states of a key, after NIST SP 800-57 part 1, section 7. `grace` is its "deactivated, still
- * processing".
- */
+/** The lifecycle states of a key (NIST SP 800-57 part 1, section 7). `grace` is NIST's "deactivated" state. */
 export type KeyState = 'pre-active' | 'active' | 'grace' | 'retired' | 'compromised' | 'destroyed'
 
-/** All allowed state transitions, by number. */
+/** All allowed transitions between key states, as numbered `[from, to]` pairs. */
 export const KEY_TRANSITIONS = {
   /** The key's validity begins. */
   1: ['pre-active', 'active'],
@@ -15,14 +12,14 @@ export const KEY_TRANSITIONS = {
   4: ['pre-active', 'compromised'],
   5: ['active', 'compromised'],
   6: ['grace', 'compromised'],
-  /** An emergency occurred before the secret was destroyed. */
+  /** The key was revoked after it retired but before its secret was destroyed. */
   7: ['retired', 'compromised'],
   /** The secret has been erased from this machine. */
   8: ['retired', 'destroyed'],
   9: ['compromised', 'destroyed'],
 } as const satisfies Record<number, readonly [KeyState, KeyState]>
 
-/** The number of a transition, or undefined if it is not allowed. */
+/** The transition's number in `KEY_TRANSITIONS`, or undefined if it is not allowed. */
 export function transitionNumber(from: KeyState, to: KeyState): number | undefined {
   const found = Object.entries(KEY_TRANSITIONS).find(([, [a, b]]) => a === from && b === to)
   return found === undefined ? undefined : Number(found[0])

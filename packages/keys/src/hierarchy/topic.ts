@@ -8,10 +8,10 @@ export const KEYS_TOPIC: TopicName = '/askee/topic/keys/1'
 
 const ENVELOPE = 512
 export const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES) + ENVELOPE
-/** An emergency for all uses takes eight messages, and two in a row must fit. Daily rotation takes two. */
+/** Gossip messages per second per node. The burst fits two emergency revocations of all keys, eight messages each. */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
-/** Messages per second for 100,000 nodes with two sealing keys a day each. */
+/** Expected messages per second on the topic, for 100,000 nodes that each rotate two encryption keys daily. */
 const EXPECTED_RATE = 3
 const CLOCK_SKEW = 5 * 60_000
 

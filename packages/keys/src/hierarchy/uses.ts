@@ -1,13 +1,13 @@
 import type { Milliseconds } from '@askee/core'
 
 /**
- * The purposes of keys; no key has two. `signing` is the node's identity. `sealing` decrypts envelopes, and
- * `sealing-inner` their second layer in paranoid mode. `audit` seals the audit log. `status` signs the list of valid
- * consents.
+ * The purposes of keys; each key has exactly one. `signing` is the node's identity. `sealing` decrypts envelopes, and
+ * `sealing-inner` their second layer in paranoid mode. `audit` signs the audit log's seals. `status` signs the list of
+ * valid consents.
  */
 export const KEY_USES = ['signing', 'sealing', 'sealing-inner', 'audit', 'status'] as const
 export type KeyUse = (typeof KEY_USES)[number]
-/** The uses whose keys rotate in a chain. The identity is the node's name, so it can only be revoked. */
+/** The purposes whose keys rotate: all but the identity key, which is the node's ID and can only be revoked. */
 export type ChainUse = Exclude<KeyUse, 'signing'>
 export const CHAIN_USES = ['sealing', 'sealing-inner', 'audit', 'status'] as const satisfies ChainUse[]
 export type SealingUse = 'sealing' | 'sealing-inner'

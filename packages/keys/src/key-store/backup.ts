@@ -44,7 +44,7 @@ export async function backUpKeys(
 }
 
 /**
- * Replaces the file at `path`, whose contents are `backup`, atomically by the same secrets under the passphrase `next`.
+ * Re-encrypts the key backup `backup` under the passphrase `next`, and atomically replaces its file at `path`.
  * @throws AskeeError `keys/wrong-passphrase`, `keys/locked-file`, `keys/passphrase-size`
  */
 export async function changeBackupPassphrase(init: {

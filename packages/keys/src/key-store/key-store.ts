@@ -41,10 +41,10 @@ export interface KeyStore {
   adopt(name: string, rawSeedPath: string): Promise<void>
 }
 
-/** Is notified before every change to a file, for rollback detection. */
+/** An observer that the key store notifies before every change to one of its files, for rollback detection. */
 export interface FileRecord {
   /**
-   * Announces a write, or a removal if `next` is null.
+   * Called before a file is written with the contents `next`, or removed if `next` is null.
    * @returns a function to call afterwards with the file's actual contents
    */
   changing(file: string, next: Uint8Array | null): (now: Uint8Array | null) => void

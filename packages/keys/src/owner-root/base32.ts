@@ -21,7 +21,7 @@ export function toBase32(bytes: Uint8Array): string {
   return (text.match(new RegExp(`.{1,${GROUP}}`, 'g')) ?? []).join('-')
 }
 
-/** Returns undefined for invalid text. Ignores white space, and the dashes and invisible characters that word processors insert. */
+/** Decodes Crockford's base32, ignoring white space, dashes and invisible characters. Undefined for invalid text. */
 export function fromBase32(text: string): Uint8Array | undefined {
   const bytes: number[] = []
   let value = 0

@@ -8,7 +8,7 @@ const CERTIFICATE_DOMAIN = 'askee/owner-root-certificate/1'
 const IDENTITY_REVOCATION_DOMAIN = 'askee/owner-root-void/1'
 
 const MAX_BODY_BYTES = 256
-/** An identity revocation embeds an adoption, which is itself a signed document. */
+/** Maximum size of an identity revocation, which embeds the node's signed adoption of the owner root. */
 export const MAX_IDENTITY_REVOCATION_BYTES = 1024
 const MAX_ADOPTION_BYTES = 512
 
@@ -20,7 +20,7 @@ const certificateSchema = z.strictObject({ v: z.literal(1), node: nodeId, at: ti
 const identityRevocationSchema = z.strictObject({
   v: z.literal(1),
   node: nodeId,
-  /** The node's signed adoption of this root, so that verifiers need no prior knowledge. */
+  /** The node's signed statement that this owner root may revoke it, so that verifiers need no prior knowledge. */
   adoption: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ADOPTION_BYTES),
   at: timestamp,
   reason: z.enum(['compromised', 'lost', 'ended']),
@@ -37,15 +37,15 @@ export interface IdentityRevocation {
 }
 
 /**
- * Signs a node's authorization for a root to revoke it. It cannot be withdrawn, or a thief of the node could
- * withdraw it too.
+ * Signs an adoption: a node's statement that an owner root may revoke it. It cannot be withdrawn, because a thief of
+ * the node's key could then withdraw it too.
  */
 export function signAdoption(node: Identity, root: NodeId, at: Timestamp): Uint8Array {
   return signDocument(node, ADOPTION_DOMAIN, { v: 1, root, at })
 }
 
 /**
- * Verifies an adoption and returns the node and its root.
+ * Verifies a node's signed adoption of an owner root, and returns both IDs.
  * @throws AskeeError `codec/*`, `signature/*`
  */
 export function verifyAdoption(bytes: Uint8Array): { readonly node: NodeId; readonly root: NodeId } {
@@ -54,7 +54,7 @@ export function verifyAdoption(bytes: Uint8Array): { readonly node: NodeId; read
   return { node: signer, root: value.root as NodeId }
 }
 
-/** Signs the root's statement that a node belongs to its owner. */
+/** Signs the owner root's statement that a node belongs to the root's owner. */
 export function certifyNode(root: Identity, node: NodeId, at: Timestamp): Uint8Array {
   return signDocument(root, CERTIFICATE_DOMAIN, { v: 1, node, at })
 }
@@ -74,7 +74,7 @@ export function verifyCertifiedNode(bytes: Uint8Array): {
 }
 
 /**
- * Revokes a node that adopted this root, for example after its machine was lost.
+ * Signs the revocation of a node that adopted this owner root, for example after its machine was lost.
  * @param adoption the node's signed adoption
  * @throws AskeeError `keys/not-adopted` if it adopted another root
  */

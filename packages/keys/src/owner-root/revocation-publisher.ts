@@ -26,17 +26,14 @@ export interface RevocationPublisherComponents {
   readonly store: KeyStore
   readonly peerKeys: PeerKeys
   readonly announcer: KeyAnnouncer
-  /** Receives one event for each revocation, once it is stored. */
+  /** Receives an audit event for each revocation, once the revocation is stored. */
   readonly audit?: AuditSink
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
 }
 
-/**
- * Stores and rebroadcasts the identity revocations that the local user issued with an owner root, which the lost
- * node cannot do itself.
- */
+/** Stores and rebroadcasts the revocations that the local user issued, with an owner root, for lost nodes. */
 export interface RevocationPublisher extends Startable {
   /**
    * Applies, announces and stores a revocation. It resolves when the revocation and its audit event are on disk.
@@ -48,12 +45,9 @@ export interface RevocationPublisher extends Startable {
 
 /** The key store name of the published revocations. */
 export const PUBLISHED_REVOCATIONS_SECRET = 'identity-voids'
-/** Each revocation is rebroadcast once per interval, like those of a node's own keys. */
+/** How often each identity revocation is rebroadcast. */
 const REBROADCAST_INTERVAL = 3_600_000
-/**
- * Revocations announced at startup. The topic allows an author a burst of 20, of which the node's own keys need
- * eight.
- */
+/** How many revocations are announced at startup. Gossip allows a burst of 20, and the node's own keys need eight. */
 const INITIAL_ANNOUNCEMENTS = 8
 const SIGNATURE_BYTES = 256
 const keptSchema = z.array(z.instanceof(Uint8Array)).max(MAX_LOCAL_REVOCATIONS)
@@ -63,7 +57,7 @@ interface Kept {
   readonly document: Uint8Array
 }
 
-/** Keeps one revocation per node, in the same order and number as `PeerKeys` keeps locally issued ones. */
+/** Appends a node's revocation, replacing any earlier one, and keeps the newest `MAX_LOCAL_REVOCATIONS`. */
 function withNewest(kept: readonly Kept[], node: NodeId, document: Uint8Array): readonly Kept[] {
   return [...kept.filter((one) => one.node !== node), { node, document }].slice(-MAX_LOCAL_REVOCATIONS)
 }

@@ -1,12 +1,12 @@
 import { BoundedMap, type NodeId } from '@askee/core'
 
 /**
- * `known` holds nodes that the user has a relationship with, and locally issued revocations. `strangers` holds the
- * rest, which anyone can create in bulk.
+ * The eviction class of a revoked identity. `known` is for nodes that the user has a relationship with or revoked
+ * locally. `strangers` is for all others, whose revocations anyone can create in bulk.
  */
 export type RevocationTier = 'known' | 'strangers'
 
-/** Limit for the `known` tier, in memory and on disk. It fits in a key backup. */
+/** Maximum number of revoked identities of known nodes, in memory and on disk. That many fit in a key backup. */
 export const MAX_KNOWN_REVOKED = 1000
 /** Number of locally issued revocations that are protected from eviction. A user has only a few machines. */
 export const MAX_LOCAL_REVOCATIONS = 32
@@ -15,22 +15,22 @@ export const MAX_LOCAL_REVOCATIONS = 32
 export interface RevokedIdentities {
   has(node: NodeId): boolean
   tierOf(node: NodeId): RevocationTier | undefined
-  /** The identities in a tier, oldest first. */
+  /** The revoked identities of known nodes or of unknown peers, oldest first. */
   list(tier: RevocationTier): readonly NodeId[]
 }
 
 export interface RevokedIdentitySet extends RevokedIdentities {
   /**
    * Adds a revoked identity.
-   * @param as its tier, or `told` for a locally issued revocation, which only later local ones can displace
+   * @param as its eviction tier, or `told` if the local user revoked it, so that only later local revocations evict it
    * @returns whether it was new
    */
   add(node: NodeId, as: RevocationTier | 'told'): boolean
 }
 
 /**
- * Creates a set in which each tier has its own limit, so unknown peers can evict only each other. The oldest is
- * evicted first.
+ * Creates a set of revoked identities with separate limits for known nodes and unknown peers, so that the latter can
+ * evict only each other. The oldest entry is evicted first.
  */
 export function createRevokedIdentitySet(
   limits: Readonly<Record<RevocationTier, number>>,

@@ -12,9 +12,9 @@ export interface RevokedIdentityStoreComponents {
   readonly logger: Logger
 }
 
-/** The key store names of the revoked identities, by tier. */
+/** The key store names under which the revoked identities of known nodes and of unknown peers are stored. */
 export const REVOKED_IDENTITY_SECRETS = { known: 'void-known', strangers: 'void-nodes' } as const
-/** The newest revoked unknown peers that fit in one secret of 64 KiB, at 60 bytes each. */
+/** How many revoked identities of unknown peers are stored. At 60 bytes each they fit in one secret of 64 KiB. */
 const MAX_STRANGERS = 1000
 const MAX_BYTES = 65_536
 /** Minimum interval between writes during a flood of revocations by unknown peers. */
@@ -23,16 +23,15 @@ const strangersSchema = z.strictObject({
   v: z.literal(1),
   nodes: z.array(z.string().max(64)).max(MAX_STRANGERS),
 })
-/** Stored as public keys, at half the size of IDs, because backups include them. */
+/** The stored revoked identities of known nodes. Public keys take half the space of IDs in a key backup. */
 const knownSchema = z.strictObject({
   v: z.literal(1),
   keys: z.array(z.instanceof(Uint8Array)).max(MAX_KNOWN_REVOKED),
 })
 
 /**
- * Persists revoked identities across restarts; otherwise a thief would be trusted until the next rebroadcast.
- * Revocations of known nodes are written at once, and floods of others within ten seconds. Start it before anything
- * that receives key documents.
+ * Persists revoked identities, so that a stolen identity is not trusted again after a restart. Revocations of known
+ * nodes are written at once, and others within ten seconds. Start it before anything that receives key documents.
  */
 export function createRevokedIdentityStore({
   store,

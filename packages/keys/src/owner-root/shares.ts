@@ -15,13 +15,13 @@ export type ShareErrorCode =
 
 const VERSION = 1
 const SEED_BYTES = 32
-/** A checksum inside the shared secret, because combining wrong shares yields garbage and no error. */
+/** Length of the checksum inside the split secret. Without it, combining wrong shares would silently yield garbage. */
 const SECRET_CHECK_BYTES = 8
 const SET_BYTES = 4
 const TAG_BYTES = 8
-/** A checksum on each share, which detects typos before combining. */
+/** Length of the checksum on each share, which detects typos before the shares are combined. */
 const SHARE_CHECK_BYTES = 4
-/** Version, number, total, threshold. */
+/** Length of a share's header: one byte each for version, share number, total and threshold. */
 const HEAD_BYTES = 4
 const DATA_BYTES = SEED_BYTES + SECRET_CHECK_BYTES + 1
 const SHARE_BYTES = HEAD_BYTES + SET_BYTES + TAG_BYTES + DATA_BYTES + SHARE_CHECK_BYTES
@@ -32,14 +32,14 @@ interface Share {
   readonly number: number
   readonly total: number
   readonly threshold: number
-  /** A random ID of the split. Shares from two splits of one root cannot be combined. */
+  /** A random ID common to the shares of one split. Shares from two splits of the same key cannot be combined. */
   readonly set: Uint8Array
   /** A hash of the root's public key. */
   readonly tag: Uint8Array
   readonly data: Uint8Array
 }
 
-/** The kinds of secret that can be split, with their names for messages. A share of one kind is rejected as another. */
+/** The kinds of secret that can be split into shares, each with its name in error messages. */
 const KINDS = { 'owner-root': 'root', personality: 'personality', recovery: 'recovery key' } as const
 export type ShareKind = keyof typeof KINDS
 
@@ -144,7 +144,7 @@ function parseShare(kind: ShareKind, text: string, position: number): Share {
   }
 }
 
-/** A recovered root, with the given shares that did not belong to it. */
+/** A key recovered from its shares, with the positions of any forged shares among them. */
 export interface CombinedRoot {
   readonly root: Identity
   /** The 1-based positions of forged shares. Mistyped shares are rejected earlier. */
@@ -152,11 +152,11 @@ export interface CombinedRoot {
 }
 
 /**
- * Recovers an identity from its shares. Duplicates count once. Surplus shares expose forged ones: every subset of
- * threshold size is tried (10 for 3 of 5, at most 12,870).
+ * Recovers an identity from its Shamir shares, ignoring duplicates. Given more shares than the threshold, it also finds
+ * forged ones by trying every subset of threshold size (10 for 3 of 5, at most 12,870).
  * @param texts the shares, in either case and with or without hyphens
  * @throws AskeeError `keys/share-damaged` or `keys/share-kind` with the position, `keys/shares-mixed` for different
- * roots or splits, `keys/shares-too-few`, `keys/shares-wrong` if no subset works
+ *   roots or splits, `keys/shares-too-few`, `keys/shares-wrong` if no subset works
  */
 export async function combineOwnerRoot(
   texts: readonly string[],

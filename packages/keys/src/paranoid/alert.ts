@@ -11,7 +11,7 @@ const alertSchema = z.strictObject({
   action: z.enum(['enter', 'leave']),
   /** The target node, so that an alert cannot be replayed to another. */
   node: z.string().max(64),
-  /** Must be higher than that of every earlier alert. */
+  /** The alert's sequence number, which must be higher than that of every earlier alert. */
   sequence: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
   reason: z.string().max(200),
@@ -27,7 +27,7 @@ export interface ParanoidAlert {
   readonly reason: string
 }
 
-/** Signs an alert. Use its time as the sequence, or `SecureMessaging.nextAlert`. */
+/** Signs an order to enter or leave paranoid mode. Take its sequence number from `SecureMessaging.nextAlert`. */
 export function signAlert(identity: Identity, alert: ParanoidAlert): Uint8Array {
   return signDocument(identity, ALERT_DOMAIN, { v: 1, ...alert })
 }

@@ -14,7 +14,7 @@ export interface ParanoidState {
   readonly mode: 'normal' | 'paranoid'
   /** When the mode began; 0 before any alert. */
   readonly since: Timestamp
-  /** The sequence of the last accepted alert. */
+  /** The sequence number of the last accepted alert. */
   readonly sequence: number
   /** Whether the emergency key rotation has completed. If not, it is repeated after a crash. */
   readonly rotation: 'due' | 'done'
@@ -32,7 +32,7 @@ export type ParanoidEvent =
 
 export type ParanoidEffect =
   | { readonly type: 'rotate-emergency' }
-  /** Suspends or resumes the conversations that are not critical. */
+  /** Suspends the conversations that are not critical, until `thaw` resumes them. */
   | { readonly type: 'freeze' }
   | { readonly type: 'thaw' }
   | { readonly type: 'refused'; readonly code: AlertRefusal }
@@ -45,7 +45,7 @@ export type AlertRefusal =
 
 export const NORMAL: ParanoidState = { mode: 'normal', since: 0, sequence: 0, rotation: 'done' }
 
-/** An alert to enter may reach a suspended machine a day late, but one to leave must be fresh. */
+/** Maximum age of an alert. An order to enter paranoid mode may reach a sleeping machine a day late. */
 const MAX_AGE = { enter: 24 * 3_600_000, leave: 5 * 60_000 } as const
 const CLOCK_SKEW = 5 * 60_000
 

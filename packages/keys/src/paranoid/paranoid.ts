@@ -43,11 +43,11 @@ export interface SecureMessagingComponents {
  */
 export interface SecureMessaging {
   readonly mode: () => ParanoidState['mode']
-  /** The sequence for a new alert: the current time, or one above the last if the clock was set back. */
+  /** The sequence number for a new alert: the current time, or the last number plus one if the clock was set back. */
   readonly nextAlert: () => number
   /**
-   * Seals a message.
-   * @param atLeast the layers that the recipient requires, whatever the local mode
+   * Signs and encrypts a message.
+   * @param atLeast the number of encryption layers that the recipient requires, whatever the local mode
    * @throws AskeeError `paranoid/frozen`, and what `Sealer.seal` throws
    */
   seal(message: Message, atLeast?: Layers): Promise<Uint8Array>

@@ -4,16 +4,13 @@ import { z } from 'zod'
 /** Maximum size of a message body. Send larger data as an encrypted block, with its key in a message. */
 export const MAX_BODY_BYTES = 1_048_576
 const MAX_HEADER_BYTES = 1024
-/** Upper bound for header, encapsulated key, tags, signature and CBOR framing of both layers. */
+/** Upper bound for what an envelope adds to its body: header, keys, tags, signature and CBOR framing of both layers. */
 const OVERHEAD_BYTES = 2048
 export const MAX_ENVELOPE_BYTES = MAX_BODY_BYTES + OVERHEAD_BYTES
 
 /** Maximum difference between an envelope's timestamp and the local clock. */
 export const MAX_CLOCK_SKEW = 5 * 60_000
-/**
- * Maximum time from `ts` to `exp`. A longer one would only waste replay cache, because the skew check rejects it
- * anyway.
- */
+/** Maximum time from an envelope's creation to its expiry. Older envelopes fail the clock skew check anyway. */
 export const MAX_LIFETIME = 10 * 60_000
 
 const SIGNATURE_DOMAIN = utf8('askee/envelope/1\0')
@@ -44,11 +41,11 @@ const headerSchema = z.strictObject({
   to: nodeId,
   /** The ID of the recipient's key that the body is encrypted to. */
   toKid: kid,
-  /** Creation and expiry times. */
+  /** The creation time in Unix milliseconds. `exp` is the expiry time. */
   ts: time,
   exp: time,
   nonce: bytes(NONCE_BYTES),
-  /** Increases with every message of a sender in a conversation. */
+  /** A sequence number that increases with each message of one sender in one conversation. */
   seq: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
   conv: name,
 })
@@ -65,7 +62,7 @@ export interface Envelope {
   /** The encapsulated key of HPKE. */
   readonly enc: Uint8Array
   readonly ct: Uint8Array
-  /** Ed25519 over `signedPart`. */
+  /** The sender's Ed25519 signature over the header, the encapsulated key and the ciphertext. */
   readonly sig: Uint8Array
 }
 

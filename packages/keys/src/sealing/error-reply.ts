@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { AuthenticSender, OpenedMessage } from './opener.ts'
 import type { Sealer } from './sealer.ts'
 
-/** The `typ` of a reply that explains why a message was rejected. */
+/** The message type of a reply that explains why a message was rejected. */
 export const ERROR_TYPE = 'error/1'
 
 const MAX_ERROR_BYTES = 256
@@ -15,8 +15,8 @@ const errorSchema = z.strictObject({
 export type ErrorReply = z.output<typeof errorSchema>
 
 /**
- * Seals a reply with the error code for a rejected message. It returns undefined for an unauthenticated sender, and
- * for an error reply, which would loop. Only codes are disclosed. The reply has one layer, because the second may be
+ * Builds an encrypted reply with the error code of a rejected message. Returns undefined if the sender is not
+ * authenticated or the message was itself an error reply. The reply has one encryption layer, because the second may be
  * what failed.
  */
 export async function sealErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { MAX_ENVELOPE_BYTES } from './envelope.ts'
 import { type SealingKeyPair, SUITES } from './suites.ts'
 
-/** The `typ` of an envelope whose body is encrypted again, with an independent suite and key. */
+/** The message type of an envelope whose body is encrypted twice, with independent cipher suites and keys. */
 export const DOUBLE_TYPE = 'double/1'
 
 const innerSchema = z.strictObject({
@@ -13,7 +13,7 @@ const innerSchema = z.strictObject({
 })
 const contentSchema = z.strictObject({ typ: z.string().max(64), body: z.instanceof(Uint8Array) })
 
-/** The plaintext of the inner layer, which also hides the real type. */
+/** The plaintext of the inner encryption layer: the message's real type and its body. */
 export type InnerContent = z.output<typeof contentSchema>
 
 export interface RecipientKey {
@@ -21,7 +21,7 @@ export interface RecipientKey {
   readonly publicKey: Uint8Array
 }
 
-/** Encrypts the inner layer, bound to `hdr` so that it cannot be moved to another envelope. */
+/** Encrypts the inner layer, bound to the envelope's header so that it cannot be moved to another envelope. */
 export async function sealInner(
   recipient: RecipientKey,
   content: { typ: string; body: Uint8Array },

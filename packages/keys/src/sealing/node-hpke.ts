@@ -24,8 +24,8 @@ const BLOCK_BYTES = 64
 const EMPTY = new Uint8Array(0)
 
 /**
- * HMAC-SHA-256 (RFC 2104) from two one-shot hashes, which is three times faster than `createHmac`; a message needs
- * nine. The keys are digests, so they never exceed one block.
+ * HMAC-SHA-256 (RFC 2104) for keys of at most one block. It uses two one-shot hashes, which is three times faster than
+ * `createHmac`, because every message needs nine HMACs.
  */
 function hmac(key: Uint8Array, data: Uint8Array): Uint8Array {
   if (key.byteLength > BLOCK_BYTES) throw new RangeError('expected a key of at most one block')
@@ -86,7 +86,7 @@ function aead(id: number, name: string, cipherName: 'aes-256-gcm' | 'chacha20-po
 }
 
 export const aes256Gcm = aead(0x0002, 'AES-256-GCM', 'aes-256-gcm')
-/** RFC 8439. */
+/** The HPKE AEAD ChaCha20-Poly1305 (RFC 8439). */
 export const chacha20Poly1305 = aead(0x0003, 'ChaCha20Poly1305', 'chacha20-poly1305')
 
 /** An HPKE key backed by a node:crypto KeyObject. */

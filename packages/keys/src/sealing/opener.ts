@@ -55,9 +55,8 @@ export interface OpenerComponents {
 }
 
 /**
- * How replays are excluded. `by-clock`: the message was created after this process started, and is cached until it
- * expires. `by-exchange`: the message is part of a challenge and response, like the two that open a session, so it
- * needs no cache that an attacker could fill.
+ * How an envelope is protected against replay. `by-clock` checks its timestamp and the replay cache. `by-exchange`
+ * skips the cache, which an attacker could fill, for messages that are bound to a challenge, as in a session handshake.
  */
 export type Freshness = 'by-clock' | 'by-exchange'
 

@@ -6,7 +6,7 @@ export interface ReplayGuardLimits {
   /** Maximum number of cached messages of all senders, at about 150 bytes each. */
   readonly messages: number
   readonly messagesPerSender: number
-  /** Maximum number of conversations per sender whose order is tracked. The least recent is evicted. */
+  /** Maximum number of conversations per sender whose message order is tracked. The least recently used is evicted. */
   readonly conversationsPerSender: number
 }
 
@@ -18,25 +18,24 @@ const LIMITS: ReplayGuardLimits = {
   conversationsPerSender: 256,
 }
 
-/** Minimum interval between sweeps over all senders. */
+/** Minimum interval between scans of all senders for expired cache entries. */
 const SWEEP_PERIOD = 1000
 
 interface Sender {
   /** Expiry times by message ID. */
   readonly messages: Map<string, Timestamp>
-  /** The highest sequence by conversation. */
+  /** The highest sequence number received in each conversation. */
   readonly conversations: Map<string, number>
-  /** The earliest time at which an entry expires. */
+  /** The earliest time at which one of this sender's cached messages expires. */
   nextSweep: Timestamp
-  /** After this time every message older than the newest is rejected as stale, so the sequences are no longer needed. */
+  /** When the sequence numbers can be forgotten, because any reordered message would then be rejected as too old. */
   orderedUntil: Timestamp
 }
 
 /**
- * A bounded replay cache that also enforces the order of each conversation. Messages stay cached until they expire,
- * and anything as old as an evicted message is rejected even if the clock goes back.
- * When the cache is full, new messages are rejected. Eight senders can fill it and identities are free, so traffic
- * that must survive a flood uses a session.
+ * A bounded replay cache that also enforces message order in each conversation. Messages stay cached until they expire,
+ * and setting the clock back does not make them acceptable again. A full cache rejects new messages. Eight senders can
+ * fill it, so traffic that must survive a flood uses a session instead.
  */
 export class ReplayGuard {
   readonly #limits: ReplayGuardLimits
@@ -118,7 +117,7 @@ export class ReplayGuard {
     conversations.set(header.conv, header.seq)
   }
 
-  /** Rate-limited, so that a flood does not trigger a sweep per message. */
+  /** Drops the expired messages of all senders, at most once per `SWEEP_PERIOD` so that a flood stays cheap. */
   #sweepAll(now: Timestamp): void {
     if (Math.abs(now - this.#sweptAt) < SWEEP_PERIOD) return
     this.#sweptAt = now

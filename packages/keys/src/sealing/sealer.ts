@@ -29,7 +29,7 @@ export interface Message {
   readonly conv: string
   /** The type of the body, with the same syntax as `conv`. */
   readonly typ: string
-  /** At most 1 MiB. */
+  /** The plaintext, of at most 1 MiB. */
   readonly body: Uint8Array
 }
 
@@ -44,17 +44,14 @@ export interface Sealer {
   seal(message: Message, layers?: Layers): Promise<Uint8Array>
 }
 
-/**
- * Maximum number of conversations whose last sequence is cached. Eviction is harmless, because sequences follow the
- * clock.
- */
+/** Maximum number of conversations whose last sequence number is cached. After eviction the clock supplies the next. */
 const MAX_CONVERSATIONS = 4096
 /** Size of the cache of parsed public keys. */
 const MAX_KEYS = 256
 
 /**
- * Creates a sealer for one identity. Sequences start from the clock, so they increase across restarts without being
- * stored.
+ * Creates a `Sealer` for one identity. Its sequence numbers start from the current time, so they keep increasing across
+ * restarts without being stored.
  */
 export function createSealer(components: SealerComponents): Sealer {
   const { identity, clock, random, recipientKey } = components

@@ -4,8 +4,8 @@ import type { SealingUse } from '../hierarchy/uses.ts'
 import { aes256Gcm, chacha20Poly1305, dhkemP256, dhkemX25519, hkdfSha256, type NodeKey } from './node-hpke.ts'
 
 /**
- * The HPKE suites (RFC 9180) of the two layers. They share neither curve nor cipher, so a weakness in one leaves the
- * other intact.
+ * The HPKE cipher suites (RFC 9180) of the outer and inner encryption layers. They share neither curve nor cipher, so a
+ * weakness in one leaves the other intact.
  */
 export const SUITES: Readonly<Record<SealingUse, hpke.CipherSuite<NodeKey>>> = {
   sealing: new hpke.CipherSuite(dhkemX25519, hkdfSha256, aes256Gcm),
@@ -15,7 +15,7 @@ export const SUITES: Readonly<Record<SealingUse, hpke.CipherSuite<NodeKey>>> = {
 export type SealingKeyPair = hpke.KeyPair<NodeKey>
 export type SealingPublicKey = NodeKey
 
-/** Derives a sealing key pair from a 32-byte seed. */
+/** Derives an HPKE encryption key pair from a 32-byte seed. */
 export async function sealingKeyPair(
   use: SealingUse,
   seed: Uint8Array,

@@ -27,13 +27,13 @@ const schema = z.strictObject({
   handshake: bytes(32),
   first: counted,
   last: counted,
-  /** SHA-256 over the leaves of the messages from `first` to `last`. */
+  /** SHA-256 over the concatenated digests of the messages `first` to `last`. */
   root: bytes(32),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
 })
 export type Checkpoint = z.output<typeof schema>
 
-/** A signed checkpoint with the leaves that it covers. */
+/** A signed session checkpoint with the digests (leaves) of the messages that it covers. */
 export interface CoveredMessages {
   readonly document: Uint8Array
   /** Concatenated message digests of 32 bytes each. */
@@ -41,8 +41,8 @@ export interface CoveredMessages {
 }
 
 /**
- * A message's leaf in a checkpoint: the SHA-256 of its encrypted frame. It is a Latin-1 string, because a session
- * holds hundreds and arrays would take four times the memory.
+ * The SHA-256 of an encrypted frame, which a session checkpoint covers. It is returned as a Latin-1 string, because a
+ * session stores hundreds and byte arrays would take four times the memory.
  */
 export function leafOf(frame: Uint8Array): string {
   return hash('sha256', frame, 'binary')
@@ -57,7 +57,7 @@ export function signCheckpoint(identity: Identity, checkpoint: Omit<Checkpoint, 
 }
 
 /**
- * Verifies a checkpoint's signature and that it covers the given leaves.
+ * Verifies a session checkpoint's signature, and that it covers the given message digests.
  * @throws AskeeError `session/checkpoint-signature`, `session/checkpoint-leaves`
  */
 export function verifyCheckpoint({ document, leaves }: CoveredMessages, signer: NodeId): Checkpoint {
@@ -85,13 +85,13 @@ function verified(document: Uint8Array, signer: NodeId): Checkpoint {
   }
 }
 
-/** The leaf at a zero-based index. */
+/** Extracts the message digest at `index` from concatenated digests, as a Latin-1 string. */
 export function leafAt(leaves: Uint8Array, index: number): string {
   const view = Buffer.from(leaves.buffer, leaves.byteOffset, leaves.byteLength)
   return view.toString('latin1', index * LEAF_BYTES, (index + 1) * LEAF_BYTES)
 }
 
-/** Concatenates leaves for a checkpoint. */
+/** Concatenates message digests, given as Latin-1 strings, into bytes. */
 export function joinLeaves(leaves: readonly string[]): Uint8Array {
   return Buffer.from(leaves.join(''), 'latin1')
 }

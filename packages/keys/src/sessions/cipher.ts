@@ -10,7 +10,7 @@ export function sealingBytes(keys: DirectionKeys): number {
   return keys.length * TAG_BYTES
 }
 
-/** Encrypts with every layer, innermost first. A sequence must never be reused with the same keys. */
+/** Encrypts a message with each layer's key, innermost first. `seq` forms the nonce, so it must never be reused. */
 export function sealLayers(
   keys: DirectionKeys,
   seq: number,

@@ -15,8 +15,9 @@ export interface FrameMetadata {
 export interface MessageEncoding {
   write(content: FrameContent, place: FrameMetadata): Uint8Array
   /**
-   * Decodes a message that has passed the replay check. `session/unusual` ends the session.
-   * @throws AskeeError `session/malformed`, `session/unusual`
+   * Decodes a decrypted message that has passed the replay check.
+   * @throws AskeeError `session/malformed`, or `session/unusual` if the peer's encoding is not the expected one, which
+   *   ends the session
    */
   read(place: FrameMetadata, content: Uint8Array): FrameContent
   /** The age at which the session should be renewed. */
@@ -29,9 +30,9 @@ export interface EncodingContext {
   readonly conv: string
   readonly role: 'initiator' | 'responder'
   readonly layers: Layers
-  /** A secret that only the two sides share, used for nothing else. */
+  /** A secret derived from the session keys, known only to the two sides and used only to choose the encoding. */
   readonly secret: Uint8Array
-  /** Whether the peer also chooses encodings. Older agents do not. */
+  /** Whether the peer supports negotiated message encodings. Older agents do not. */
   readonly isMutual: boolean
 }
 

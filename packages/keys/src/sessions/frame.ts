@@ -17,7 +17,7 @@ const VERSION = 1
 export const SID_BYTES = 16
 export const FRAME_HEADER_BYTES = 52
 const MAX_KIND = 5
-/** Sequences and times are written in six bytes. */
+/** The largest sequence number or timestamp that fits in the header's six-byte fields. */
 const MAX_U48 = 2 ** 48 - 1
 
 export interface FrameHeader {
@@ -27,14 +27,14 @@ export interface FrameHeader {
   readonly checkpoint: boolean
   /** The session ID in hexadecimal. */
   readonly sid: string
-  /** Counts from 1 in each direction. */
+  /** The frame's sequence number, which starts at 1 in each direction. */
   readonly seq: number
-  /** For a response, the sequence of its request; otherwise 0. */
+  /** For a response, the sequence number of its request; otherwise 0. */
   readonly re: number
   readonly ts: number
   /** The frame's lifetime in milliseconds from `ts`. */
   readonly life: number
-  /** Acknowledges the peer's checkpoints up to this sequence. */
+  /** The highest sequence number of the peer's messages that a verified session checkpoint has covered. */
   readonly acked: number
 }
 

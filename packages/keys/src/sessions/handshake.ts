@@ -5,14 +5,14 @@ import type { Layers } from '../sealing/sealer.ts'
 import { SID_BYTES } from './frame.ts'
 import { createEphemeralKeys, digest, type EphemeralKeys } from './schedule.ts'
 
-/** `typ` of the two envelopes that open a session. */
+/** The message type of the envelope that opens a session. The peer responds with `ACCEPT_TYPE`. */
 export const HELLO_TYPE = 'session-hello/1'
 export const ACCEPT_TYPE = 'session-accept/1'
 
 const SECRET_BYTES = 32
 /**
- * Length of the marker at the end of a secret that signals support for negotiated encodings. An older agent's secret
- * matches with probability 2^-64.
+ * Length of the marker at the end of a handshake secret that signals support for negotiated encodings. An older agent's
+ * random secret matches it with probability 2^-64.
  */
 const ANNOUNCEMENT_BYTES = 8
 const ANNOUNCEMENT_DOMAIN = 'askee/session-forms/1\0'
@@ -29,7 +29,7 @@ const offer = {
 }
 const helloSchema = z.strictObject({
   ...offer,
-  /** `ask` tells the responder to fetch the initiator's keys before it responds, because its copy is outdated. */
+  /** `ask` makes the responder refetch the initiator's public keys first, because its cached copy is outdated. */
   keys: z.enum(['known', 'ask']),
 })
 const acceptSchema = z.strictObject({ ...offer, hello: bytes(32) })
@@ -48,8 +48,8 @@ export function createHandshakeSecrets(layers: Layers, random: Random): Handshak
 }
 
 /**
- * Adds the marker for negotiated encodings to the secret. Older peers see only random bytes, as with the downgrade
- * marker of TLS 1.3 (RFC 8446, 4.1.3). 192 random bits remain.
+ * Marks a handshake secret to signal support for negotiated encodings, leaving 192 random bits. Older peers see only
+ * random bytes, as with the downgrade marker of TLS 1.3 (RFC 8446, 4.1.3).
  */
 export function withEncodingMarker(opening: HandshakeSecrets, sid: string): HandshakeSecrets {
   const secret = Uint8Array.from(opening.secret)
@@ -57,7 +57,7 @@ export function withEncodingMarker(opening: HandshakeSecrets, sid: string): Hand
   return { ...opening, secret }
 }
 
-/** Whether a peer's secret has the marker for negotiated encodings. */
+/** Whether a peer's handshake secret signals support for negotiated message encodings. */
 export function hasEncodingMarker(secret: Uint8Array, sid: string): boolean {
   return bytesEqual(secret.subarray(SECRET_BYTES - ANNOUNCEMENT_BYTES), encodingMarker(secret, sid))
 }

@@ -1,27 +1,27 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { type Checkpoint, type CoveredMessages, joinLeaves, leafAt, MAX_LEAVES } from './checkpoint.ts'
 
-/** A checkpoint is due after this many messages in one direction. */
+/** A session checkpoint is due after this many messages in one direction. */
 export const CHECKPOINT_MESSAGES = 128
-/** A checkpoint is also due when a message has been unsigned for this long. */
+/** A session checkpoint is due once a sent message has gone this long without being covered by one. */
 export const CHECKPOINT_PERIOD: Milliseconds = 60_000
-/** Maximum number of messages that are accepted without a checkpoint: four batches. */
+/** Maximum number of messages that are accepted before a session checkpoint covers them. */
 const MAX_UNCOVERED = 4 * CHECKPOINT_MESSAGES
-/** Maximum number of messages that a checkpoint may cover before they arrive. */
+/** Maximum number of messages that a session checkpoint may cover although they have not arrived yet. */
 const MAX_PROMISED = MAX_LEAVES
-/** The session ends if a message stays unsigned for longer. */
+/** The session ends if a received message is not covered by a checkpoint within this time. */
 const MAX_WAIT: Milliseconds = 3 * CHECKPOINT_PERIOD
 
-/** Messages within this interval share one timestamp. */
+/** Resolution of waiting times: messages within this interval share one timestamp. */
 const MARK_PERIOD: Milliseconds = 1000
 
 /**
- * Whether a message `waits` for a checkpoint or only `carries` one. The latter needs none itself, or checkpoints
- * would never stop.
+ * `waits` for an ordinary message, which a later session checkpoint must cover. `carries` for a message that only
+ * delivers a checkpoint, which must not make another one due.
  */
 export type CheckpointRole = 'waits' | 'carries'
 
-/** Tracks how long messages have waited. Timestamps are coarse, because hundreds of messages may be in flight. */
+/** Tracks how long messages have waited for a checkpoint or acknowledgment, with one timestamp per second. */
 class Waiting {
   #marks: { to: number; readonly at: Milliseconds }[] = []
 
@@ -31,12 +31,12 @@ class Waiting {
     else last.to = Math.max(last.to, seq)
   }
 
-  /** Marks all messages up to this sequence as no longer waiting. */
+  /** Stops tracking the messages up to the sequence number `to`. */
   end(to: number): void {
     this.#marks = this.#marks.filter((mark) => mark.to > to)
   }
 
-  /** How long the oldest message has waited, to a second, or undefined if none is waiting. */
+  /** How long the oldest tracked message has waited at time `at`, or undefined if none is waiting. */
   since(at: Milliseconds): Milliseconds | undefined {
     const [oldest] = this.#marks
     return oldest === undefined ? undefined : at - oldest.at
@@ -45,10 +45,10 @@ class Waiting {
 
 /** Digests of the sent messages, kept until the peer acknowledges a checkpoint that covers them. */
 export class SentLedger {
-  /** Leaves of the messages from `#first` on. */
+  /** The digests of the unacknowledged messages, starting at the sequence number `#first`. */
   readonly #leaves: string[] = []
   #first = 1
-  /** The highest sequence that a sent checkpoint covers. */
+  /** The highest sequence number that a sent checkpoint covers. */
   #signedTo = 0
   readonly #unsigned = new Waiting()
   readonly #unacknowledged = new Waiting()
@@ -61,7 +61,7 @@ export class SentLedger {
     this.#unacknowledged.add(this.#last, at)
   }
 
-  /** Applies the peer's acknowledgment. One beyond the last sent checkpoint is ignored. */
+  /** Forgets the messages up to `to`, which the peer acknowledged. Ignored if no sent checkpoint covers them. */
   acknowledge(to: number): void {
     if (to < this.#first || to > this.#signedTo) return
     this.#leaves.splice(0, to - this.#first + 1)
@@ -85,14 +85,14 @@ export class SentLedger {
     return this.#leaves.length >= MAX_UNCOVERED
   }
 
-  /** The range and leaves for the next checkpoint, or undefined if there is nothing to cover. */
+  /** The range and digests of the messages that the next checkpoint covers, or undefined if there are none. */
   next(): { first: number; last: number; leaves: Uint8Array } | undefined {
     const covered = this.#leaves.slice(0, MAX_LEAVES)
     if (covered.length === 0) return undefined
     return { first: this.#first, last: this.#first + covered.length - 1, leaves: joinLeaves(covered) }
   }
 
-  /** Records that a checkpoint up to this sequence was sent. */
+  /** Records that a checkpoint covering the messages up to the sequence number `to` was sent. */
   signed(to: number): void {
     this.#signedTo = Math.max(this.#signedTo, to)
     this.#unsigned.end(to)
@@ -105,9 +105,9 @@ export class SentLedger {
 
 /** Digests of the received messages, kept until a checkpoint of the peer covers them. */
 export class ReceivedLedger {
-  /** Leaves by sequence. */
+  /** The digests of received messages that no checkpoint covers yet, by sequence number. */
   readonly #uncovered = new Map<number, string>()
-  /** Leaves that a checkpoint covered before their messages arrived. */
+  /** The digests of messages that a checkpoint covered before they arrived, by sequence number. */
   readonly #promised = new Map<number, string>()
   readonly #waiting = new Waiting()
   #coveredTo = 0

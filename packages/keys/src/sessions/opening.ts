@@ -37,11 +37,11 @@ import {
 import { deriveKeys, handshakeOf, type SessionContext, secretOf } from './schedule.ts'
 import { Session, type SessionInit } from './session.ts'
 
-/** The session handshake: one signed envelope in each direction. */
+/** The protocol of the session handshake, which is one signed envelope in each direction. */
 export const SESSION_OPEN_PROTOCOL: ProtocolName = '/askee/session/open/1'
 export const MAX_OPENING_BYTES = 4096
 
-/** The first attempt, plus one retry each for a changed key on either side and for a peer that requires two layers. */
+/** Handshake attempts: the first, and one retry each for a changed key on either side and for paranoid mode. */
 const MAX_ATTEMPTS = 4
 
 export interface HandshakeComponents {
@@ -49,15 +49,15 @@ export interface HandshakeComponents {
   readonly identity: Identity
   readonly clock: Clock
   readonly random: Random
-  /** Returns the envelope layer, which applies the node's current mode. */
+  /** Returns the service that seals and opens envelopes according to the node's mode, normal or paranoid. */
   readonly conversations: () => SecureMessaging
-  /** Seals error replies, which are sent in any mode. */
+  /** Seals error replies, bypassing the restrictions of paranoid mode. */
   readonly sealer: Sealer
   readonly keyRing: Pick<KeyRing, 'keys'>
   readonly peerKeys: Pick<PeerKeys, 'current'>
   readonly exchange: Pick<KeyExchange, 'fetch'>
   readonly ages: SessionAges
-  /** The reordering window of a conversation, or undefined if this node does not support it. */
+  /** How many messages may arrive out of order in a conversation, or undefined if this node does not support it. */
   readonly windowOf: (conv: string) => number | undefined
   /** Chooses the message encoding of each session. Default: the plain encoding. */
   readonly formOf?: EncodingSelector | undefined
@@ -65,15 +65,15 @@ export interface HandshakeComponents {
 
 /** Age limits of a session, which bound what stolen session keys reveal. */
 export interface SessionAges {
-  /** The age at which a replacement is opened. The old session stays in use until then. */
+  /** The age at which a replacement session is opened. The old session stays in use until the new one is ready. */
   readonly renewAfter: Milliseconds
   /** The age at which a session ends, even without a replacement. */
   readonly lifetime: Milliseconds
 }
 
 /**
- * Each direction of the handshake has its own conversation, because both nodes may open sessions at once and order
- * is enforced per sender and conversation.
+ * Conversation name suffix of the handshake's first message. The response uses another, because order is enforced per
+ * conversation and both nodes may open sessions at once.
  */
 const OPEN = '/open'
 const ACCEPT = '/accept'
@@ -83,7 +83,7 @@ interface Attempt {
   readonly keys: Hello['keys']
 }
 
-/** The peer rejected the handshake with this code. */
+/** The peer's rejection of a handshake, with its error code. */
 class Refusal extends Error {
   readonly code: string
   constructor(code: string) {
@@ -93,9 +93,9 @@ class Refusal extends Error {
 }
 
 /**
- * Opens a session with a peer, retrying with fresh keys or with two layers if needed.
+ * Opens a session with a peer, retrying with refetched keys or with two encryption layers if needed.
  * @throws AskeeError `session/refused` with the peer's code in its details, and errors of the envelope layer and the
- * mesh
+ *   mesh
  */
 export async function openSession(
   parts: HandshakeComponents,
@@ -191,9 +191,9 @@ async function tryOpening(
 }
 
 /**
- * Handles a hello. It returns an accept envelope, or an encrypted rejection if the sender is authenticated.
+ * Responds to a peer's handshake message with an acceptance or, if the peer is authenticated, an encrypted rejection.
  * @param take stores the session; it may throw
- * @throws AskeeError if the sender is not authenticated, which then receives only the code
+ * @throws AskeeError if the peer is not authenticated, in which case it receives only the error code
  */
 export async function acceptSession(
   parts: HandshakeComponents,

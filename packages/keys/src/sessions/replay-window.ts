@@ -18,13 +18,13 @@ export class ReplayWindow {
     this.#seen = new Uint8Array(size + 1)
   }
 
-  /** The highest accepted sequence. */
+  /** The highest sequence number accepted so far. */
   get top(): number {
     return this.#top
   }
 
   /**
-   * Marks a sequence as received.
+   * Marks a sequence number as received.
    * @throws AskeeError `session/replay`, `session/reordered`
    */
   claim(seq: number): void {

@@ -12,15 +12,15 @@ import { p256Jwk } from '../p256.ts'
 import type { Layers } from '../sealing/sealer.ts'
 import type { Direction } from './frame.ts'
 
-/** One AEAD key and the constant part of its nonces (as TLS 1.3 does it, RFC 8446, 5.3). */
+/** An AEAD key and the IV that is XORed with the sequence number to form each nonce (RFC 8446, 5.3). */
 export interface LayerKey {
   readonly cipher: 'aes-256-gcm' | 'chacha20-poly1305'
-  /** A KeyObject, because creating one from bytes for each message would cost three times as much as the encryption. */
+  /** The key as a KeyObject, because importing its bytes for each message costs three times as much as encrypting. */
   readonly key: KeyObject
   readonly iv: Uint8Array
 }
 
-/** Keys of one direction, the outer layer first. */
+/** The session keys for one direction, one per encryption layer, outermost first. */
 export type DirectionKeys = readonly LayerKey[]
 
 /** The inputs to key derivation on which both sides must agree. */
@@ -30,7 +30,7 @@ export interface SessionContext {
   readonly layers: Layers
   readonly initiator: NodeId
   readonly responder: NodeId
-  /** The IDs of the sealing keys that the handshake envelopes were encrypted to. */
+  /** The ID of the initiator's public key to which the responder's handshake envelope was encrypted. */
   readonly initiatorKid: string
   readonly responderKid: string
   /** SHA-256 over the digests of both handshake envelopes. */
@@ -40,13 +40,13 @@ export interface SessionContext {
 /** One side's ephemeral keys for one session, which give forward secrecy. */
 export interface EphemeralKeys {
   readonly publicKey: Uint8Array
-  /** The P-256 public key of the second layer; null with one layer. */
+  /** The P-256 public key for the second encryption layer, or null if the session has only one layer. */
   readonly innerKey: Uint8Array | null
   readonly privateKey: KeyObject
   readonly innerPrivate: KeyObject | null
 }
 
-/** The peer's key shares and secret from its handshake envelope. */
+/** The peer's ephemeral public keys and random secret, from its handshake message. */
 export interface PeerKeyShare {
   readonly share: Uint8Array
   readonly innerShare: Uint8Array | null
@@ -119,7 +119,7 @@ export function deriveKeys(
   return { 0: keysOf(0), 1: keysOf(1) }
 }
 
-/** Exports a shared secret of the session that is never used for encryption. */
+/** Derives a shared secret from the session keys for purposes other than encryption, like a TLS exporter. */
 export function secretOf(keys: Readonly<Record<Direction, DirectionKeys>>): Uint8Array {
   const known = [...keys[0], ...keys[1]].map(({ key }) => key.export())
   return new Uint8Array(hkdfSync('sha256', concat(...known), '', SECRET_DOMAIN, KEY_BYTES))

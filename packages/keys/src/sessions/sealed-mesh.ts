@@ -21,9 +21,9 @@ import { FRAME_OVERHEAD_BYTES, type Sessions } from './sessions.ts'
 const DEFAULT_TIMEOUT = 10_000
 const DEFAULT_RESPONSE_BYTES = 1024 * 1024
 const MAX_REFUSAL_BYTES = 256
-/** The request was handled, but the session ended before the response could be encrypted. */
+/** The error code for a request that was handled but whose session ended before the response could be encrypted. */
 const ANSWER_LOST = 'session/answer-lost'
-/** Error codes that mean that the peer no longer has this session. All others concern a single message. */
+/** Matches the error codes that mean that the peer no longer has the session. Other codes concern one message. */
 const SESSION_GONE =
   /^session\/(?:unknown|wrong-peer|ended|unreadable|unsigned|unusual|checkpoint-[a-z]+|answer-lost)$/
 
@@ -31,7 +31,7 @@ const REQUESTS = [FRAME_KINDS.request]
 const ANSWERS = [FRAME_KINDS.answer, FRAME_KINDS.refusal]
 
 const refusalSchema = z.strictObject({
-  /** `handler`: the request was decrypted and rejected. `session`: it never reached the handler. */
+  /** Whether the protocol's handler rejected the request, or the session did before the handler saw it. */
   origin: z.enum(['handler', 'session']),
   code: z.string().refine(isErrorCode),
 })
@@ -44,7 +44,7 @@ export interface SealedMeshComponents {
 }
 
 export interface SealedMeshInit {
-  /** The conversation name for these protocols. */
+  /** The name of the conversation whose sessions carry `protocols`. */
   readonly conv: string
   readonly protocols: readonly ProtocolName[]
 }
@@ -96,7 +96,7 @@ function withFrameOverhead(limits: ProtocolLimits): ProtocolLimits {
   }
 }
 
-/** The peer did not process the request, so it is safe to retry once. */
+/** Thrown if the peer did not process a request, which is therefore safe to retry. */
 class UnprocessedRequest extends Error {
   readonly code: string
   constructor(code: string) {
@@ -222,7 +222,7 @@ function refusalIn({ peer }: Session, body: Uint8Array): z.output<typeof refusal
   }
 }
 
-/** The session may have ended since it was looked up. */
+/** Encrypts a request. Throws the retryable `UnprocessedRequest` if the session has ended since it was looked up. */
 function sealedOrUnread(
   session: Session,
   protocol: ProtocolName,

@@ -59,11 +59,11 @@ export interface SessionInit {
   readonly context: SessionContext
   readonly role: 'initiator' | 'responder'
   readonly keys: Readonly<Record<Direction, DirectionKeys>>
-  /** The sequence of the peer's sealing key, for matching revocations. */
+  /** The sequence number of the peer's encryption key, so that revoking that key can end the session. */
   readonly peerSequence: number
-  /** The reordering window in messages; 0 enforces strict order. */
+  /** How many messages may arrive out of order; 0 enforces strict order. */
   readonly window: number
-  /** The age at which a replacement should be opened. This session still carries messages in flight. */
+  /** The age at which a replacement session should be opened. This one stays usable for messages in flight. */
   readonly renewAfter: Milliseconds
   /** The age at which the session ends, even without a replacement. */
   readonly lifetime: Milliseconds
@@ -122,7 +122,7 @@ export class Session {
     return this.#init.peerSequence
   }
 
-  /** The ID of this node's sealing key that was used in the handshake. */
+  /** The ID of this node's encryption key that was used in the handshake. */
   get ownKid(): string {
     return this.role === 'initiator' ? this.context.initiatorKid : this.context.responderKid
   }
@@ -147,13 +147,13 @@ export class Session {
     return this.#age >= renewAfter || this.#seq >= MAX_MESSAGES / 2
   }
 
-  /** Whether a checkpoint of either side is due and needs a message of its own. */
+  /** Whether a session checkpoint is due in either direction and no ordinary message has carried it. */
   get wantsFlush(): boolean {
     const at = this.#clock.monotonic()
     return this.#sent.isUnacknowledged(at) || this.#received.isDue(at)
   }
 
-  /** Whether the peer has failed to sign received messages in time, which suggests stolen session keys. */
+  /** Whether the peer is overdue in signing its messages with its identity key, which suggests stolen session keys. */
   get isUnsigned(): boolean {
     return this.#received.isOverdue(this.#clock.monotonic())
   }
@@ -164,8 +164,8 @@ export class Session {
   }
 
   /**
-   * Encrypts a message, attaching a checkpoint if one is due.
-   * @param re for a response, the sequence of its request
+   * Encrypts a message, attaching a session checkpoint if one is due.
+   * @param re for a response, the sequence number of its request
    * @throws AskeeError `session/ended`, `session/unacknowledged`
    */
   seal(
@@ -209,7 +209,7 @@ export class Session {
   }
 
   /**
-   * Decrypts a frame. On failure the sender is unauthenticated, so reply with at most a bare code.
+   * Decrypts a frame. If that fails, the sender is not authenticated and must receive nothing but the error code.
    * @throws AskeeError `session/ended`, `session/direction`, `session/unreadable`
    */
   decrypt(frame: Frame): Uint8Array {

@@ -23,10 +23,10 @@ import {
 import type { Session } from './session.ts'
 import { SESSION_LIMITS, type SessionLimits, SessionTable } from './table.ts'
 
-/** Exchanges checkpoints on an idle session: the initiator sends its own, and the response carries the responder's. */
+/** The protocol for exchanging session checkpoints when there are no ordinary messages to carry them. */
 export const SESSION_CHECKPOINT_PROTOCOL: ProtocolName = '/askee/session/checkpoint/1'
 
-/** Upper bound for a frame without its body: header, tags, type, and a checkpoint with its leaves. */
+/** Upper bound for what a frame adds to its body: header, tags, type, and a checkpoint with its message digests. */
 export const FRAME_OVERHEAD_BYTES = 10_240
 
 const OPEN_LIMITS: ProtocolLimits = {
@@ -54,12 +54,9 @@ const FLUSHED = { typ: SESSION_CHECKPOINT_PROTOCOL, kinds: [FRAME_KINDS.flushed]
 const OPEN_TIMEOUT: Milliseconds = 30_000
 
 export interface ConversationRules {
-  /**
-   * 1 to 50 characters of a–z, 0–9, dot, slash and hyphen. `ParanoidRules.critical` decides whether it continues in
-   * paranoid mode.
-   */
+  /** The conversation's name: 1 to 50 characters of a–z, 0–9, dot, slash and hyphen. */
   readonly conv: string
-  /** The reordering window in messages. Use 0 for conversations that need strict order. */
+  /** How many messages may arrive out of order; 0 enforces strict order. */
   readonly window: number
 }
 
@@ -214,7 +211,7 @@ class SessionManager implements Sessions {
     return opening
   }
 
-  /** Stores a session, unless paranoid mode began during its single-layer handshake. */
+  /** Stores a new session. Throws if it has only one encryption layer and paranoid mode began during its handshake. */
   #add(session: Session): void {
     if (this.#components.conversations().mode() === 'paranoid' && session.layers === 'single') {
       throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
@@ -263,7 +260,7 @@ class SessionManager implements Sessions {
   }
 }
 
-/** Whether the session depends on keys of this use for its second layer. */
+/** Whether `use` is the purpose of second-layer keys and the session has two encryption layers. */
 function isInner(use: KeyUse, { layers }: Session): boolean {
   return use === 'sealing-inner' && layers === 'double'
 }

@@ -3,7 +3,7 @@ import type { SessionAges } from './opening.ts'
 import type { Session } from './session.ts'
 
 export interface SessionLimits extends SessionAges {
-  /** Maximum number of sessions that one peer may open. Its oldest is evicted. */
+  /** Maximum number of sessions that one peer may open. Beyond it, that peer's oldest session is evicted. */
   readonly acceptedPerPeer: number
   /** Maximum number of sessions in total. */
   readonly sessions: number
@@ -23,12 +23,12 @@ export const SESSION_LIMITS: SessionLimits = {
 }
 
 /**
- * Priorities by initiator: an unknown peer, a known peer, or this node. Identities are free, so unknown peers share
- * a quarter of the slots, and all peers together three quarters.
+ * Eviction priority of a session, by who opened it: an unknown peer, a known peer or this node. Priorities have
+ * separate quotas, because an attacker can create any number of identities.
  */
 const RANKS = { stranger: 0, known: 1, own: 2 } as const
 type Rank = (typeof RANKS)[keyof typeof RANKS]
-/** The fraction of slots for sessions of each rank and below. */
+/** For each priority, the fraction of the table that sessions of that priority or lower may fill. */
 const SHARES: Readonly<Record<Rank, number>> = { 0: 1 / 4, 1: 3 / 4, 2: 1 }
 const ALL_RANKS: readonly Rank[] = Object.values(RANKS)
 
@@ -38,7 +38,7 @@ export class SessionTable {
   readonly #isKnown: (peer: NodeId) => boolean
   readonly #bySid = new Map<string, Session>()
   readonly #accepted = new Map<NodeId, Session[]>()
-  /** The session for sending, by peer and conversation. */
+  /** The newest session that this node opened, by peer and conversation. It is used for sending. */
   readonly #current = new Map<string, Session>()
 
   /**
@@ -108,7 +108,7 @@ export class SessionTable {
     })
   }
 
-  /** Removes sessions that have ended, are idle, or lack the peer's checkpoint. */
+  /** Removes and returns the sessions that have ended, are idle, or whose peer is overdue with a checkpoint. */
   sweep(): readonly Session[] {
     const { idleAfter } = this.#limits
     return this.endWhere((session) => {
@@ -118,16 +118,16 @@ export class SessionTable {
     })
   }
 
-  /** Frees a slot in every quota that applies to the new session. The quotas are nested by rank. */
+  /** Evicts sessions until every quota that counts the new session has a free slot. */
   #ensureCapacity(newcomer: Session): void {
     const rank = this.#rankOf(newcomer)
     for (const shared of ALL_RANKS) if (shared >= rank) this.#evictWithin(shared, rank)
   }
 
   /**
-   * Evicts a session of rank `shared` or below if that quota is full: an unknown peer's for a higher rank, otherwise
-   * an idle one of no higher rank. An active session is never evicted for one of equal rank, or many identities
-   * could end everyone else's.
+   * If the quota for priority `shared` and below is full, evicts a session for a newcomer of priority `rank`: an idle
+   * session of no higher priority, or any session of an unknown peer if the newcomer outranks it. Active sessions are
+   * never evicted for equals, or an attacker with many identities could end them all.
    */
   #evictWithin(shared: Rank, rank: Rank): void {
     const slots = Math.max(1, Math.floor(this.#limits.sessions * SHARES[shared]))

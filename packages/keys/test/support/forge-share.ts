@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { fromBase32, toBase32 } from '../../src/owner-root/base32.ts'
 
-/** Forges a share: a modified body with a valid checksum. */
+/** Returns a Shamir share with a modified body and a recomputed, valid checksum. */
 export function forgeShare(share: string, change: (body: Buffer) => void): string {
   const bytes = Buffer.from(fromBase32(share) as Uint8Array)
   const body = bytes.subarray(0, -4)

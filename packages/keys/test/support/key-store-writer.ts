@@ -1,4 +1,4 @@
-/** Replaces one secret in a loop and prints each number once it is stored, until the test kills it. */
+/** A child process that overwrites one secret with a counter and prints each stored value, until it is killed. */
 import { systemRandom } from '@askee/core'
 import { openKeyStore, openSoftwareDeviceKey } from '../../src/index.ts'
 

@@ -18,7 +18,7 @@ export function secretServiceMissing(): string | undefined {
   return undefined
 }
 
-/** A bus without service activation, which would otherwise start another, locked keychain. */
+/** Configuration of a D-Bus without service activation, which would otherwise start a second, locked keychain. */
 const BUS = `<busconfig><type>session</type><listen>unix:tmpdir=/tmp</listen><policy context="default">
   <allow send_destination="*" eavesdrop="true"/><allow eavesdrop="true"/><allow own="*"/>
 </policy></busconfig>`

@@ -19,7 +19,7 @@ export const MINUTE = 60_000
 export const START = 1_700_000_000_000
 export const TYPE = 'text/1'
 
-/** Opens a frame, expecting a request at the responder and a response at the initiator. */
+/** Decrypts and accepts a frame: a request if the session is the responder, and otherwise a response. */
 export function open(session: Session, bytes: Uint8Array): OpenedFrame {
   const kinds = session.role === 'responder' ? [FRAME_KINDS.request] : [FRAME_KINDS.answer]
   return take(session, bytes, kinds)
@@ -56,7 +56,7 @@ export function altered(bytes: Uint8Array, change: Partial<FrameHeader>): Uint8A
   return joinFrame(encoded, [bytes.subarray(FRAME_HEADER_BYTES)])
 }
 
-/** A frame that a malicious Alice could create with the session keys, with any header and content. */
+/** Builds a frame with any header and content, as a malicious initiator with the session keys could. */
 export function forged(
   { a, keys }: SessionPair,
   change: Partial<FrameHeader>,

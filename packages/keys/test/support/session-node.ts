@@ -39,7 +39,7 @@ import {
 
 let folder = ''
 
-/** Call at the top of each test file. It stores the nodes' keys on disk until the file ends. */
+/** Sets up a temporary folder for the test nodes' keys. Call it at the top of each test file. */
 export function keepNodes(): void {
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'askee-sessions-'))

@@ -1,7 +1,7 @@
 import { eventually } from '@askee/core/testing'
 import { type KeyRing, ROTATION_POLICIES } from '../../src/index.ts'
 
-/** Resolves when the key ring has finished all work due by `now`. Virtual time does not wait for the disk. */
+/** Resolves when the key ring has finished the rotations due by `now`. Virtual time does not await disk writes. */
 export function settled(ring: KeyRing, now: number): Promise<void> {
   return eventually(() => {
     const keys = ring.keys()

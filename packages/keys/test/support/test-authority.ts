@@ -21,7 +21,7 @@ import { type Identity, type KeyStore, openKeyStore, openSoftwareDeviceKey } fro
 
 let store: KeyStore
 
-/** Call at the top of each test file. It stores the signers' keys on disk until the file ends. */
+/** Sets up a temporary key store for the test signers. Call it at the top of each test file. */
 export function useSignerStore(): void {
   const folder = mkdtempSync(join(tmpdir(), 'askee-authority-'))
   beforeAll(async () => {
@@ -51,7 +51,7 @@ export interface TestAuthority {
   issue(node: Identity, capabilities?: Capability[], hours?: number): Promise<Certificate>
 }
 
-/** Creates a test certificate authority. `rootSigner` may be in a token. */
+/** Creates a test certificate authority. `rootSigner` may be a key in a PKCS#11 token. */
 export async function testAuthority(
   rootSigner?: CertificateSigner,
   start = Date.now(),

@@ -7,12 +7,13 @@ import type { BlockFormat } from './format.ts'
 
 const fsyncAsync = promisify(fsync)
 const writevAsync = promisify(writev)
-/** Writes up to this size only fill the page cache, and return sooner than a round trip through the thread pool. */
+/** Writes up to this size are synchronous, because filling the page cache is faster than a thread pool round trip. */
 const SYNCHRONOUS_WRITE_BYTES = 64 * 1024
 
 /**
- * The directory layout of a block store and its disk usage. A file's subdirectory is the first two characters of its name.
- * Only syncs and large writes go through the thread pool, whose overhead would otherwise dominate the cost of a small block.
+ * Manages a block store's files and counts their disk usage. Files are spread over subdirectories by the first two
+ * characters of their names. Only syncs and large writes use the thread pool, whose overhead would dominate for small
+ * blocks.
  */
 export class BlockFiles {
   readonly #directory: string
@@ -29,7 +30,7 @@ export class BlockFiles {
     this.#allocationUnit = allocationUnit
   }
 
-  /** Disk space of all reserved files and their subdirectories. */
+  /** The disk space of all block files, including those still being written, and of their subdirectories. */
   get usedBytes(): number {
     return this.#fileBytes + this.subdirectoryBytes
   }
@@ -44,7 +45,7 @@ export class BlockFiles {
     return this.diskBytes(length) + (this.#counts.has(this.#folder(name)) ? 0 : this.#allocationUnit)
   }
 
-  /** Disk space of the subdirectories, without their entries, which count with each file. */
+  /** The disk space of the subdirectories themselves. Directory entries are counted with each file. */
   get subdirectoryBytes(): number {
     return this.#counts.size * this.#allocationUnit
   }
@@ -53,14 +54,14 @@ export class BlockFiles {
     return join(this.#folder(name), name)
   }
 
-  /** Counts a file that exists or is about to be written. */
+  /** Adds a block file that exists or is about to be written to the disk usage. */
   reserve(name: string, length: number): void {
     const folder = this.#folder(name)
     this.#counts.set(folder, (this.#counts.get(folder) ?? 0) + 1)
     this.#fileBytes += this.diskBytes(length)
   }
 
-  /** Undoes `reserve` once the file is gone, and removes its subdirectory with the last file. */
+  /** Subtracts a deleted file from the disk usage, and removes its subdirectory if that is now empty. */
   release(name: string, length: number): void {
     const folder = this.#folder(name)
     const count = (this.#counts.get(folder) ?? 0) - 1
@@ -106,7 +107,7 @@ export class BlockFiles {
   }
 }
 
-/** Continues after a short write, so that a full disk throws instead of truncating the file. */
+/** Writes all buffers, continuing after a partial write, so that a full disk throws instead of truncating the file. */
 async function writeAll(file: number, buffers: Uint8Array[]): Promise<void> {
   const length = buffers.reduce((sum, buffer) => sum + buffer.byteLength, 0)
   if (length === 0) return
@@ -117,7 +118,7 @@ async function writeAll(file: number, buffers: Uint8Array[]): Promise<void> {
   if (written < length) await writeAll(file, [Buffer.concat(buffers).subarray(written)])
 }
 
-/** Synchronous, so that it cannot overtake the `mkdir` of a later write. */
+/** Removes a folder if it is empty. It is synchronous, so that it cannot race with the `mkdir` of a later write. */
 export function removeIfEmpty(folder: string): void {
   try {
     rmdirSync(folder)

@@ -10,7 +10,7 @@ export interface IndexEntry {
 /** The blocks of a store by file name, with the unpinned ones in least-recently-used order. */
 export class BlockIndex {
   readonly #entries = new Map<string, IndexEntry>()
-  /** Least recently used first. */
+  /** The blocks that may be evicted, least recently used first. */
   readonly #unpinned = new Map<string, IndexEntry>()
   readonly #diskBytes: (length: number) => number
   #unpinnedBytes = 0

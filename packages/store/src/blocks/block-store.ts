@@ -23,7 +23,7 @@ import { plainFormat } from './plain-format.ts'
 import { sealedFormat } from './sealed-format.ts'
 
 export interface BlockStoreInit {
-  /** Created if missing. Nothing else may write there. */
+  /** The store's directory, which is created if missing. Nothing else may write there. */
   readonly directory: string
   /** Limit on the disk space of the blocks, as `size` counts it. The least recently used blocks are evicted to stay within it. */
   readonly maxBytes: number
@@ -62,8 +62,8 @@ class FileBlockStore implements BlockStore {
   readonly #files: BlockFiles
   readonly #index = new BlockIndex((length) => this.diskBytes(length))
   /**
-   * The last put for each first character of a file name. Up to 16 puts run at once, so their syncs overlap, while
-   * puts of the same block run in order.
+   * The tails of 16 write queues, keyed by a file name's first character. Different queues overlap their disk syncs,
+   * while writes of the same block stay in order.
    */
   readonly #lastPuts = new Map<string, Promise<unknown>>()
   #lastRemoval: Promise<unknown> = Promise.resolve()
@@ -77,7 +77,7 @@ class FileBlockStore implements BlockStore {
     this.#files = new BlockFiles(init.directory, this.#format, allocationUnit)
   }
 
-  /** Indexes the files on disk, oldest first, and deletes leftovers. */
+  /** Indexes the block files on disk, oldest first, and deletes temporary files. */
   async scan(): Promise<void> {
     const { directory } = this.#init
     const lastUse = new Map<string, number>()
@@ -192,14 +192,14 @@ class FileBlockStore implements BlockStore {
     return this.#files.diskBytes(bytes)
   }
 
-  /** Serializes evictions, renames and removals, so that none of them deletes a file that another has just put in place. */
+  /** Serializes evictions, renames and removals, so that no deletion hits a file that was just renamed into place. */
   #exclusive<T>(change: () => Promise<T>): Promise<T> {
     const result = this.#lastExclusive.then(change)
     this.#lastExclusive = settled(result)
     return result
   }
 
-  /** Runs a removal after all earlier puts, so that none of them brings a block back, and before all later ones. */
+  /** Runs a removal after all earlier `put` calls, which could restore the block, and before all later ones. */
   #afterPuts<T>(removal: () => Promise<T>): Promise<T> {
     const earlier = Promise.all([this.#lastRemoval, ...this.#lastPuts.values()])
     const result = earlier.then(() => this.#exclusive(removal))
@@ -234,7 +234,7 @@ class FileBlockStore implements BlockStore {
     lastUse.set(name, mtimeMs)
   }
 
-  /** Reads piece by piece, so that a large block neither blocks the event loop nor fills the memory. */
+  /** Reads a range of a block in chunks, so that a large block neither stalls the event loop nor fills the memory. */
   async #read(
     name: string,
     digest: Digest,
@@ -279,7 +279,7 @@ class FileBlockStore implements BlockStore {
     }
   }
 
-  /** Whether the block is stored and undamaged. A file from before the start is verified once, so a put can replace it. */
+  /** Whether the block is stored and undamaged. A file from an earlier run is verified on first use. */
   async #isIntact(name: string, digest: Digest): Promise<boolean> {
     const entry = this.#index.get(name)
     if (entry === undefined) return false
@@ -296,7 +296,7 @@ class FileBlockStore implements BlockStore {
     await this.#write(name, digest, length, pieces)
   }
 
-  /** Writes a block whose space is reserved. The reservation passes to its index entry or is released. */
+  /** Writes and indexes a block whose disk space is already reserved. A failure releases the reservation. */
   async #write(name: string, digest: Digest, length: number, pieces: Pieces): Promise<void> {
     const durable = Promise.withResolvers<boolean>()
     let isIndexed = false

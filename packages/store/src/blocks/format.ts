@@ -12,7 +12,7 @@ export interface BlockFormat {
   contentBytes(fileBytes: number): number | undefined
   /** The file size for a block of the given length. */
   fileBytes(contentBytes: number): number
-  /** The contents of the file for a block of `length` bytes, in batches of buffers that suit one write each. */
+  /** Encodes a block of `length` bytes as file contents. Each yielded array of buffers is meant for one write. */
   encode(digest: Digest, length: number, pieces: Pieces): AsyncIterable<Uint8Array[]>
   /**
    * Yields up to `length` bytes of the block from `offset` on.

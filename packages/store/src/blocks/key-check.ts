@@ -10,7 +10,7 @@ const MAGIC = utf8('askee-blocks-1\n')
 const CHECK_BYTES = 16
 
 /**
- * Compares the key with the key check value in a block directory, which reveals nothing about the key. A missing or
+ * Checks that `key` is the one that encrypted a block directory, using the key check value stored there. A missing or
  * damaged check file is recreated, which is safe because every block is authenticated separately.
  * @returns an error to report if the file was damaged, or missing beside encrypted blocks
  * @throws AskeeError `store/wrong-key`

@@ -9,7 +9,7 @@ import { splitStream } from './pieces.ts'
 const MAGIC = utf8('askeebl1')
 const SALT_BYTES = 16
 const HEADER_BYTES = MAGIC.byteLength + SALT_BYTES
-/** The unit of encryption, so that a range can be authenticated without reading the whole block. */
+/** The unit of encryption, so that a byte range can be authenticated without reading the whole block. */
 const CHUNK_BYTES = 256 * 1024
 const CHUNKS_AT_ONCE = PIECE_BYTES / CHUNK_BYTES
 const SEALED_CHUNK_BYTES = CHUNK_BYTES + TAG_BYTES

@@ -2,8 +2,8 @@ import type SQLite from 'better-sqlite3-multiple-ciphers'
 import { deriveKey } from '../derive-key.ts'
 
 /**
- * AEGIS-256 encrypts each page with its own nonce and authenticates it with its page number. The first 24 bytes of
- * the file are not covered; `file-header.ts` checks them. The README explains the choice.
+ * The cipher of encrypted databases. AEGIS-256 encrypts each page with its own nonce and authenticates it with its page
+ * number. It does not cover the file's first 24 bytes, which `file-header.ts` checks.
  */
 const CIPHER = 'aegis'
 const ALGORITHM = 'aegis-256'
@@ -12,7 +12,7 @@ const SALT_BYTES = 16
 /** The key of one database, with its key check value. */
 export interface DatabaseKey {
   readonly key: Uint8Array
-  /** The expected first 16 bytes of the file, which identify the key before any page is read. */
+  /** The expected first 16 bytes of the database file, by which a wrong key is detected before any page is read. */
   readonly check: Uint8Array
 }
 
@@ -41,7 +41,7 @@ function configure(database: SQLite): void {
   database.pragma(`algorithm = '${ALGORITHM}'`)
 }
 
-/** Passes key and salt in raw form, because a uniformly random key needs no stretching. */
+/** Calls `use` with the key and salt in the driver's raw format, which skips key stretching, then zeroes the buffer. */
 function withMaterial(key: DatabaseKey, use: (material: Buffer) => void): void {
   const material = Buffer.concat([Buffer.from('raw:'), key.key, key.check])
   use(material)

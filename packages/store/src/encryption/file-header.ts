@@ -12,15 +12,15 @@ const PLAIN = Buffer.from('SQLite format 3\0')
  * with these constants.
  */
 const SETTINGS = Buffer.from('1000ffff40402020', 'hex')
-/** Valid format bytes: 1 for a rollback journal, while the file is created, and 2 for a write-ahead log. */
+/** Valid values of SQLite's file format bytes: 1 (rollback journal, only during creation) and 2 (write-ahead log). */
 const FORMATS = [1, 2]
 /**
- * If at least this many of the 16 check bytes match, the header is damaged; otherwise the key is wrong. A chance
- * match has a probability of about 10^-13.
+ * If at least this many of the 16 key check bytes match, a mismatch means a damaged header and not a wrong key. A wrong
+ * key matches that many with a probability of about 10^-13.
  */
 const MIN_MATCHING_BYTES = 8
 
-/** The kind of file at a path, by its first bytes. */
+/** Whether a database file is missing, empty, plaintext SQLite or something else, such as an encrypted database. */
 export type FileKind = 'missing' | 'empty' | 'plain' | 'other'
 
 export function kindOf(path: string): FileKind {

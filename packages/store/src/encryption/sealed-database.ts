@@ -24,13 +24,13 @@ import { committedFrames, hasJournal } from './wal.ts'
 export interface Sealing {
   /** The 32-byte store key. The database's key is derived from it and from `name`. */
   readonly key: Uint8Array
-  /** Unique within the store, because it selects the key. Default: the file name. */
+  /** The name from which the database's key is derived. It must be unique in the store. Default: the file name. */
   readonly name?: string
   /** The record of the newest generations. Without it, a rollback to an older copy goes undetected. */
   readonly generations?: Generations
   /**
-   * What to do with a plaintext database that was never seen encrypted. Anyone could have written it, so it is
-   * encrypted only if the user vouches for it. Default: `refuse`.
+   * What to do on finding a plaintext database that was never encrypted. Anyone could have written it, so choose
+   * `encrypt` only if the user confirms that it is theirs. Default: `refuse`.
    */
   readonly plain?: 'refuse' | 'encrypt'
   /** Set this if the database is used with `createDeferredSync`, whose last commits may be lost in a power failure. */
@@ -107,7 +107,7 @@ export class SealedDatabase extends SQLite {
     compareFingerprints(this, this.#path, expected)
   }
 
-  /** Closes cleanly. Closing within a transaction leaves the file as a crash would. */
+  /** Closes the database and records its digest. Inside a transaction it records nothing, as after a crash. */
   override close(): this {
     const last = this.open && !this.inTransaction ? this.#checkpointForClose() : undefined
     super.close()
@@ -185,13 +185,13 @@ export class SealedDatabase extends SQLite {
 
 interface FileInspection {
   readonly kind: 'new' | 'plain' | 'sealed'
-  /** The number of write-ahead log frames that must be readable. */
+  /** The number of committed frames in the write-ahead log, all of which must be readable. */
   readonly frames: number
   /** How the file's digest compares with the one recorded at close. */
   readonly digest: 'same' | 'differs' | 'unknown'
 }
 
-/** Runs the checks that do not need SQLite. */
+/** Checks a database file's header, journal and digest before SQLite opens it. */
 function inspectFile(
   path: string,
   key: DatabaseKey,

@@ -2,17 +2,17 @@ import { createHash } from 'node:crypto'
 import { AskeeError, toHex } from '@askee/core'
 import type SQLite from 'better-sqlite3-multiple-ciphers'
 
-/** Number of past generations that a database retains. A fork is detectable only within this window. */
+/** How many past generations a database retains. A diverged history is detectable only within this window. */
 const RETAINED_GENERATIONS = 1_000
 
-/** Identifies one state of one database. It is small enough for peers to cosign with every checkpoint. */
+/** Identifies one state of one database, for rollback detection. It is small enough for every audit checkpoint. */
 export interface Fingerprint {
   readonly name: string
   /** 16 random bytes in hexadecimal, chosen when the database is created. */
   readonly epoch: string
-  /** Incremented by every open, close and `advanceGeneration`. */
+  /** A counter that every open, close and `advanceGeneration` increments. */
   readonly generation: number
-  /** SHA-256 of the previous digest and fresh entropy, in hexadecimal, so that forks differ. */
+  /** SHA-256 of the previous generation's digest and fresh random bytes, so that diverged copies differ. */
   readonly digest: string
 }
 
@@ -47,7 +47,7 @@ export function readFingerprint(database: SQLite): Fingerprint {
   return { ...row, epoch: toHex(row.epoch), digest: toHex(row.digest) }
 }
 
-/** The write counter of the generations file when this database last advanced, or 0 if none is recorded. */
+/** The generations file's write counter as this database last recorded it, or 0. It exposes a rollback of that file. */
 export function recordedWriteCount(database: SQLite): number {
   const isThere = database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_seen'").get()
   if (isThere === undefined) return 0
@@ -55,8 +55,8 @@ export function recordedWriteCount(database: SQLite): number {
 }
 
 /**
- * Appends the next generation in its own transaction.
- * @param count the durable write counter of the generations file
+ * Increments the database's generation in its own transaction, and returns the new fingerprint.
+ * @param count the generations file's current write counter, which is stored in the database
  */
 export function appendGeneration(database: SQLite, count: number | undefined): Fingerprint {
   return database.transaction(() => {

@@ -3,16 +3,13 @@ import { AskeeError } from '@askee/core'
 import { z } from 'zod'
 import { ACCEPT_RESTORED_COMMAND } from './accept.ts'
 
-/** Maximum number of allowed states per file, far more than consecutive failed writes produce. */
+/** Maximum number of acceptable digests per file. Each failed write in a row adds one. */
 const MAX_STATES = 64
 const STATE = z
   .string()
   .regex(/^[0-9a-f]{64}$/)
   .nullable()
-/**
- * For each file, the SHA-256 of its allowed contents, or null for absent. During a change there are several, the
- * newest last.
- */
+/** For each file, the SHA-256 digests of its acceptable contents, newest last; null means that it may be absent. */
 const FILES = z.record(z.string().max(255), z.array(STATE).min(1).max(MAX_STATES))
 export const FOLDER = z.strictObject({ epoch: z.string().max(64), files: FILES })
 
@@ -21,13 +18,13 @@ type FileStates = z.output<typeof FILES>
 export type FolderStates = z.output<typeof FOLDER>
 
 /**
- * Rollback detection for a folder. It records each file's digest and detects files that were rolled back, removed or
- * resurrected. The caller announces every change before making it.
+ * Rollback detection for a folder. It records each file's digest and detects files that were rolled back, removed, or
+ * put back after their deletion. The caller announces every change before making it.
  */
 export interface FolderRecord {
   /**
-   * Whether the record belongs to this folder's epoch, is absent, or belongs to another epoch. In the last case the
-   * caller must verify that the folder is really new.
+   * Whether the record is for this folder, is missing, or is for an earlier folder at the same path. In the last case
+   * the caller must verify that the folder was really recreated.
    */
   known(): 'this' | 'none' | 'another'
   /**
@@ -38,7 +35,7 @@ export interface FolderRecord {
    */
   changing(file: string, next: Uint8Array | null): (now: Uint8Array | null) => void
   /**
-   * Compares the folder with the record. If there is no record for this epoch, it adopts the current contents.
+   * Compares the folder's files with the record. If this folder has no record yet, its current files are recorded.
    * @param found the contents of every file in the folder
    * @returns files whose removal was interrupted, which the caller must delete
    * @throws AskeeError `store/rolled-back` for the first file that does not match
@@ -47,16 +44,16 @@ export interface FolderRecord {
   /** The files that do not match the record, sorted by name. */
   differing(found: ReadonlyMap<string, Uint8Array>): string[]
   /**
-   * Durably clears the record, so that the next check adopts the folder. Only for the user's command after a
-   * restore.
+   * Durably clears the record, so that the next `check` accepts the folder as it is. Call it only on the user's
+   * command.
    */
   forget(): void
 }
 
 /**
- * Creates the record of a folder.
+ * Creates the rollback record of a folder.
  * @param path the folder, for error messages
- * @param epoch identifies this incarnation of the folder
+ * @param epoch the folder's random ID, which changes if the folder is recreated
  * @param kept storage for the record: `get` and `set` work in memory, and `persist` writes it to disk or throws
  */
 export function folderRecord(
@@ -66,7 +63,7 @@ export function folderRecord(
 ): FolderRecord {
   const known = (): FileStates | undefined => (kept.get()?.epoch === epoch ? kept.get()?.files : undefined)
 
-  /** The target states of changes in progress, by file. */
+  /** For each file, the digests that its unfinished writes will produce. */
   const pending = new Map<string, State[]>()
   const settled = new Map<string, State>()
 

@@ -6,7 +6,7 @@ import { writeDurably } from '../durable-file.ts'
 import { type FileSealing, fileSealing } from '../file-sealing.ts'
 import { FOLDER, type FolderRecord, folderRecord } from './folder-record.ts'
 
-/** The sealing kind of the generations file, of which there is only one. */
+/** The `fileSealing` kind with which the generations file is encrypted. */
 const KIND = 'generations'
 const NAME = ''
 const MAX_BYTES = 1024 * 1024
@@ -14,7 +14,7 @@ const MAX_BYTES = 1024 * 1024
 const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`))
 
 const ENTRY = z.strictObject({
-  /** Empty while the database is being created, in which case any state is accepted. */
+  /** The database's random ID. Empty while the database is being created, in which case any state is accepted. */
   epoch: z.union([hex(16), z.literal('')]),
   generation: z.int().min(0),
   /** The file's digest after a clean close; null while it is open or after a crash. */
@@ -23,12 +23,12 @@ const ENTRY = z.strictObject({
 const DATABASES = z.record(z.string().max(255), ENTRY)
 const CONTENT = z.strictObject({
   v: z.literal(2),
-  /** Incremented by every write. Each database stores the latest value, which exposes a rollback of this file. */
+  /** This file's write counter. Each database stores the latest value, which exposes a rollback of this file. */
   count: z.int().min(0),
   databases: DATABASES,
   folders: z.record(z.string().max(255), FOLDER),
 })
-/** Version 1 held the databases alone. */
+/** Parses the generations file in the current format, or in version 1, which listed only databases. */
 const SCHEMA = z.union([
   CONTENT,
   DATABASES.transform((databases) => ({ v: 2 as const, count: 0, databases, folders: {} })),
@@ -46,8 +46,8 @@ export interface Generations {
   /** Durably records the state of a database. */
   record(name: string, seen: RecordedGeneration): void
   /**
-   * Lets the next open accept any state of a database, as after a restore. Only for the user's explicit command.
-   * @returns a function that undoes it, in case the file turns out not to belong to this store
+   * Lets the next open accept any state of a database, as after a restore. Call it only on the user's command.
+   * @returns a function that undoes this, in case the database turns out not to belong to this store
    */
   accept(name: string): () => void
   /** The number of durable writes of the generations file. */
@@ -55,13 +55,13 @@ export interface Generations {
   /** Path of the generations file. */
   readonly path: string
   /**
-   * Returns the record of a folder. Call it once per folder while the store is open.
-   * @param epoch identifies this incarnation of the folder; a recreated folder has a new one
+   * Returns the rollback record of a folder. Call it once per folder while the store is open.
+   * @param epoch the folder's random ID, which changes if the folder is recreated
    */
   folder(name: string, epoch: string): FolderRecord
   /** The names of all recorded databases, sorted. */
   names(): readonly string[]
-  /** Durably writes the file even if it is empty, so that its absence later shows that the store was wiped. */
+  /** Durably writes the generations file even if empty, so that its later absence shows that the store was wiped. */
   persist(): void
 }
 

@@ -2,8 +2,8 @@ import type { Timestamp } from '@askee/core'
 import type { Database } from '../database.ts'
 
 /**
- * Quarantine for keys that cannot be decrypted, so that they block no others and are not lost. It is not a
- * migration, because the vault's migrations precede those of other packages, whose numbers must not shift.
+ * Creates the table that quarantines data keys that cannot be decrypted. It is not a migration, because other packages
+ * number their migrations after the vault's, and those numbers must not shift.
  */
 const TABLE = `
   CREATE TABLE IF NOT EXISTS vault_damaged (
@@ -14,7 +14,7 @@ const TABLE = `
   CREATE INDEX IF NOT EXISTS vault_damaged_untold ON vault_damaged (at, kid) WHERE told = 0;
 `
 
-/** A data key whose row was modified or whose epoch key is gone. Its fields cannot be decrypted. */
+/** A vault data key that can no longer be unwrapped, so that the fields that it encrypted are unreadable. */
 export interface DamagedKey {
   readonly kid: Uint8Array
   readonly subject: string

@@ -9,7 +9,7 @@ export interface KeyWrapping {
   unwrap(wrapped: Uint8Array, context: string): Promise<Uint8Array>
 }
 
-/** An unwrapped epoch key, which wraps the data keys. */
+/** An epoch key in plaintext: the vault's rotating master key, which wraps all data keys. */
 export interface Epoch {
   readonly id: string
   readonly sequence: number
@@ -18,7 +18,7 @@ export interface Epoch {
 
 const contextOf = (id: string): string => `askee/store/epoch/${id}`
 
-/** Unwraps all stored epoch keys, the newest last. There are several only during a rotation. */
+/** Unwraps all stored master (epoch) keys of a vault, the newest last. There are several only during a rotation. */
 export async function loadEpochs(database: Database, device: KeyWrapping): Promise<Epoch[]> {
   const rows = database.prepare('SELECT id, sequence, wrapped FROM vault_epochs ORDER BY sequence').all() as {
     id: string
@@ -32,7 +32,7 @@ export async function loadEpochs(database: Database, device: KeyWrapping): Promi
   return epochs
 }
 
-/** Creates and durably stores a new epoch key. */
+/** Creates and durably stores a new master (epoch) key for a vault. */
 export async function createEpoch(
   database: Database,
   device: KeyWrapping,

@@ -3,7 +3,7 @@ import { AskeeError, concat, encode } from '@askee/core'
 import { NONCE_BYTES, seal, TAG_BYTES, unseal } from '../aead.ts'
 import { KEY_BYTES } from '../derive-key.ts'
 
-/** The location that an encrypted field is bound to. It cannot be decrypted under any other. */
+/** Where an encrypted field is stored. It is authenticated, so a field that is moved cannot be decrypted. */
 export interface FieldLocation {
   /** Identifies the record, for example by table and primary key. At most 255 characters. */
   readonly record: string

@@ -1,6 +1,6 @@
 import type { Migration } from '../database.ts'
 
-/** The vault's tables, for its own database or as the first migration of another. */
+/** The migrations that create the vault's tables. In a shared database they must come first. */
 export const VAULT_MIGRATIONS: readonly Migration[] = [
   {
     version: 1,

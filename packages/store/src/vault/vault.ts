@@ -15,12 +15,12 @@ import { type FieldLocation, KID_BYTES, kidOf, openField, sealField } from './fi
 
 /** Size of the cache of unwrapped data keys. A miss costs a few microseconds. */
 const CACHED_KEYS = 1_000
-/** Keys that are rewrapped per turn of the event loop: a few milliseconds of work. */
+/** How many data keys are rewrapped per turn of the event loop: a few milliseconds of work. */
 const REWRAP_BATCH = 250
 const MAX_SUBJECT = 255
 
 export interface VaultComponents {
-  /** Must have the tables of `VAULT_MIGRATIONS`. The vault enables `secure_delete` on it. */
+  /** The database with the tables of `VAULT_MIGRATIONS`. The vault enables `secure_delete` on it. */
   readonly database: Database
   readonly deviceKey: KeyWrapping
   readonly clock: Clock
@@ -61,14 +61,14 @@ export interface Vault {
    * @returns whether the key was quarantined
    */
   setAside(subject: string): boolean
-  /** The oldest `limit` quarantined keys that `told` has not marked as reported. */
+  /** The oldest `limit` quarantined data keys that have not been marked as reported. */
   damaged(limit: number): readonly DamagedKey[]
   /** Marks a quarantined key as reported. */
   told(kid: Uint8Array): void
   /** Clears the key cache, so that keys are read from disk again. */
   reread(): void
   /**
-   * Creates a new epoch key, rewraps all data keys and destroys the old epoch key. Fields are unchanged. Keys that
+   * Replaces the vault's master (epoch) key and rewraps all data keys; encrypted fields are unchanged. Data keys that
    * cannot be decrypted are quarantined.
    */
   rotate(): Promise<{ rewrapped: number }>
@@ -76,7 +76,7 @@ export interface Vault {
   close(): void
 }
 
-/** Opens a vault and completes an interrupted rotation. Errors of the device key propagate. */
+/** Opens a vault and completes any interrupted key rotation. It throws whatever the device key throws. */
 export async function createVault(components: VaultComponents): Promise<Vault> {
   const { database, deviceKey } = components
   database.pragma('secure_delete = ON')
@@ -193,7 +193,7 @@ class DatabaseVault implements Vault {
     return rotation
   }
 
-  /** Rewraps the data keys in batches. Keys created meanwhile already use the current epoch. */
+  /** Rewraps all data keys with the current master key, in batches, then destroys the older master keys. */
   async finishRotation(): Promise<number> {
     const { database, timers } = this.#components
     let rewrapped = 0
@@ -301,7 +301,7 @@ class DatabaseVault implements Vault {
     })()
   }
 
-  /** Checkpoints and truncates the log, so that the page zeroed by `secure_delete` overwrites the old one. */
+  /** Checkpoints and truncates the write-ahead log, so that no copy of a deleted key remains in the database files. */
   #clearOldPages(): void {
     const [result] = this.#components.database.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
     if (result?.busy === 0) return

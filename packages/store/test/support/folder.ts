@@ -11,7 +11,7 @@ export function temporaryFolder(): string {
   return folder
 }
 
-/** The error code that `body` throws, undefined if it does not throw, or the text of a foreign error. */
+/** Runs `body` and returns its Askee error code, a description of any other error, or undefined if it succeeds. */
 export function codeOf(body: () => unknown): string | undefined {
   try {
     body()

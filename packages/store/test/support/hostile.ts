@@ -11,7 +11,7 @@ export interface StoreSnapshot {
   readonly contents: unknown
 }
 
-/** Snapshots of one store: cleanly closed, crashed with its newest rows only in the log, and at an older state. */
+/** Takes three snapshots of one store: cleanly closed, crashed with rows only in the write-ahead log, and outdated. */
 export async function makeSnapshots(
   folder: string,
   rows: number,
@@ -49,7 +49,7 @@ export type Outcome =
   | { readonly kind: 'whole' }
   /** A block is missing without a report. */
   | { readonly kind: 'lost' }
-  /** Wrong data or a foreign error, which must never happen. */
+  /** The store returned wrong data or threw an error without an Askee code, which must never happen. */
   | { readonly kind: 'failed'; readonly text: string }
 
 /** Applies `change` to a copy of the snapshot, opens it and classifies the outcome. */
@@ -117,7 +117,7 @@ export function sizesOf({ directory }: StoreSnapshot): [file: string, size: numb
     .filter(([, size]) => size > 0)
 }
 
-/** The file name that errors use: a log is reported under its database's name. */
+/** The file name that error messages use: a write-ahead log or its index is reported under its database's name. */
 export function stemOf(file: string): string {
   return file.replace(/-(wal|shm)$/, '')
 }
@@ -134,8 +134,7 @@ export function samplePositions(size: number, count: number, seed: number): numb
 }
 
 /**
- * Whether corruption may be harmless: in the WAL index, which is rebuilt, or after a crash in pages that the log
- * supersedes.
+ * Whether corrupting this file may be harmless: a WAL index is rebuilt, and after a crash the log may replace pages.
  */
 export function mayPass(state: 'closed' | 'crashed', file: string): boolean {
   return /-shm$/.test(file) || (state === 'crashed' && file.endsWith('.db'))

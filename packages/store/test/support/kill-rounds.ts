@@ -5,7 +5,7 @@ import { bundlePrograms } from '../../../../scripts/bundling.ts'
 import { openDatabase } from '../../src/index.ts'
 import { contentsOf, openWholeStore, PLAIN_SCHEMA } from './whole-store.ts'
 
-/** The program that is killed. */
+/** The path of the program that the crash tests run and kill. */
 export const CHILD = 'packages/store/test/support/kill-child.ts'
 
 /** Bundles a program into `folder`. The bundle starts three times faster, which matters for hundreds of starts. */
@@ -46,15 +46,15 @@ export interface KillCount {
   rounds: number
   /** Acknowledged rows and fields over all rounds. */
   acknowledged: number
-  /** Rounds in which the child died before its work was done. */
+  /** The number of rounds in which the child process was killed before it had finished. */
   interrupted: number
   /** Acknowledged writes that are missing or wrong. */
   lost: string[]
 }
 
 /**
- * Kills a writer `rounds` times, and checks each time that every acknowledged write is present.
- * @param program `CHILD`, bundled
+ * Kills a writing process `rounds` times, and checks each time that every acknowledged write is present.
+ * @param program the bundled kill-child.ts
  */
 export async function killWriters(
   folder: string,
@@ -94,8 +94,8 @@ export async function killWriters(
 }
 
 /**
- * Kills the encryption of a plaintext database `rounds` times, and checks each time that all rows survive.
- * @param program `CHILD`, bundled
+ * Kills a process `rounds` times while it encrypts a plaintext database, and checks that all rows survive.
+ * @param program the bundled kill-child.ts
  */
 export async function killEncrypters(
   folder: string,

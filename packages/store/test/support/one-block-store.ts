@@ -5,7 +5,7 @@ import { openSoftwareDeviceKey } from '@askee/keys'
 import { createBlockStore, openStoreKey } from '../../src/index.ts'
 import type { Outcome, StoreSnapshot } from './hostile.ts'
 
-/** Checks corruptions of the block store without opening the rest of the store, in milliseconds each. */
+/** Corrupts a block file and classifies the outcome. For speed, it opens only the block store. */
 export interface OneBlockStore {
   /**
    * Flips one bit and classifies the outcome.

@@ -7,7 +7,7 @@ import type { Outcome, StoreSnapshot } from './hostile.ts'
 
 const ENDS = ['', '-wal', '-shm']
 
-/** Checks corruptions of one database without opening the rest of the store, in milliseconds each. */
+/** Corrupts a database file and classifies the outcome. For speed, it opens only that database. */
 export interface OneDatabase {
   judge(end: string, at: number, before: number): Outcome
 }

@@ -31,7 +31,7 @@ export interface WholeStore {
   readonly vault: Vault
   readonly blocks: Awaited<ReturnType<typeof createBlockStore>>
   readonly reports: AskeeError[]
-  /** For opening further databases in the same store. */
+  /** The key and rollback record with which further databases can be opened in this store. */
   readonly sealing: Sealing
   readonly deviceKey: Awaited<ReturnType<typeof openSoftwareDeviceKey>>
   close(): void
@@ -131,7 +131,7 @@ export function filesOf(directory: string): string[] {
     .sort()
 }
 
-/** Copies the files as they are. For an open store, this is what a crash would leave. */
+/** Copies a store's files. If the store is open, the copy is what a crash would leave. */
 export function snapshot(directory: string, to: string): void {
   cpSync(directory, to, { recursive: true })
 }

@@ -1,7 +1,7 @@
-/** Whether the key must already exist (`held`), must be created (`new`), or is created only if missing (`either`). */
+/** Whether a key must already exist (`held`), must not exist yet (`new`), or is created if missing (`either`). */
 export type WantedKey = 'held' | 'new' | 'either'
 
-/** Requests to the token's worker thread. Bytes are copied, never shared. */
+/** A request to the worker thread that drives a PKCS#11 token. Its bytes are copied, never shared. */
 export type TokenCall =
   | { readonly op: 'open'; readonly module: string; readonly tokenLabel: string; readonly pin: string }
   /** Returns the ID of a non-extractable AES-256 key, creating it with `newId` if missing. */

@@ -5,18 +5,18 @@ import type { TokenCall } from './protocol.ts'
 // Its constants are defined at run time, so they cannot be imported by name.
 const pkcs11js: typeof import('pkcs11js') = createRequire(import.meta.url)('pkcs11js')
 
-/** prime256v1 as an object identifier in DER. */
+/** The DER-encoded object identifier of the P-256 curve (prime256v1). */
 const P256 = Buffer.from('06082a8648ce3d030107', 'hex')
 const TAG_BITS = 128
-/** Extra output buffer space for a block and a tag. */
+/** Extra space in the output buffer, for one cipher block and the authentication tag. */
 const SLACK_BYTES = 64
 const SIGNATURE_BYTES = 64
-/** `04 41` (OCTET STRING of 65 bytes) that PKCS#11 puts before a point. */
+/** The DER header (OCTET STRING of 65 bytes) that PKCS#11 puts before an elliptic curve point. */
 const POINT_PREFIX = Buffer.from('0441', 'hex')
 
 type Call<Op extends TokenCall['op']> = Extract<TokenCall, { op: Op }>
 
-/** An error with one of this package's codes, which crosses the thread boundary as plain data. */
+/** A PKCS#11 failure with a `keys/*` error code, which the worker thread posts to the main thread. */
 export class TokenError extends Error {
   readonly code: string
   constructor(code: string, text: string) {
@@ -88,7 +88,7 @@ export class TokenSession {
     }
   }
 
-  /** The public point of the P-256 key. */
+  /** Returns the public point of the P-256 key, creating the key if `wanted` allows that. */
   ecKey({ label, wanted, newId }: Call<'ec-key'>): Uint8Array {
     let privateKey = this.#find(pkcs11js.CKO_PRIVATE_KEY, label)
     if (wanted === 'held' && privateKey === undefined) {
@@ -120,7 +120,7 @@ export class TokenSession {
     return new Uint8Array(value.subarray(2))
   }
 
-  /** ECDSA without hashing: SoftHSM has no CKM_ECDSA_SHA256. */
+  /** Signs a precomputed digest with ECDSA, because SoftHSM lacks the combined mechanism CKM_ECDSA_SHA256. */
   sign({ label, digest }: Call<'sign'>): Uint8Array {
     const key = this.#held(pkcs11js.CKO_PRIVATE_KEY, label)
     this.#lib.C_SignInit(this.#session, { mechanism: pkcs11js.CKM_ECDSA }, key)

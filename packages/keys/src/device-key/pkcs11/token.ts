@@ -6,7 +6,7 @@ export interface TokenInit {
   /** Path of the PKCS#11 library, e.g. `/usr/lib/softhsm/libsofthsm2.so`. */
   readonly module: string
   readonly tokenLabel: string
-  /** Called once, when the token is opened. */
+  /** Supplies the token's PIN. It is called once, when the token is opened. */
   readonly pin: () => Promise<string>
 }
 
