@@ -17,7 +17,7 @@ afterEach(async () => {
 const id = (text: string) => text as NodeId
 
 describe('a witness at capacity', () => {
-  it('AUD-1 never evicts consented, connected or established nodes during a flood of new ids', () => {
+  it('AUD-1 never evicts consented, connected or long-known nodes during a flood of new identities', () => {
     const HOUR = 3_600_000
     // An attacker can join with a new id, return with an old one to age it, or wait.
     const step = fc.oneof(
@@ -66,7 +66,7 @@ describe('a witness at capacity', () => {
     )
   })
 
-  it('AUD-1 evicts the node witnessed for the shortest time, then the least recently seen', () => {
+  it('AUD-1 evicts the node that it has witnessed for the shortest time, and breaks ties by least recent contact', () => {
     const entries: WitnessedNode[] = [
       { node: id('a'), first: 0, last: 5 },
       { node: id('b'), first: 10, last: 12 },
@@ -99,7 +99,7 @@ describe('a witness at capacity', () => {
     return answered
   }
 
-  it('AUD-1 enforces its limit and retains a consented node over the wire protocol', async () => {
+  it('AUD-1 keeps witnessing a consented node when requests from other peers exceed its limit', async () => {
     const friend = createIdentity(systemRandom)
     const newcomers = { burst: 8, perSecond: 0 }
     const { id: to, witness } = await network.addWitness({ maxNodes: 4, newcomers }, [friend.id])

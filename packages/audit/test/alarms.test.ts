@@ -34,8 +34,8 @@ const witness = createIdentity(systemRandom).id
 /** Waits until pending events are in the log. */
 const written = () => new Promise((resolve) => setTimeout(resolve, 0))
 
-describe('an alarm', () => {
-  it('STO-1 AUD-1 takes effect on a read-only disk, and is written once the disk recovers', async () => {
+describe('a rollback alarm', () => {
+  it('STO-1 AUD-1 takes effect while the disk is read-only, and is stored once the disk recovers', async () => {
     const { own, held: fixture, note, rows, alarmEvents, reopen } = await node()
     fixture.database.pragma('query_only = 1')
     const raised: string[] = []
@@ -60,7 +60,7 @@ describe('an alarm', () => {
     expect((await reopen()).standing.alarms()).toEqual(own.standing.alarms())
   })
 
-  it('AUD-1 is written by the signing timer after a failed write', async () => {
+  it('AUD-1 is stored by the periodic checkpoint timer after its first write failed', async () => {
     const { own, held: fixture, note, rows } = await node()
     fixture.database.pragma('query_only = 1')
     own.standing.judge(note(7), witness)
@@ -82,7 +82,7 @@ describe('an alarm', () => {
     expect((await reopen()).standing.alarms()).toHaveLength(1)
   })
 
-  it('AUD-1 that a crash left unlogged is logged once at startup', async () => {
+  it('AUD-1 is logged exactly once at startup if a crash prevented logging it', async () => {
     const { own, held: fixture, alarmEvents, reopen } = await node()
     fixture.database
       .prepare('INSERT INTO audit_alarms (log, code, witness, text, note, at) VALUES (?, ?, ?, ?, NULL, 1)')
@@ -96,7 +96,7 @@ describe('an alarm', () => {
     }
   })
 
-  it('AUD-1 is raised for each missing log, and one acceptance covers them all', async () => {
+  it('AUD-1 is raised for each lost log, and accepting the state once clears them all', async () => {
     const { own, note } = await node()
     const others = ['ab', 'cd', 'ef'].map((hex) => note(3, hex.repeat(16)))
     for (let i = 0; i < 2; i++) for (const other of others) own.standing.judge(other, witness)

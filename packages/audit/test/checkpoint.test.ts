@@ -68,7 +68,7 @@ describe('checkpoints', () => {
     ['a huge size', signCheckpoint(log, { ...state, size: 1e300 })],
     ['another’s log', signCheckpoint({ ...log, id: witness.id, sign: log.sign }, state)],
     ['many signatures', signCheckpoint(log, state) + cosign(witness, 'x', AT).repeat(70)],
-  ])('AUD-1 are rejected: %s', (_, note) => {
+  ])('AUD-1 are rejected when malformed: %s', (_, note) => {
     expect(() => openCheckpoint(note as string)).toThrow(
       expect.objectContaining({ code: expect.stringMatching(/^audit\//) }),
     )

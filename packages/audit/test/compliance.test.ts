@@ -56,7 +56,7 @@ describe('compliance rules', () => {
     )
   })
 
-  it('AUD-2 flag session contents after 90 days in the EU and after a year elsewhere', async () => {
+  it('AUD-2 flag records of machine activity after 90 days in the EU and after a year elsewhere', async () => {
     const { write, check, clock } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.used', 'c1')
@@ -96,7 +96,7 @@ describe('compliance rules', () => {
 })
 
 describe('retention', () => {
-  it('AUD-2 purges only expired contents, logs them, and leaves the tree intact', async () => {
+  it('AUD-2 purges only expired event contents, and leaves the Merkle tree intact', async () => {
     const { write, check, clock, database, retention, log, vault, timers } = await opened()
     await write('consent.granted', 'c1')
     for (let i = 0; i < 3; i++) await write('consent.used', 'c1')
@@ -136,7 +136,7 @@ describe('retention', () => {
     )
   })
 
-  it('AUD-2 logs a cancellation when an announced purge fails', async () => {
+  it('AUD-2 logs a cancellation when a purge fails after it was logged', async () => {
     const { write, clock, database, retention, log, timers } = await opened()
     await write('consent.used', 'c1')
     await clock.advance(91 * DAY)
@@ -204,7 +204,7 @@ describe('retention', () => {
     expect(await retention.resume()).toBe(false)
   })
 
-  it('AUD-2 completes an erasure that was logged before a crash, and spares later events', async () => {
+  it('AUD-2 completes an erasure that a crash interrupted, without erasing later events', async () => {
     const { write, clock, retention, database, vault, timers, log } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.granted', 'c2')
@@ -236,7 +236,7 @@ describe('retention', () => {
     expect((await verifyLog({ database, vault, origin, timers })).findings).toEqual([])
   })
 
-  it('AUD-2 retries an interrupted removal before starting another', async () => {
+  it('AUD-2 completes an interrupted purge or erasure before it starts another', async () => {
     const { write, clock, database, vault, timers, log } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.granted', 'c2')
@@ -261,7 +261,7 @@ describe('retention', () => {
     expect((await listRemovals({ log, database, timers })).every(({ left }) => left === 0)).toBe(true)
   })
 
-  it('AUD-2 still covers an earlier erasure when a later one is cancelled', async () => {
+  it('AUD-2 still accounts for an earlier erasure when a later one is cancelled', async () => {
     const { write, clock, retention, database, vault, timers, log } = await opened()
     await write('consent.granted', 'c1')
     await retention.erase('c1', 'asked for')
@@ -334,28 +334,31 @@ describe('retention', () => {
     ['hipaa', 'key.rotated', 2_192],
     ['soc2', 'consent.used', 365],
     ['gdpr', 'consent.revoked', 365],
-  ])('AUD-2 flags under %s that %s was removed before %i days', async (id, action, days) => {
-    const { write, check, clock, retention, database } = await opened()
-    await write(action, 'c1')
-    const none = parseProfile({
-      ...{ id: 'none', title: 'x', evidence: [], erasure: null },
-      retention: [
-        { name: 'own', actions: ['audit.*'], regions: 'all', leastDays: 0, mostDays: null, source: 'x' },
-        { name: 'all', actions: ['*'], regions: 'all', leastDays: 0, mostDays: 0, source: 'x' },
-      ],
-    })
-    await clock.advance(1)
-    await retention.purge(none, 'EU')
-    database.prepare("INSERT INTO audit_cosignatures VALUES (9, 'somebody', 'line')").run()
-    const early = async () => (await check(id)).filter(({ code }) => code === 'compliance/gone-too-early')
-    await clock.advance(days * DAY - 2)
-    expect(await early()).toMatchObject([{ count: 1, first: 0 }])
-    await clock.advance(1)
-    expect(await early()).toEqual([])
-  })
+  ])(
+    'AUD-2 reports under the %s profile a %s event that was removed in less than %i days',
+    async (id, action, days) => {
+      const { write, check, clock, retention, database } = await opened()
+      await write(action, 'c1')
+      const none = parseProfile({
+        ...{ id: 'none', title: 'x', evidence: [], erasure: null },
+        retention: [
+          { name: 'own', actions: ['audit.*'], regions: 'all', leastDays: 0, mostDays: null, source: 'x' },
+          { name: 'all', actions: ['*'], regions: 'all', leastDays: 0, mostDays: 0, source: 'x' },
+        ],
+      })
+      await clock.advance(1)
+      await retention.purge(none, 'EU')
+      database.prepare("INSERT INTO audit_cosignatures VALUES (9, 'somebody', 'line')").run()
+      const early = async () => (await check(id)).filter(({ code }) => code === 'compliance/gone-too-early')
+      await clock.advance(days * DAY - 2)
+      expect(await early()).toMatchObject([{ count: 1, first: 0 }])
+      await clock.advance(1)
+      expect(await early()).toEqual([])
+    },
+  )
 
   it.each([...COMPLIANCE_PROFILES.keys()])(
-    'AUD-2 has a source for every figure of %s, and a rule for every action and region',
+    'AUD-2 gives the %s profile a rule, with its legal source, for every action and region',
     (id) => {
       const { retention, evidence } = profile(id)
       for (const { source } of [...retention, ...evidence]) expect(source).toMatch(/\w/)
@@ -367,7 +370,7 @@ describe('retention', () => {
     },
   )
 
-  it('AUD-2 requires a reason of valid length', async () => {
+  it('AUD-2 rejects a reason that is empty or too long', async () => {
     const { retention } = await opened()
     for (const reason of ['', 'x'.repeat(201)]) {
       await expect(retention.hold('c1', reason)).rejects.toMatchObject({ code: 'audit/reason' })

@@ -41,7 +41,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe('fork evidence', () => {
-  it('AUD-1 verifies from its bytes alone, for conflicting roots and false growth claims', async () => {
+  it('AUD-1 can be verified without any other data, for both conflicting roots and invalid consistency proofs', async () => {
     const forger = createIdentity(systemRandom)
     const kept = noteOf(forger, 5, 1)
     const claims = [
@@ -146,7 +146,7 @@ describe('fork evidence', () => {
     expect(first.events).toContain(`audit.peer-began-anew ${forger.id}`)
   })
 
-  it('AUD-1 from a peer is rejected if it does not verify', async () => {
+  it('AUD-1 is rejected if a peer sends it and it does not verify', async () => {
     const watcher = await network.addWitness()
     const mesh = await network.node(createIdentity(systemRandom))
     const victim = createIdentity(systemRandom)
@@ -160,7 +160,7 @@ describe('fork evidence', () => {
     expect(watcher.evidence.list()).toEqual([])
   })
 
-  it('AUD-1 about unrelated nodes is rate limited', async () => {
+  it('AUD-1 is rate limited if it concerns nodes that the receiver has no relationship with', async () => {
     const watcher = await network.addWitness()
     const mesh = await network.node(createIdentity(systemRandom))
     const states: string[] = []
@@ -172,7 +172,7 @@ describe('fork evidence', () => {
     expect(states.at(-1)).toBe('full')
   })
 
-  it('AUD-1 about a relevant node is retained while unrelated evidence is evicted', () => {
+  it('AUD-1 is evicted first if it concerns a node that the receiver has no relationship with', () => {
     const forgers = Array.from({ length: 6 }, () => createIdentity(systemRandom))
     const [own] = forgers
     const store = createEvidenceStore(
@@ -185,7 +185,7 @@ describe('fork evidence', () => {
     expect(store.add(fork(own), own?.id as never)).toBe('known')
   })
 
-  it("AUD-1 is limited per node, and at the limit all of that node's logs are distrusted", () => {
+  it('AUD-1 makes all logs of a node distrusted once the per-node limit is reached', () => {
     const [forger, accomplice] = [createIdentity(systemRandom), createIdentity(systemRandom)]
     const store = createEvidenceStore(
       { ...parts, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: () => true },
@@ -204,7 +204,7 @@ describe('fork evidence', () => {
     expect([accomplice, forger, other].map(({ id }) => store.has(id, LOG))).toEqual([true, false, true])
   })
 
-  it('AUD-1 against this node is accepted beyond the per-node limit', () => {
+  it('AUD-1 is exempt from the per-node limit if it concerns the local node', () => {
     const own = createIdentity(systemRandom)
     const store = createEvidenceStore({
       ...parts,
@@ -219,7 +219,7 @@ describe('fork evidence', () => {
     expect(store.of(own.id).map(({ log }) => log)).toContain(nameOf(5))
   })
 
-  it('AUD-1 that a crash left unlogged is logged once at startup', async () => {
+  it('AUD-1 is logged exactly once at startup if a crash prevented logging it', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
     const store = createEvidenceStore({ ...parts, database, concerns: () => true })
     const proof = fork()
@@ -247,7 +247,7 @@ describe('fork evidence', () => {
     expect(store.untold()).toHaveLength(1)
   })
 
-  it('AUD-1 about unrelated nodes is stored but only partly logged', async () => {
+  it('AUD-1 is stored, but logged only up to a rate limit, if it concerns unrelated nodes', async () => {
     const known = createIdentity(systemRandom)
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
     const store = createEvidenceStore({ ...parts, database, concerns: () => true })

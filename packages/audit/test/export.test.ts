@@ -255,7 +255,7 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-3 are rejected if they belong to another node than expected', () => {
+  it('AUD-3 are rejected if they come from a different node than the verifier expects', () => {
     expect(() => verifyExport(file(0), stranger.id)).toThrow(
       expect.objectContaining({ code: 'audit/export-node' }),
     )
@@ -290,7 +290,7 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-2 prove which contents a purge removed, and by which rule', async () => {
+  it('AUD-2 prove which entries were purged, and under which retention rule', async () => {
     const purged = await logs.open('purged')
     const { exporter } = await setupExporter(purged)
     for (let i = 0; i < 40; i++) await purged.log.append(sampleEvent(i, `s${i % 3}`))
@@ -318,7 +318,7 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-3 mark damaged contents, and then fail verification', async () => {
+  it('AUD-3 fail verification if they include an entry whose content is damaged', async () => {
     const damaged = await logs.open('damaged')
     const { exporter } = await setupExporter(damaged)
     for (let i = 0; i < 4; i++) await damaged.log.append(sampleEvent(i))
@@ -337,7 +337,7 @@ describe('exports', () => {
     ['an overlong reason', { reason: 'x'.repeat(501) }, 'reason'],
     ['entries that are not there', { to: 99 }, 'range'],
     ['no entries', { from: 3, to: 3 }, 'range'],
-  ])('AUD-3 cannot be made with %s', async (_, change, code) => {
+  ])('AUD-3 are refused for a request with %s', async (_, change, code) => {
     const { exporter } = await setupExporter(fixture, owner)
     await expect(exporter.make({ ...request, ...change })).rejects.toMatchObject({
       code: `audit/export-${code}`,

@@ -48,7 +48,7 @@ describe('legal hold', () => {
     expect(log.read(0).event).toBe('erased')
   })
 
-  it('AUD-2 leaves other holds active when a new one cannot be logged', async () => {
+  it('AUD-2 stays active when logging another hold on the same subject fails', async () => {
     const { write, retention, database } = await opened()
     await write('consent.granted', 'c1')
     // Simulate a crash: the hold is active but has no log event.
@@ -64,7 +64,7 @@ describe('legal hold', () => {
     await expect(retention.erase('c1', 'asked')).resolves.toMatchObject({ contents: 4 })
   })
 
-  it('AUD-2 is flagged when removed without a release, until it is released by number', async () => {
+  it('AUD-2 is reported by the compliance check if its row was deleted without a release', async () => {
     const { write, check, retention, database } = await opened()
     await write('consent.granted', 'c1')
     for (const subject of ['c1', 'c2', 'c3']) await retention.hold(subject, 'case 12/2026')
@@ -84,7 +84,7 @@ describe('legal hold', () => {
     await expect(retention.erase('c1', 'asked')).rejects.toMatchObject({ code: 'audit/legal-hold' })
   })
 
-  it('AUD-2 takes effect before it is logged, and is withdrawn if logging fails', async () => {
+  it('AUD-2 is withdrawn if it cannot be logged, although it takes effect before logging', async () => {
     const { clock, database, vault, timers, log } = await opened()
     const holds = () => database.prepare('SELECT held FROM audit_legal_holds').pluck().all()
     let held: unknown[] = []
@@ -114,7 +114,7 @@ describe('legal hold', () => {
     ])
   })
 
-  it('AUD-2 STO-1 survives the migration to numbered holds', async () => {
+  it('AUD-2 STO-1 survives the schema migration that gave each hold its own ID', async () => {
     const { database, retention, write } = await opened()
     for (const subject of ['c1', 'c2']) await write('consent.granted', subject)
     const held = ['c1', 'c2', 'c3']

@@ -33,7 +33,7 @@ function forged(event: Parameters<typeof composeEntry>[0], index: number): Uint8
 }
 
 describe('a malicious export', () => {
-  it('AUD-3 causes no allocation for huge positions that it only lists', () => {
+  it('AUD-3 cannot make the verifier allocate memory by listing huge entry indexes', () => {
     const index = 2 ** 49
     const positions = '500000000000000-500000000000499'
     const [first, last] = positions.split('-').map(Number)
@@ -84,7 +84,7 @@ describe('an export while an alarm is open', () => {
     expect(third.previous.map(({ number }) => number)).toEqual([1, 2])
   })
 
-  it('AUD-3 is refused if a content was removed by an event that is not signed yet', async () => {
+  it('AUD-3 is refused if it includes an entry whose purge or erasure no checkpoint covers yet', async () => {
     const fixture = await logs.open()
     const { owner, checkpointing, standing, exporter } = await setupExporter(fixture)
     for (const [i, subject] of ['stays', 'before', 'after', 'stays'].entries()) {

@@ -42,7 +42,7 @@ async function parties(consented: 'consented' | 'stranger' = 'consented') {
 }
 
 describe('a log start record', () => {
-  it('AUD-1 is signed by the owner, names the log, and is logged', async () => {
+  it('AUD-1 is signed by the owner and recorded in the audit log when a log starts', async () => {
     const identity = createIdentity(systemRandom)
     const owner = createIdentity(systemRandom)
     const fixture = await logs.open()
@@ -62,7 +62,7 @@ describe('a log start record', () => {
     expect(fixture.log.size()).toBe(1)
   })
 
-  it('AUD-1 can list any ended log after ten restores, even for a long-absent witness', async () => {
+  it('AUD-1 can declare any earlier log ended, even after ten restores that a witness missed', async () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
     const fixture = await logs.open()
@@ -117,7 +117,7 @@ describe('a log start record', () => {
     )
   })
 
-  it('AUD-1 of a second log must list the log that the witness knows', async () => {
+  it('AUD-1 is not accepted for a second log unless it lists the log that the witness knows', async () => {
     const { begin, logsKept, addWitness: watcher, node } = await parties()
     await begin(A, [])
     await begin(B, [])
@@ -129,7 +129,7 @@ describe('a log start record', () => {
     await expect(begin(A, [B])).rejects.toMatchObject({ details: { code: 'audit/ended' } })
   })
 
-  it('AUD-1 of an unknown peer is accepted without an audit event', async () => {
+  it('AUD-1 causes no audit event at the witness if it comes from an unknown peer', async () => {
     const { begin, logsKept, addWitness: watcher } = await parties('stranger')
     await begin(A, [])
     await begin(B, [A])
@@ -147,7 +147,7 @@ describe('a log start record', () => {
     expect(logsKept()).toEqual([A])
   })
 
-  it("AUD-1 is rejected beyond four logs, so that the first log's note is retained", async () => {
+  it("AUD-1 is rejected for a node's fifth log, so that the witness retains the first log's checkpoint", async () => {
     const { begin, logsKept } = await parties()
     const names = [A, B, C, 'dd'.repeat(16)]
     for (const [i, name] of names.entries()) await begin(name, names.slice(0, i))

@@ -77,7 +77,7 @@ function treeOf(count: number): Tree {
 }
 
 describe('the Merkle tree', () => {
-  it('AUD-1 has the published roots of RFC 6962', () => {
+  it('AUD-1 matches the root hashes published for RFC 6962', () => {
     const tree = new Tree()
     const roots = [toHex(rootOf(0, tree))]
     for (const [index, entry] of ENTRIES.entries()) {
@@ -87,7 +87,7 @@ describe('the Merkle tree', () => {
     expect(roots).toEqual(ROOTS)
   })
 
-  it('AUD-1 has the same roots when computed from its frontier, for all sizes up to 200', () => {
+  it('AUD-1 has the same root when computed incrementally, for all sizes up to 200', () => {
     const tree = treeOf(200)
     const frontier = new Frontier()
     for (let size = 0; size <= 200; size++) {

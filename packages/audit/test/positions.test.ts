@@ -7,7 +7,7 @@ const positions = fc
   .uniqueArray(fc.oneof(fc.nat(40), fc.nat(100_000)), { minLength: 1, maxLength: 60 })
   .map((all) => all.sort((a, b) => a - b))
 
-describe('removal positions', () => {
+describe('the entry indexes in a purge or erasure event', () => {
   it('AUD-2 round-trip through their text form', () => {
     fc.assert(
       fc.property(positions, (all) => {
@@ -20,7 +20,7 @@ describe('removal positions', () => {
     )
   })
 
-  it('AUD-2 fit in an event at their maximum count and size', () => {
+  it('AUD-2 fit in one audit event even at their maximum number and length', () => {
     const largest = Array.from(
       { length: MAX_POSITIONS },
       (_, i) => 10 ** 15 - 1 - 2 * (MAX_POSITIONS - 1 - i),
@@ -45,7 +45,7 @@ describe('removal positions', () => {
     'x',
     '1 ,3',
     '0-500',
-  ])('AUD-2 are rejected as "%s"', (text) => {
+  ])('AUD-2 are rejected if written as "%s"', (text) => {
     expect(() => parsePositions(text)).toThrow(expect.objectContaining({ code: 'audit/removal' }))
   })
 
@@ -54,7 +54,7 @@ describe('removal positions', () => {
     ranges: parsePositions(formatPositions(all)),
   })
 
-  it('AUD-2 stay covered by an earlier removal when a later one is cancelled', () => {
+  it('AUD-2 still count as removed when a later removal of the same entries is cancelled', () => {
     fc.assert(
       fc.property(positions, positions, (first, second) => {
         const set = new PositionSet()
@@ -69,7 +69,7 @@ describe('removal positions', () => {
     )
   })
 
-  it('AUD-2 of a multi-event removal are covered and cancelled together', () => {
+  it('AUD-2 are cancelled together when one erasure spans several events', () => {
     fc.assert(
       fc.property(positions, positions, fc.constantFrom(1, 2), (first, second, named) => {
         const both = () => {

@@ -41,7 +41,7 @@ const noteOf = (signer: Identity, log: string, size: number): string =>
   signCheckpoint(signer, { log, size, root: new Uint8Array(32).fill(size), extensions: [] })
 
 describe('the rollback detector', () => {
-  it('STO-1 queries each connecting peer, and raises an alarm for a newer checkpoint', async () => {
+  it('STO-1 raises an alarm when a connecting peer has a newer checkpoint than the local log', async () => {
     const { identity, own } = await node()
     await own.inquiry.start()
     expect(own.inquiry.isAnswered()).toBe(false)
@@ -64,7 +64,7 @@ describe('the rollback detector', () => {
     await own.inquiry.stop()
   })
 
-  it('STO-1 detects a different root for the same size, and an unknown log', async () => {
+  it("STO-1 raises an alarm when a peer's checkpoint has a different root or belongs to an unknown log", async () => {
     const { identity, own } = await node()
     await peerReturning([noteOf(identity, own.name(), 1), noteOf(identity, OTHER_LOG, 3)])
     await own.inquiry.askAll()
@@ -72,7 +72,7 @@ describe('the rollback detector', () => {
     expect(own.standing.alarms()[0]?.text).toMatch(/either a copy .* or the log was changed/)
   })
 
-  it('AUD-1 logs an alarm and persists it across a restart', async () => {
+  it('AUD-1 keeps an alarm open across a restart', async () => {
     const { identity, mesh, held: fixture, own } = await node()
     await peerReturning([noteOf(identity, own.name(), 7)])
     await own.inquiry.askAll()
@@ -85,7 +85,7 @@ describe('the rollback detector', () => {
     expect(await again.checkpointing.cosign()).toBe(0)
   })
 
-  it('AUD-1 clears alarms when the owner accepts them, by starting a log that lists the former ones', async () => {
+  it('AUD-1 clears the alarms by starting a new log when the owner accepts the current state', async () => {
     const { identity, own } = await node()
     await expect(own.standing.accept('x')).rejects.toMatchObject({ code: 'audit/nothing-to-accept' })
     const first = own.name()
@@ -152,7 +152,7 @@ describe('the rollback detector', () => {
     await own.inquiry.stop()
   })
 
-  it("AUD-1 receives stored checkpoints, which a witness returns only to the log's owner", async () => {
+  it("AUD-1 gets stored checkpoints from a witness only for the caller's own logs", async () => {
     const { identity, mesh, own } = await node()
     const watcher = await network.addWitness()
     own.checkpointing.sign()
@@ -183,7 +183,7 @@ describe('database fingerprints in checkpoints', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
-  it('STO-1 reveal the rollback of one database, through local and witnessed checkpoints', async () => {
+  it('STO-1 let both local and witnessed checkpoints reveal the rollback of a single database', async () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
     await network.addWitness()

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { type AuditEvent, systemRandom as random, silentLogger } from '@askee/core'
-import { eventually, VirtualTime } from '@askee/core/testing'
+import { VirtualTime } from '@askee/core/testing'
 import {
   createIdentity,
   createKeyRing,
@@ -30,7 +30,8 @@ async function sealedLog(name: string, days: number, event: (day: number) => Aud
     identity: node,
     store: await openKeyStore({ directory: join(logs.directory, `${name}-keys`), deviceKey, random }),
     clock: time,
-    timers: time,
+    // These timers never fire: running the ring's tick for every minute of several days would be slow.
+    timers: new VirtualTime(),
     random,
     logger: silentLogger,
     announcer: { announce: async () => {} },
@@ -40,9 +41,9 @@ async function sealedLog(name: string, days: number, event: (day: number) => Aud
   const first = keyOf(ring)
   const pass = async (day: number) => {
     await own.log.append(event(day))
-    const before = keyOf(ring)
     await time.advance(DAY)
-    await eventually(() => ![before, undefined].includes(keyOf(ring)))
+    // Asking for the active key rotates the expired one.
+    await ring.signer('audit')
   }
   for (let day = 0; day < days; day++) await pass(day)
   return { ...own, ring, first, pass }
@@ -57,7 +58,7 @@ function verified(own: OpenLog, key?: string) {
 }
 
 describe('log seals', () => {
-  it('AUD-1 prove all entries sealed since a recorded key', async () => {
+  it('AUD-1 prove that entries are unchanged to someone who noted an earlier audit key', async () => {
     const own = await sealedLog('audit', 4)
     await own.log.append(sampleEvent(4))
     const { findings, seals, sealed } = await verified(own, own.first)
@@ -66,10 +67,10 @@ describe('log seals', () => {
     await own.ring.stop()
   })
 
-  it('AUD-1 reveal a log rewritten with all current keys', async () => {
+  it('AUD-1 reveal a log that was rewritten by someone with all current keys', async () => {
     const own = await sealedLog('audit', 3)
     const forged = await sealedLog('forged', 3, (day) => sampleEvent(day + 100))
-    expect((await verified(forged)).found, 'it fits itself').toBe(0)
+    expect((await verified(forged)).found, 'the forged log is self-consistent').toBe(0)
     expect((await verified(forged, own.first)).findings).toMatchObject([{ code: 'audit/unknown-key' }])
     // Now give the forged log the genuine seals.
     const rows = own.database.prepare('SELECT size, statement FROM audit_seals').all() as {
@@ -85,7 +86,7 @@ describe('log seals', () => {
     for (const { ring } of [own, forged]) await ring.stop()
   })
 
-  it('AUD-1 report the key due to seal next, which reveals omitted seals', async () => {
+  it('AUD-1 name the next audit key, which reveals that later seals were deleted', async () => {
     const own = await sealedLog('audit', 4)
     const active = keyOf(own.ring)
     expect((await verified(own, own.first)).sealed?.next).toBe(active)
@@ -97,7 +98,7 @@ describe('log seals', () => {
     await own.ring.stop()
   })
 
-  it('AUD-1 continue the chain after a crash between sealing and storing the next key', async () => {
+  it('AUD-1 stay chained after a crash between signing a seal and storing the next key', async () => {
     const own = await logs.open()
     const [one, lost, two, three] = Array.from({ length: 4 }, () => createIdentity(random))
     const seal = async (key: typeof one, next: typeof one) => {
@@ -112,7 +113,7 @@ describe('log seals', () => {
     expect([found, sealed?.size]).toEqual([0, 3])
   })
 
-  it('AUD-1 prove nothing beyond a revoked key, and reveal truncation', async () => {
+  it('AUD-1 prove nothing after a revoked audit key, but still reveal a truncated log', async () => {
     const own = await sealedLog('audit', 2)
     await own.ring.emergency('compromised', ['audit'])
     await own.pass(2)

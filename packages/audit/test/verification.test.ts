@@ -42,7 +42,7 @@ async function rewritten(fixture: OpenLog, name: string): Promise<void> {
   }
 }
 
-describe('missing contents', () => {
+describe('missing event contents', () => {
   const missing = (index: number) =>
     expect.objectContaining({ code: 'audit/content-missing', from: index, to: index })
 
@@ -60,7 +60,7 @@ describe('missing contents', () => {
     })
   })
 
-  it("AUD-2 are reported if their purge event's content is missing too", async () => {
+  it('AUD-2 are reported if the purge event that listed them is unreadable too', async () => {
     const fixture = await written()
     const [purged] = await fixture.retention.purge(PURGE_ALL, 'EU')
     tamper(fixture.database, `DELETE FROM audit_contents WHERE idx = ${purged?.receipt.index}`)
@@ -74,7 +74,7 @@ describe('missing contents', () => {
     ])
   })
 
-  it('AUD-2 are reported if their removal was cancelled', async () => {
+  it('AUD-2 are reported if their purge or erasure was cancelled', async () => {
     const fixture = await written()
     fixture.database.exec(
       "CREATE TRIGGER stuck BEFORE DELETE ON audit_contents BEGIN SELECT RAISE(ABORT, 'disk full'); END",
@@ -92,7 +92,7 @@ describe('missing contents', () => {
     content: { rule: 'x', count, first: 3, last, positions },
   })
 
-  it('AUD-2 are reported if the removal event lists later entries or is inconsistent', async () => {
+  it('AUD-2 are reported if their purge event is inconsistent or lists entries that come after it', async () => {
     const fixture = await written()
     await fixture.log.append(covering('3-25', 25, 23))
     await fixture.log.append(covering('3', 3, 2))
@@ -104,7 +104,7 @@ describe('missing contents', () => {
     ])
   })
 
-  it('AUD-2 are always reported if they belong to the chain of custody', async () => {
+  it("AUD-2 are always reported if they are the log's own records, which must never be removed", async () => {
     const fixture = await written()
     await fixture.log.append({ ...sampleEvent(20), action: 'audit.exported', subject: 'audit-exports' })
     await fixture.log.append({ ...covering('3,20', 20, 2) })
@@ -117,7 +117,7 @@ describe('missing contents', () => {
     }
   })
 
-  it('AUD-2 are accepted for events written about a subject during its erasure', async () => {
+  it('AUD-2 are accepted for events that were logged about a subject while it was being erased', async () => {
     const fixture = await logs.open()
     await Promise.all(Array.from({ length: 1_100 }, (_, i) => fixture.log.append(sampleEvent(i))))
     const erasing = fixture.retention.erase('consent-1', 'asked for')
@@ -146,7 +146,7 @@ describe('verification', () => {
     })
   })
 
-  it('AUD-1 detects a rewritten log whose checkpoints another key signed', async () => {
+  it('AUD-1 detects a rewritten log whose checkpoints were signed by another key', async () => {
     const fixture = await logs.open()
     for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
     const stranger = createIdentity(systemRandom)
@@ -222,7 +222,7 @@ describe('verification', () => {
       "UPDATE audit_checkpoints SET note = replace(note, '20', '21') WHERE size = 20",
       { code: 'audit/checkpoint' },
     ],
-  ])('AUD-1 finds and locates %s', async (_, sql, finding) => {
+  ])('AUD-1 reports the affected entries for %s', async (_, sql, finding) => {
     const fixture = await written()
     tamper(fixture.database, sql)
     expect((await verify(fixture)).findings).toContainEqual(expect.objectContaining(finding))
@@ -261,7 +261,7 @@ describe('verification', () => {
     expect(found).toBe(150)
   })
 
-  it('AUD-1 detects a log rewritten with all keys, from its earlier checkpoints', async () => {
+  it('AUD-1 uses earlier checkpoints to detect a log that was rewritten with all keys', async () => {
     const fixture = await written()
     await rewritten(fixture, 'forged')
     expect((await verify(fixture)).findings).toContainEqual(
@@ -269,7 +269,7 @@ describe('verification', () => {
     )
   })
 
-  it("AUD-1 detects a rewritten and re-signed log, from a witness's checkpoint", async () => {
+  it("AUD-1 uses a witness's checkpoint to detect a log that was rewritten and signed again", async () => {
     const fixture = await written()
     await rewritten(fixture, 'forged')
     tamper(fixture.database, 'DELETE FROM audit_checkpoints')

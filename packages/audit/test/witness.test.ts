@@ -66,7 +66,7 @@ describe('witnesses', () => {
     expect(standing.alarms()).toEqual([])
   })
 
-  it("AUD-1 exclude the log's owner, whose cosignature does not count", async () => {
+  it("AUD-1 cannot be the log's own node, whose cosignature does not count", async () => {
     const { own, owner } = await watched(0)
     const fixture = await logs.open()
     const { checkpointing } = await own(fixture)
@@ -78,7 +78,7 @@ describe('witnesses', () => {
     expect(checkpointing.cosigned()).toBeUndefined()
   })
 
-  it('AUD-1 are not sent a rolled-back log, because its owner detects the rollback first', async () => {
+  it('AUD-1 never receive a checkpoint of a rolled-back log, because its node detects the rollback first', async () => {
     const { own, watchers, owner } = await watched()
     const fixture = await logs.open()
     const before = await own(fixture)
@@ -100,7 +100,7 @@ describe('witnesses', () => {
     )
   })
 
-  it('AUD-1 detect a deliberate fork, store evidence, and stop cosigning that log', async () => {
+  it('AUD-1 stop cosigning a log and store evidence when its node forks it', async () => {
     const { own, watchers, owner, mesh } = await watched(1)
     const fixture = await logs.open()
     const { checkpointing, name } = await own(fixture)
@@ -127,7 +127,7 @@ describe('witnesses', () => {
     expect(openCheckpoint(witness.kept(owner.id)[0] as string).size).toBe(5)
   })
 
-  it('AUD-1 record no evidence for a corrupted claim', async () => {
+  it('AUD-1 record no fork evidence for a request that was corrupted in transit', async () => {
     const { own, watchers, owner, mesh } = await watched(1)
     const fixture = await logs.open()
     const { checkpointing, name } = await own(fixture)
@@ -148,7 +148,7 @@ describe('witnesses', () => {
     expect(await checkpointing.cosign()).toBe(1)
   })
 
-  it('AUD-1 reject an oversized note', async () => {
+  it('AUD-1 reject an oversized checkpoint', async () => {
     const { watchers, mesh, owner } = await watched(1)
     const extensions = Array.from({ length: 10 }, () => 'x'.repeat(500))
     const note = signCheckpoint(owner, { size: 1, root: new Uint8Array(32), extensions })
@@ -157,7 +157,7 @@ describe('witnesses', () => {
     ).rejects.toMatchObject(refused('audit/claim'))
   })
 
-  it('AUD-1 have a checkpoint to cosign once a failed signing is retried', async () => {
+  it('AUD-1 still get a checkpoint to cosign after an attempt to sign it has failed', async () => {
     const { owner, mesh } = await watched(0)
     const fixture = await logs.open()
     const own = await ownLog(fixture, { identity: owner, mesh })
@@ -196,7 +196,7 @@ describe('witnesses', () => {
     await checkpointing.stop()
   })
 
-  it('AUD-1 cosign again after the owner loses its record of their cosignatures', async () => {
+  it('AUD-1 cosign again after a node loses its record of their earlier cosignatures', async () => {
     const { own } = await watched(1)
     const fixture = await logs.open()
     const { checkpointing } = await own(fixture)
@@ -208,7 +208,7 @@ describe('witnesses', () => {
     expect(await checkpointing.cosign()).toBe(1)
   })
 
-  it('AUD-1 migrate checkpoints that predate log names, and log their replacement', async () => {
+  it('AUD-1 keep checkpoints stored before logs had names, until a named log replaces them', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'askee-witness-')), 'witness.db')
     const { owner, mesh, own } = await watched(0)
     const before = openDatabase(file, WITNESS_MIGRATIONS.slice(0, 1))
@@ -229,7 +229,7 @@ describe('witnesses', () => {
     rmSync(dirname(file), { recursive: true })
   })
 
-  it("AUD-1 reject requests for another node's log, and malformed requests", async () => {
+  it("AUD-1 reject requests that are malformed or concern another node's log", async () => {
     const { watchers, mesh, owner } = await watched(1)
     const { id } = watchers[0]!
     const stranger = createIdentity(systemRandom)

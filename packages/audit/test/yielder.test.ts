@@ -54,7 +54,7 @@ class Meter {
   }
 }
 
-describe('work over a whole log', () => {
+describe('a long scan of the audit log', () => {
   const logs = new Logs()
   let fixture: OpenLog
 
@@ -124,7 +124,7 @@ describe('work over a whole log', () => {
     expect(fixture.log.size()).toBeGreaterThan(before + 20)
   })
 
-  it('AUD-1 stops when its signal is aborted', async () => {
+  it('AUD-1 stops when the abort signal fires', async () => {
     const end = new AbortController()
     let turns = 0
     const timers: Timers = {
@@ -141,7 +141,7 @@ describe('work over a whole log', () => {
     await expect(ended).rejects.toThrow('the agent stops')
   })
 
-  it("AUD-1 yields exactly when a turn's units are used up", async () => {
+  it('AUD-1 yields to the event loop exactly when the work budget of a turn is used up', async () => {
     let slept = 0
     const turns = createYielder({ timers: { ...systemTimers, sleep: async () => void slept++ } })
     for (let i = 1; i < UNITS_PER_TURN; i++) await turns.spend(1)

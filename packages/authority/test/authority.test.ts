@@ -41,7 +41,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
   )
 
 describe('a certificate authority', () => {
-  it('KEY-3 issues certificates with the allowed capabilities, and revokes them through its lists', async () => {
+  it('KEY-3 issues certificates that verify with the allowed capabilities until they are revoked', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const node = createIdentity(systemRandom)
@@ -60,7 +60,7 @@ describe('a certificate authority', () => {
     expect(await verifyIssued(init.directory, other.pem)).toMatchObject({ capabilities: [] })
   })
 
-  it('KEY-3 is created only once, and not by opening a missing folder', async () => {
+  it('KEY-3 is created by init only once, and never by opening a missing folder', async () => {
     const init = house()
     expect(await codeOf(openAuthority(init, (open) => open.publishLists()))).toBe('agent/no-authority')
     expect(existsSync(init.directory)).toBe(false)
@@ -101,7 +101,7 @@ describe('a certificate authority', () => {
     await device.close()
   }
 
-  it('KEY-3 keeps all revocations when its state is lost or outdated, and recovers only on request', async () => {
+  it('KEY-3 loses no revocation when its stored state is missing or outdated', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const [first, second] = [await issue(init), await issue(init)]
@@ -161,7 +161,7 @@ describe('a certificate authority', () => {
     expect(await codeOf(verifyIssued(init.directory, first.pem))).toBe('none')
   })
 
-  it('KEY-3 keeps all revocations when root.pem is lost, with every recovery method', async () => {
+  it('KEY-3 loses no revocation when root.pem is lost, whichever way it is recovered', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial, pem } = await issue(init)
@@ -226,7 +226,7 @@ describe('a certificate authority', () => {
     expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
   })
 
-  it('KEY-3 migrates the state of an earlier version, whatever its list contains', async () => {
+  it('KEY-3 migrates the state of an earlier version without losing a revocation', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const [one, two] = [await issue(init), await issue(init)]
@@ -271,7 +271,7 @@ describe('a certificate authority', () => {
     expect(await codeOf(recoverAuthority({ ...other, loss: 'accept' }))).toBe('agent/authority-key')
   })
 
-  it('KEY-3 needs the root key only to publish the root’s list', async () => {
+  it('KEY-3 needs the root key only to publish the root’s revocation list', async () => {
     const init = house()
     await initAuthority({ ...init, name: 'Test House' })
     const root = at(init, 'keys/secrets/authority-root.secret')

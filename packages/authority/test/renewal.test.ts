@@ -47,7 +47,7 @@ const certificates = () =>
 const later = (days: number) => vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + days * DAY })
 
 describe('renewing the intermediate', () => {
-  it('KEY-3 keeps earlier certificates valid, and revokes each on its own issuer’s list', async () => {
+  it('KEY-3 leaves earlier certificates valid and individually revocable', async () => {
     const [before, revoked] = [await issue(), await issue()]
     const { name, old } = await renewIntermediate(init)
     expect(name).toBe('intermediate-2')
@@ -83,7 +83,7 @@ describe('renewing the intermediate', () => {
     expect(await verify((await issue()).pem)).toBe('none')
   })
 
-  it('KEY-3 invalidates all certificates of the old intermediate when that is revoked, at renewal or later', async () => {
+  it('KEY-3 invalidates all certificates of the old intermediate once that intermediate is revoked', async () => {
     const first = await issue()
     const one = await renewIntermediate({ ...init, revokeOld: 'compromised' })
     expect(one.old.isRevoked).toBe(true)
@@ -115,7 +115,7 @@ describe('renewing the intermediate', () => {
     expect(await verify((await issue()).pem)).toBe('none')
   })
 
-  it('KEY-3 does not reuse the key of an interrupted renewal', async () => {
+  it('KEY-3 does not reuse a key left by an interrupted renewal', async () => {
     const { pem } = await issue()
     await renewIntermediate({ ...init, revokeOld: 'superseded' })
     // Everything except the certificate was written.
@@ -128,7 +128,7 @@ describe('renewing the intermediate', () => {
     expect(certificates()).toEqual(['intermediate-3.pem', 'intermediate.pem', 'root.pem'])
   })
 
-  it('KEY-3 is the only way to replace a revoked intermediate: init does not reissue it', async () => {
+  it('KEY-3 is the only way to replace a revoked intermediate, because init does not reissue it', async () => {
     const { pem } = await issue()
     await renewIntermediate({ ...init, revokeOld: 'compromised' })
     const good = await issue()

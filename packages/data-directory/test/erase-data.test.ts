@@ -21,7 +21,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(root, { recursive: true, force: true }))
 
-it('DSK-2 erases all that an agent wrote, also where the path is too long for a socket', () => {
+it('DSK-2 erases everything that an agent wrote, even if the directory path is too long for a socket', () => {
   const directory = join(root, 'd'.repeat(100))
   mkdirSync(join(directory, 'keys'), { recursive: true })
   // The last two are left by kill -9 and hold keys of open windows.
@@ -32,7 +32,7 @@ it('DSK-2 erases all that an agent wrote, also where the path is too long for a 
   expect(existsSync(directory)).toBe(false)
 })
 
-it('DSK-2 lets no agent begin in a data directory that is being erased', () => {
+it('DSK-2 prevents an agent from starting in a data directory that is being erased', () => {
   mkdirSync(join(root, 'keys'))
   const remove = fs.rmSync
   const refusals: string[] = []
@@ -57,7 +57,7 @@ it('DSK-2 lets no agent begin in a data directory that is being erased', () => {
 })
 
 it.each(['./v', 'v/', 'v/../v', 'link', 'link/'])(
-  'DSK-2 erases the data directory spelled %s',
+  'DSK-2 erases the data directory when its path is given as %s',
   (spelling) => {
     mkdirSync(join(root, 'v/keys'), { recursive: true })
     symlinkSync('v', join(root, 'link'))
@@ -72,7 +72,7 @@ it.each(['./v', 'v/', 'v/../v', 'link', 'link/'])(
   },
 )
 
-it('DSK-2 fails and names the target when the keys are behind a symbolic link', () => {
+it('DSK-2 fails and names the link target when the keys are behind a symbolic link', () => {
   mkdirSync(join(root, 'v/blocks'), { recursive: true })
   mkdirSync(join(root, 'stick'))
   symlinkSync('../stick', join(root, 'v/keys'))
@@ -87,7 +87,7 @@ it.each([
   [['keys/store.key', 'generations'], true],
   [['keys/store.key', 'keys/device.passphrase'], true],
   [['keys/node.key', 'consents.db', 'audit.db'], true],
-])('DSK-2 takes a folder with %j for a data directory: %s', (files, expected) => {
+])('DSK-2 decides whether a folder with the files %j is a data directory: %s', (files, expected) => {
   for (const file of files) {
     mkdirSync(dirname(join(root, file)), { recursive: true })
     writeFileSync(join(root, file), '')

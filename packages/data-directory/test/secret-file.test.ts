@@ -51,7 +51,7 @@ describe('unlockWithPassphraseFile', () => {
     return warnings
   }
 
-  it('KEY-2 unlocks without a warning when the passphrase fits as written', async () => {
+  it('KEY-2 unlocks without a warning when the passphrase is correct as decoded', async () => {
     expect(await warningsOf(TEXT, `\ufeff${TEXT}\r\n`)).toEqual([])
   })
 
@@ -62,17 +62,17 @@ describe('unlockWithPassphraseFile', () => {
     ['UTF-16 that it read as UTF-8', '<\x04>\x04O\x04', utf16('мояЊфраза'), 'encoding'],
     ['UTF-16', '\ufffd\ufffda\0\r\0', utf16('\ufeffa\r\n'), 'other passphrases'],
   ])(
-    'KEY-2 unlocks with a warning what an earlier version locked with %s',
+    'KEY-2 warns but unlocks keys that an earlier version locked with %s',
     async (_name, locked, contents, text) => {
       expect(await warningsOf(locked, contents)).toEqual([expect.stringContaining(text)])
     },
   )
 
-  it('KEY-2 names the encoding when a file that is not Unicode does not unlock', async () => {
+  it('KEY-2 mentions the encoding in the error when a non-Unicode passphrase file does not unlock', async () => {
     await expect(warningsOf('моя фраза', WINDOWS_1251)).rejects.toThrow('try a copy in UTF-8')
   })
 
-  it('KEY-2 suggests the original encoding only when a passphrase that is not ASCII fails', async () => {
+  it('KEY-2 suggests trying the original encoding only if the wrong passphrase is not ASCII', async () => {
     await expect(warningsOf('geh\ufffdim', 'gehäim')).rejects.toThrow('original encoding')
     await expect(warningsOf('secret', 'other')).rejects.toThrow(/^wrong$/)
   })

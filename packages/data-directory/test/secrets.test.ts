@@ -35,7 +35,7 @@ async function used() {
 }
 
 describe('openSecrets', () => {
-  it('STO-2 recovers from an interruption at any step of the first start, and then returns the same keys', async () => {
+  it('STO-2 recovers from a crash at any step of the first start', async () => {
     let interrupted = 0
     for (let calls = 0; ; calls++) {
       const paths = home()
@@ -68,7 +68,7 @@ describe('openSecrets', () => {
     },
   )
 
-  it('STO-1 refuses keys without the generations file, which indicates a wiped directory', async () => {
+  it('STO-1 refuses keys whose rollback record is missing, which indicates a wiped directory', async () => {
     const { paths, node } = await used()
     const bytes = readFileSync(paths.generations)
     rmSync(paths.generations)
@@ -88,7 +88,7 @@ describe('openSecrets', () => {
     expect((await open(paths)).node.id).toBe(node.id)
   })
 
-  it('STO-1 writes the generations file before the first secret, so that a crash does not look like a wiped directory', async () => {
+  it('STO-1 writes the rollback record before the first secret, so that a crash does not look like a wiped directory', async () => {
     for (let calls = 0; ; calls++) {
       const paths = home()
       const ended = await open(paths, endingAfter(calls)).then(
@@ -102,7 +102,7 @@ describe('openSecrets', () => {
     }
   })
 
-  it('STO-1 ignores a plaintext seed that was planted in place of a stored one', async () => {
+  it('STO-1 ignores a plaintext identity seed that was planted in place of a stored one', async () => {
     const { paths } = await used()
     for (const [name, raw] of [
       ['node', paths.rawNodeKey],
@@ -134,7 +134,7 @@ describe('openSecrets', () => {
     expect(closed).toEqual(['closed'])
   })
 
-  it('STO-2 refuses a missing device key or another provider, and creates no new key', async () => {
+  it('STO-2 creates no new device key when the existing one is missing or from another provider', async () => {
     const { paths } = await used()
     const before = readdirSync(paths.keys).sort()
     const passphraseFile = join(paths.directory, 'passphrase')

@@ -29,7 +29,7 @@ function refusal(act: () => void): string | undefined {
 }
 
 describe('the fragment holder', () => {
-  it('CON-1 stores fragments only while the user allows it, and only from the node that they name', async () => {
+  it('CON-1 stores a fragment only if the user allows it and the sender is the node named in it', async () => {
     const { all, node, owner, time } = await holders(1)
     const [one] = [...all.values()] as [TestHolder]
     const asker = await node('asker')
@@ -48,7 +48,7 @@ describe('the fragment holder', () => {
     await time.advance(1)
   })
 
-  it('PER-2 expires a fragment after its lifetime, and rejects a replay', () => {
+  it('PER-2 expires a fragment after its lifetime, which a replay cannot extend', () => {
     const store = new FragmentStore()
     const first = fragment(5)
     store.keep(first, 0)
@@ -58,7 +58,7 @@ describe('the fragment holder', () => {
     expect([store.count, store.bytes]).toEqual([0, 0])
   })
 
-  it('PER-2 enforces per-node and total limits, evicting large fragments for small ones', () => {
+  it('PER-2 stays within its per-node and total limits by evicting large fragments for small ones', () => {
     const store = new FragmentStore()
     for (let i = 0; i < 6; i += 1) store.keep(fragment(i), 0)
     expect(refusal(() => store.keep(fragment(9), 0))).toBe('fragments/too-many')

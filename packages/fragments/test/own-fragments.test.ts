@@ -24,7 +24,7 @@ async function respondWith(one: TestHolder, bytes: () => Uint8Array): Promise<vo
 }
 
 describe('the fragment publisher', () => {
-  it('PER-2 keeps a core fragment on the five closest nodes until it stops', async () => {
+  it('PER-2 keeps a core fragment on the five closest nodes for as long as it runs', async () => {
     const { time, own, holding, all } = await holders(12)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
@@ -57,7 +57,7 @@ describe('the fragment publisher', () => {
     await fragments.stop()
   })
 
-  it('PER-2 publishes to known nodes first, then to closer nodes found by lookup', async () => {
+  it('PER-2 publishes to known nodes first, then to closer nodes found by a DHT lookup', async () => {
     const { time, own, owner, node, holding } = await holders(12)
     const onlooker = await node('onlooker')
     const byDistance = await onlooker.closestPeers(addressOf(owner.id, 'core'), 12)
@@ -74,7 +74,7 @@ describe('the fragment publisher', () => {
     expect(await search).toEqual({ traits })
   })
 
-  it('PER-2 finds a fragment from another node when three of five holders are down or lying', async () => {
+  it('PER-2 retrieves a fragment from a new node when three of its five holders are offline or dishonest', async () => {
     const { time, own, owner, network, node, all } = await holders(5)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
@@ -138,7 +138,7 @@ describe('the fragment publisher', () => {
     expect(now).not.toContain(lost)
   })
 
-  it('PER-2 adds holders as nodes join, skipping those that decline or lack the protocol', async () => {
+  it('PER-2 adds holders as nodes join, skipping nodes that decline or do not support fragments', async () => {
     const { time, own, holding, add, node, all } = await holders(3)
     const old = await node('old')
     const [unwilling] = [...all.values()] as [TestHolder]
@@ -174,7 +174,7 @@ describe('the fragment publisher', () => {
     expect(holding()).toEqual([])
   })
 
-  it('PER-3 encrypts each field separately and rejects swapped fields', async () => {
+  it('PER-3 encrypts each field with its own key, so that swapped fields are rejected', async () => {
     const { time, own, owner, node, all } = await holders(1)
     const fragments = await own('owner', { core: () => ({ traits, quirks: traits }) })
     await fragments.start()

@@ -32,7 +32,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 
 function suite(name: string, openRoot: () => Promise<CertificateSigner | undefined>): void {
   describe(`certificates, root ${name}`, () => {
-    it(`KEY-3 ${name}: issues a certificate with node, capabilities and expiry that verifies up to the root`, async () => {
+    it(`KEY-3 ${name}: issues a node certificate that verifies up to the root`, async () => {
       const at = await testAuthority(await openRoot())
       const node = createIdentity(random)
       const certificate = await at.issue(node, ['compute', 'witness', 'operate'], 48)
@@ -78,7 +78,7 @@ if ('module' in softHsm) {
   const open = (): Promise<CertificateSigner> =>
     openPkcs11Signer({ module, tokenLabel: TOKEN_LABEL, pin: async () => PIN, keyLabel: 'root', random })
   suite('in a token', open)
-  it('KEY-3 reopens the same signing key in a token', async () => {
+  it('KEY-3 reopens the same signing key in a PKCS#11 token', async () => {
     const [a, b] = [await open(), await open()]
     expect(a.publicKey).toEqual(b.publicKey)
     expect((await a.sign(utf8('message'))).byteLength).toBe(64)
@@ -88,7 +88,7 @@ if ('module' in softHsm) {
   })
 } else {
   process.stderr.write(`certificates with a root in a token: skipped, ${softHsm.missing}\n`)
-  it.skip(`KEY-3 in a token: skipped, ${softHsm.missing}`, () => undefined)
+  it.skip(`KEY-3 with a root key in a PKCS#11 token: skipped, ${softHsm.missing}`, () => undefined)
 }
 
 describe('certificates', () => {
@@ -370,7 +370,7 @@ describe('certificates', () => {
     }
   })
 
-  it('KEY-3 issues only to the key holder, and not for a stale request', async () => {
+  it("KEY-3 issues a certificate only for a fresh request signed by the key's holder", async () => {
     const at = await testAuthority()
     const request = requestCertificate(createIdentity(random), {
       capabilities: ['compute'],

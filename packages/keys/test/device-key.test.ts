@@ -38,7 +38,7 @@ deviceKeyAcceptance(test, 'passphrase', async () => ({
 }))
 
 describe('device key in a file', () => {
-  it('STO-1 stores the key with mode 0600, and rejects a file of another length with advice', async () => {
+  it('STO-1 accepts only a key file of the right length, and creates it with mode 0600', async () => {
     const path = join(folder, 'own', 'device.key')
     await (await openSoftwareDeviceKey({ path, random })).close()
     if (process.platform !== 'win32') expect(statSync(path).mode & 0o777).toBe(0o600)
@@ -47,7 +47,7 @@ describe('device key in a file', () => {
     expect(await codeOf(openSoftwareDeviceKey({ path, random }))).toBe('keys/device-key-file')
   })
 
-  it('KEY-2 gives two concurrent starts the same key', async () => {
+  it('KEY-2 gives the same key to two processes that start concurrently', async () => {
     const path = join(folder, 'race', 'device.key')
     const keys = await Promise.all(Array.from({ length: 8 }, () => openSoftwareDeviceKey({ path, random })))
     const wrapped = await keys[0]?.wrap(utf8('secret'), 'race')
@@ -70,7 +70,7 @@ describe('device key behind a passphrase', () => {
     expect(await codeOf(empty)).toBe('keys/passphrase-size')
   })
 
-  it('STO-1 distinguishes a damaged file from a wrong passphrase, at every byte', async () => {
+  it('STO-1 reports a damaged file, not a wrong passphrase, whichever byte is changed', async () => {
     const whole = readFileSync(path)
     const damaged = join(folder, 'phrase', 'damaged.key')
     for (let at = 0; at < whole.length; at++) {
@@ -82,7 +82,7 @@ describe('device key behind a passphrase', () => {
     }
   })
 
-  it('KEY-2 changes the passphrase, given in any Unicode form, and keeps the key', async () => {
+  it('KEY-2 keeps the device key when the passphrase is changed, in any Unicode normal form', async () => {
     const next = async (): Promise<string> => 'a newer passphrase'
     expect(await codeOf(changePassphrase({ path, passphrase: next, next: phrase, random }))).toBe(
       'keys/wrong-passphrase',
@@ -106,7 +106,7 @@ if (noKeychain === undefined) {
     return { open: (account) => openKeychainDeviceKey({ service: 'askee-test', account, random }) }
   })
 
-  it('KEY-2 copies a keychain entry from its former account name and keeps the original', async () => {
+  it('KEY-2 copies the device key from a former keychain account and keeps the original entry', async () => {
     stop ??= await startSecretService()
     const open = (account: string, formerAccounts: readonly string[] = []) =>
       openKeychainDeviceKey({ service: 'askee-test', account, formerAccounts, random })

@@ -84,14 +84,14 @@ function begun(): Chain {
 }
 
 describe('key chain state machine', () => {
-  it('KEY-1 allows no transition from destroyed, and only destruction from compromised', () => {
+  it('KEY-1 lets a compromised key only be destroyed, and a destroyed key never change state', () => {
     expect(reachable('destroyed')).toEqual([])
     expect(reachable('compromised')).toEqual(['destroyed'])
     expect(reachable('retired')).not.toContain('active')
     expect(reachable('grace')).not.toContain('active')
   })
 
-  it('KEY-1 has an active key from the start, and publishes its successor an hour ahead', () => {
+  it("KEY-1 publishes each key's successor an hour before it becomes active", () => {
     const chain = begun()
     expect(activeKey(chain.state)?.kid).toBe('key-1')
     chain.pass(23 * HOUR - 1)
@@ -132,7 +132,7 @@ describe('key chain state machine', () => {
     expect(chain.openable()).not.toContain('key-1')
   })
 
-  it('KEY-1 revokes every key in an emergency and activates a new one', () => {
+  it('KEY-1 replaces every key in an emergency revocation', () => {
     const chain = begun()
     chain.pass(23 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })
@@ -163,7 +163,7 @@ describe('key chain state machine', () => {
     expect([...chain.secrets]).toEqual(['key-2'])
   })
 
-  it('KEY-1 keeps sequences increasing after a lost chain or a clock set back', () => {
+  it('KEY-1 keeps sequence numbers increasing after the chain is lost or the clock is set back', () => {
     const chain = begun()
     chain.pass(20 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })

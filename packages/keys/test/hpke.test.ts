@@ -48,7 +48,7 @@ describe('HPKE primitives', () => {
       }
     })
 
-    it(`MSG-1 ${use}: rejects other associated data and truncated or modified ciphertext`, async () => {
+    it(`MSG-1 ${use}: rejects wrong associated data and truncated or modified ciphertext`, async () => {
       const { pair, publicKey } = await sealingKeyPair(use, systemRandom.bytes(32))
       const suite = SUITES[use]
       const { encapsulatedSecret: enc, ciphertext: ct } = await suite.Seal(
@@ -65,7 +65,7 @@ describe('HPKE primitives', () => {
     })
   }
 
-  it('MSG-1 opens the first message of RFC 9180, A.1.1.1 (X25519, HKDF-SHA256)', async () => {
+  it('MSG-1 decrypts the test vector of RFC 9180, A.1.1.1 (X25519, HKDF-SHA256)', async () => {
     // The vector uses AES-128-GCM, so only the KEM and KDF are Askee's.
     const { dhkemX25519, hkdfSha256 } = await import('../src/sealing/node-hpke.ts')
     const suite = new hpke.CipherSuite(dhkemX25519, hkdfSha256, hpke.AEAD_AES_128_GCM)

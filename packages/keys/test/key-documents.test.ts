@@ -53,7 +53,7 @@ function revocation(sequence: number, revokedAt: number): Parameters<typeof sign
 }
 
 describe('signed key documents', () => {
-  it('KEY-1 round-trips bundles and revocations with their signer', () => {
+  it('KEY-1 round-trips signed public keys and revocations with their signer', () => {
     const bundle = bundleAt(1, 1000)
     expect(verifyKeyBundle(signKeyBundle(identity, bundle))).toEqual({
       node: identity.id,
@@ -79,7 +79,7 @@ describe('signed key documents', () => {
       () => signKeyBundle(identity, { ...good, use: 'audit' }),
     ],
     [
-      'an end before its beginning',
+      'an expiry before its start',
       'keys/bundle-forged',
       () => signKeyBundle(identity, { ...good, expires: good.notBefore }),
     ],
@@ -88,14 +88,14 @@ describe('signed key documents', () => {
       'keys/bundle-forged',
       () => signKeyBundle(identity, { ...good, expires: good.notBefore + 401 * 24 * HOUR }),
     ],
-    ['a sequence of none', 'codec/schema', () => signKeyBundle(identity, { ...good, sequence: 0 })],
+    ['sequence number zero', 'codec/schema', () => signKeyBundle(identity, { ...good, sequence: 0 })],
     [
-      'a signing identity as a chain',
+      'the identity key as a rotating key',
       'codec/schema',
       () => signDocument(identity, 'askee/key-bundle/1', { v: 1, ...good, use: 'signing' }),
     ],
     [
-      'a field more',
+      'an extra field',
       'codec/schema',
       () => signDocument(identity, 'askee/key-bundle/1', { v: 1, ...good, more: 1 }),
     ],
@@ -105,17 +105,17 @@ describe('signed key documents', () => {
       'signature/invalid',
       () => signDocument(identity, 'askee/receipt/1', { v: 1, ...good }),
     ],
-    ['something huge', 'codec/too-large', () => new Uint8Array(100_000)],
+    ['an oversized document', 'codec/too-large', () => new Uint8Array(100_000)],
     ['no cbor', 'codec/malformed', () => new Uint8Array(10).fill(255)],
     ['no envelope', 'codec/schema', () => encode({ hello: 1 })],
   ]
   for (const [what, code, bytes] of table) {
-    it(`KEY-1 rejects as a bundle ${what}: ${code}`, () => {
+    it(`KEY-1 rejects an invalid key bundle (${what}) with ${code}`, () => {
       expect(codeOf(() => verifyKeyBundle(bytes()))).toBe(code)
     })
   }
 
-  it('KEY-1 refuses every flipped bit of a bundle', () => {
+  it('KEY-1 rejects a signed public key with any bit flipped', () => {
     const bytes = signKeyBundle(identity, good)
     for (let bit = 0; bit < bytes.byteLength * 8; bit += 3) {
       const flipped = Uint8Array.from(bytes)
@@ -160,7 +160,7 @@ describe('peer keys', () => {
     expect(keys.current(identity.id, 'sealing').sequence).toBe(5)
   })
 
-  it('KEY-1 reports two keys with the same sequence, and accepts a duplicate bundle', () => {
+  it('KEY-1 reports a conflict for two different keys with one sequence number, but not for a duplicate', () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     const bytes = signKeyBundle(identity, bundleAt(1, clock.now()))
@@ -169,7 +169,7 @@ describe('peer keys', () => {
     expect(codeOf(() => keys.acceptBundle(second))).toBe('keys/bundle-conflict')
   })
 
-  it('KEY-1 rejects every key up to a revocation, in any order of arrival', () => {
+  it('KEY-1 rejects every key that a revocation covers, whichever arrives first', () => {
     const clock = time()
     const now = clock.now()
     const keys = createPeerKeys(clock)
@@ -187,7 +187,7 @@ describe('peer keys', () => {
     expect(keys.current(identity.id, 'sealing').sequence).toBe(3)
   })
 
-  it('KEY-1 rejects bundles and revocations signed by another node', () => {
+  it('KEY-1 rejects public keys and revocations signed by another node', () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(1, clock.now())))
@@ -220,7 +220,7 @@ describe('peer keys', () => {
     keys.assertIdentity(other.id)
   })
 
-  it('KEY-1 stays within its limit and evicts nodes without a revocation first', () => {
+  it('KEY-1 evicts nodes without a revocation first when the cache is full', () => {
     const clock = time()
     const keys = createPeerKeys(clock, 3)
     const nodes = Array.from({ length: 6 }, () => createIdentity(random))

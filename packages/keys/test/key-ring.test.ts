@@ -112,7 +112,7 @@ function activeKid(ring: KeyRing): string {
 }
 
 describe('key ring', () => {
-  it('KEY-1 creates keys once, keeps them across a restart, and never stores them in plaintext', async () => {
+  it('KEY-1 keeps its keys across a restart without storing them in plaintext', async () => {
     const { time, all } = await nodes(1)
     const [{ ring, store, identity, directory, exchange }] = all as [Node]
     const kids = ring.keys().map(({ kid }) => kid)
@@ -191,7 +191,7 @@ describe('key ring', () => {
     expect(written).toEqual(atStop)
   })
 
-  it('KEY-1 signs with separate keys for audit and status', async () => {
+  it('KEY-1 signs audit seals and consent status lists with separate keys', async () => {
     const { all } = await nodes(1)
     const [{ ring, identity }] = all as [Node]
     const message = utf8('a list')
@@ -216,7 +216,7 @@ describe('key ring', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 replaces keys that expired during a suspend as soon as a peer asks', async () => {
+  it('KEY-1 replaces keys that expired during system sleep as soon as a peer asks for them', async () => {
     const time = new VirtualTime()
     const network = createMemoryMeshNetwork({ timers: time, clock: time })
     // Time passes without firing timers, as in a suspended laptop.
@@ -232,7 +232,7 @@ describe('key ring', () => {
     for (const one of [a, b]) await one.ring.stop()
   })
 
-  it('KEY-1 revokes keys on all peers and erases them from disk in an emergency', async () => {
+  it('KEY-1 makes an emergency revocation take effect on all peers and on disk', async () => {
     const { all } = await nodes(3)
     const [a, b, c] = all as [Node, Node, Node]
     const old = activeKid(a.ring)
@@ -281,7 +281,7 @@ describe('key ring', () => {
     for (const one of [a, b]) await one.ring.stop()
   })
 
-  it('KEY-1 gives a late peer the current revocation, however many emergencies there were', async () => {
+  it('KEY-1 gives a late peer the newest revocation, however many emergency revocations preceded it', async () => {
     const { all, time, network } = await nodes(1)
     const [a] = all as [Node]
     await a.ring.emergency('compromised', ['sealing'])
@@ -309,7 +309,7 @@ describe('key ring', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 destroys keys in an emergency even if writes fail, and retries at the next tick', async () => {
+  it('KEY-1 destroys revoked keys even if storing the revocation fails, and retries that later', async () => {
     const time = new VirtualTime()
     const { store } = await keyStore()
     const told: string[] = []
@@ -346,7 +346,7 @@ describe('key ring', () => {
     await ring.stop()
   })
 
-  it('KEY-1 revokes keys whose secret is missing at startup, and peers switch to the new ones', async () => {
+  it('KEY-1 revokes and replaces keys whose secret is missing at startup', async () => {
     const { time, all } = await nodes(2)
     const [a, b] = all as [Node, Node]
     const old = (await b.exchange.current(a.identity.id, 'sealing')).kid
@@ -360,7 +360,7 @@ describe('key ring', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 starts a new chain if the old one is lost, and destroys orphaned secrets', async () => {
+  it('KEY-1 starts a new key chain and destroys the orphaned secrets if the stored chain is lost', async () => {
     const { time, all } = await nodes(2)
     const [a, b] = all as [Node, Node]
     await a.ring.rotate('sealing')

@@ -58,7 +58,7 @@ function everything(directory: string): Buffer {
 }
 
 describe('the key store', () => {
-  it('KEY-1 destroys a secret even if recording the change fails, and records it afterwards', async () => {
+  it('KEY-1 destroys a secret even if the rollback record cannot be written first', async () => {
     const { directory, deviceKey, open } = await home()
     await (await open()).replace('stolen', utf8('key'))
     const told: string[] = []
@@ -78,7 +78,7 @@ describe('the key store', () => {
     expect(told).toEqual(['stolen.secret gone'])
   })
 
-  it('STO-1 keeps secrets across a restart, with private permissions and never in plaintext', async () => {
+  it('STO-1 keeps secrets across a restart in encrypted files that only the user can read', async () => {
     const at = await home()
     const store = await at.open()
     const made = await store.secret('cache-key', 32)
@@ -109,7 +109,7 @@ describe('the key store', () => {
     expect(new Set(asked.map((bytes) => Buffer.from(bytes).toString('hex'))).size).toBe(1)
   })
 
-  it('STO-1 rejects another device key, swapped files and every flipped byte', async () => {
+  it('STO-1 refuses to read a secret with the wrong device key or from a swapped or modified file', async () => {
     const at = await home()
     const store = await at.open()
     await store.replace('a', utf8('first'))
@@ -162,7 +162,7 @@ describe('the key store', () => {
     )
   })
 
-  it('STO-1 rejects names with path traversal and secrets of another length', async () => {
+  it('STO-1 rejects a name with path traversal and a stored secret of unexpected length', async () => {
     const store = await (await home()).open()
     for (const name of ['', '..', '../x', 'a/b', 'A', 'a\0', 'a'.repeat(81), '.a']) {
       expect(await codeOf(store.replace(name, utf8('x'))), name).toBe('keys/secret-name')
@@ -225,7 +225,7 @@ describe('identities in the key store', () => {
     expect((await store.identity('node')).id).toBe(identity.id)
   })
 
-  it('STO-2 resumes an interrupted migration, and never overwrites another identity', async () => {
+  it('STO-2 resumes an interrupted seed migration without overwriting a different identity', async () => {
     const at = await home()
     const identity = createIdentity(random)
     const store = await at.open()
@@ -244,7 +244,7 @@ describe('identities in the key store', () => {
     expect((await store.identity('node')).id).toBe(identity.id)
   })
 
-  it('KEY-2 rewraps with another device key, also after an interruption', async () => {
+  it('KEY-2 rewraps all secrets with a new device key, even after an interruption', async () => {
     const [at, next] = [await home(), await home()]
     const store = await at.open()
     for (const name of ['a', 'b', 'c']) await store.replace(name, utf8(`secret ${name}`))
@@ -265,7 +265,7 @@ describe('identities in the key store', () => {
 describe('key backups', () => {
   const PHRASE = 'seven words that nobody else would guess'
 
-  it('STO-1 restores an identity on another machine and contains no plaintext', async () => {
+  it('STO-1 restore an identity on another machine from a fully encrypted file', async () => {
     const [at, other] = [await (await home()).open(), await (await home()).open()]
     const { id } = await at.identity('node')
     await at.replace('note', utf8('words that would be seen at once'))
@@ -276,7 +276,7 @@ describe('key backups', () => {
     expect(await restoreKeys(other, backup, PHRASE, random), 'a second time changes nothing').toEqual([])
   })
 
-  it('STO-1 distinguishes a wrong passphrase from damage, and never overwrites another identity', async () => {
+  it('STO-1 restore nothing for a wrong passphrase, a damaged file or a conflicting identity', async () => {
     const [at, other] = [await (await home()).open(), await (await home()).open()]
     await at.identity('node')
     await at.identity('owner')

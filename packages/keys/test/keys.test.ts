@@ -104,7 +104,7 @@ describe('signed document', () => {
   const verify = (bytes: Uint8Array, domain = 'askee/test/1', maxBytes = 100) =>
     verifyDocument(bytes, domain, schema, { maxBytes })
 
-  it('MSG-1 verifies without prior knowledge and returns its signer', () => {
+  it('MSG-1 verifies without prior knowledge of its signer', () => {
     expect(verify(document)).toMatchObject({ signer: identity.id, value: { n: 7 } })
   })
 
@@ -116,7 +116,7 @@ describe('signed document', () => {
     }
   })
 
-  it('MSG-1 is rejected for another domain, signer or size limit', () => {
+  it('MSG-1 is rejected if its domain, signer or size is not what the verifier expects', () => {
     expect(codeOf(() => verify(document, 'askee/other/1'))).toBe('signature/invalid')
     expect(codeOf(() => verify(new Uint8Array(10_000)))).toBe('codec/too-large')
     expect(codeOf(() => verify(encode({ hello: 1 })))).toBe('codec/schema')
@@ -126,7 +126,7 @@ describe('signed document', () => {
     expect(codeOf(() => verify(signDocument(identity, 'askee/test/1', { n: 'x' })))).toBe('codec/schema')
   })
 
-  it('MSG-1 rejects a non-canonical encoding of the same value', () => {
+  it('MSG-1 is rejected in a non-canonical encoding', () => {
     const text = Buffer.from(document).toString('latin1')
     const unsorted = `${text[0]}${text.slice(text.indexOf('fsigner'))}${text.slice(1, text.indexOf('fsigner'))}`
     expect(codeOf(() => verify(new Uint8Array(Buffer.from(unsorted, 'latin1'))))).toMatch(

@@ -54,7 +54,7 @@ describe('mutual TLS', () => {
     return seen
   }
 
-  it('KEY-3 authenticates two nodes of one authority, and rejects foreign and revoked nodes', async () => {
+  it('KEY-3 connects only nodes with unrevoked certificates from the same authority', async () => {
     const at = await testAuthority()
     const [server, client] = [createIdentity(random), createIdentity(random)]
     const lists = async (): Promise<Uint8Array[]> => Object.values((await at.trust()).lists)

@@ -44,7 +44,7 @@ const codeOf = async (work: () => unknown): Promise<string> => {
 }
 
 describe('owner root shares', () => {
-  it('KEY-1 recovers the root from any three of five shares, in any order and spelling', async () => {
+  it('KEY-1 recover the root from any three of five shares, in any order and formatting', async () => {
     const { root, shares } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
     const typed = [
       (share: string) => share.toLowerCase(),
@@ -66,7 +66,7 @@ describe('owner root shares', () => {
     }
   })
 
-  it('PER-6 recovers a personality from its shares, and rejects them as shares of a root', async () => {
+  it('PER-6 cannot be confused with the shares of a personality', async () => {
     const identity = createIdentity(random)
     const shares = await splitSeed('personality', identity, { total: 5, threshold: 3 }, random)
     const three = shares.slice(2)
@@ -77,7 +77,7 @@ describe('owner root shares', () => {
     expect(await codeOf(() => combineOwnerRoot(ofRoot, 'personality'))).toBe('keys/share-kind')
   })
 
-  it('KEY-1 distinguishes too few, mixed and forged shares', async () => {
+  it('KEY-1 give different errors for too few, mixed and forged shares', async () => {
     const { shares } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
     const [a, b, c] = shares as [string, string, string]
     const other = await createOwnerRoot({ total: 5, threshold: 3 }, random)
@@ -111,7 +111,7 @@ describe('owner root shares', () => {
     expect(await code(...renamed)).toBe('keys/shares-wrong')
   })
 
-  it('KEY-1 uses surplus shares to identify forged ones', async () => {
+  it('KEY-1 identify a forged share when more shares than the threshold are given', async () => {
     const { root, shares } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
     // Change a different byte in each, because the same error in two shares can cancel out.
     const bad = shares.map((share, i) => forgeShare(share, (body) => (body[20 + i]! ^= 1)))
@@ -130,7 +130,7 @@ describe('owner root shares', () => {
     expect(await codeOf(() => combineOwnerRoot([a, badA, b]))).toBe('keys/shares-too-few')
   })
 
-  it('KEY-1 detects every mistyped, missing or added character in a share', async () => {
+  it('KEY-1 are rejected if any character is mistyped, missing or added', async () => {
     const { shares } = await createOwnerRoot({ total: 3, threshold: 2 }, random)
     const [a, b] = shares as [string, string, string]
     const characters = a.replaceAll('-', '')
@@ -150,7 +150,7 @@ describe('owner root shares', () => {
     }
   })
 
-  it('KEY-1 recovers no seed from fewer shares than the threshold', async () => {
+  it('KEY-1 do not yield the seed if fewer than the threshold are combined', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 2, max: 8 }), fc.nat(6), async (threshold, more) => {
         const { root, shares } = await createOwnerRoot({ total: threshold + more, threshold }, random)
@@ -174,7 +174,7 @@ describe('owner root shares', () => {
     }
   })
 
-  it('KEY-1 round-trips any bytes through base32', () => {
+  it('KEY-1 use a base32 encoding that round-trips any bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         expect(fromBase32(toBase32(bytes))).toEqual(bytes)
@@ -190,7 +190,7 @@ describe('owner root documents', () => {
   const adoption = signAdoption(node, root.id, NOW)
   const lost = { at: NOW, reason: 'lost' } as const
 
-  it('KEY-1 certifies and revokes a node that adopted the root', () => {
+  it('KEY-1 let a root certify and revoke a node that adopted it', () => {
     expect(verifyAdoption(adoption)).toEqual({ node: node.id, root: root.id })
     const certificate = certifyNode(root, node.id, NOW)
     expect(verifyCertifiedNode(certificate)).toEqual({ node: node.id, root: root.id, at: NOW })
@@ -198,7 +198,7 @@ describe('owner root documents', () => {
     expect(verifyIdentityRevocation(document)).toEqual({ node: node.id, root: root.id, ...lost })
   })
 
-  it('KEY-1 cannot revoke a node that did not adopt the root', async () => {
+  it('KEY-1 do not let a root revoke a node that did not adopt it', async () => {
     const stranger = createIdentity(random)
     expect(await codeOf(() => signIdentityRevocation(stranger, adoption, lost))).toBe('keys/not-adopted')
     // Forge the document anyway, from the available parts.
@@ -261,7 +261,7 @@ describe('a revoked identity', () => {
     return { identity, mesh, start }
   }
 
-  it('KEY-1 is rejected by all nodes, including later ones, also after the publisher restarts', async () => {
+  it('KEY-1 is rejected by all nodes, even those that join after the revoking node has restarted', async () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [friend, peer, thief] = [

@@ -2,7 +2,7 @@ import { systemRandom } from '@askee/core'
 import { expect, it } from 'vitest'
 import { createIdentity, createOwnerRoot, keyForPaper, keyFromPaper } from '../src/index.ts'
 
-it('REC-1 reads a paper key in any spelling and detects every wrong character', async () => {
+it('REC-1 reads a recovery key from paper in any letter case or grouping, but not with a wrong character', async () => {
   const key = createIdentity(systemRandom)
   const text = keyForPaper(key)
   expect(text).toMatch(/^[0-9A-Z]{7}(-[0-9A-Z]{1,7}){8}$/)

@@ -136,7 +136,7 @@ const activeKid = ({ ring }: Node): string | undefined =>
   ring.keys().find(({ use, state }) => use === 'sealing' && state === 'active')?.kid
 
 describe('paranoid mode', () => {
-  it('MSG-2 is entered by a signed alert, with new keys, two layers and only critical conversations', async () => {
+  it('MSG-2 is entered by a signed alert, which replaces all keys and restricts messaging', async () => {
     const time = new VirtualTime()
     const [alice, bob] = await nodes(time)
     const talk = { to: bob.identity.id, conv: 'talk', typ: 'text/1', body: utf8('hello') }
@@ -189,7 +189,7 @@ describe('paranoid mode', () => {
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
-  it('MSG-2 is entered and left when the clock was set back, after a restart too', async () => {
+  it('MSG-2 can be entered and left even after the clock was set back', async () => {
     const ahead = new VirtualTime(HOUR * 24 * 365)
     const [alice, bob] = await nodes(ahead)
     let now = ahead.now()
@@ -299,7 +299,7 @@ describe('paranoid mode', () => {
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
-  it('MSG-2 accepts each alert once and in order, and keeps the rotation pending until it completes', () => {
+  it('MSG-2 accepts each alert only once and in sequence order', () => {
     const [self, owner, thief] = Array.from({ length: 3 }, () => createIdentity(random).id) as [
       Identity['id'],
       Identity['id'],

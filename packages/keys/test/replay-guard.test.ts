@@ -46,7 +46,7 @@ describe('replay cache', () => {
     expect(claim(guard, { ...first, conv: 'other' }, START)).toBe('envelope/replay')
   })
 
-  it('MSG-1 rejects an evicted message even if the clock goes back', () => {
+  it('MSG-1 rejects a replay of an expired message even if the clock is set back', () => {
     const guard = new ReplayGuard(0)
     const first = header('a', 1, 1, START)
     expect(claim(guard, first, START)).toBe('taken')
@@ -67,7 +67,7 @@ describe('replay cache', () => {
     expect(claim(guard, header('a', 2, 5, START + 4 * MINUTE, 'other'), now)).toBe('envelope/replay')
   })
 
-  it('MSG-1 accepts each message once and each conversation in order, for any input', () => {
+  it('MSG-1 never accepts a message twice or out of order, for any input', () => {
     const arrival = fc.record({
       from: fc.constantFrom('a', 'b'),
       mid: fc.integer({ min: 0, max: 6 }),

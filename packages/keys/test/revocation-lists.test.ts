@@ -27,7 +27,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 }
 
 describe('certificate revocation lists', () => {
-  it('KEY-3 keeps all revocations while the clock is temporarily wrong', async () => {
+  it('KEY-3 keep all revocations while the clock is temporarily wrong', async () => {
     const at = await testAuthority()
     const wrong = { by: 0 }
     const authority = createAuthority({
@@ -59,7 +59,7 @@ describe('certificate revocation lists', () => {
     expect(await code(behind)).toBe('certificate/revoked')
   })
 
-  it('KEY-3 refuses to revoke a serial number that it did not issue', async () => {
+  it('KEY-3 do not accept a serial number that the authority did not issue', async () => {
     const [at, other] = [await testAuthority(), await testAuthority()]
     const serialOf = (certificate: Certificate): string =>
       new x509.X509Certificate(Uint8Array.from(certificate)).serialNumber
@@ -89,7 +89,7 @@ describe('certificate revocation lists', () => {
     ])
   })
 
-  it("KEY-3 restores the authority's state from a published list", async () => {
+  it("KEY-3 suffice to restore the authority's state", async () => {
     const at = await testAuthority()
     const certificate = await at.issue(createIdentity(random))
     const { serialNumber: serial } = new x509.X509Certificate(Uint8Array.from(certificate))
@@ -140,7 +140,7 @@ describe('certificate revocation lists', () => {
     )
   })
 
-  it('KEY-3 verifies a full list, and refuses further revocations as list-full', async () => {
+  it('KEY-3 still verify when full, and then refuse further revocations', async () => {
     const at = await testAuthority()
     const good = await at.issue(createIdentity(random))
     const bad = await at.issue(createIdentity(random))
@@ -183,7 +183,7 @@ describe('certificate revocation lists', () => {
     ])
   }, 60_000)
 
-  it('KEY-3 numbers lists in increasing order and stores each before returning it', async () => {
+  it('KEY-3 are stored before they are returned, with increasing CRL numbers', async () => {
     const at = await testAuthority()
     const serials = await Promise.all(
       [1, 2, 3].map(async () => {

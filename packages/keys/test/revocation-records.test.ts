@@ -87,9 +87,9 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     (error: unknown) => errorCode(error) ?? String(error),
   )
 
-describe('missed revocations', () => {
+describe('key revocations that a peer missed', () => {
   it.each(['emergency', 'identity'] as const)(
-    'KEY-1 finds the revocation of an offline node in the DHT (%s)',
+    'KEY-1 are found in the DHT while the revoking node is offline (%s)',
     async (kind) => {
       const { time, network, all } = await three()
       const [gone, away, holder] = all
@@ -116,7 +116,7 @@ describe('missed revocations', () => {
     },
   )
 
-  it('KEY-1 retries a failed lookup after a minute', async () => {
+  it('KEY-1 are looked up again a minute after a failed DHT lookup', async () => {
     const time = new VirtualTime(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     let asked = 0
@@ -163,7 +163,7 @@ describe('missed revocations', () => {
     for (const { ring } of [away, holder]) await ring.stop()
   })
 
-  it("KEY-1 accepts only the node's own revocations from its record, and looks it up once an hour", async () => {
+  it("KEY-1 are looked up hourly in a node's DHT record, and accepted only if that node signed them", async () => {
     const { time, all } = await three()
     const [liar, reader, victim] = all
     const nodes = [liar.identity.id, victim.identity.id]
@@ -197,7 +197,7 @@ describe('missed revocations', () => {
     for (const { ring } of [reader, victim]) await ring.stop()
   })
 
-  it('KEY-1 finds a revocation even if an earlier record was written while the clock was ahead', async () => {
+  it('KEY-1 are found even if an earlier DHT record was written while the clock was ahead', async () => {
     const clock = new SetClock(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(random)
@@ -229,7 +229,7 @@ describe('missed revocations', () => {
     }
   })
 
-  it('KEY-1 records the newest revocation of each use, as many as fit', async () => {
+  it('KEY-1 are published in the DHT with the newest one for each key purpose, as many as fit', async () => {
     const { time, all } = await three()
     const [own, other] = all
     const records = createRevocationRecords({

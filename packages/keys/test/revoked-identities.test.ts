@@ -75,7 +75,7 @@ describe('revoked identities', () => {
     }
   }
 
-  it('KEY-1 never evicts known, same-root or locally issued revocations for those of unknown peers', async () => {
+  it('KEY-1 are not evicted by revocations of unknown peers if the user knows the node or its owner root', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const [requester, ownRoot] = [createIdentity(random), createIdentity(random)]
@@ -106,7 +106,7 @@ describe('revoked identities', () => {
     await again.memory.stop()
   })
 
-  it('KEY-1 never evicts locally issued revocations for those of known peers', async () => {
+  it('KEY-1 are not evicted by revocations of known peers if the local user revoked them', async () => {
     const { peerKeys } = await open(await newStore(), new VirtualTime(NOW), () => true)
     const [strange, told] = [newRevocation(), newRevocation()]
     const flood = (name: string): void =>
@@ -126,7 +126,7 @@ describe('revoked identities', () => {
     expect(peerKeys.voids.list('known')).toHaveLength(1000)
   })
 
-  it('STO-2 stores revocations at once, but writes only every ten seconds during a flood', async () => {
+  it('STO-2 are stored at once, except that a flood causes only one write every ten seconds', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const writes: string[] = []
@@ -156,7 +156,7 @@ describe('revoked identities', () => {
     expect(writes).toEqual(['void-nodes', 'void-known', 'void-nodes'])
   })
 
-  it('STO-2 stores revocations once the disk has space again', async () => {
+  it('STO-2 are stored once a full disk has space again', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const disk = { isFull: true }
@@ -172,7 +172,7 @@ describe('revoked identities', () => {
     await memory.stop()
   })
 
-  it('STO-2 stores a promoted identity as known before removing it from the unknown tier', async () => {
+  it("STO-2 are stored in the known nodes' file before they leave the unknown peers' file", async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const before = await open(store, time)
@@ -188,7 +188,7 @@ describe('revoked identities', () => {
 })
 
 describe('revoked identities when the known tier is full', () => {
-  it('STO-2 removes a promoted identity from the unknown tier on disk only after the known tier is written', async () => {
+  it("STO-2 stay in the unknown peers' file until the known nodes' file has been written", async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const known = new Set<NodeId>()
@@ -252,7 +252,7 @@ describe('identity revocation publisher', () => {
     return { book, peerKeys, told, acts }
   }
 
-  it('KEY-1 rebroadcasts each revocation hourly within the topic rate limit, also in short runs', async () => {
+  it('KEY-1 rebroadcasts every revocation within the gossip rate limit, even if the agent runs only briefly', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const first = await open(store, time)
@@ -281,7 +281,7 @@ describe('identity revocation publisher', () => {
     expect(told).toEqual(kept)
   })
 
-  it('KEY-1 reapplies every stored revocation after a restart, whatever was loaded before', async () => {
+  it('KEY-1 reapplies every stored revocation after a restart, even if other revocations were loaded first', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const first = await open(store, time)
@@ -365,7 +365,7 @@ describe('identity revocation publisher', () => {
     await book.stop()
   })
 
-  it('KEY-1 keeps and rebroadcasts revocations after the clock is set back, and peers accept them once it is correct', async () => {
+  it('KEY-1 keeps rebroadcasting revocations after the clock is set back, until peers accept them', async () => {
     const store = await newStore()
     const first = await open(store, new VirtualTime(NOW))
     const { node, document } = newRevocation()

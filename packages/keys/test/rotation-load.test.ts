@@ -110,7 +110,7 @@ function activeKid(ring: KeyRing): string {
 }
 
 describe('rotation under load', () => {
-  it('KEY-1 loses no message in three days of rotations, delays, partitions and restarts, with one or two layers', async () => {
+  it('KEY-1 loses no message in three days of key rotations, delays, partitions and restarts', async () => {
     const { time, alice, bob, network } = await twoNodes()
     const dice = seededRandom(7)
     const codes = new Map<string, number>()
@@ -155,7 +155,7 @@ describe('rotation under load', () => {
     for (const one of [alice, bob]) await one.ring().stop()
   })
 
-  it('KEY-1 cannot decrypt with old keys after an emergency, even after a restart, and erases them', async () => {
+  it('KEY-1 cannot decrypt with the old keys after an emergency revocation, even after a restart', async () => {
     const { time, alice, bob } = await twoNodes()
     await alice.exchange.fetch(bob.id)
     await time.advance(23 * HOUR + 30 * MINUTE)
@@ -190,7 +190,7 @@ describe('rotation under load', () => {
     for (const one of [alice, bob]) await one.ring().stop()
   })
 
-  it('KEY-1 recovers when a sender that missed an emergency gets an error and fetches the new key', async () => {
+  it('KEY-1 lets a sender that missed an emergency revocation recover by fetching the new key', async () => {
     const { alice, bob, network } = await twoNodes()
     await alice.exchange.fetch(bob.id)
     const old = activeKid(bob.ring())

@@ -24,7 +24,7 @@ describe('a sealed mesh', () => {
     expect([alice.sessions.size, bob.sessions.size]).toEqual([1, 1])
   })
 
-  it('MSG-1 fetches keys at first contact, shares one handshake among concurrent requests, and passes other protocols through', async () => {
+  it('MSG-1 needs only one key fetch and one handshake for concurrent first requests', async () => {
     const { node } = house()
     const [alice, bob] = [await node(), await node()]
     echo(bob)
@@ -95,7 +95,7 @@ describe('a sealed mesh', () => {
     expect((await asked).code).toBe('mesh/timeout')
   })
 
-  it('MSG-1 opens a new session after the peer restarts, and resends the unprocessed request', async () => {
+  it('MSG-1 resends a request in a new session after the peer restarts', async () => {
     const { node } = house()
     const [alice, bob] = [await node(), await node()]
     const heard = echo(bob)
@@ -120,7 +120,7 @@ describe('a sealed mesh', () => {
   it.each([
     [-6, 'envelope/stale'],
     [6, 'envelope/future'],
-  ])('MSG-1 opens no session with a clock %i minutes off: %s', async (minutes, code) => {
+  ])('MSG-1 refuses a session with a peer whose clock is %i minutes off: %s', async (minutes, code) => {
     const { node, time } = house()
     const [alice, bob] = [await node({ clockOff: minutes * MINUTE }), await node()]
     const heard = echo(bob)

@@ -9,7 +9,7 @@ import { settled } from './support/settled.ts'
 keepNodes()
 
 describe('sessions and key changes', () => {
-  it('KEY-1 replaces sessions after an emergency on either side, and drops messages in flight', async () => {
+  it('KEY-1 replaces sessions, dropping messages in flight, after either side revokes its keys', async () => {
     const { node, network } = house()
     const [alice, bob] = [await node(), await node()]
     const heard = echo(bob)
@@ -75,7 +75,7 @@ describe('sessions and key changes', () => {
 })
 
 describe('sessions', () => {
-  it('MSG-1 ends an idle session after signing its last message', async () => {
+  it('MSG-1 end when idle, once a checkpoint covers their last message', async () => {
     const { node, time } = house()
     const [alice, bob] = [await node(), await node()]
     echo(bob)
@@ -88,7 +88,7 @@ describe('sessions', () => {
     expect([alice.sessions.size, bob.sessions.size]).toEqual([0, 0])
   })
 
-  it('MSG-1 renews hourly, and keeps the old session while renewal fails', async () => {
+  it('MSG-1 are renewed hourly, and stay in use while renewal fails', async () => {
     const { node, time } = house()
     let attempts = 0
     let isBlocked = false
@@ -123,7 +123,7 @@ describe('sessions', () => {
     expect(sids.size).toBe(2)
   })
 
-  it('MSG-1 ends a session after two hours even if renewal fails', async () => {
+  it('MSG-1 end after two hours even if renewal fails', async () => {
     const { node, time } = house()
     let isBlocked = false
     const wrap = (mesh: Mesh): Mesh =>
@@ -147,7 +147,7 @@ describe('sessions', () => {
     expect(await say(alice, bob, 'on')).toBe('on heard')
   })
 
-  it('MSG-1 opens no usable session from a replayed hello, accept or rejection', async () => {
+  it('MSG-1 cannot be opened by replaying a handshake message', async () => {
     const { node } = house()
     const open = '/askee/session/open/1'
     const hellos: Uint8Array[] = []
@@ -186,7 +186,7 @@ describe('sessions', () => {
     expect(heard).toEqual(['one', 'two'])
   })
 
-  it('MSG-1 ends a session with unsigned messages and logs a warning', async () => {
+  it('MSG-1 end with a warning if the peer does not sign its messages', async () => {
     const { node, time } = house()
     const wrap = (mesh: Mesh): Mesh =>
       decorate(mesh, {
@@ -208,7 +208,7 @@ describe('sessions', () => {
     expect(await say(alice, bob, 'two')).toBe('two heard')
   })
 
-  it('MSG-1 keeps a session after one message is rejected', async () => {
+  it('MSG-1 stay open after one message is rejected', async () => {
     const { node, time } = house()
     const wire = meddler()
     const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
@@ -234,22 +234,25 @@ describe('sessions', () => {
   it.each([
     ['bare', 'say \u001b[2J', 'mesh/unreachable', 'mesh/refused'],
     ['in the session', 'no \u001b[2J', 'mesh/unreachable', 'codec/schema'],
-  ])('NET-5 passes on only error codes from a peer (%s)', async (where, text, code, told) => {
-    const { node } = house()
-    const wire = meddler()
-    const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
-    echo(bob)
-    if (where === 'bare') {
-      const refuse = async (): Promise<Uint8Array> => {
+  ])(
+    "NET-5 pass on a peer's error only if it is a well-formed code (%s)",
+    async (where, text, code, told) => {
+      const { node } = house()
+      const wire = meddler()
+      const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
+      echo(bob)
+      if (where === 'bare') {
+        const refuse = async (): Promise<Uint8Array> => {
+          wire.next = refuse
+          throw new AskeeError('mesh/refused', 'refused', { code: text })
+        }
         wire.next = refuse
-        throw new AskeeError('mesh/refused', 'refused', { code: text })
       }
-      wire.next = refuse
-    }
-    expect(await failure(say(alice, bob, text))).toEqual({ code, told })
-  })
+      expect(await failure(say(alice, bob, text))).toEqual({ code, told })
+    },
+  )
 
-  it('MSG-1 limits sessions per peer and in total, and evicts no active one for an unknown peer', async () => {
+  it('MSG-1 stay within the per-peer and total limits without an unknown peer evicting an active one', async () => {
     const { node, time } = house()
     // Unknown peers get three of the slots.
     const limits = { acceptedPerPeer: 2, sessions: 12 }
@@ -276,7 +279,7 @@ describe('sessions', () => {
     expect(heard).toEqual(['one', 'two', 'three', 'four', 'five', 'seven'])
   })
 
-  it('MSG-2 uses two layers in paranoid mode, suspends other conversations, and resumes them afterwards', async () => {
+  it('MSG-2 use two encryption layers in paranoid mode, where only critical conversations continue', async () => {
     const { node } = house()
     const owner = await node()
     const bob = await node({ owner: owner.identity, critical: ['test/'] })

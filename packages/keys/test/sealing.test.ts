@@ -103,7 +103,7 @@ function resigned(envelope: ParsedEnvelope, by: Identity, change: Partial<Envelo
 }
 
 describe('envelopes', () => {
-  it('MSG-1 gives the recipient the body, sender, time and conversation', async () => {
+  it('MSG-1 give the recipient the body, sender, time and conversation', async () => {
     const { alice, bob } = await pair()
     const sealed = await alice.sealer.seal(message(bob))
     const opened = await bob.opener.open(sealed)
@@ -113,7 +113,7 @@ describe('envelopes', () => {
     expect(Buffer.from(sealed).includes('meet at noon')).toBe(false)
   })
 
-  it('MSG-1 carries bodies from 0 bytes to 1 MiB and rejects larger ones', async () => {
+  it('MSG-1 carry bodies from 0 bytes to 1 MiB and reject larger ones', async () => {
     const { alice, bob } = await pair()
     for (const size of [0, 1, MAX_BODY_BYTES]) {
       const body = new Uint8Array(size).fill(7)
@@ -127,7 +127,7 @@ describe('envelopes', () => {
     )
   })
 
-  it('MSG-2 hides the type with two layers, and needs both keys to open', async () => {
+  it('MSG-2 with two encryption layers hide the message type and need both keys to open', async () => {
     const { alice, bob } = await pair()
     const sealed = await alice.sealer.seal(message(bob), 'double')
     expect(parseEnvelope(sealed).header.typ).toBe('double/1')
@@ -197,12 +197,12 @@ describe('envelopes', () => {
       },
     ],
     [
-      'one for somebody else',
+      'another recipient',
       'envelope/wrong-recipient',
       async (alice, _, mallory) => alice.sealer.seal(message(mallory)),
     ],
     [
-      'one for somebody else, passed on as ours',
+      'another recipient, readdressed to this node',
       'envelope/unreadable',
       async (alice, bob, mallory) =>
         resigned(await sealed(alice, mallory), alice.identity, {
@@ -226,7 +226,7 @@ describe('envelopes', () => {
       },
     ],
     [
-      'one that is over',
+      'one that has expired',
       'envelope/expired',
       async (alice, bob, _, clock) => {
         const envelope = await sealed(alice, bob)
@@ -243,7 +243,7 @@ describe('envelopes', () => {
     ],
     ['a key that we do not have', 'keys/unknown-key', changed(() => ({ toKid: '0'.repeat(32) }))],
     [
-      'a key whose grace is over',
+      'a key past its grace period',
       'keys/key-expired',
       async (alice, bob) => {
         const bytes = await alice.sealer.seal(message(bob))
@@ -261,7 +261,7 @@ describe('envelopes', () => {
       },
     ],
     [
-      'a sender whose identity is void',
+      'a sender whose identity is revoked',
       'keys/identity-revoked',
       async (alice, bob) => {
         bob.peerKeys.acceptRevocation(
@@ -290,7 +290,7 @@ describe('envelopes', () => {
     ],
   ]
   for (const [what, code, attack] of table) {
-    it(`MSG-1 refuses ${what}: ${code}`, async () => {
+    it(`MSG-1 are rejected if invalid (${what}), with ${code}`, async () => {
       const { clock, alice, bob } = await pair()
       const mallory = await party(clock)
       const bytes = await attack(alice, bob, mallory, clock)
@@ -299,7 +299,7 @@ describe('envelopes', () => {
     })
   }
 
-  it('MSG-1 rejects every flipped bit', async () => {
+  it('MSG-1 are rejected if any bit is flipped', async () => {
     const { alice, bob } = await pair()
     const bytes = await alice.sealer.seal(message(bob, 'x'))
     for (let bit = 0; bit < bytes.byteLength * 8; bit += 5) {
@@ -310,7 +310,7 @@ describe('envelopes', () => {
     expect(await codeOf(bob.opener.open(bytes)), 'forgeries use up nothing').toBe('opened')
   })
 
-  it('MSG-1 opens only one of many concurrent copies', async () => {
+  it('MSG-1 open only once when many copies arrive concurrently', async () => {
     const { alice, bob } = await pair()
     const bytes = await alice.sealer.seal(message(bob))
     const codes = await Promise.all(Array.from({ length: 20 }, () => codeOf(bob.opener.open(bytes))))
@@ -318,7 +318,7 @@ describe('envelopes', () => {
     expect(new Set(codes)).toEqual(new Set(['opened', 'envelope/replay']))
   })
 
-  it('MSG-1 opens `by-exchange` envelopes even if the replay cache is full', async () => {
+  it('MSG-1 in a handshake open even if the replay cache is full', async () => {
     const clock = new VirtualTime(START)
     const mallory = await party(clock)
     const bob = await party(clock, { messages: 2 })
@@ -331,7 +331,7 @@ describe('envelopes', () => {
     expect(await codeOf(bob.opener.open(hello, 'by-exchange'))).toBe('opened')
   })
 
-  it('MSG-1 keeps sequences increasing across a restart of the sender', async () => {
+  it('MSG-1 keep their sequence numbers increasing across a restart of the sender', async () => {
     const { clock, alice, bob } = await pair()
     for (let i = 0; i < 5; i++) await bob.opener.open(await alice.sealer.seal(message(bob)))
     await clock.advance(1000)
@@ -341,7 +341,7 @@ describe('envelopes', () => {
 })
 
 describe('error replies', () => {
-  it('MSG-1 sends an authenticated sender the encrypted error code', async () => {
+  it('MSG-1 carry the encrypted error code to an authenticated sender', async () => {
     const { alice, bob } = await pair()
     const bytes = await alice.sealer.seal(message(bob))
     await bob.opener.open(bytes)
@@ -356,7 +356,7 @@ describe('error replies', () => {
     })
   })
 
-  it('MSG-1 sends no reply to an unauthenticated sender or to an error reply', async () => {
+  it('MSG-1 are not sent to an unauthenticated sender or in response to another error reply', async () => {
     const { clock, alice, bob } = await pair()
     const mallory = await party(clock)
     const forged = resigned(parseEnvelope(await alice.sealer.seal(message(bob))), mallory.identity)
@@ -377,8 +377,8 @@ describe('error replies', () => {
   })
 })
 
-describe('the primitives', () => {
-  it('MSG-1 uses no primitive that Node marks as experimental', async () => {
+describe('the cryptographic primitives', () => {
+  it('MSG-1 include none that Node marks as experimental', async () => {
     const { alice, bob } = await pair()
     await bob.opener.open(await alice.sealer.seal(message(bob), 'double'))
     await new Promise((resolve) => setImmediate(resolve))

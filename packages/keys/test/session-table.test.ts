@@ -53,7 +53,7 @@ function table(): Table {
 }
 
 describe('session table', () => {
-  it('MSG-1 limits unknown peers to their share, however many active identities they use', () => {
+  it('MSG-1 limits unknown peers to their quota, however many identities they use', () => {
     const { add, crowd, left, table: held } = table()
     expect(crowd('stranger', PLACES + 100)).toBe(STRANGERS)
     expect(add('stranger again')).toBe('session/limit')

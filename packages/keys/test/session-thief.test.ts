@@ -7,7 +7,7 @@ import { ask, codeOf, flush, forged, MINUTE, open, plain, START } from './suppor
 import { sessionPair } from './support/session-pair.ts'
 
 describe('an attacker with the session keys but not the identity key', () => {
-  it('MSG-1 is detected at the next checkpoint after replacing a message', async () => {
+  it('MSG-1 is detected at the next session checkpoint after replacing a message', async () => {
     const time = new VirtualTime(START)
     const pair = sessionPair(time, { window: 64 })
     const { a, b } = pair
@@ -23,7 +23,7 @@ describe('an attacker with the session keys but not the identity key', () => {
   })
 
   it.each([40, 2 ** 40])(
-    'MSG-1 is detected within three minutes even when using future sequences (%i)',
+    'MSG-1 is detected within three minutes even when skipping to sequence number %i',
     async (ahead) => {
       const time = new VirtualTime(START)
       const pair = sessionPair(time, { window: 64 })
@@ -40,7 +40,7 @@ describe('an attacker with the session keys but not the identity key', () => {
     },
   )
 
-  it('MSG-1 can use the session alone for at most three minutes, with any kind of frame', async () => {
+  it('MSG-1 can impersonate the peer for at most three minutes, with any kind of frame', async () => {
     const time = new VirtualTime(START)
     const pair = sessionPair(time, { window: 64 })
     const { a, b } = pair
@@ -82,9 +82,9 @@ describe('session age', () => {
   })
 
   it.each([
-    ['is set back', -23, 0],
-    ['is asleep with the machine', 0, -23],
-  ])('MSG-1 measures the age by the other clock when one %s', async (_, wall, monotonic) => {
+    ['the wall clock is set back', -23, 0],
+    ['the monotonic clock stops during system sleep', 0, -23],
+  ])('MSG-1 still expires a session when %s', async (_, wall, monotonic) => {
     const time = new VirtualTime(START)
     const off = { wall: 0, monotonic: 0 }
     const clock = {

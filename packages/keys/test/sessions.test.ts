@@ -50,7 +50,7 @@ function withCheckpoint(
 }
 
 describe('a session', () => {
-  it.each(['single', 'double'] as const)('MSG-1 encrypts messages in %s layers', (layers) => {
+  it.each(['single', 'double'] as const)('MSG-1 encrypts messages with %s-layer encryption', (layers) => {
     const { a, b } = sessionPair(new VirtualTime(START), { layers })
     const question = ask(a)
     const { seq, body } = open(b, question)
@@ -62,7 +62,7 @@ describe('a session', () => {
     }
   })
 
-  it('MSG-2 needs the keys of both layers to decrypt', () => {
+  it('MSG-2 needs the keys of both encryption layers to decrypt a double-layer message', () => {
     const { a, b, keys } = sessionPair(new VirtualTime(START), { layers: 'double' })
     const question = ask(a)
     const [outer, inner] = keys[0]
@@ -205,7 +205,7 @@ describe('a session', () => {
     expect(codeOf(() => open(pair.b, bytes))).toBe('opened')
   })
 
-  it('MSG-1 accepts each sequence once, and none behind its window', () => {
+  it('MSG-1 accepts each sequence number once, and none that is behind the replay window', () => {
     const sequences = fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 60 })
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 12 }), sequences, (size, seqs) => {
@@ -223,7 +223,7 @@ describe('a session', () => {
     )
   })
 
-  it('MSG-1 accepts every message in any order, except duplicates and those behind the window', () => {
+  it('MSG-1 accepts messages in any order, except duplicates and those behind the replay window', () => {
     const delivery = fc.record({ delay: fc.nat(20), copies: fc.constantFrom(0, 1, 1, 1, 2) })
     fc.assert(
       fc.property(fc.array(delivery, { minLength: 150, maxLength: 400 }), (plan) => {
@@ -245,7 +245,7 @@ describe('a session', () => {
     )
   })
 
-  it('MSG-1 derives different keys for any other node, key, session, conversation, mode, handshake or direction', () => {
+  it('MSG-1 derives different keys if any input to the handshake differs', () => {
     const [own, theirs] = [createEphemeralKeys('double'), createEphemeralKeys('double')]
     const context: SessionContext = {
       sid: '0'.repeat(32),
@@ -286,7 +286,7 @@ describe('a session', () => {
 })
 
 describe('session checkpoints', () => {
-  it(`MSG-1 signs a checkpoint every ${CHECKPOINT_MESSAGES} messages`, () => {
+  it(`MSG-1 are signed every ${CHECKPOINT_MESSAGES} messages`, () => {
     const { a, b } = sessionPair(new VirtualTime(START))
     const sent = Array.from({ length: CHECKPOINT_MESSAGES + 1 }, () => ask(a))
     for (const bytes of sent) open(b, bytes)
@@ -298,7 +298,7 @@ describe('session checkpoints', () => {
     expect(b.ended).toBeUndefined()
   })
 
-  it('MSG-1 signs within a minute, and stops accepting messages from a peer that does not', async () => {
+  it('MSG-1 are required within a minute, or the receiver stops accepting messages', async () => {
     const time = new VirtualTime(START)
     const { a, b } = sessionPair(time)
     open(b, ask(a))
@@ -313,7 +313,7 @@ describe('session checkpoints', () => {
     expect(b.isUnsigned).toBe(true)
   })
 
-  it('MSG-1 rejects too many messages without a checkpoint', () => {
+  it('MSG-1 must arrive before too many unsigned messages accumulate', () => {
     const pair = sessionPair(new VirtualTime(START))
     let seq = 0
     const next = (): string => codeOf(() => open(pair.b, forged(pair, { seq: ++seq })))
@@ -322,7 +322,7 @@ describe('session checkpoints', () => {
     expect(pair.b.ended).toBe('session/unsigned')
   })
 
-  it('MSG-1 limits how many messages a checkpoint may cover in advance', () => {
+  it('MSG-1 may cover only a limited number of messages that have not arrived yet', () => {
     const pair = sessionPair(new VirtualTime(START), { window: 1024 })
     const { alice, b } = pair
     const vouch = (first: number, last: number, seq: number): string => {
@@ -336,14 +336,14 @@ describe('session checkpoints', () => {
     expect(b.ended).toBe('session/checkpoint-ahead')
   })
 
-  it('MSG-1 stops sending to a peer that never acknowledges checkpoints', () => {
+  it('MSG-1 must be acknowledged, or the sender stops sending', () => {
     const { a } = sessionPair(new VirtualTime(START))
     for (let i = 0; i < 4 * CHECKPOINT_MESSAGES; i++) ask(a)
     expect(codeOf(() => ask(a))).toBe('session/unacknowledged')
     expect(codeOf(() => ask(a))).toBe('session/ended')
   })
 
-  it('MSG-1 accepts a message that arrives after its checkpoint only if it matches', () => {
+  it('MSG-1 reject a late message that differs from the one that they covered', () => {
     const pair = sessionPair(new VirtualTime(START), { window: 1024 })
     const { a, b } = pair
     const late = ask(a, 'late')

@@ -28,7 +28,7 @@ async function keyStore(): Promise<KeyStore> {
 }
 
 describe('signing keys', () => {
-  it('KEY-1 unwraps the status key only once, because a token may be slow or removed', async () => {
+  it('KEY-1 unwraps the consent status key only once, because a hardware token may be slow or removed', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const reads: string[] = []
@@ -56,7 +56,7 @@ describe('signing keys', () => {
     await ring.stop()
   })
 
-  it('KEY-1 shortens 90-day audit keys of version 0.1.0 to one day, and lets each sign for its successor', async () => {
+  it('KEY-1 shortens the 90-day audit keys of version 0.1.0 to one day without breaking their chain', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []
@@ -127,7 +127,7 @@ describe('signing keys', () => {
     await second.stop()
   })
 
-  it('KEY-1 destroys an audit key only once its successor is stored, and waits while the disk is full', async () => {
+  it('KEY-1 keeps an audit key until its successor is stored, even while the disk is full', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []

@@ -22,7 +22,7 @@ function copied(path: string, name: string, ends: readonly string[]): string {
 }
 
 describe('deferred sync', () => {
-  it('STO-2 tolerates lost unsynced commits after a reboot, and reports damage otherwise', async () => {
+  it('STO-2 treats lost unsynced commits as damage unless the machine has rebooted', async () => {
     const path = join(folder, 'notes.db')
     const database = openDatabase(path, SCHEMA, { key: KEY, late: true })
     const log = createDeferredSync(database)
@@ -52,7 +52,7 @@ describe('deferred sync', () => {
     database.close()
   })
 
-  it('STO-2 falls back to a checkpoint when syncing the log fails', async () => {
+  it('STO-2 falls back to a WAL checkpoint when syncing the write-ahead log fails', async () => {
     const path = join(folder, 'other.db')
     const database = openDatabase(path, SCHEMA)
     const log = createDeferredSync(database)

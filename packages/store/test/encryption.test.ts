@@ -87,7 +87,7 @@ describe('an encrypted database', () => {
     database.close()
   })
 
-  it('STO-1 reopens with its key and keeps temporary data in memory', () => {
+  it('STO-1 reopens with its key, with temporary tables held in memory', () => {
     const path = join(place(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database)
@@ -98,7 +98,7 @@ describe('an encrypted database', () => {
     again.close()
   })
 
-  it('STO-1 distinguishes a wrong key from the file of another database', () => {
+  it('STO-1 distinguishes a wrong key from a file swapped with another database', () => {
     const path = place()
     for (const name of ['a.db', 'b.db']) openDatabase(join(path, name), SCHEMA, { key: KEY }).close()
     const other = { key: new Uint8Array(32).fill(8) }
@@ -130,7 +130,7 @@ describe('an encrypted database', () => {
     expect(() => openDatabase(path, SCHEMA, { key: KEY })).toThrow(path)
   })
 
-  it('STO-1 detects a flipped byte anywhere, even without a generations file', () => {
+  it('STO-1 detects a flipped byte anywhere, even without a rollback record', () => {
     const path = join(place(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database, 20)
@@ -147,7 +147,7 @@ describe('an encrypted database', () => {
     }
   })
 
-  it('STO-2 rejects a newer schema and remains usable', () => {
+  it('STO-2 stays usable after an older version has refused its newer schema', () => {
     const path = join(place(), 'a.db')
     const newer = [...SCHEMA, { version: 2, sql: 'CREATE TABLE more (x INTEGER) STRICT' }]
     openDatabase(path, newer, { key: KEY }).close()
@@ -191,7 +191,7 @@ describe('an existing plaintext database', () => {
     expect(generations.names()).toEqual([])
   })
 
-  it('STO-1 is encrypted with all its data when the user vouches for it', () => {
+  it('STO-1 is encrypted with all its data when the user confirms that it is theirs', () => {
     const path = join(place(), 'a.db')
     plain(path)
     const database = openDatabase(path, TWO, { key: KEY, plain: 'encrypt' })

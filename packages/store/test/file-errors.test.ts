@@ -34,7 +34,7 @@ describe.skipIf(process.platform !== 'linux' || !isRoot)('a full disk (needs roo
     writeFileSync(join(disk, name), Buffer.alloc(bavail * bsize - left))
   }
 
-  it('STO-2 reports a full disk with the path, for locks, databases and files', () => {
+  it('STO-2 is reported with the affected path when locking, opening a database or writing a file', () => {
     const release = lockDirectory(disk)
     expect(refusalOf(() => lockDirectory(disk))).toMatch(/^store\/in-use /)
     release()
@@ -54,7 +54,7 @@ describe.skipIf(process.platform !== 'linux' || !isRoot)('a full disk (needs roo
 })
 
 describe('file errors', () => {
-  it('STO-2 reports a directory at the path of a file', () => {
+  it('STO-2 report a directory that is found where a file should be', () => {
     mkdirSync(join(folder, 'taken', 'lock'), { recursive: true })
     expect(refusalOf(() => lockDirectory(join(folder, 'taken')))).toMatch(/^file\/is-a-folder .*lock: /)
   })

@@ -16,7 +16,7 @@ function codeOf(open: () => unknown): string {
 }
 
 describe('file sealing', () => {
-  it('STO-1 decrypts only with the same name and key, and never repeats a ciphertext', () => {
+  it('STO-1 decrypts a file only with the name and key that encrypted it', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (plain) => {
         const sealed = sealing.seal('a', plain)
@@ -28,7 +28,7 @@ describe('file sealing', () => {
     )
   })
 
-  it('STO-1 distinguishes a wrong key, a wrong kind and damage', () => {
+  it('STO-1 gives different errors for a wrong key and for a damaged file or one of another kind', () => {
     const sealed = sealing.seal('a', utf8('plain'))
     const other = fileSealing(systemRandom, new Uint8Array(32).fill(2), 'peers')
     expect(codeOf(() => other.open('a', sealed))).toBe('store/wrong-key')

@@ -37,7 +37,7 @@ function newStore(): {
 }
 
 describe('database rollback detection', () => {
-  it('STO-2 closes on a full disk, and verifies every page at the next open', () => {
+  it('STO-2 verifies every page at the next open if the database was closed on a full disk', () => {
     const { path, generations, open } = newStore()
     const kept = generations()
     const full: Generations = {
@@ -55,7 +55,7 @@ describe('database rollback detection', () => {
     again.close()
   })
 
-  it('STO-1 increments and hash-chains the generation on open, close and request', () => {
+  it('STO-1 increments the hash-chained generation on every open, close and explicit advance', () => {
     const { open } = newStore()
     const database = open()
     const first = fingerprint(database)
@@ -82,7 +82,7 @@ describe('database rollback detection', () => {
     open().close()
   })
 
-  it('STO-1 detects a copy taken earlier in the same session', () => {
+  it('STO-1 detects a copy that was taken earlier while the database was still open', () => {
     const { path, open } = newStore()
     const database = open()
     database.pragma('wal_checkpoint(TRUNCATE)')
@@ -179,7 +179,7 @@ describe('database rollback detection', () => {
     open().close()
   })
 
-  it('STO-1 detects a rollback or fork of the whole store by an external fingerprint', () => {
+  it('STO-1 detects a rollback or fork of the whole store, given a fingerprint that was kept elsewhere', () => {
     const { path, open } = newStore()
     const directory = join(path, '..')
     open().close()
@@ -213,7 +213,7 @@ describe('database rollback detection', () => {
     expect(codeOf(open)).toBe('store/rolled-back')
   })
 
-  it('STO-1 undoes an acceptance if the file does not belong to the store', () => {
+  it('STO-1 withdraws the acceptance of a restored file that belongs to another store', () => {
     const { path, generations, open } = newStore()
     const whole = openDatabase(`${path}.whole`, SCHEMA, { key: KEY, name: 'a.db' })
     whole.close()
@@ -258,14 +258,14 @@ describe('database rollback detection', () => {
     open().close()
   })
 
-  it('STO-1 refuses fingerprints for a plaintext database', () => {
+  it('STO-1 refuses to fingerprint a plaintext database', () => {
     const plain = openDatabase(':memory:', SCHEMA)
     for (const ask of [fingerprint, advanceGeneration])
       expect(codeOf(() => ask(plain))).toBe('store/not-sealed')
     plain.close()
   })
 
-  it('STO-2 closes correctly with two connections, and with an open transaction', () => {
+  it('STO-2 raises no false alarm after closing with two connections or with an open transaction', () => {
     const { open } = newStore()
     const first = open()
     const second = open()
@@ -285,7 +285,7 @@ describe('folder rollback detection', () => {
   const files = (contents: Record<string, string>) =>
     new Map(Object.entries(contents).map(([name, text]) => [name, utf8(text)]))
 
-  it('STO-1 adopts the initial files, then detects older, missing and resurrected ones', () => {
+  it('STO-1 detects files that were rolled back, removed, or put back after their deletion', () => {
     const { generations } = newStore()
     const record = generations().folder('keys', 'e1')
     expect(record.check(files({ a: 'a1', b: 'b1' }))).toEqual([])
@@ -312,7 +312,7 @@ describe('folder rollback detection', () => {
     expect(check({ a: 'a1' })).toBe('store/rolled-back')
   })
 
-  it('STO-2 accepts both states of an interrupted change and returns unfinished removals', () => {
+  it('STO-2 accepts both the old and the new contents of a file after an interrupted change', () => {
     for (const found of ['a1', 'a2', 'a3']) {
       const { generations } = newStore()
       const record = generations().folder('keys', 'e1')
@@ -337,7 +337,7 @@ describe('folder rollback detection', () => {
     }
   })
 
-  it('STO-2 refuses a change that cannot be recorded', () => {
+  it('STO-2 refuses a file change that cannot be written to the rollback record', () => {
     const { seen, generations } = newStore()
     const record = generations().folder('keys', 'e1')
     record.check(files({ a: 'a1', gone: 'g1' }))
@@ -371,7 +371,7 @@ describe('folder rollback detection', () => {
     ).toEqual([])
   })
 
-  it('STO-1 reads a version 1 generations file, and detects a rollback of that file from the databases', () => {
+  it('STO-1 detects a rollback of the generations file itself, also after migrating it from version 1', () => {
     const { seen, generations, open } = newStore()
     open().close()
     const entry = generations().get('a.db')

@@ -36,8 +36,8 @@ const files = (directory: string): string[] =>
 /** Disk space of a small block that is alone in its subdirectory. */
 const SMALL_BLOCK = fileDiskBytes(1) + 4096
 
-describe('sealed blocks', () => {
-  it('CMP-9 keeps the real disk usage of many small blocks within the limit', async () => {
+describe('encrypted blocks', () => {
+  it('CMP-9 keep the real disk usage of many small blocks within the limit', async () => {
     const directory = place()
     const store = await open(directory, 1_500_000)
     await Promise.all(Array.from({ length: 400 }, (_, i) => store.put(utf8(`${i}`))))
@@ -49,12 +49,12 @@ describe('sealed blocks', () => {
     expect([store.size(), readdirSync(directory)]).toEqual([0, ['key-check']])
   })
 
-  it('CMP-9 counts the encryption overhead of a block', async () => {
+  it('CMP-9 count their encryption overhead towards the disk usage', async () => {
     const store = await open(place())
     expect(store.diskBytes(4096)).toBe(fileDiskBytes(2 * 4096))
   })
 
-  it('STO-1 leaves neither content nor digest on disk', async () => {
+  it('STO-1 reveal neither their content nor their digest on disk', async () => {
     const directory = place()
     const text = utf8('The quick brown fox of the clinic in Altdorf. '.repeat(1000))
     const digest = await (await open(directory)).put(text)
@@ -66,7 +66,7 @@ describe('sealed blocks', () => {
     expect(store.size()).toBe(store.diskBytes(text.byteLength) + 4096)
   })
 
-  it('STO-1 stores a streamed block identically for any chunk sizes', async () => {
+  it('STO-1 are stored identically however their input stream is chunked', async () => {
     const store = await open(place())
     await fc.assert(
       fc.asyncProperty(
@@ -87,7 +87,7 @@ describe('sealed blocks', () => {
     )
   })
 
-  it('STO-2 stores nothing if a stream does not match its digest or length', async () => {
+  it('STO-2 are not stored if the stream does not match their digest or length', async () => {
     const directory = place()
     const store = await open(directory)
     const digest = digestOf(block(1))
@@ -107,7 +107,7 @@ describe('sealed blocks', () => {
     ]).toEqual([0, false, []])
   })
 
-  it('STO-2 reserves space for a block in transit without blocking other puts', async () => {
+  it('STO-2 reserve disk space while they are being received, without blocking other writes', async () => {
     const store = await open(place(), 2 * SMALL_BLOCK)
     const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()
     const slow = async function* () {
@@ -123,7 +123,7 @@ describe('sealed blocks', () => {
     expect([await store.has(digestOf(block(1, 600))), store.size()]).toEqual([true, SMALL_BLOCK])
   })
 
-  it('CON-5 removes all blocks that are neither pinned nor listed, including those found at startup', async () => {
+  it('CON-5 are all removed by `removeAllBut` unless pinned or listed, including those found at startup', async () => {
     const directory = place()
     const before = await open(directory)
     const [named, pinned, rest] = await Promise.all([1, 2, 3].map((fill) => before.put(block(fill))))
@@ -138,7 +138,7 @@ describe('sealed blocks', () => {
     expect([files(directory).length, store.size()]).toEqual([3, 3 * SMALL_BLOCK])
   })
 
-  it('STO-1 reads any range of a block of any length', async () => {
+  it('STO-1 can be read in any byte range, whatever their length', async () => {
     const store = await open(place())
     const pattern = Uint8Array.from({ length: 5 * CHUNK + 256 }, (_, i) => (i * 31 + (i >> 8)) & 255)
     const length = fc.oneof(
@@ -165,7 +165,7 @@ describe('sealed blocks', () => {
     )
   })
 
-  it('STO-1 detects every flipped byte and truncation, reports the file and deletes it', async () => {
+  it('STO-1 are reported and deleted if any byte is flipped or the file is truncated', async () => {
     const directory = place()
     const bytes = block(3, 70)
     const digest = await (await open(directory)).put(bytes)
@@ -192,7 +192,7 @@ describe('sealed blocks', () => {
     expect(await (await open(directory)).get(digest)).toEqual(bytes)
   })
 
-  it('STO-1 detects chunks that are missing, reordered or taken from another block', async () => {
+  it('STO-1 are rejected if chunks are missing, reordered or taken from another block', async () => {
     const directory = place()
     const store = await open(directory)
     const bytes = Uint8Array.from({ length: 3 * CHUNK }, (_, i) => (i * 7) & 255)
@@ -228,7 +228,7 @@ describe('sealed blocks', () => {
     expect([await swapped.get(digest), await swapped.readRange(other, 0, 9)]).toEqual([undefined, undefined])
   })
 
-  it('STO-1 detects a range that was modified after the block was verified', async () => {
+  it('STO-1 are not returned from a byte range that was modified after verification', async () => {
     const directory = place()
     const store = await open(directory)
     const digest = await store.put(block(1, 2 * CHUNK))
@@ -240,7 +240,7 @@ describe('sealed blocks', () => {
     expect(await store.readRange(digest, CHUNK, 10)).toEqual(block(1, 10))
   })
 
-  it('STO-2 replaces a damaged file from before startup when the block is put again', async () => {
+  it('STO-2 replace a damaged file from an earlier run when they are stored again', async () => {
     const directory = place()
     const digest = await (await open(directory)).put(block(1))
     const [path = ''] = files(directory)
@@ -253,7 +253,7 @@ describe('sealed blocks', () => {
     expect(store.size()).toBe(SMALL_BLOCK)
   })
 
-  it('STO-1 reports a wrong or missing key and keeps the blocks', async () => {
+  it('STO-1 are left intact when the store is opened with a wrong or missing key', async () => {
     const directory = place()
     const digest = await (await open(directory)).put(block(1))
     const other = new Uint8Array(32).fill(8)
@@ -265,7 +265,7 @@ describe('sealed blocks', () => {
     }
   })
 
-  it('STO-1 encrypts existing plaintext blocks at startup and deletes damaged ones', async () => {
+  it('STO-1 are created from existing plaintext blocks at startup, except from damaged ones', async () => {
     const directory = place()
     const plain = await open(directory, 2 ** 30, PLAIN)
     const text = utf8('in clear until now')
@@ -280,7 +280,7 @@ describe('sealed blocks', () => {
     expect(store.size()).toBe(SMALL_BLOCK + store.diskBytes(CHUNK + 1) + 4096)
   })
 
-  it('CMP-9 stays within its limit and removes partial files at startup', async () => {
+  it('CMP-9 stay within the storage limit across a restart that finds partial files', async () => {
     const directory = place()
     const store = await open(directory, 3 * SMALL_BLOCK)
     const first = await store.put(block(1))

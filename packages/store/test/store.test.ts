@@ -34,7 +34,7 @@ describe('database', () => {
     expect(codeOf(() => openDatabase(join(folder, 'gap.db'), [second]))).toBe('store/migrations')
   })
 
-  it("STO-2 asks macOS to empty the drive's own cache at every commit and checkpoint", () => {
+  it("STO-2 asks macOS to flush the drive's cache at every commit and WAL checkpoint", () => {
     const key = new Uint8Array(32).fill(7)
     for (const sealing of [undefined, { key }]) {
       const database = openDatabase(join(folder, `flushed-${sealing === undefined}.db`), [first], sealing)
@@ -44,7 +44,7 @@ describe('database', () => {
     }
   })
 
-  it('STO-2 leaves the old schema whole when a migration fails', () => {
+  it('STO-2 leaves the old schema intact when a migration fails', () => {
     const path = join(folder, 'failing.db')
     openDatabase(path, [first]).close()
     const bad = { version: 3, sql: 'CREATE TABLE b (x INTEGER); CREATE TABLE a (x INTEGER)' }
@@ -64,7 +64,7 @@ describe('database', () => {
 })
 
 describe('directory lock', () => {
-  it('STO-2 excludes a second process, and is released by kill -9', async () => {
+  it('STO-2 excludes a second process until its holder is killed', async () => {
     const path = join(folder, 'locked')
     const script = `
       import { lockDirectory } from ${JSON.stringify(new URL('../src/index.ts', import.meta.url).href)}
@@ -114,7 +114,7 @@ describe('block store', () => {
     expect(store.size()).toBe(0)
   })
 
-  it('CMP-9 reads ranges after verifying the block once, and returns its size without reading it', async () => {
+  it('CMP-9 verifies a block only once for any number of range reads', async () => {
     const directory = join(folder, 'ranges')
     const bytes = Uint8Array.from({ length: 300 }, (_, i) => i)
     const digest = await (await open(directory)).put(bytes)

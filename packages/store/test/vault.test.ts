@@ -38,7 +38,7 @@ const place = (): string => {
 }
 
 describe('vault fields', () => {
-  it('STO-1 decrypts a field only at the location that it was encrypted for', async () => {
+  it('STO-1 decrypt only at the location that they were encrypted for', async () => {
     const vault = await create(inMemory())
     const sealed = vault.seal('anna', PLACE, utf8('Anna'))
     expect(vault.open('anna', PLACE, sealed)).toEqual(utf8('Anna'))
@@ -55,7 +55,7 @@ describe('vault fields', () => {
     }
   })
 
-  it('STO-1 keeps record and path unambiguous in the associated data', async () => {
+  it('STO-1 cannot be moved by shifting characters between their record and path', async () => {
     const vault = await create(inMemory())
     const text = fc.string({ maxLength: 8 })
     const anywhere = fc.record({ record: text, path: text, version: fc.nat(3) })
@@ -70,7 +70,7 @@ describe('vault fields', () => {
     )
   })
 
-  it('STO-1 rejects a field with any byte changed, and data that is not a field', async () => {
+  it('STO-1 are rejected if any byte is changed or they are not in the field format', async () => {
     const vault = await create(inMemory())
     const sealed = vault.seal('anna', PLACE, utf8('Anna'))
     const allowed = ['store/field-format', 'store/field-refused', 'store/unknown-key']
@@ -92,7 +92,7 @@ describe('vault fields', () => {
     }
   })
 
-  it('STO-1 decrypts after a restart, but not with another device key', async () => {
+  it('STO-1 decrypt after a restart, but not with another device key', async () => {
     const database = inMemory()
     const first = await create(database)
     const sealed = first.seal('anna', PLACE, utf8('Anna'))
@@ -108,7 +108,7 @@ describe('vault fields', () => {
     await expect(createVault(other)).rejects.toMatchObject({ code: 'keys/wrong-key' })
   })
 
-  it('STO-1 rejects a data key whose row was moved to another subject', async () => {
+  it('STO-1 do not decrypt with a data key whose row was moved to another subject', async () => {
     const database = inMemory()
     const vault = await create(database)
     vault.seal('anna', PLACE, utf8('Anna'))
@@ -117,7 +117,7 @@ describe('vault fields', () => {
     expect(codeOf(() => again.seal('mallory', PLACE, utf8('x')))).toBe('store/vault-damaged')
   })
 
-  it('STO-1 quarantines and reports a damaged key, and continues with a new one', async () => {
+  it('STO-1 are encrypted with a new key after the damaged one is quarantined', async () => {
     const database = inMemory()
     const vault = await create(database)
     const sealed = vault.seal('anna', PLACE, utf8('Anna'))
@@ -152,11 +152,11 @@ describe('vault fields', () => {
     ['an empty row', "UPDATE vault_keys SET wrapped = x'' WHERE subject = 'anna'"],
     ['a short row', "UPDATE vault_keys SET wrapped = x'0102030405' WHERE subject = 'anna'"],
     [
-      'a row without its epoch',
+      'a row whose master key is missing',
       "PRAGMA foreign_keys = OFF; UPDATE vault_keys SET epoch = 'x' WHERE subject = 'anna'",
     ],
-    ['a row with another name', "UPDATE vault_keys SET kid = x'00' WHERE subject = 'anna'"],
-  ])('STO-1 quarantines %s during a rotation and rewraps all other keys', async (_, sql) => {
+    ['a row with a changed key ID', "UPDATE vault_keys SET kid = x'00' WHERE subject = 'anna'"],
+  ])('STO-1 survive a rotation that quarantines %s', async (_, sql) => {
     const database = inMemory()
     const vault = await create(database)
     const sealed = vault.seal('anna', PLACE, utf8('Anna'))
@@ -172,7 +172,7 @@ describe('vault fields', () => {
     expect(codeOf(() => later.open('anna', PLACE, sealed))).toMatch(/^store\/(vault-damaged|unknown-key)$/)
   })
 
-  it('STO-2 never uses a key whose creation was rolled back', async () => {
+  it('STO-2 are never encrypted with a key whose creation was rolled back', async () => {
     const database = inMemory()
     const vault = await create(database)
     const undone = database.transaction(() => {
@@ -222,7 +222,7 @@ describe('erasing a subject', () => {
     },
   )
 
-  it('AUD-2 refuses to erase in a transaction, and reports a reader that holds the old page', async () => {
+  it('AUD-2 fails inside a transaction, or while a reader still sees the page with the key', async () => {
     const path = join(place(), 'vault.db')
     const database = openDatabase(path, VAULT_MIGRATIONS)
     database.pragma('busy_timeout = 20')
@@ -240,8 +240,8 @@ describe('erasing a subject', () => {
   })
 })
 
-describe('rotating the epoch', () => {
-  it('KEY-1 rewraps every data key and destroys the old epoch key without changing any field', async () => {
+describe("rotating the vault's master key", () => {
+  it('KEY-1 rewraps every data key without changing any encrypted field', async () => {
     const database = inMemory()
     const vault = await create(database)
     const fields = Array.from({ length: 600 }, (_, i) => vault.seal(`s${i}`, PLACE, utf8(`field ${i}`)))
@@ -263,7 +263,7 @@ describe('rotating the epoch', () => {
     }
   })
 
-  it('KEY-1 leaves no trace of the old epoch key or the old wrapped keys in the files', async () => {
+  it('KEY-1 leaves no trace of the old master key or the old wrapped keys in the files', async () => {
     const directory = place()
     const database = openDatabase(join(directory, 'vault.db'), VAULT_MIGRATIONS)
     const vault = await create(database)
@@ -309,7 +309,7 @@ describe('rotating the epoch', () => {
 })
 
 describe('the store key', () => {
-  it('STO-1 is created once, stored wrapped, and can be rewrapped with another device key', async () => {
+  it('STO-1 is created once and stays the same when it is rewrapped with another device key', async () => {
     const path = join(place(), 'store-key')
     const key = await openStoreKey({ deviceKey: await device(), random: systemRandom }, { path })
     expect(key).toHaveLength(32)
@@ -322,7 +322,7 @@ describe('the store key', () => {
     expect(existsSync(`${path}.tmp`)).toBe(false)
   })
 
-  it('STO-1 reports a key file that is empty or holds another secret', async () => {
+  it('STO-1 is reported as damaged if its file is empty or holds another secret', async () => {
     const path = join(place(), 'store-key')
     const deviceKey = await device()
     await saveStoreKey(deviceKey, path, new Uint8Array(31))

@@ -52,14 +52,14 @@ export function deviceKeyAcceptance(
       expect(await codeOf(key.wrap(tooLarge, CONTEXT))).toBe('keys/secret-size')
     })
 
-    it(`KEY-2 ${provider}: randomizes its output and hides the secret`, async () => {
+    it(`KEY-2 ${provider}: wraps a secret into a different ciphertext each time`, async () => {
       const secret = utf8('a secret that would be seen at once')
       const [a, b] = [await key.wrap(secret, CONTEXT), await key.wrap(secret, CONTEXT)]
       expect(bytesEqual(a, b)).toBe(false)
       expect(Buffer.from(a).includes(Buffer.from(secret))).toBe(false)
     })
 
-    it(`KEY-2 ${provider}: reopens the same key by name, and another key for another name`, async () => {
+    it(`KEY-2 ${provider}: opens the same key again for the same name only`, async () => {
       const wrapped = await key.wrap(SECRET, CONTEXT)
       const again = await home.open('one')
       expect(await again.unwrap(wrapped, CONTEXT)).toEqual(SECRET)
@@ -70,14 +70,14 @@ export function deviceKeyAcceptance(
       await other.close()
     })
 
-    it(`KEY-2 ${provider}: refuses another context`, async () => {
+    it(`KEY-2 ${provider}: refuses to unwrap a secret for a different context`, async () => {
       const wrapped = await key.wrap(SECRET, CONTEXT)
       for (const context of ['', 'test/purpose/2', `${CONTEXT} `]) {
         expect(await codeOf(key.unwrap(wrapped, context))).toBe('keys/wrong-context')
       }
     })
 
-    it(`KEY-2 ${provider}: refuses a secret that was relabelled for another context`, async () => {
+    it(`KEY-2 ${provider}: refuses a wrapped secret whose context ID was replaced`, async () => {
       const [from, to] = [await key.wrap(SECRET, CONTEXT), await key.wrap(SECRET, 'test/purpose/2')]
       const relabelled = Uint8Array.from(from)
       // The context ID is in plaintext, after the version and key ID.
@@ -86,7 +86,7 @@ export function deviceKeyAcceptance(
       expect(await codeOf(key.unwrap(relabelled, CONTEXT))).toBe('keys/wrong-context')
     })
 
-    it(`STO-1 ${provider}: refuses every flipped bit, each with a code`, async () => {
+    it(`STO-1 ${provider}: refuses a wrapped secret with any bit flipped`, async () => {
       const wrapped = await key.wrap(SECRET, CONTEXT)
       const codes = new Map<string, number>()
       for (let bit = 0; bit < wrapped.byteLength * 8; bit++) {
@@ -105,7 +105,7 @@ export function deviceKeyAcceptance(
       })
     })
 
-    it(`STO-1 ${provider}: refuses every truncation and trailing bytes`, async () => {
+    it(`STO-1 ${provider}: refuses a wrapped secret that is truncated or extended`, async () => {
       const wrapped = await key.wrap(SECRET, CONTEXT)
       for (let length = 0; length < wrapped.byteLength; length++) {
         const code = await codeOf(key.unwrap(wrapped.subarray(0, length), CONTEXT))
@@ -117,7 +117,7 @@ export function deviceKeyAcceptance(
       expect(await codeOf(key.unwrap(new Uint8Array(1 << 20).fill(1), CONTEXT))).toBe('keys/wrapped-format')
     })
 
-    it(`KEY-2 ${provider}: fails after closing, and can be closed twice`, async () => {
+    it(`KEY-2 ${provider}: refuses all operations except close after it was closed`, async () => {
       const closing = await home.open('one')
       const wrapped = await closing.wrap(SECRET, CONTEXT)
       await closing.close()
@@ -126,7 +126,7 @@ export function deviceKeyAcceptance(
       expect(await codeOf(closing.unwrap(wrapped, CONTEXT))).toBe('keys/closed')
     })
 
-    it(`KEY-2 ${provider}: handles concurrent calls correctly`, async () => {
+    it(`KEY-2 ${provider}: wraps and unwraps many secrets concurrently`, async () => {
       const secrets = Array.from({ length: 40 }, (_, i) => new Uint8Array(16 + i).fill(i + 1))
       const wrapped = await Promise.all(secrets.map((secret, i) => key.wrap(secret, `many/${i}`)))
       const again = await Promise.all(wrapped.map((bytes, i) => key.unwrap(bytes, `many/${i}`)))
