@@ -41,16 +41,16 @@ export interface AppendRates {
 
 /** Measures append throughput and returns each variant's median over `rounds` rounds. */
 export async function measureAppend(rounds = 5): Promise<AppendRates> {
-  const taken: AppendRates[] = []
+  const samples: AppendRates[] = []
   for (let i = 0; i < rounds; i++) {
-    taken.push({
+    samples.push({
       log: await withLog((log) => rate(EVENTS, () => appendAll(log))),
       single: await withLog((log) => rate(SINGLE, () => appendEach(log))),
       raw: await withDatabase(openRaw, (database) => rate(EVENTS, async () => insertAll(database))),
     })
   }
   const middle = (figure: keyof AppendRates): number =>
-    taken.map((one) => one[figure]).sort((a, b) => a - b)[taken.length >> 1] as number
+    samples.map((one) => one[figure]).sort((a, b) => a - b)[samples.length >> 1] as number
   return { log: middle('log'), single: middle('single'), raw: middle('raw') }
 }
 

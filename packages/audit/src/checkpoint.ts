@@ -49,7 +49,7 @@ export interface SignedCheckpoint extends Checkpoint {
 
 const ORIGIN_PREFIX = 'askee/audit/'
 /** Matches a log's name, which is 16 random bytes in hexadecimal. */
-export const LOG_NAME = /^[0-9a-f]{32}$/
+export const LOG_NAME_PATTERN = /^[0-9a-f]{32}$/
 
 /**
  * Encodes a checkpoint as a signed note.
@@ -65,7 +65,7 @@ export function signCheckpoint(
       throw malformed('an extension of one line')
   }
   if (state.extensions.length > MAX_EXTENSIONS) throw malformed(`at most ${MAX_EXTENSIONS} extensions`)
-  if (log !== '' && !LOG_NAME.test(log)) throw malformed('a log named by 32 hexadecimal digits')
+  if (log !== '' && !LOG_NAME_PATTERN.test(log)) throw malformed('a log named by 32 hexadecimal digits')
   const origin = ORIGIN_PREFIX + signer.id + (log === '' ? '' : `/${log}`)
   const lines = [origin, state.size, base64(state.root), ...state.extensions]
   const text = lines.map((line) => `${line}\n`).join('')

@@ -1,10 +1,10 @@
-import { type CompleteSubtrees, completedBy, EMPTY_ROOT, type Hash, nodeHash } from './merkle.ts'
+import { type CompleteSubtrees, completedSubtreeHashes, EMPTY_ROOT, type Hash, nodeHash } from './merkle.ts'
 
 /**
  * An append-only Merkle tree that stores only the newest complete subtree of each level. That is enough to
  * add leaves and compute the root, in 32 bytes per level.
  */
-export class Frontier {
+export class MerkleFrontier {
   readonly #newest: Hash[] = []
   readonly #subtrees: CompleteSubtrees = { at: (level) => this.#newest[level] as Hash }
   #size = 0
@@ -15,7 +15,7 @@ export class Frontier {
 
   /** @returns the hashes of the subtrees that this leaf completes, from the leaf upwards */
   add(leaf: Hash): Hash[] {
-    const completed = completedBy(this.#size, leaf, this.#subtrees)
+    const completed = completedSubtreeHashes(this.#size, leaf, this.#subtrees)
     for (const [level, hash] of completed.entries()) this.#newest[level] = hash
     this.#size++
     return completed

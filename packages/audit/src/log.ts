@@ -10,9 +10,16 @@ import {
 } from '@askee/core'
 import type { Database, Vault } from '@askee/store'
 import { checkEvent, composeEntry, type LogEntry, parseContent, parseEntry, SALT_BYTES } from './entry.ts'
-import { completedBy, consistencyProof, type Hash, inclusionProof, leafHash, rootOf } from './merkle.ts'
+import {
+  completedSubtreeHashes,
+  consistencyProof,
+  type Hash,
+  inclusionProof,
+  leafHash,
+  merkleRootHash,
+} from './merkle.ts'
 import { StoredSubtrees } from './stored-subtrees.ts'
-import { type SubjectTags, subjectTags } from './subject.ts'
+import { createSubjectHasher, type SubjectHasher } from './subject.ts'
 
 /** Maximum events per transaction. A batch shares one disk sync. */
 const MAX_BATCH = 500
@@ -103,7 +110,7 @@ export function createAuditLog(components: AuditLogComponents, init: AuditLogIni
 class DatabaseLog implements AuditLog {
   readonly #components: AuditLogComponents
   readonly #subtrees: StoredSubtrees
-  readonly #tag: SubjectTags
+  readonly #tag: SubjectHasher
   readonly #insertEntry: Statement
   readonly #insertContent: Statement
   readonly #selectEntry: Statement
@@ -114,7 +121,7 @@ class DatabaseLog implements AuditLog {
 
   constructor(components: AuditLogComponents, init: AuditLogInit) {
     this.#components = components
-    this.#tag = subjectTags(init.subjectKey)
+    this.#tag = createSubjectHasher(init.subjectKey)
     this.#subtrees = new StoredSubtrees(components.database)
     this.#insertEntry = components.database.prepare('INSERT INTO audit_entries VALUES (?, ?)')
     this.#insertContent = components.database.prepare('INSERT INTO audit_contents VALUES (?, ?, ?, ?, ?)')
@@ -186,11 +193,11 @@ class DatabaseLog implements AuditLog {
     const index = this.#size
     const at = clock.now()
     const { entry, content } = composeEntry(event, at, random.bytes(SALT_BYTES))
-    const sealed = vault.seal(subject, vaultLocationOf(index), content)
+    const sealed = vault.seal(subject, contentVaultLocation(index), content)
     const leaf = leafHash(entry)
     this.#insertEntry.run(index, entry)
     this.#insertContent.run(index, subject, event.action, at, sealed)
-    this.#subtrees.add(index, completedBy(index, leaf, this.#subtrees))
+    this.#subtrees.add(index, completedSubtreeHashes(index, leaf, this.#subtrees))
     this.#size++
     return { index, leaf: toHex(leaf) }
   }
@@ -201,7 +208,7 @@ class DatabaseLog implements AuditLog {
 
   root(size = this.#size): Hash {
     this.#checkSize(size)
-    return rootOf(size, this.#subtrees)
+    return merkleRootHash(size, this.#subtrees)
   }
 
   read(index: number): ReadEntry {
@@ -218,7 +225,7 @@ class DatabaseLog implements AuditLog {
       return 'purged'
     }
     try {
-      return vault.open(row.subject, vaultLocationOf(index), Uint8Array.from(row.sealed))
+      return vault.open(row.subject, contentVaultLocation(index), Uint8Array.from(row.sealed))
     } catch (error) {
       if (errorCode(error) === 'store/erased') return 'erased'
       throw error
@@ -272,6 +279,6 @@ function isKeyUsable(vault: Vault, tag: string): boolean {
 }
 
 /** The associated data that binds an encrypted content to its log entry. */
-export function vaultLocationOf(index: number) {
+export function contentVaultLocation(index: number) {
   return { record: `audit/${index}`, path: 'content', version: 1 }
 }

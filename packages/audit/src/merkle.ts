@@ -33,7 +33,7 @@ export interface CompleteSubtrees {
 }
 
 /** The hashes of the subtrees that become complete when leaf `index` is appended, starting with the leaf itself. */
-export function completedBy(index: number, leaf: Hash, subtrees: CompleteSubtrees): Hash[] {
+export function completedSubtreeHashes(index: number, leaf: Hash, subtrees: CompleteSubtrees): Hash[] {
   const completed = [leaf]
   for (let level = 0, at = index; at % 2 === 1; level++, at = (at - 1) / 2) {
     completed.push(nodeHash(subtrees.at(level, at - 1), completed[level] as Hash))
@@ -42,7 +42,7 @@ export function completedBy(index: number, leaf: Hash, subtrees: CompleteSubtree
 }
 
 /** The Merkle root of the first `size` leaves. It reads O(log size) hashes. */
-export function rootOf(size: number, subtrees: CompleteSubtrees): Hash {
+export function merkleRootHash(size: number, subtrees: CompleteSubtrees): Hash {
   checkSize(size)
   return size === 0 ? EMPTY_ROOT : rangeHash(0, size, subtrees)
 }

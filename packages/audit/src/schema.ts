@@ -102,4 +102,4 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
 ]
 
 /** A subquery for the subjects under legal hold. */
-export const HELD_SUBJECTS = 'SELECT subject FROM audit_legal_holds WHERE released IS NULL'
+export const LEGAL_HOLD_SUBJECTS_SQL = 'SELECT subject FROM audit_legal_holds WHERE released IS NULL'

@@ -1,13 +1,13 @@
 import { bytesEqual, errorText, type NodeId } from '@askee/core'
 import type { Database, Vault } from '@askee/store'
 import { type LogEntry, parseEntry } from './entry.ts'
-import { Frontier } from './frontier.ts'
+import { MerkleFrontier } from './frontier.ts'
 import { type Hash, leafHash } from './merkle.ts'
 import { CheckpointVerifier } from './verify/checkpoints.ts'
 import { type ContentCounts, type ContentRow, ContentVerifier } from './verify/contents.ts'
-import { Findings, type VerificationFinding } from './verify/findings.ts'
-import { type SealedPart, SealVerifier } from './verify/seals.ts'
-import { createYielder, type Yielder, type YielderComponents } from './yielder.ts'
+import { FindingCollector, type VerificationFinding } from './verify/findings.ts'
+import { type SealedLogPrefix, SealVerifier } from './verify/seals.ts'
+import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from './yielder.ts'
 
 export type { VerificationFinding } from './verify/findings.ts'
 
@@ -17,7 +17,7 @@ export interface VerificationReport {
   /** The number of audit key seals that match the log. */
   readonly seals: number
   /** The prefix of the log that seals prove unchanged. Null if `verifyLog` got no `notedKey`. */
-  readonly sealed: SealedPart | null
+  readonly sealed: SealedLogPrefix | null
   readonly contents: ContentCounts
   /** The first hundred findings. */
   readonly findings: readonly VerificationFinding[]
@@ -34,7 +34,7 @@ export interface VerificationComponents extends YielderComponents {
 
 /** Entries per query. */
 const PAGE = 64
-/** How many entries cost one `Yielder` unit in checks that need no hashing or decryption. */
+/** How many entries cost one work unit of `EventLoopYielder` in checks that need no hashing or decryption. */
 const LIGHT_ENTRIES = 64
 
 /**
@@ -51,11 +51,11 @@ export async function verifyLog(
   notedKey?: string,
 ): Promise<VerificationReport> {
   const { database, vault, origin } = components
-  const yielder = createYielder(components)
+  const yielder = createEventLoopYielder(components)
   // Verify the keys on disk, not cached ones.
   vault.reread()
-  const findings = new Findings()
-  const tree = new Frontier()
+  const findings = new FindingCollector()
+  const tree = new MerkleFrontier()
   const notes = new CheckpointVerifier(database, origin, findings, known)
   const seals = new SealVerifier(database, origin, findings)
   const contents = new ContentVerifier(vault, findings)
@@ -77,13 +77,13 @@ export async function verifyLog(
   }
 }
 
-interface Parts {
-  readonly tree: Frontier
+interface VerificationState {
+  readonly tree: MerkleFrontier
   readonly notes: CheckpointVerifier
   readonly seals: SealVerifier
   readonly contents: ContentVerifier
-  readonly findings: Findings
-  readonly yielder: Yielder
+  readonly findings: FindingCollector
+  readonly yielder: EventLoopYielder
 }
 
 interface Row extends ContentRow {
@@ -91,8 +91,8 @@ interface Row extends ContentRow {
   readonly entry: Uint8Array
 }
 
-async function readEntries(database: Database, parts: Parts): Promise<void> {
-  const { tree, notes, seals, contents, findings, yielder } = parts
+async function readEntries(database: Database, state: VerificationState): Promise<void> {
+  const { tree, notes, seals, contents, findings, yielder } = state
   const page = database.prepare(
     `SELECT idx, entry, subject, action, at, sealed
      FROM audit_entries LEFT JOIN audit_contents USING (idx) WHERE idx >= ? ORDER BY idx LIMIT ${PAGE}`,
@@ -106,7 +106,7 @@ async function readEntries(database: Database, parts: Parts): Promise<void> {
     if (last === undefined) break
     notes.load(last.idx + 1)
     for (const row of rows) {
-      if (!(await skipMissing(row.idx, stored, parts))) {
+      if (!(await skipMissing(row.idx, stored, state))) {
         notes.end(tree)
         seals.end(tree)
         return
@@ -140,7 +140,7 @@ async function readEntries(database: Database, parts: Parts): Promise<void> {
 async function skipMissing(
   to: number,
   stored: StoredHashes,
-  { tree, findings, notes, seals, yielder }: Parts,
+  { tree, findings, notes, seals, yielder }: VerificationState,
 ): Promise<boolean> {
   while (tree.size < to) {
     const leaf = stored.at(0, tree.size)
@@ -164,7 +164,7 @@ function checkHashes(
   index: number,
   completed: readonly Hash[],
   stored: StoredHashes,
-  findings: Findings,
+  findings: FindingCollector,
 ): void {
   const level = completed.findIndex((hash, at) => {
     const there = stored.at(at, Math.floor(index / 2 ** at))
@@ -177,7 +177,7 @@ function checkHashes(
   }
 }
 
-function tryParseEntry(index: number, bytes: Uint8Array, findings: Findings): LogEntry | undefined {
+function tryParseEntry(index: number, bytes: Uint8Array, findings: FindingCollector): LogEntry | undefined {
   try {
     return parseEntry(bytes)
   } catch (error) {
@@ -208,7 +208,11 @@ class StoredHashes {
 }
 
 /** Reports content rows that belong to no log entry, and entries with a negative index. */
-async function findOrphans(database: Database, findings: Findings, yielder: Yielder): Promise<void> {
+async function findOrphans(
+  database: Database,
+  findings: FindingCollector,
+  yielder: EventLoopYielder,
+): Promise<void> {
   const negative = database.prepare('SELECT min(idx) FROM audit_entries').pluck().get() as number | null
   if ((negative ?? 0) < 0)
     findings.at('audit/entry-malformed', negative as number, 'no entry has that number')

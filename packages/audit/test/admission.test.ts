@@ -5,7 +5,11 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint } from '../src/index.ts'
 import { EMPTY_ROOT } from '../src/merkle.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
-import { admit, ESTABLISHED_AFTER, type WitnessedNode } from '../src/witness/admission.ts'
+import {
+  decideWitnessAdmission,
+  EVICTION_PROTECTION_AGE_MS,
+  type WitnessedNode,
+} from '../src/witness/admission.ts'
 import { sendClaim, TestNetwork } from './support/network.ts'
 
 let network = new TestNetwork()
@@ -32,7 +36,7 @@ describe('a witness at capacity', () => {
         const honest: WitnessedNode[] = [
           { node: id('consented'), first: now, last: now },
           { node: id('connected'), first: now, last: now },
-          { node: id('old'), first: now - ESTABLISHED_AFTER, last: now },
+          { node: id('old'), first: now - EVICTION_PROTECTION_AGE_MS, last: now },
         ]
         let entries = [...honest]
         const present = new Set([id('connected')])
@@ -48,7 +52,7 @@ describe('a witness at capacity', () => {
             const node = id(`attacker-${made++}`)
             // The number of connections is limited, unlike the number of ids.
             if (action.stays && present.size < 5) present.add(node)
-            const admission = admit(entries, 'stranger', limit, isProtected)
+            const admission = decideWitnessAdmission(entries, 'stranger', limit, isProtected)
             if (admission.state === 'admitted') {
               entries = entries.filter((entry) => entry.node !== admission.evict)
               entries.push({ node, first: now, last: now })
@@ -59,7 +63,7 @@ describe('a witness at capacity', () => {
         }
         // A consented node is still admitted, unless all slots are protected.
         if (entries.some(({ node }) => !isProtected(node))) {
-          expect(admit(entries, 'consented', limit, isProtected).state).toBe('admitted')
+          expect(decideWitnessAdmission(entries, 'consented', limit, isProtected).state).toBe('admitted')
         }
       }),
       { numRuns: 200 },
@@ -72,12 +76,18 @@ describe('a witness at capacity', () => {
       { node: id('b'), first: 10, last: 12 },
       { node: id('c'), first: 3, last: 5 },
     ]
-    expect(admit(entries, 'stranger', 3, () => false)).toEqual({ state: 'admitted', evict: id('c') })
-    expect(admit(entries, 'stranger', 4, () => false)).toEqual({ state: 'admitted', evict: null })
-    expect(admit(entries, 'stranger', 3, () => true)).toEqual({ state: 'refused' })
-    const old = entries.map((entry) => ({ ...entry, last: entry.first + ESTABLISHED_AFTER }))
-    expect(admit(old, 'stranger', 3, () => false)).toEqual({ state: 'refused' })
-    expect(admit(old, 'consented', 3, () => false)).toMatchObject({ state: 'admitted' })
+    expect(decideWitnessAdmission(entries, 'stranger', 3, () => false)).toEqual({
+      state: 'admitted',
+      evict: id('c'),
+    })
+    expect(decideWitnessAdmission(entries, 'stranger', 4, () => false)).toEqual({
+      state: 'admitted',
+      evict: null,
+    })
+    expect(decideWitnessAdmission(entries, 'stranger', 3, () => true)).toEqual({ state: 'refused' })
+    const old = entries.map((entry) => ({ ...entry, last: entry.first + EVICTION_PROTECTION_AGE_MS }))
+    expect(decideWitnessAdmission(old, 'stranger', 3, () => false)).toEqual({ state: 'refused' })
+    expect(decideWitnessAdmission(old, 'consented', 3, () => false)).toMatchObject({ state: 'admitted' })
   })
 
   /** Requests a cosignature under a new id, then disconnects. */

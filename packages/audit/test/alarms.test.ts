@@ -2,15 +2,15 @@ import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint } from '../src/index.ts'
-import { Logs } from './support/logs.ts'
-import { ownLog, TestNetwork } from './support/network.ts'
+import { TestLogFolder } from './support/logs.ts'
+import { createLogServices, TestNetwork } from './support/network.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 let network = new TestNetwork()
 afterEach(async () => {
   await network.stop()
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
   network = new TestNetwork()
 })
 
@@ -18,7 +18,7 @@ async function node() {
   const identity = createIdentity(systemRandom)
   const mesh = await network.node(identity)
   const fixture = await logs.open()
-  const reopen = () => ownLog(fixture, { identity, mesh })
+  const reopen = () => createLogServices(fixture, { identity, mesh })
   const own = await reopen()
   const note = (size: number, log = own.name()) =>
     signCheckpoint(identity, { log, size, root: new Uint8Array(32).fill(1), extensions: [] })
@@ -27,7 +27,7 @@ async function node() {
     Array.from({ length: fixture.log.size() }, (_, i) => fixture.log.read(i).entry.action).filter(
       (action) => action === 'audit.alarm',
     )
-  return { own, held: fixture, note, rows, alarmEvents, reopen }
+  return { own, fixture, note, rows, alarmEvents, reopen }
 }
 
 const witness = createIdentity(systemRandom).id
@@ -36,7 +36,7 @@ const written = () => new Promise((resolve) => setTimeout(resolve, 0))
 
 describe('a rollback alarm', () => {
   it('STO-1 AUD-1 takes effect while the disk is read-only, and is stored once the disk recovers', async () => {
-    const { own, held: fixture, note, rows, alarmEvents, reopen } = await node()
+    const { own, fixture, note, rows, alarmEvents, reopen } = await node()
     fixture.database.pragma('query_only = 1')
     const raised: string[] = []
     own.standing.onAlarm(({ code }) => raised.push(code))
@@ -61,7 +61,7 @@ describe('a rollback alarm', () => {
   })
 
   it('AUD-1 is stored by the periodic checkpoint timer after its first write failed', async () => {
-    const { own, held: fixture, note, rows } = await node()
+    const { own, fixture, note, rows } = await node()
     fixture.database.pragma('query_only = 1')
     own.standing.judge(note(7), witness)
     fixture.database.pragma('query_only = 0')
@@ -72,7 +72,7 @@ describe('a rollback alarm', () => {
   })
 
   it('STO-1 takes effect even if stored alarms cannot be read', async () => {
-    const { held: fixture, note, reopen } = await node()
+    const { fixture, note, reopen } = await node()
     const own = await reopen()
     fixture.database.exec('ALTER TABLE audit_alarms RENAME TO away')
     expect(own.standing.judge(note(7), witness)).toBe(false)
@@ -83,7 +83,7 @@ describe('a rollback alarm', () => {
   })
 
   it('AUD-1 is logged exactly once at startup if a crash prevented logging it', async () => {
-    const { own, held: fixture, alarmEvents, reopen } = await node()
+    const { own, fixture, alarmEvents, reopen } = await node()
     fixture.database
       .prepare('INSERT INTO audit_alarms (log, code, witness, text, note, at) VALUES (?, ?, ?, ?, NULL, 1)')
       .run(own.name(), 'audit/convicted', witness, 'a proof')

@@ -5,12 +5,12 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyLog } from '../src/index.ts'
 import { CheckpointTable } from '../src/own/checkpoint-table.ts'
-import { Logs, sampleEvent } from './support/logs.ts'
+import { sampleEvent, TestLogFolder } from './support/logs.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 afterEach(() => {
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
 })
 
 const HOUR = 3_600_000

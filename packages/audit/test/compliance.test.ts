@@ -4,7 +4,7 @@ import { createIdentity } from '@askee/keys'
 import { listPurges } from '@askee/store'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
-import { ruleFor } from '../src/compliance/profile.ts'
+import { findRetentionRule } from '../src/compliance/profile.ts'
 import {
   COMPLIANCE_PROFILES,
   type ComplianceProfile,
@@ -16,16 +16,16 @@ import {
   verifyInclusion,
   verifyLog,
 } from '../src/index.ts'
-import { Logs, SUBJECT_KEY } from './support/logs.ts'
+import { SUBJECT_KEY, TestLogFolder } from './support/logs.ts'
 
 const origin = createIdentity(systemRandom).id
 const DAY = 86_400_000
 const profile = (id: string) => COMPLIANCE_PROFILES.get(id) as ComplianceProfile
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 afterEach(() => {
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
 })
 
 async function opened(name = 'audit') {
@@ -164,7 +164,7 @@ describe('retention', () => {
             await write('consent.used', 'c1')
             await clock.advance(gap * DAY)
           }
-          // The retention clock is one millisecond ahead (see `Logs`).
+          // The retention clock is one millisecond ahead (see `TestLogFolder`).
           const old = gaps.map((_, i) => clock.now() + 1 - log.read(i).entry.at > 90 * DAY)
           await retention.purge(profile('gdpr'), 'EU')
           expect(gaps.map((_, i) => log.read(i).event === 'purged')).toEqual(old)
@@ -364,7 +364,7 @@ describe('retention', () => {
       for (const { source } of [...retention, ...evidence]) expect(source).toMatch(/\w/)
       for (const region of ['EU', 'US', 'other'] as const) {
         for (const action of ['consent.used', 'key.rotated', 'audit.purged', 'compute.assigned']) {
-          expect(ruleFor(profile(id), action, region)).toBeDefined()
+          expect(findRetentionRule(profile(id), action, region)).toBeDefined()
         }
       }
     },

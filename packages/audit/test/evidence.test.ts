@@ -11,18 +11,18 @@ import {
   WITNESS_MIGRATIONS,
 } from '../src/index.ts'
 import { EMPTY_ROOT } from '../src/merkle.ts'
-import { openClaim, signClaim } from '../src/witness/claim.ts'
+import { signConsistencyClaim, verifyConsistencyClaim } from '../src/witness/claim.ts'
 import { findContradiction } from '../src/witness/evidence.ts'
 import { EVIDENCE_PROTOCOL, evidenceResponseSchema } from '../src/witness/protocol.ts'
-import { Logs, sampleEvent } from './support/logs.ts'
-import { ownLog, parts, sendClaim, TestNetwork } from './support/network.ts'
+import { sampleEvent, TestLogFolder } from './support/logs.ts'
+import { createLogServices, sendClaim, systemComponents, TestNetwork } from './support/network.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 let network = new TestNetwork()
 afterEach(async () => {
   await network.stop()
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
   network = new TestNetwork()
 })
 
@@ -51,7 +51,7 @@ describe('fork evidence', () => {
       { note: noteOf(forger, 3, 2), from: 5, root: new Uint8Array(32).fill(1), proof: [] },
     ]
     for (const claim of claims) {
-      const found = findContradiction(kept, openClaim(signClaim(forger, claim)))
+      const found = findContradiction(kept, verifyConsistencyClaim(signConsistencyClaim(forger, claim)))
       expect(openEvidence(found?.bytes as Uint8Array)).toMatchObject({ node: forger.id, log: LOG })
     }
   })
@@ -66,13 +66,13 @@ describe('fork evidence', () => {
     fc.assert(
       fc.property(size, size, size, size, (kept, from, to, other) => {
         fc.pre(from <= to)
-        const claim = signClaim(honest, {
+        const claim = signConsistencyClaim(honest, {
           note: note(to),
           from,
           root: log.root(from),
           proof: log.proveGrowth(from, to),
         })
-        expect(findContradiction(note(kept), openClaim(claim))).toBeUndefined()
+        expect(findContradiction(note(kept), verifyConsistencyClaim(claim))).toBeUndefined()
         for (const document of [
           { v: 1, kind: 'fork', kept: note(kept), received: note(other) },
           { v: 1, kind: 'false-growth', kept: note(kept), claim },
@@ -113,7 +113,7 @@ describe('fork evidence', () => {
     const mesh = await network.node(forger)
     const [first, second] = [await network.addWitness({}, [forger.id]), await network.addWitness()]
     const fixture = await logs.open()
-    const own = await ownLog(fixture, { identity: forger, mesh })
+    const own = await createLogServices(fixture, { identity: forger, mesh })
     own.checkpointing.sign()
     expect(await own.checkpointing.cosign()).toBe(2)
     const note = signCheckpoint(forger, {
@@ -147,25 +147,25 @@ describe('fork evidence', () => {
   })
 
   it('AUD-1 is rejected if a peer sends it and it does not verify', async () => {
-    const watcher = await network.addWitness()
+    const testWitness = await network.addWitness()
     const mesh = await network.node(createIdentity(systemRandom))
     const victim = createIdentity(systemRandom)
     const note = noteOf(victim, 5, 1)
     const lie = encode({ v: 1, kind: 'fork', kept: note, received: note })
     for (const body of [lie, new Uint8Array(9), new Uint8Array(16_400)]) {
-      await expect(mesh.request(watcher.id, EVIDENCE_PROTOCOL, body)).rejects.toMatchObject({
+      await expect(mesh.request(testWitness.id, EVIDENCE_PROTOCOL, body)).rejects.toMatchObject({
         details: { code: 'audit/evidence' },
       })
     }
-    expect(watcher.evidence.list()).toEqual([])
+    expect(testWitness.evidence.list()).toEqual([])
   })
 
   it('AUD-1 is rate limited if it concerns nodes that the receiver has no relationship with', async () => {
-    const watcher = await network.addWitness()
+    const testWitness = await network.addWitness()
     const mesh = await network.node(createIdentity(systemRandom))
     const states: string[] = []
     for (let i = 0; i < 12; i++) {
-      const answer = await mesh.request(watcher.id, EVIDENCE_PROTOCOL, fork().bytes)
+      const answer = await mesh.request(testWitness.id, EVIDENCE_PROTOCOL, fork().bytes)
       states.push(decode(answer, evidenceResponseSchema, 256).state)
     }
     expect(states.filter((state) => state === 'new')).toHaveLength(10)
@@ -176,7 +176,11 @@ describe('fork evidence', () => {
     const forgers = Array.from({ length: 6 }, () => createIdentity(systemRandom))
     const [own] = forgers
     const store = createEvidenceStore(
-      { ...parts, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: (id) => id === own?.id },
+      {
+        ...systemComponents,
+        database: openDatabase(':memory:', WITNESS_MIGRATIONS),
+        concerns: (id) => id === own?.id,
+      },
       { limit: 3 },
     )
     for (const forger of forgers) store.add(fork(forger), forger.id)
@@ -188,7 +192,7 @@ describe('fork evidence', () => {
   it('AUD-1 makes all logs of a node distrusted once the per-node limit is reached', () => {
     const [forger, accomplice] = [createIdentity(systemRandom), createIdentity(systemRandom)]
     const store = createEvidenceStore(
-      { ...parts, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: () => true },
+      { ...systemComponents, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: () => true },
       { limit: 5 },
     )
     let notified = 0
@@ -207,7 +211,7 @@ describe('fork evidence', () => {
   it('AUD-1 is exempt from the per-node limit if it concerns the local node', () => {
     const own = createIdentity(systemRandom)
     const store = createEvidenceStore({
-      ...parts,
+      ...systemComponents,
       database: openDatabase(':memory:', WITNESS_MIGRATIONS),
       concerns: () => true,
       self: own.id,
@@ -221,7 +225,7 @@ describe('fork evidence', () => {
 
   it('AUD-1 is logged exactly once at startup if a crash prevented logging it', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...parts, database, concerns: () => true })
+    const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })
     const proof = fork()
     store.add(proof, proof.node)
     const first = await network.addWitness({}, [], database)
@@ -234,7 +238,7 @@ describe('fork evidence', () => {
 
   it('AUD-1 is logged again at the next start if marking it as logged fails', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...parts, database, concerns: () => true })
+    const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })
     database.exec("CREATE TRIGGER full BEFORE UPDATE ON evidence BEGIN SELECT RAISE(ABORT, 'disk full'); END")
     const proof = fork()
     store.add(proof, proof.node)
@@ -250,14 +254,14 @@ describe('fork evidence', () => {
   it('AUD-1 is stored, but logged only up to a rate limit, if it concerns unrelated nodes', async () => {
     const known = createIdentity(systemRandom)
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...parts, database, concerns: () => true })
+    const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })
     for (let i = 0; i < 50; i++) store.add(fork(), known.id)
     store.add(fork(known), known.id)
-    const watcher = await network.addWitness({}, [known.id], database)
+    const testWitness = await network.addWitness({}, [known.id], database)
     await until(() => store.untold().length === 0)
     expect(store.list()).toHaveLength(51)
-    expect(watcher.events).toHaveLength(21)
+    expect(testWitness.events).toHaveLength(21)
     // Evidence about a partner is always logged.
-    expect(watcher.events).toContain(`audit.peer-contradicted ${known.id}`)
+    expect(testWitness.events).toContain(`audit.peer-contradicted ${known.id}`)
   })
 })

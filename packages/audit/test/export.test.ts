@@ -5,25 +5,31 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { exportDigest } from '../src/export/format.ts'
 import { listRemovals, type PurgeResult, signCheckpoint, verifyExport } from '../src/index.ts'
-import { altered, setupExporter } from './support/exports.ts'
-import { Logs, type OpenLog, PURGE_ALL, sampleEvent, tamper } from './support/logs.ts'
+import { alterExport, setupExporter } from './support/exports.ts'
+import {
+  type LogFixture,
+  PURGE_ALL_PROFILE,
+  sampleEvent,
+  TestLogFolder,
+  tamperWithDatabase,
+} from './support/logs.ts'
 
-const logs = new Logs()
+const logs = new TestLogFolder()
 afterAll(() => logs.close())
 
 const request = { reason: 'asked for by a court', exporter: 'the owner', content: 'included' as const }
 
 describe('exports', () => {
-  let fixture: OpenLog
+  let fixture: LogFixture
   let owner: Identity
-  let watcher: string
+  let witnessId: string
   let files: Uint8Array[]
 
   beforeAll(async () => {
     fixture = await logs.open('exported')
     const parts = await setupExporter(fixture)
     owner = parts.owner
-    watcher = parts.addWitness
+    witnessId = parts.witnessId
     for (let i = 0; i < 12; i++) await fixture.log.append(sampleEvent(i, i % 2 === 0 ? 'even' : 'odd'))
     await fixture.retention.erase('odd', 'asked for')
     // Concurrent exports must still form a chain.
@@ -46,7 +52,7 @@ describe('exports', () => {
       to: 15,
       previous: [],
     })
-    expect(first.checkpoint.cosignatures.map(({ witness }) => witness)).toEqual([watcher])
+    expect(first.checkpoint.cosignatures.map(({ witness }) => witness)).toEqual([witnessId])
     expect(
       first.entries.slice(1).map(({ event }) => (typeof event === 'string' ? event : event.content.number)),
     ).toEqual([...Array.from({ length: 12 }, (_, i) => (i % 2 === 0 ? i : 'erased')), 'erased', undefined])
@@ -84,7 +90,7 @@ describe('exports', () => {
     removals.splice(0)
     items.find(({ index }) => index === 14)!.content = 'withheld'
   }
-  type Change = Parameters<typeof altered>[1]
+  type Change = Parameters<typeof alterExport>[1]
   const bad: [string, string, Change, ('owner' | 'stranger')?][] = [
     [
       'a changed entry',
@@ -247,7 +253,7 @@ describe('exports', () => {
   ]
   it.each(bad)('AUD-3 are rejected with %s', (_, code, change, signer) => {
     const by = signer === undefined ? undefined : { owner, stranger }[signer]
-    const forged = altered(file(2), change, by)
+    const forged = alterExport(file(2), change, by)
     expect(() => verifyExport(forged)).toThrow(
       expect.objectContaining({
         code: code === 'content-missing' ? `audit/${code}` : `audit/export-${code}`,
@@ -295,7 +301,7 @@ describe('exports', () => {
     const { exporter } = await setupExporter(purged)
     for (let i = 0; i < 40; i++) await purged.log.append(sampleEvent(i, `s${i % 3}`))
     const first = purged.log.size() - 40
-    const [result] = await purged.retention.purge(PURGE_ALL, 'EU')
+    const [result] = await purged.retention.purge(PURGE_ALL_PROFILE, 'EU')
     const { index } = (result as PurgeResult).receipt
     const proof = verifyExport(await exporter.make({ ...request, from: index, to: index + 1 }))
     expect(proof.removals).toMatchObject([
@@ -308,7 +314,7 @@ describe('exports', () => {
     const summary = { index, kind: 'purged', because: 'old/all', count: 40, left: 0 }
     expect(await listRemovals(purged)).toMatchObject([summary])
 
-    tamper(purged.database, "DELETE FROM audit_contents WHERE action = 'audit.exported'")
+    tamperWithDatabase(purged.database, "DELETE FROM audit_contents WHERE action = 'audit.exported'")
     const forged = await exporter.make({ ...request, from: index + 1 })
     expect(() => verifyExport(forged)).toThrow(
       expect.objectContaining({
@@ -322,7 +328,7 @@ describe('exports', () => {
     const damaged = await logs.open('damaged')
     const { exporter } = await setupExporter(damaged)
     for (let i = 0; i < 4; i++) await damaged.log.append(sampleEvent(i))
-    tamper(
+    tamperWithDatabase(
       damaged.database,
       "UPDATE audit_contents SET sealed = zeroblob(99) WHERE action = 'consent.used' AND idx % 4 = 1",
     )

@@ -8,12 +8,12 @@ import {
   countHolds,
   createRetention,
 } from '../src/index.ts'
-import { Logs, SUBJECT_KEY } from './support/logs.ts'
+import { SUBJECT_KEY, TestLogFolder } from './support/logs.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 afterEach(() => {
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
 })
 
 async function opened() {

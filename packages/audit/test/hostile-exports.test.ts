@@ -2,16 +2,21 @@ import { concat, encode, systemRandom } from '@askee/core'
 import { createIdentity, signDocument } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { composeEntry } from '../src/entry.ts'
-import { EXPORT_DOMAIN, exportDigest, frame, MAGIC } from '../src/export/format.ts'
+import {
+  EXPORT_MAGIC_BYTES,
+  EXPORT_SIGNATURE_DOMAIN,
+  encodeExportFrame,
+  exportDigest,
+} from '../src/export/format.ts'
 import { leafHash, signCheckpoint, verifyExport } from '../src/index.ts'
 import { nodeHash } from '../src/merkle.ts'
 import { setupExporter } from './support/exports.ts'
-import { Logs, sampleEvent } from './support/logs.ts'
+import { sampleEvent, TestLogFolder } from './support/logs.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 afterEach(() => {
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
 })
 
 const forger = createIdentity(systemRandom)
@@ -23,13 +28,13 @@ function forged(event: Parameters<typeof composeEntry>[0], index: number): Uint8
   const before = systemRandom.bytes(32)
   const root = nodeHash(before, leafHash(entry))
   const item = { kind: 'entry', index, entry, proof: [before], content }
-  const begin = concat(MAGIC, frame('item', encode(item)))
+  const begin = concat(EXPORT_MAGIC_BYTES, encodeExportFrame('item', encode(item)))
   const body = {
     ...{ v: 2, node: forger.id, exporter: 'x', reason: 'x', at: 1, from: index, to: index + 1, number: 1 },
     note: signCheckpoint(forger, { size: index + 1, root, extensions: [] }),
     items: exportDigest(begin),
   }
-  return concat(begin, frame('end', signDocument(forger, EXPORT_DOMAIN, body)))
+  return concat(begin, encodeExportFrame('end', signDocument(forger, EXPORT_SIGNATURE_DOMAIN, body)))
 }
 
 describe('a malicious export', () => {
@@ -49,9 +54,9 @@ describe('a malicious export', () => {
 
   it('AUD-3 is rejected with an error code when an item is deeply nested', () => {
     for (const byte of [0x81, 0xa1, 0xd8]) {
-      const deep = frame('item', new Uint8Array(20_000).fill(byte))
+      const deep = encodeExportFrame('item', new Uint8Array(20_000).fill(byte))
       const whole = forged(sampleEvent(1), 2)
-      const file = concat(MAGIC, deep, whole.subarray(MAGIC.byteLength))
+      const file = concat(EXPORT_MAGIC_BYTES, deep, whole.subarray(EXPORT_MAGIC_BYTES.byteLength))
       expect(() => verifyExport(file)).toThrow(expect.objectContaining({ code: 'audit/export-format' }))
     }
   })

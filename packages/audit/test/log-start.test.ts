@@ -5,15 +5,15 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { openCheckpoint, openLogStartRecord, signCheckpoint } from '../src/index.ts'
 import { EMPTY_ROOT } from '../src/merkle.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
-import { Logs } from './support/logs.ts'
-import { ownLog, sendClaim, TestNetwork } from './support/network.ts'
+import { TestLogFolder } from './support/logs.ts'
+import { createLogServices, sendClaim, TestNetwork } from './support/network.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 let network = new TestNetwork()
 afterEach(async () => {
   await network.stop()
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
   network = new TestNetwork()
 })
 
@@ -24,7 +24,7 @@ async function parties(consented: 'consented' | 'stranger' = 'consented') {
   const node = createIdentity(systemRandom)
   const owner = createIdentity(systemRandom)
   const mesh = await network.node(node)
-  const watcher = await network.addWitness({}, consented === 'consented' ? [node.id] : [])
+  const testWitness = await network.addWitness({}, consented === 'consented' ? [node.id] : [])
   const begin = (log: string, former: readonly string[], by = owner, of = node.id) => {
     const named = former.map((name) => ({ log: name, size: 0 }))
     const { bytes: beginning } = signLogStartRecord(by, {
@@ -35,10 +35,10 @@ async function parties(consented: 'consented' | 'stranger' = 'consented') {
       former: named,
     })
     const note = signCheckpoint(node, { log, size: 0, root: EMPTY_ROOT, extensions: [] })
-    return sendClaim(mesh, node, watcher.id, { note, from: 0, root: EMPTY_ROOT, proof: [], beginning })
+    return sendClaim(mesh, node, testWitness.id, { note, from: 0, root: EMPTY_ROOT, proof: [], beginning })
   }
-  const logsKept = () => watcher.witness.kept(node.id).map((note) => openCheckpoint(note).log)
-  return { node, owner, addWitness: watcher, begin, logsKept }
+  const logsKept = () => testWitness.witness.kept(node.id).map((note) => openCheckpoint(note).log)
+  return { node, owner, addWitness: testWitness, begin, logsKept }
 }
 
 describe('a log start record', () => {
@@ -47,7 +47,7 @@ describe('a log start record', () => {
     const owner = createIdentity(systemRandom)
     const fixture = await logs.open()
     const mesh = await network.node(identity)
-    const own = await ownLog(fixture, { identity, owner, mesh })
+    const own = await createLogServices(fixture, { identity, owner, mesh })
     expect(openLogStartRecord(own.beginning())).toMatchObject({
       owner: owner.id,
       node: identity.id,
@@ -57,7 +57,7 @@ describe('a log start record', () => {
     expect(fixture.log.read(0).event).toMatchObject({ action: 'audit.began', content: { log: own.name() } })
     expect(own.checkpointing.sign().log).toBe(own.name())
     // A restart does not start a new log.
-    const again = await ownLog(fixture, { identity, owner, mesh })
+    const again = await createLogServices(fixture, { identity, owner, mesh })
     expect(again.name()).toBe(own.name())
     expect(fixture.log.size()).toBe(1)
   })
@@ -66,7 +66,7 @@ describe('a log start record', () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
     const fixture = await logs.open()
-    const own = await ownLog(fixture, { identity, mesh })
+    const own = await createLogServices(fixture, { identity, mesh })
     const late = await network.addWitness()
     own.checkpointing.sign()
     expect(await own.checkpointing.cosign()).toBe(1)
@@ -86,7 +86,7 @@ describe('a log start record', () => {
       await own.standing.accept('put back')
       expect(own.standing.isHeld()).toBe(false)
     }
-    const again = await ownLog(fixture, { identity, mesh })
+    const again = await createLogServices(fixture, { identity, mesh })
     for (const log of [...lost, first]) {
       const note = signCheckpoint(identity, { log, size: 3, root: EMPTY_ROOT, extensions: [] })
       if (log !== first) expect(again.standing.judge(note, witness)).toBe(true)
@@ -118,23 +118,23 @@ describe('a log start record', () => {
   })
 
   it('AUD-1 is not accepted for a second log unless it lists the log that the witness knows', async () => {
-    const { begin, logsKept, addWitness: watcher, node } = await parties()
+    const { begin, logsKept, addWitness: testWitness, node } = await parties()
     await begin(A, [])
     await begin(B, [])
     expect(logsKept()).toEqual([A])
     await begin(B, [A])
     expect(logsKept()).toEqual([B, A])
-    expect(watcher.events).toEqual([`audit.peer-began-anew ${node.id}`])
+    expect(testWitness.events).toEqual([`audit.peer-began-anew ${node.id}`])
     // An ended log cannot continue.
     await expect(begin(A, [B])).rejects.toMatchObject({ details: { code: 'audit/ended' } })
   })
 
   it('AUD-1 causes no audit event at the witness if it comes from an unknown peer', async () => {
-    const { begin, logsKept, addWitness: watcher } = await parties('stranger')
+    const { begin, logsKept, addWitness: testWitness } = await parties('stranger')
     await begin(A, [])
     await begin(B, [A])
     expect(logsKept()).toEqual([B, A])
-    expect(watcher.events).toEqual([])
+    expect(testWitness.events).toEqual([])
   })
 
   it('AUD-1 is rejected if it has another owner or names another node', async () => {

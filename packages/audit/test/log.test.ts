@@ -3,17 +3,17 @@ import { createIdentity } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import { leafHash, verifyConsistency, verifyInclusion, verifyLog } from '../src/index.ts'
-import { subjectTags } from '../src/subject.ts'
-import { Logs, SUBJECT_KEY, sampleEvent, tamper } from './support/logs.ts'
+import { createSubjectHasher } from '../src/subject.ts'
+import { SUBJECT_KEY, sampleEvent, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 afterEach(() => {
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
 })
 
 const OWNER = createIdentity(systemRandom).id
-const tagOfSubject = (subject: string) => subjectTags(SUBJECT_KEY)(subject)
+const tagOfSubject = (subject: string) => createSubjectHasher(SUBJECT_KEY)(subject)
 const tagOf = (database: Database, index: number): string =>
   database.prepare('SELECT subject FROM audit_contents WHERE idx = ?').pluck().get(index) as string
 
@@ -62,7 +62,7 @@ describe('the audit log', () => {
     const { log, database } = await logs.open()
     await log.append(sampleEvent(1))
     await log.append(sampleEvent(2))
-    tamper(
+    tamperWithDatabase(
       database,
       'UPDATE audit_contents SET sealed = (SELECT sealed FROM audit_contents WHERE idx = 0) WHERE idx = 1',
     )

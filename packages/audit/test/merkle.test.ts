@@ -2,17 +2,17 @@ import { fromHex, toHex } from '@askee/core'
 import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Frontier } from '../src/frontier.ts'
+import { MerkleFrontier } from '../src/frontier.ts'
 import {
   type CompleteSubtrees,
-  completedBy,
+  completedSubtreeHashes,
   consistencyProof,
   EMPTY_ROOT,
   type Hash,
   inclusionProof,
   leafHash,
+  merkleRootHash,
   nodeHash,
-  rootOf,
   verifyConsistency,
   verifyInclusion,
 } from '../src/merkle.ts'
@@ -48,7 +48,7 @@ class Tree implements CompleteSubtrees {
     const index = this.leaves.length
     const leaf = leafHash(entry)
     this.leaves.push(leaf)
-    for (const [level, hash] of completedBy(index, leaf, this).entries()) {
+    for (const [level, hash] of completedSubtreeHashes(index, leaf, this).entries()) {
       this.#levels[level] ??= []
       this.#levels[level].push(hash)
     }
@@ -79,21 +79,21 @@ function treeOf(count: number): Tree {
 describe('the Merkle tree', () => {
   it('AUD-1 matches the root hashes published for RFC 6962', () => {
     const tree = new Tree()
-    const roots = [toHex(rootOf(0, tree))]
+    const roots = [toHex(merkleRootHash(0, tree))]
     for (const [index, entry] of ENTRIES.entries()) {
       tree.add(fromHex(entry))
-      roots.push(toHex(rootOf(index + 1, tree)))
+      roots.push(toHex(merkleRootHash(index + 1, tree)))
     }
     expect(roots).toEqual(ROOTS)
   })
 
   it('AUD-1 has the same root when computed incrementally, for all sizes up to 200', () => {
     const tree = treeOf(200)
-    const frontier = new Frontier()
+    const frontier = new MerkleFrontier()
     for (let size = 0; size <= 200; size++) {
-      expect([frontier.size, frontier.root()]).toEqual([size, rootOf(size, tree)])
+      expect([frontier.size, frontier.root()]).toEqual([size, merkleRootHash(size, tree)])
       const leaf = tree.leaves[size]
-      if (leaf !== undefined) expect(frontier.add(leaf)).toEqual(completedBy(size, leaf, tree))
+      if (leaf !== undefined) expect(frontier.add(leaf)).toEqual(completedSubtreeHashes(size, leaf, tree))
     }
   })
 
@@ -102,7 +102,7 @@ describe('the Merkle tree', () => {
     const tree = treeOf(maxSize)
     const roots = Array.from({ length: maxSize + 1 }, (_, size) => definition(tree.leaves.slice(0, size)))
     for (let size = 0; size <= maxSize; size++) {
-      const root = rootOf(size, tree)
+      const root = merkleRootHash(size, tree)
       expect(root).toEqual(roots[size])
       for (let index = 0; index < size; index++) {
         const proof = inclusionProof(index, size, tree)
@@ -120,7 +120,7 @@ describe('the Merkle tree', () => {
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 130 }), fc.nat(), fc.nat(), fc.nat(), (size, a, b, c) => {
         const index = a % size
-        const root = rootOf(size, tree)
+        const root = merkleRootHash(size, tree)
         const leaf = tree.leaves[index] as Hash
         const proof = inclusionProof(index, size, tree)
         const holds = (changed: readonly Hash[], at = index, n = size) =>
@@ -130,7 +130,7 @@ describe('the Merkle tree', () => {
         expect(holds([...proof, leaf])).toBe(false)
         expect(holds(proof, (index + 1) % size)).toBe(false)
         const first = 1 + (b % (size - 1))
-        const old = rootOf(first, tree)
+        const old = merkleRootHash(first, tree)
         const growth = consistencyProof(first, size, tree)
         const grew = (changed: readonly Hash[], from = old, to = root) =>
           verifyConsistency(first, from, size, to, changed)
@@ -150,7 +150,7 @@ describe('the Merkle tree', () => {
     expect(() => inclusionProof(4, 4, tree)).toThrow(expect.objectContaining({ code: 'audit/range' }))
     expect(() => inclusionProof(-1, 4, tree)).toThrow(expect.objectContaining({ code: 'audit/range' }))
     expect(() => consistencyProof(5, 4, tree)).toThrow(expect.objectContaining({ code: 'audit/range' }))
-    const root = rootOf(4, tree)
+    const root = merkleRootHash(4, tree)
     for (const bad of [-1, 4, 0.5, Number.NaN, 2 ** 60]) {
       expect(verifyInclusion(tree.leaves[0] as Hash, bad, 4, inclusionProof(0, 4, tree), root)).toBe(false)
     }

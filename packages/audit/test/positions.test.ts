@@ -1,7 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PositionSet, RemovalCoverage } from '../src/removals/coverage.ts'
-import { countOf, formatPositions, MAX_POSITIONS, parsePositions } from '../src/removals/positions.ts'
+import {
+  countPositions,
+  formatPositions,
+  MAX_POSITIONS_PER_EVENT,
+  parsePositions,
+} from '../src/removals/positions.ts'
 
 const positions = fc
   .uniqueArray(fc.oneof(fc.nat(40), fc.nat(100_000)), { minLength: 1, maxLength: 60 })
@@ -12,7 +17,7 @@ describe('the entry indexes in a purge or erasure event', () => {
     fc.assert(
       fc.property(positions, (all) => {
         const ranges = parsePositions(formatPositions(all))
-        expect(countOf(ranges)).toBe(all.length)
+        expect(countPositions(ranges)).toBe(all.length)
         expect(
           ranges.flatMap(({ first, last }) => Array.from({ length: last - first + 1 }, (_, i) => first + i)),
         ).toEqual(all)
@@ -22,12 +27,12 @@ describe('the entry indexes in a purge or erasure event', () => {
 
   it('AUD-2 fit in one audit event even at their maximum number and length', () => {
     const largest = Array.from(
-      { length: MAX_POSITIONS },
-      (_, i) => 10 ** 15 - 1 - 2 * (MAX_POSITIONS - 1 - i),
+      { length: MAX_POSITIONS_PER_EVENT },
+      (_, i) => 10 ** 15 - 1 - 2 * (MAX_POSITIONS_PER_EVENT - 1 - i),
     )
     const text = formatPositions(largest)
     expect(text.length).toBeLessThan(8_000)
-    expect(countOf(parsePositions(text))).toBe(MAX_POSITIONS)
+    expect(countPositions(parsePositions(text))).toBe(MAX_POSITIONS_PER_EVENT)
   })
 
   it.each([

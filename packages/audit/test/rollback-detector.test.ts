@@ -6,16 +6,16 @@ import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import { openCheckpoint, signCheckpoint } from '../src/index.ts'
-import { STORED_NOTES_LIMITS, STORED_NOTES_PROTOCOL } from '../src/witness/protocol.ts'
-import { Logs, sampleEvent } from './support/logs.ts'
-import { ownLog, TestNetwork } from './support/network.ts'
+import { STORED_CHECKPOINTS_LIMITS, STORED_CHECKPOINTS_PROTOCOL } from '../src/witness/protocol.ts'
+import { sampleEvent, TestLogFolder } from './support/logs.ts'
+import { createLogServices, TestNetwork } from './support/network.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 let network = new TestNetwork()
 afterEach(async () => {
   await network.stop()
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
   network = new TestNetwork()
 })
 
@@ -25,7 +25,7 @@ async function node() {
   const identity = createIdentity(systemRandom)
   const mesh = await network.node(identity)
   const fixture = await logs.open()
-  return { identity, mesh, held: fixture, own: await ownLog(fixture, { identity, mesh }) }
+  return { identity, mesh, fixture, own: await createLogServices(fixture, { identity, mesh }) }
 }
 
 /** Starts a peer that returns these notes as its stored checkpoints. */
@@ -33,7 +33,7 @@ async function peerReturning(notes: readonly string[] | Uint8Array): Promise<Nod
   const identity = createIdentity(systemRandom)
   const mesh = await network.node(identity)
   const answer = notes instanceof Uint8Array ? notes : encode({ notes })
-  mesh.handle(STORED_NOTES_PROTOCOL, STORED_NOTES_LIMITS, async () => answer)
+  mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_LIMITS, async () => answer)
   return identity.id
 }
 
@@ -73,11 +73,11 @@ describe('the rollback detector', () => {
   })
 
   it('AUD-1 keeps an alarm open across a restart', async () => {
-    const { identity, mesh, held: fixture, own } = await node()
+    const { identity, mesh, fixture, own } = await node()
     await peerReturning([noteOf(identity, own.name(), 7)])
     await own.inquiry.askAll()
     await fixture.log.append(sampleEvent(1))
-    const again = await ownLog(fixture, { identity, mesh })
+    const again = await createLogServices(fixture, { identity, mesh })
     expect(again.standing.alarms()).toEqual(own.standing.alarms())
     expect(fixture.log.read(1).entry).toMatchObject({ action: 'audit.alarm', outcome: 'failed' })
     // Signing a second root for a witnessed size would incriminate this node.
@@ -131,14 +131,14 @@ describe('the rollback detector', () => {
   })
 
   it('STO-1 retries a peer until a local disk error is resolved', async () => {
-    const { identity, held: fixture, own } = await node()
+    const { identity, fixture, own } = await node()
     // Make the log unreadable.
     fixture.database.exec('ALTER TABLE audit_nodes RENAME TO away')
     let asked = 0
     const peer = createIdentity(systemRandom)
     const mesh = await network.node(peer)
     const note = noteOf(identity, own.name(), 1)
-    mesh.handle(STORED_NOTES_PROTOCOL, STORED_NOTES_LIMITS, async () => {
+    mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_LIMITS, async () => {
       asked++
       return encode({ notes: [note] })
     })
@@ -154,18 +154,18 @@ describe('the rollback detector', () => {
 
   it("AUD-1 gets stored checkpoints from a witness only for the caller's own logs", async () => {
     const { identity, mesh, own } = await node()
-    const watcher = await network.addWitness()
+    const testWitness = await network.addWitness()
     own.checkpointing.sign()
     await own.checkpointing.cosign()
     const { asked, answered, kept: all } = await own.inquiry.askAll()
     expect([asked, answered]).toEqual([1, 1])
     const [kept] = all
-    expect(kept?.witness).toBe(watcher.id)
+    expect(kept?.witness).toBe(testWitness.id)
     expect(openCheckpoint(kept?.notes[0] as string)).toMatchObject({ origin: identity.id, log: own.name() })
     const stranger = await network.node(createIdentity(systemRandom))
-    const answer = await stranger.request(watcher.id, STORED_NOTES_PROTOCOL, encode({ v: 1 }))
+    const answer = await stranger.request(testWitness.id, STORED_CHECKPOINTS_PROTOCOL, encode({ v: 1 }))
     expect(answer).toEqual(encode({ notes: [] }))
-    expect(mesh.peers()).toContain(watcher.id)
+    expect(mesh.peers()).toContain(testWitness.id)
   })
 })
 
@@ -189,7 +189,7 @@ describe('database fingerprints in checkpoints', () => {
     await network.addWitness()
     const fixture = await logs.open()
     const consents = open('consents.db')
-    const before = await ownLog(fixture, { identity, mesh, stores: [consents] })
+    const before = await createLogServices(fixture, { identity, mesh, stores: [consents] })
     before.checkpointing.sign()
     await before.checkpointing.cosign()
     before.standing.checkOwn()
@@ -198,7 +198,7 @@ describe('database fingerprints in checkpoints', () => {
 
     // Swap in an older database while the log is unchanged.
     const other = open('older.db')
-    const after = await ownLog(fixture, { identity, mesh, stores: [other] })
+    const after = await createLogServices(fixture, { identity, mesh, stores: [other] })
     after.standing.checkOwn()
     await after.inquiry.askAll()
     expect(after.standing.alarms()).toMatchObject([

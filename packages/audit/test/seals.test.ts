@@ -11,13 +11,13 @@ import {
 } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sealLog, verifyLog } from '../src/index.ts'
-import { Logs, type OpenLog, sampleEvent, tamper } from './support/logs.ts'
+import { type LogFixture, sampleEvent, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
 
 const DAY = 24 * 3_600_000
 const node = createIdentity(random)
-let logs: Logs
+let logs: TestLogFolder
 beforeEach(() => {
-  logs = new Logs()
+  logs = new TestLogFolder()
 })
 afterEach(() => logs.close())
 
@@ -53,7 +53,7 @@ function keyOf(ring: KeyRing): string | undefined {
   return ring.keys().find(({ use, state }) => use === 'audit' && state === 'active')?.kid
 }
 
-function verified(own: OpenLog, key?: string) {
+function verified(own: LogFixture, key?: string) {
   return verifyLog({ ...own, origin: node.id }, [], key)
 }
 
@@ -77,7 +77,7 @@ describe('log seals', () => {
       size: number
       statement: Uint8Array
     }[]
-    tamper(forged.database, 'DELETE FROM audit_seals')
+    tamperWithDatabase(forged.database, 'DELETE FROM audit_seals')
     for (const { size, statement } of rows)
       forged.database.prepare('INSERT INTO audit_seals (size, statement) VALUES (?, ?)').run(size, statement)
     const { findings } = await verified(forged, own.first)
@@ -91,7 +91,7 @@ describe('log seals', () => {
     const active = keyOf(own.ring)
     expect((await verified(own, own.first)).sealed?.next).toBe(active)
     const named = own.ring.keys().find(({ previous }) => previous === own.first)?.kid as string
-    tamper(own.database, 'DELETE FROM audit_seals WHERE number > 1')
+    tamperWithDatabase(own.database, 'DELETE FROM audit_seals WHERE number > 1')
     const { found, sealed } = await verified(own, own.first)
     expect([found, sealed?.size, sealed?.next]).toEqual([0, 1, named])
     expect((await verified(own, named)).sealed).toEqual({ size: 0, at: null, next: named })
@@ -118,8 +118,11 @@ describe('log seals', () => {
     await own.ring.emergency('compromised', ['audit'])
     await own.pass(2)
     expect(await verified(own, own.first)).toMatchObject({ found: 0, seals: 3, sealed: { size: 2 } })
-    tamper(own.database, 'DELETE FROM audit_entries WHERE idx = 2; DELETE FROM audit_contents WHERE idx = 2')
-    tamper(own.database, 'DELETE FROM audit_nodes WHERE idx = 2 AND level = 0')
+    tamperWithDatabase(
+      own.database,
+      'DELETE FROM audit_entries WHERE idx = 2; DELETE FROM audit_contents WHERE idx = 2',
+    )
+    tamperWithDatabase(own.database, 'DELETE FROM audit_nodes WHERE idx = 2 AND level = 0')
     const { findings } = await verified(own)
     expect(findings.map(({ text }) => text)).toContain(
       '3 entries were sealed, the log has 2: its end was cut off',

@@ -2,26 +2,32 @@ import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyLog } from '../src/index.ts'
-import { Logs, type OpenLog, PURGE_ALL, sampleEvent, tamper } from './support/logs.ts'
+import {
+  type LogFixture,
+  PURGE_ALL_PROFILE,
+  sampleEvent,
+  TestLogFolder,
+  tamperWithDatabase,
+} from './support/logs.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 afterEach(() => {
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
 })
 const owner = createIdentity(systemRandom)
 
-function checkpoint({ log, database }: OpenLog): string {
+function checkpoint({ log, database }: LogFixture): string {
   const note = signCheckpoint(owner, { log: '', size: log.size(), root: log.root(), extensions: [] })
   database.prepare('INSERT INTO audit_checkpoints VALUES (?, ?, ?)').run(log.size(), 0, note)
   return note
 }
 
-const verify = (fixture: OpenLog, known: readonly string[] = []) =>
+const verify = (fixture: LogFixture, known: readonly string[] = []) =>
   verifyLog({ ...fixture, origin: owner.id }, known)
 
 /** Creates a log of twenty entries, with signed checkpoints at sizes 8 and 20. */
-async function written(name?: string): Promise<OpenLog & { note: string }> {
+async function written(name?: string): Promise<LogFixture & { note: string }> {
   const fixture = await logs.open(name)
   for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
   checkpoint(fixture)
@@ -30,10 +36,13 @@ async function written(name?: string): Promise<OpenLog & { note: string }> {
 }
 
 /** Replaces entry 12 and recomputes all hashes, as an attacker with every key could. */
-async function rewritten(fixture: OpenLog, name: string): Promise<void> {
+async function rewritten(fixture: LogFixture, name: string): Promise<void> {
   const forged = await logs.open(name)
   for (let i = 0; i < 20; i++) await forged.log.append(sampleEvent(i === 12 ? 999 : i))
-  tamper(fixture.database, 'DELETE FROM audit_entries; DELETE FROM audit_nodes; DELETE FROM audit_contents')
+  tamperWithDatabase(
+    fixture.database,
+    'DELETE FROM audit_entries; DELETE FROM audit_nodes; DELETE FROM audit_contents',
+  )
   for (const table of ['audit_entries', 'audit_nodes']) {
     for (const row of forged.database.prepare(`SELECT * FROM ${table}`).all() as object[]) {
       const values = Object.values(row)
@@ -49,11 +58,11 @@ describe('missing event contents', () => {
   it('AUD-2 are accepted only if a purge event lists them', async () => {
     const fixture = await written()
     await fixture.log.append(sampleEvent(20, 'third'))
-    const [purged] = await fixture.retention.purge(PURGE_ALL, 'EU')
+    const [purged] = await fixture.retention.purge(PURGE_ALL_PROFILE, 'EU')
     expect(purged).toMatchObject({ count: 21, positions: '0-20' })
     await fixture.log.append(sampleEvent(22))
     expect(await verify(fixture)).toMatchObject({ findings: [], contents: { purged: 21, readable: 2 } })
-    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx = 22')
+    tamperWithDatabase(fixture.database, 'DELETE FROM audit_contents WHERE idx = 22')
     expect(await verify(fixture)).toMatchObject({
       findings: [missing(22)],
       contents: { purged: 21, readable: 1, lost: 1 },
@@ -62,8 +71,8 @@ describe('missing event contents', () => {
 
   it('AUD-2 are reported if the purge event that listed them is unreadable too', async () => {
     const fixture = await written()
-    const [purged] = await fixture.retention.purge(PURGE_ALL, 'EU')
-    tamper(fixture.database, `DELETE FROM audit_contents WHERE idx = ${purged?.receipt.index}`)
+    const [purged] = await fixture.retention.purge(PURGE_ALL_PROFILE, 'EU')
+    tamperWithDatabase(fixture.database, `DELETE FROM audit_contents WHERE idx = ${purged?.receipt.index}`)
     expect((await verify(fixture)).findings).toEqual([
       expect.objectContaining({
         code: 'audit/content-missing',
@@ -79,9 +88,9 @@ describe('missing event contents', () => {
     fixture.database.exec(
       "CREATE TRIGGER stuck BEFORE DELETE ON audit_contents BEGIN SELECT RAISE(ABORT, 'disk full'); END",
     )
-    await expect(fixture.retention.purge(PURGE_ALL, 'EU')).rejects.toThrow('disk full')
+    await expect(fixture.retention.purge(PURGE_ALL_PROFILE, 'EU')).rejects.toThrow('disk full')
     expect((await verify(fixture)).findings).toEqual([])
-    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx = 3')
+    tamperWithDatabase(fixture.database, 'DELETE FROM audit_contents WHERE idx = 3')
     expect((await verify(fixture)).findings).toEqual([missing(3)])
   })
 
@@ -97,7 +106,7 @@ describe('missing event contents', () => {
     await fixture.log.append(covering('3-25', 25, 23))
     await fixture.log.append(covering('3', 3, 2))
     await fixture.log.append(covering('3,4', 4, 2))
-    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx = 3')
+    tamperWithDatabase(fixture.database, 'DELETE FROM audit_contents WHERE idx = 3')
     expect((await verify(fixture)).findings).toEqual([
       ...[20, 21, 22].map((from) => expect.objectContaining({ code: 'audit/removal', from, to: from })),
       missing(3),
@@ -108,7 +117,7 @@ describe('missing event contents', () => {
     const fixture = await written()
     await fixture.log.append({ ...sampleEvent(20), action: 'audit.exported', subject: 'audit-exports' })
     await fixture.log.append({ ...covering('3,20', 20, 2) })
-    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx IN (3, 20)')
+    tamperWithDatabase(fixture.database, 'DELETE FROM audit_contents WHERE idx IN (3, 20)')
     expect((await verify(fixture)).findings).toEqual([missing(20)])
     for (const subject of ['audit-exports', 'audit-retention', 'audit-verifications']) {
       await expect(fixture.retention.erase(subject, 'asked for')).rejects.toMatchObject({
@@ -134,7 +143,9 @@ describe('verification', () => {
   it('AUD-1 has no findings for an intact log with erased and purged contents', async () => {
     const fixture = await written()
     await fixture.retention.erase('other', 'asked for')
-    expect(await fixture.retention.purge(PURGE_ALL, 'EU')).toMatchObject([{ count: 8, positions: '0-7' }])
+    expect(await fixture.retention.purge(PURGE_ALL_PROFILE, 'EU')).toMatchObject([
+      { count: 8, positions: '0-7' },
+    ])
     expect(await verify(fixture, [fixture.note])).toEqual({
       entries: 23,
       checkpoints: 2,
@@ -224,13 +235,13 @@ describe('verification', () => {
     ],
   ])('AUD-1 reports the affected entries for %s', async (_, sql, finding) => {
     const fixture = await written()
-    tamper(fixture.database, sql)
+    tamperWithDatabase(fixture.database, sql)
     expect((await verify(fixture)).findings).toContainEqual(expect.objectContaining(finding))
   })
 
   it('AUD-1 continues after a missing entry and reports later changes', async () => {
     const fixture = await written()
-    tamper(
+    tamperWithDatabase(
       fixture.database,
       `DELETE FROM audit_entries WHERE idx = 5; DELETE FROM audit_contents WHERE idx = 15;
        UPDATE audit_checkpoints SET note = 'x' WHERE size = 20`,
@@ -246,7 +257,7 @@ describe('verification', () => {
   it('AUD-1 detects truncation from the stored hashes, before any checkpoint exists', async () => {
     const fixture = await logs.open()
     for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
-    tamper(fixture.database, 'DELETE FROM audit_entries WHERE idx > 4')
+    tamperWithDatabase(fixture.database, 'DELETE FROM audit_entries WHERE idx > 4')
     expect((await verify(fixture)).findings).toContainEqual(
       expect.objectContaining({ code: 'audit/cut-off', from: 5, to: 7 }),
     )
@@ -255,7 +266,7 @@ describe('verification', () => {
   it('AUD-1 lists at most a hundred findings and reports the total', async () => {
     const fixture = await logs.open()
     await Promise.all(Array.from({ length: 300 }, (_, i) => fixture.log.append(sampleEvent(i))))
-    tamper(fixture.database, 'DELETE FROM audit_contents WHERE idx % 2 = 0')
+    tamperWithDatabase(fixture.database, 'DELETE FROM audit_contents WHERE idx % 2 = 0')
     const { findings, found } = await verify(fixture)
     expect(findings).toHaveLength(100)
     expect(found).toBe(150)
@@ -272,7 +283,7 @@ describe('verification', () => {
   it("AUD-1 uses a witness's checkpoint to detect a log that was rewritten and signed again", async () => {
     const fixture = await written()
     await rewritten(fixture, 'forged')
-    tamper(fixture.database, 'DELETE FROM audit_checkpoints')
+    tamperWithDatabase(fixture.database, 'DELETE FROM audit_checkpoints')
     checkpoint(fixture)
     expect((await verify(fixture)).findings.filter(({ code }) => code !== 'audit/content-missing')).toEqual(
       [],

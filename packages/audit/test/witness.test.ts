@@ -14,17 +14,17 @@ import {
   WITNESS_MIGRATIONS,
 } from '../src/index.ts'
 import { EMPTY_ROOT } from '../src/merkle.ts'
-import { signClaim } from '../src/witness/claim.ts'
+import { signConsistencyClaim } from '../src/witness/claim.ts'
 import { WITNESS_PROTOCOL } from '../src/witness/protocol.ts'
-import { Logs, type OpenLog, sampleEvent, tamper } from './support/logs.ts'
-import { ownLog, parts, sendClaim, TestNetwork } from './support/network.ts'
+import { type LogFixture, sampleEvent, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
+import { createLogServices, sendClaim, systemComponents, TestNetwork } from './support/network.ts'
 
-let logs = new Logs()
+let logs = new TestLogFolder()
 let network = new TestNetwork()
 afterEach(async () => {
   await network.stop()
   logs.close()
-  logs = new Logs()
+  logs = new TestLogFolder()
   network = new TestNetwork()
 })
 
@@ -33,11 +33,11 @@ async function watched(witnesses = 3) {
   const owner = createIdentity(systemRandom)
   const mesh = await network.node(owner)
   const watchers = await Promise.all(Array.from({ length: witnesses }, () => network.addWitness()))
-  const own = (fixture: OpenLog) => ownLog(fixture, { identity: owner, mesh })
+  const own = (fixture: LogFixture) => createLogServices(fixture, { identity: owner, mesh })
   return { owner, mesh, watchers, own }
 }
 
-async function write(fixture: OpenLog, count: number, from = 0): Promise<void> {
+async function write(fixture: LogFixture, count: number, from = 0): Promise<void> {
   for (let i = 0; i < count; i++) await fixture.log.append(sampleEvent(from + i))
 }
 
@@ -137,7 +137,7 @@ describe('witnesses', () => {
     const root = fixture.log.root()
     await write(fixture, 3)
     const note = signCheckpoint(owner, { log: name(), size: 4, root: fixture.log.root(), extensions: [] })
-    const claim = signClaim(owner, { note, from: 1, root, proof: fixture.log.proveGrowth(1) })
+    const claim = signConsistencyClaim(owner, { note, from: 1, root, proof: fixture.log.proveGrowth(1) })
     claim[claim.byteLength - 70]! ^= 1
     await expect(mesh.request(id, WITNESS_PROTOCOL, encode({ claim, beginning: null }))).rejects.toThrow()
     // A claim from a size that the witness does not know is no evidence either.
@@ -160,7 +160,7 @@ describe('witnesses', () => {
   it('AUD-1 still get a checkpoint to cosign after an attempt to sign it has failed', async () => {
     const { owner, mesh } = await watched(0)
     const fixture = await logs.open()
-    const own = await ownLog(fixture, { identity: owner, mesh })
+    const own = await createLogServices(fixture, { identity: owner, mesh })
     const ticks: (() => void)[] = []
     let full = true
     const log = {
@@ -172,7 +172,7 @@ describe('witnesses', () => {
       },
     }
     const checkpointing = createCheckpointing({
-      ...parts,
+      ...systemComponents,
       ...own,
       beginnings: own.beginnings,
       log,
@@ -202,7 +202,7 @@ describe('witnesses', () => {
     const { checkpointing } = await own(fixture)
     checkpointing.sign()
     await checkpointing.cosign()
-    tamper(fixture.database, 'DELETE FROM audit_cosignatures')
+    tamperWithDatabase(fixture.database, 'DELETE FROM audit_cosignatures')
     await write(fixture, 1)
     checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(1)
@@ -237,7 +237,7 @@ describe('witnesses', () => {
       signCheckpoint(signer, { size: 1, root: new Uint8Array(32), extensions: [] })
     const first = { from: 0, root: EMPTY_ROOT, proof: [] }
     const claimed = (signer: Identity, note: string) => ({
-      claim: signClaim(signer, { ...first, note }),
+      claim: signConsistencyClaim(signer, { ...first, note }),
       beginning: null,
     })
     for (const [body, code] of [
@@ -255,7 +255,7 @@ describe('witnesses', () => {
 })
 
 /** Copies the log start records to another database, to simulate an older copy of the same data directory. */
-function copyStartRecords(from: OpenLog, to: OpenLog): void {
+function copyStartRecords(from: LogFixture, to: LogFixture): void {
   const rows = from.database.prepare('SELECT statement FROM audit_beginnings').pluck().all()
   for (const row of rows) to.database.prepare('INSERT INTO audit_beginnings (statement) VALUES (?)').run(row)
 }

@@ -11,10 +11,16 @@ import {
   listRemovals,
   verifyLog,
 } from '../src/index.ts'
-import { createYielder, UNITS_PER_TURN } from '../src/yielder.ts'
+import { createEventLoopYielder, WORK_UNITS_PER_YIELD } from '../src/yielder.ts'
 import { setupExporter } from './support/exports.ts'
-import { Logs, type OpenLog, PURGE_ALL, SUBJECT_KEY, sampleEvent } from './support/logs.ts'
-import { parts } from './support/network.ts'
+import {
+  type LogFixture,
+  PURGE_ALL_PROFILE,
+  SUBJECT_KEY,
+  sampleEvent,
+  TestLogFolder,
+} from './support/logs.ts'
+import { systemComponents } from './support/network.ts'
 
 /** Enough entries for several dozen event-loop turns. */
 const ENTRIES = 600
@@ -55,8 +61,8 @@ class Meter {
 }
 
 describe('a long scan of the audit log', () => {
-  const logs = new Logs()
-  let fixture: OpenLog
+  const logs = new TestLogFolder()
+  let fixture: LogFixture
 
   beforeAll(async () => {
     fixture = await logs.open()
@@ -81,7 +87,8 @@ describe('a long scan of the audit log', () => {
     ['verification', (timers) => verifyLog({ ...fixture, timers, origin: owner.id })],
     [
       'a check of maximum retention',
-      (timers) => checkCompliance({ ...fixture, timers }, PURGE_ALL, { now: Date.now() + 1e9, region: 'EU' }),
+      (timers) =>
+        checkCompliance({ ...fixture, timers }, PURGE_ALL_PROFILE, { now: Date.now() + 1e9, region: 'EU' }),
     ],
     [
       'a check of minimum retention',
@@ -91,21 +98,30 @@ describe('a long scan of the audit log', () => {
       'an export',
       async (timers) => {
         const { checkpointing } = await setupExporter(fixture, owner)
-        const exporter = createExporter({ ...parts, ...fixture, timers, checkpointing, identity: owner })
+        const exporter = createExporter({
+          ...systemComponents,
+          ...fixture,
+          timers,
+          checkpointing,
+          identity: owner,
+        })
         await exporter.make({ reason: 'x', exporter: 'y', content: 'included' })
       },
     ],
     [
       'a purge',
       (timers) =>
-        createRetention({ ...parts, ...fixture, timers }, { subjectKey: SUBJECT_KEY }).purge(PURGE_ALL, 'EU'),
+        createRetention({ ...systemComponents, ...fixture, timers }, { subjectKey: SUBJECT_KEY }).purge(
+          PURGE_ALL_PROFILE,
+          'EU',
+        ),
     ],
     ['a list of removals', (timers) => listRemovals({ ...fixture, timers })],
   ])('AUD-2 yields to the event loop regularly: %s', async (_, work) => {
     const { turns, maxPerTurn } = await metered(work)
     // Each decryption costs at least one unit, and each content is decrypted at least once.
-    expect(maxPerTurn).toBeLessThanOrEqual(UNITS_PER_TURN)
-    expect(turns).toBeGreaterThan((ENTRIES / UNITS_PER_TURN) * 0.8)
+    expect(maxPerTurn).toBeLessThanOrEqual(WORK_UNITS_PER_YIELD)
+    expect(turns).toBeGreaterThan((ENTRIES / WORK_UNITS_PER_YIELD) * 0.8)
   })
 
   it('AUD-1 verifies events that are appended during verification', async () => {
@@ -143,12 +159,12 @@ describe('a long scan of the audit log', () => {
 
   it('AUD-1 yields to the event loop exactly when the work budget of a turn is used up', async () => {
     let slept = 0
-    const turns = createYielder({ timers: { ...systemTimers, sleep: async () => void slept++ } })
-    for (let i = 1; i < UNITS_PER_TURN; i++) await turns.spend(1)
+    const turns = createEventLoopYielder({ timers: { ...systemTimers, sleep: async () => void slept++ } })
+    for (let i = 1; i < WORK_UNITS_PER_YIELD; i++) await turns.spend(1)
     expect(slept).toBe(0)
     await turns.spend(1)
     expect(slept).toBe(1)
-    await turns.spend(10 * UNITS_PER_TURN)
+    await turns.spend(10 * WORK_UNITS_PER_YIELD)
     expect(slept).toBe(2)
   })
 })

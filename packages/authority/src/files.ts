@@ -9,10 +9,10 @@ import { type Certificate, fromPem, NODE_REVOCATION_RETENTION } from '@askee/key
  * The base name of an issuer's certificate, revocation list and key. Each renewal adds an intermediate with the next
  * number and overwrites nothing, so an interrupted renewal leaves the earlier ones intact.
  */
-export type AuthorityName = 'root' | 'intermediate' | `intermediate-${number}`
+export type IssuerName = 'root' | 'intermediate' | `intermediate-${number}`
 
 export interface Intermediate {
-  readonly name: AuthorityName
+  readonly name: IssuerName
   readonly ordinal: number
   readonly certificate: Certificate
 }
@@ -23,25 +23,27 @@ export interface AuthorityCertificates {
   readonly intermediates: readonly [Intermediate, ...Intermediate[]]
 }
 
-export function intermediateName(ordinal: number): AuthorityName {
+export function intermediateName(ordinal: number): IssuerName {
   return ordinal === 1 ? 'intermediate' : `intermediate-${ordinal}`
 }
 
-export function certificatePath(directory: string, which: AuthorityName): string {
+export function certificatePath(directory: string, which: IssuerName): string {
   return join(directory, `${which}.pem`)
 }
 
-export function listPath(directory: string, which: AuthorityName): string {
+export function revocationListPath(directory: string, which: IssuerName): string {
   return join(directory, `${which}-list.pem`)
 }
 
 /** The serial number in lowercase hexadecimal, as in revocation lists. */
-export function serialOf(certificate: Certificate): string {
+export function certificateSerial(certificate: Certificate): string {
   return new X509Certificate(certificate).serialNumber.toLowerCase()
 }
 
 /** The newest intermediate, which issues node certificates. */
-export function newestOf({ intermediates }: Pick<AuthorityCertificates, 'intermediates'>): Intermediate {
+export function newestIntermediate({
+  intermediates,
+}: Pick<AuthorityCertificates, 'intermediates'>): Intermediate {
   return intermediates.at(-1) as Intermediate
 }
 
@@ -49,7 +51,7 @@ export function newestOf({ intermediates }: Pick<AuthorityCertificates, 'interme
  * The intermediates that still need a revocation list, because certificates that they issued may still be valid.
  * @param revoked the serial numbers that the root has revoked
  */
-export function stillListed(
+export function intermediatesNeedingCrl(
   { intermediates }: Pick<AuthorityCertificates, 'intermediates'>,
   revoked: ReadonlySet<string>,
   now: Timestamp,
@@ -57,7 +59,7 @@ export function stillListed(
   return intermediates.filter(({ certificate }, index) => {
     const next = intermediates[index + 1]?.certificate
     const since = next === undefined ? now : new X509Certificate(next).validFromDate.getTime()
-    return now < since + NODE_REVOCATION_RETENTION && !revoked.has(serialOf(certificate))
+    return now < since + NODE_REVOCATION_RETENTION && !revoked.has(certificateSerial(certificate))
   })
 }
 
@@ -65,15 +67,15 @@ export function stillListed(
  * Reads an authority's certificates. Call it before creating anything, so that a mistyped directory is not created.
  * @throws AskeeError `agent/no-authority`, `certificate/malformed`
  */
-export async function certificatesOf(directory: string): Promise<AuthorityCertificates> {
-  const root = await publishedFile(directory, certificatePath(directory, 'root'), 'CERTIFICATE')
-  const [first, ...others] = await intermediatesOf(directory)
+export async function readAuthorityCertificates(directory: string): Promise<AuthorityCertificates> {
+  const root = await readPemFile(directory, certificatePath(directory, 'root'), 'CERTIFICATE')
+  const [first, ...others] = await readIntermediates(directory)
   if (first === undefined) throw noAuthority(directory, certificatePath(directory, 'intermediate'))
   return { root, intermediates: [first, ...others] }
 }
 
 /** Reads the intermediate certificates in a folder, oldest first. Returns none if the folder is missing. */
-export async function intermediatesOf(directory: string): Promise<readonly Intermediate[]> {
+export async function readIntermediates(directory: string): Promise<readonly Intermediate[]> {
   const files = existsSync(directory) ? await readdir(directory) : []
   const ordinals = files.flatMap((file) => {
     const [, digits] = /^intermediate(?:-([1-9][0-9]{0,5}))?\.pem$/.exec(file) ?? []
@@ -86,7 +88,7 @@ export async function intermediatesOf(directory: string): Promise<readonly Inter
       .map(async (ordinal) => {
         const name = intermediateName(ordinal)
         const path = certificatePath(directory, name)
-        return { name, ordinal, certificate: await publishedFile(directory, path, 'CERTIFICATE') }
+        return { name, ordinal, certificate: await readPemFile(directory, path, 'CERTIFICATE') }
       }),
   )
 }
@@ -95,7 +97,7 @@ export async function intermediatesOf(directory: string): Promise<readonly Inter
  * Reads and decodes a published PEM file.
  * @throws AskeeError `agent/no-authority`, `certificate/malformed`
  */
-export async function publishedFile(
+export async function readPemFile(
   directory: string,
   path: string,
   kind: 'CERTIFICATE' | 'X509 CRL',

@@ -13,30 +13,30 @@ import {
 import { writeDurably } from '@askee/store'
 import {
   type AuthorityCertificates,
-  type AuthorityName,
   certificatePath,
-  certificatesOf,
+  certificateSerial,
   type Intermediate,
+  type IssuerName,
   intermediateName,
-  intermediatesOf,
-  newestOf,
-  serialOf,
-  stillListed,
+  intermediatesNeedingCrl,
+  newestIntermediate,
+  readAuthorityCertificates,
+  readIntermediates,
 } from './files.ts'
-import { authorityOf, type OpenAuthority } from './issuer.ts'
+import { createOpenAuthority, type OpenAuthority } from './issuer.ts'
 import {
   type AuthorityInit,
-  assertKeyOf,
+  assertKeyMatchesCertificate,
   newIntermediateKey,
-  type OpenKeys,
+  type UnlockedAuthorityKeys,
   withAuthorityKeys,
 } from './keys.ts'
 import {
-  type ListLocation,
-  lastPublished,
-  publishedRevoked,
-  recoverFrom,
-  takeOver,
+  loadIssuerState,
+  type RevocationListLocation,
+  readRevokedSerials,
+  recoverIssuerState,
+  resumeIssuerState,
 } from './revocation-lists.ts'
 
 export type { IssuedCertificate, OpenAuthority } from './issuer.ts'
@@ -70,7 +70,7 @@ export async function initAuthority(
     if (existsSync(certificatePath(directory, 'root'))) throw authorityExists(directory)
     const signer = await opened.signer('root').catch((error: unknown) => refuseExistingKeys(error, directory))
     await opened.signer('intermediate').catch((error: unknown) => refuseExistingKeys(error, directory))
-    const existing = await intermediatesOf(directory)
+    const existing = await readIntermediates(directory)
     if (keys === 'new' && existing.length > 0) throw authorityExists(directory)
     const root = await issueRoot(parts, signer, { name })
     const [first, ...others] = existing
@@ -80,15 +80,15 @@ export async function initAuthority(
       first === undefined
         ? [await makeIntermediate(opened, { signer, certificate: root }, 1)]
         : [first, ...others]
-    const start = async (location: ListLocation): Promise<AuthorityState> => {
+    const start = async (location: RevocationListLocation): Promise<AuthorityState> => {
       if (keys === 'new') return { listNumber: 0, revoked: [] }
-      const state = await takeOver(location, systemClock.now())
+      const state = await resumeIssuerState(location, systemClock.now())
       if (location.which === 'root' && first === undefined && state.revoked.length > 0) {
         throw intermediatesLost(directory)
       }
       return state
     }
-    await authorityOf(directory, opened, { root, intermediates }, start).publishLists()
+    await createOpenAuthority(directory, opened, { root, intermediates }, start).publishLists()
     if (first === undefined) publishCertificate(directory, 'intermediate', intermediates[0].certificate)
     // Written last, so that its presence means that the authority is complete.
     publishCertificate(directory, 'root', root)
@@ -96,7 +96,7 @@ export async function initAuthority(
 }
 
 async function makeIntermediate(
-  opened: OpenKeys,
+  opened: UnlockedAuthorityKeys,
   root: { readonly signer: CertificateSigner; readonly certificate: Certificate },
   ordinal: number,
 ): Promise<Intermediate> {
@@ -105,7 +105,7 @@ async function makeIntermediate(
   return { name, ordinal, certificate }
 }
 
-function publishCertificate(directory: string, which: AuthorityName, certificate: Certificate): void {
+function publishCertificate(directory: string, which: IssuerName, certificate: Certificate): void {
   writeDurably(certificatePath(directory, which), Buffer.from(toPem(certificate)))
 }
 
@@ -147,16 +147,16 @@ function refuseExistingKeys(error: unknown, directory: string): never {
 
 /**
  * Opens an authority, calls `use`, and closes it again.
- * @throws AskeeError `agent/no-authority`, `agent/authority-key`, `store/in-use`, `keys/*`, and `agent/authority-state-missing`
- * or `agent/authority-list-older` if its revocations are uncertain
+ * @throws AskeeError `agent/no-authority`, `agent/authority-key`, `store/in-use`, `keys/*`, and
+ *   `agent/authority-state-missing` or `agent/authority-list-older` if its revocations are uncertain
  */
 export async function openAuthority<T>(
   init: AuthorityInit,
   use: (authority: OpenAuthority) => Promise<T>,
 ): Promise<T> {
-  const certificates = await certificatesOf(init.directory)
+  const certificates = await readAuthorityCertificates(init.directory)
   return withAuthorityKeys(init, 'held', (opened) =>
-    use(authorityOf(init.directory, opened, certificates, lastPublished)),
+    use(createOpenAuthority(init.directory, opened, certificates, loadIssuerState)),
   )
 }
 
@@ -170,28 +170,28 @@ export async function recoverAuthority(
   init: AuthorityInit & { readonly loss?: 'refuse' | 'accept' },
 ): Promise<RecoveredAuthority> {
   const { directory, loss = 'refuse' } = init
-  const certificates = await certificatesOf(directory)
+  const certificates = await readAuthorityCertificates(directory)
   const { root, intermediates } = certificates
   return withAuthorityKeys(init, 'held', async (opened) => {
-    const locationOf = (which: AuthorityName, issuer: Certificate): ListLocation => {
+    const locationOf = (which: IssuerName, issuer: Certificate): RevocationListLocation => {
       return { directory, which, store: opened.store, issuer }
     }
     const now = systemClock.now()
     const above = locationOf('root', root)
-    const from = new Map<AuthorityName, AuthorityState>([['root', await recoverFrom(above, now, loss)]])
+    const from = new Map<IssuerName, AuthorityState>([['root', await recoverIssuerState(above, now, loss)]])
     const revoked = new Set(from.get('root')?.revoked.map(({ serial }) => serial))
-    const listed = stillListed({ intermediates }, revoked, now)
+    const listed = intermediatesNeedingCrl({ intermediates }, revoked, now)
     for (const { name, certificate } of listed) {
-      from.set(name, await recoverFrom(locationOf(name, certificate), now, loss))
+      from.set(name, await recoverIssuerState(locationOf(name, certificate), now, loss))
     }
-    const start = async ({ which }: ListLocation): Promise<AuthorityState> =>
+    const start = async ({ which }: RevocationListLocation): Promise<AuthorityState> =>
       from.get(which) as AuthorityState
-    await authorityOf(directory, opened, certificates, start).publishLists()
+    await createOpenAuthority(directory, opened, certificates, start).publishLists()
     const states = await Promise.all(
-      listed.map(({ name, certificate }) => lastPublished(locationOf(name, certificate))),
+      listed.map(({ name, certificate }) => loadIssuerState(locationOf(name, certificate))),
     )
     return {
-      root: { number: (await lastPublished(above)).listNumber, revoked: revoked.size },
+      root: { number: (await loadIssuerState(above)).listNumber, revoked: revoked.size },
       intermediate: {
         number: states.at(-1)?.listNumber ?? 0,
         revoked: states.reduce((sum, state) => sum + state.revoked.length, 0),
@@ -219,29 +219,29 @@ export async function renewIntermediate(
   init: AuthorityInit & { readonly revokeOld?: CertificateRevocationReason },
 ): Promise<RenewedIntermediate> {
   const { directory, revokeOld } = init
-  const certificates = await certificatesOf(directory)
+  const certificates = await readAuthorityCertificates(directory)
   const { root, intermediates } = certificates
   return withAuthorityKeys(init, 'held', async (opened) => {
     const signer = await opened.signer('root')
-    assertKeyOf(root, signer, certificatePath(directory, 'root'))
-    const old = newestOf(certificates)
-    const serial = serialOf(old.certificate)
-    const before = authorityOf(directory, opened, certificates, lastPublished)
+    assertKeyMatchesCertificate(root, signer, certificatePath(directory, 'root'))
+    const old = newestIntermediate(certificates)
+    const serial = certificateSerial(old.certificate)
+    const before = createOpenAuthority(directory, opened, certificates, loadIssuerState)
     // Revoke first: after an interruption it is still the newest, so the command can be repeated.
     if (revokeOld !== undefined) await before.revoke(serial, revokeOld)
     const ordinal = await newIntermediateKey(opened, old.ordinal + 1)
     const made = await makeIntermediate(opened, { signer, certificate: root }, ordinal)
     const start = async (): Promise<AuthorityState> => ({ listNumber: 0, revoked: [] })
     const after = { root, intermediates: [...intermediates, made] as const }
-    await authorityOf(directory, opened, after, start).publishList(made.name)
+    await createOpenAuthority(directory, opened, after, start).publishList(made.name)
     // Written last, because its presence makes it the issuer of node certificates.
     publishCertificate(directory, made.name, made.certificate)
     const location = { directory, which: 'root' as const, issuer: root }
     return {
-      serial: serialOf(made.certificate),
+      serial: certificateSerial(made.certificate),
       notAfter: new X509Certificate(made.certificate).validToDate.getTime(),
       name: made.name,
-      old: { serial, isRevoked: (await publishedRevoked(location)).has(serial) },
+      old: { serial, isRevoked: (await readRevokedSerials(location)).has(serial) },
     }
   })
 }

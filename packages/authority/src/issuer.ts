@@ -14,14 +14,19 @@ import {
 } from '@askee/keys/authority'
 import {
   type AuthorityCertificates,
-  type AuthorityName,
   certificatePath,
-  newestOf,
-  serialOf,
-  stillListed,
+  certificateSerial,
+  type IssuerName,
+  intermediatesNeedingCrl,
+  newestIntermediate,
 } from './files.ts'
-import { assertKeyOf, type OpenKeys, publicKeyOf } from './keys.ts'
-import { type ListLocation, publishedRevoked, publishedUntil, publishList } from './revocation-lists.ts'
+import { assertKeyMatchesCertificate, certificatePublicKey, type UnlockedAuthorityKeys } from './keys.ts'
+import {
+  publishRevocationList,
+  type RevocationListLocation,
+  readCrlExpiry,
+  readRevokedSerials,
+} from './revocation-lists.ts'
 
 export interface IssuedCertificate {
   /** The node's certificate followed by the intermediate's, as TLS libraries expect. */
@@ -54,34 +59,34 @@ export interface OpenAuthority {
   /** Publishes fresh revocation lists, using the root's key. Certificates verify only while the lists are current. */
   publishLists(): Promise<void>
   /** Publishes the revocation list of one issuer. */
-  publishList(which: AuthorityName): Promise<void>
+  publishList(which: IssuerName): Promise<void>
 }
 
 /**
  * Builds an authority from its unlocked keys and its certificates.
  * @param loadState returns an issuer's current revocation state
  */
-export function authorityOf(
+export function createOpenAuthority(
   directory: string,
-  { store, signer }: OpenKeys,
+  { store, signer }: UnlockedAuthorityKeys,
   certificates: AuthorityCertificates,
-  loadState: (location: ListLocation) => Promise<AuthorityState>,
+  loadState: (location: RevocationListLocation) => Promise<AuthorityState>,
 ): OpenAuthority {
   const { root, intermediates } = certificates
-  const newest = newestOf(certificates)
-  const all: readonly { readonly name: AuthorityName; readonly certificate: Certificate }[] = [
+  const newest = newestIntermediate(certificates)
+  const all: readonly { readonly name: IssuerName; readonly certificate: Certificate }[] = [
     { name: 'root', certificate: root },
     ...intermediates,
   ]
-  const locationOf = (which: AuthorityName): ListLocation => {
+  const locationOf = (which: IssuerName): RevocationListLocation => {
     const issuer = all.find(({ name }) => name === which)?.certificate ?? root
     return { directory, which, store, issuer }
   }
-  const open = async (which: AuthorityName, allowed: Allowed = []): Promise<Authority> => {
+  const open = async (which: IssuerName, allowed: Allowed = []): Promise<Authority> => {
     const location = locationOf(which)
     const start = await loadState(location)
     const key = await signer(which)
-    assertKeyOf(location.issuer, key, certificatePath(directory, which))
+    assertKeyMatchesCertificate(location.issuer, key, certificatePath(directory, which))
     return createAuthority(
       {
         clock: systemClock,
@@ -89,41 +94,43 @@ export function authorityOf(
         signer: key,
         certificate: location.issuer,
         grant: (node) => (typeof allowed === 'function' ? allowed(node) : allowed),
-        keep: (state, list) => publishList(location, state, list),
+        keep: (state, list) => publishRevocationList(location, state, list),
         ...(which === 'root' ? {} : { keepRevokedFor: NODE_REVOCATION_RETENTION }),
       },
       start,
     )
   }
   const listed = async () =>
-    stillListed(certificates, await publishedRevoked(locationOf('root')), systemClock.now())
+    intermediatesNeedingCrl(certificates, await readRevokedSerials(locationOf('root')), systemClock.now())
   /** Returns the issuers whose revocation lists must include a serial number to revoke it. */
-  const listsFor = async (serial: string, origin?: 'own' | 'any'): Promise<readonly AuthorityName[]> => {
-    if (intermediates.some(({ certificate }) => serialOf(certificate) === serial)) return ['root']
-    const issuer = all.find(({ certificate }) => isSerialOf({ publicKey: publicKeyOf(certificate) }, serial))
-    if (issuer !== undefined && serial !== serialOf(root)) return [issuer.name]
+  const listsFor = async (serial: string, origin?: 'own' | 'any'): Promise<readonly IssuerName[]> => {
+    if (intermediates.some(({ certificate }) => certificateSerial(certificate) === serial)) return ['root']
+    const issuer = all.find(({ certificate }) =>
+      isSerialOf({ publicKey: certificatePublicKey(certificate) }, serial),
+    )
+    if (issuer !== undefined && serial !== certificateSerial(root)) return [issuer.name]
     // The issuer is unknown: put it on all lists, or let the newest intermediate refuse it.
     return origin === 'any' ? (await listed()).map(({ name }) => name) : [newest.name]
   }
-  const publishOne = async (which: AuthorityName) => void (await (await open(which)).revocationList())
+  const publishOne = async (which: IssuerName) => void (await (await open(which)).revocationList())
 
   return {
     async issue(request, allowed) {
       const now = systemClock.now()
-      if ((await publishedUntil(locationOf('root'), now)) <= now) throw rootListExpired(directory)
-      if ((await publishedRevoked(locationOf('root'))).has(serialOf(newest.certificate))) {
+      if ((await readCrlExpiry(locationOf('root'), now)) <= now) throw rootListExpired(directory)
+      if ((await readRevokedSerials(locationOf('root'))).has(certificateSerial(newest.certificate))) {
         throw intermediateUnusable(directory, 'is revoked')
       }
       const end = new X509Certificate(newest.certificate).validToDate
       if (end.getTime() <= now) throw intermediateUnusable(directory, `was valid until ${end.toISOString()}`)
       const authority = await open(newest.name, allowed)
       const certificate = await authority.issue(request)
-      if ((await publishedUntil(locationOf(newest.name), now)) <= now + LIST_LIFETIME / 2) {
+      if ((await readCrlExpiry(locationOf(newest.name), now)) <= now + LIST_LIFETIME / 2) {
         await authority.revocationList()
       }
       return {
         pem: toPem(certificate, newest.certificate),
-        serial: serialOf(certificate),
+        serial: certificateSerial(certificate),
         notAfter: new X509Certificate(certificate).validToDate.getTime(),
       }
     },
@@ -131,7 +138,7 @@ export function authorityOf(
       // Other tools print serial numbers in upper case and with colons.
       const serial = given.replaceAll(':', '').toLowerCase()
       const lists = await listsFor(serial, origin)
-      // Serial numbers of intermediates from earlier versions fail the origin check, but their certificates identify them.
+      // Serials of earlier versions' intermediates fail the origin check, but their certificates identify them.
       const known = lists[0] === 'root' ? 'any' : origin
       for (const which of lists) await (await open(which)).revoke(serial, reason, known)
     },

@@ -12,7 +12,7 @@ import {
   type WantedKey,
 } from '@askee/keys/authority'
 import { lockDirectory } from '@askee/store'
-import { type AuthorityName, intermediateName } from './files.ts'
+import { type IssuerName, intermediateName } from './files.ts'
 
 export interface AuthorityInit {
   /** The folder with the certificates, the revocation lists and, unless a PKCS#11 token has them, the keys. */
@@ -22,20 +22,20 @@ export interface AuthorityInit {
 }
 
 /** The authority's keys, unlocked for one operation. */
-export interface OpenKeys {
+export interface UnlockedAuthorityKeys {
   readonly store: KeyStore
   /**
    * Opens an issuer's key on first use.
    * @param wanted whether the key must be new or must exist. Default: the value passed to `withAuthorityKeys`
    */
-  signer(which: AuthorityName, wanted?: WantedKey): Promise<CertificateSigner>
+  signer(which: IssuerName, wanted?: WantedKey): Promise<CertificateSigner>
 }
 
 /** Locks the folder, unlocks the authority's keys and calls `use`. Everything is closed afterwards, also on failure. */
 export async function withAuthorityKeys<T>(
   init: AuthorityInit,
   wanted: WantedKey,
-  use: (opened: OpenKeys) => Promise<T>,
+  use: (opened: UnlockedAuthorityKeys) => Promise<T>,
 ): Promise<T> {
   const { directory, deviceKey: choice } = init
   await mkdir(directory, { recursive: true, mode: 0o700 })
@@ -46,8 +46,8 @@ export async function withAuthorityKeys<T>(
     const deviceKey = await openDeviceKey(choice, paths, systemRandom)
     opened.push(deviceKey)
     const store = await openKeyStore({ directory: paths.secrets, deviceKey, random: systemRandom })
-    const signers = new Map<AuthorityName, CertificateSigner>()
-    const signer = async (which: AuthorityName, other = wanted): Promise<CertificateSigner> => {
+    const signers = new Map<IssuerName, CertificateSigner>()
+    const signer = async (which: IssuerName, other = wanted): Promise<CertificateSigner> => {
       const opening = signers.get(which) ?? (await openSigner(choice, store, which, other))
       if (!signers.has(which)) opened.push(opening)
       signers.set(which, opening)
@@ -63,7 +63,7 @@ export async function withAuthorityKeys<T>(
 function openSigner(
   choice: DeviceKeyChoice,
   store: KeyStore,
-  which: AuthorityName,
+  which: IssuerName,
   wanted: WantedKey,
 ): Promise<CertificateSigner> {
   if (choice.provider !== 'pkcs11') return openSoftwareSigner(store, `authority-${which}`, wanted)
@@ -85,7 +85,7 @@ const MAX_UNKNOWN_KEYS = 100
  * @param from the first ordinal to try
  * @throws AskeeError `keys/key-held` if a hundred ordinals are taken
  */
-export async function newIntermediateKey({ signer }: OpenKeys, from: number): Promise<number> {
+export async function newIntermediateKey({ signer }: UnlockedAuthorityKeys, from: number): Promise<number> {
   for (let ordinal = from; ; ordinal++) {
     try {
       await signer(intermediateName(ordinal), 'new')
@@ -97,14 +97,18 @@ export async function newIntermediateKey({ signer }: OpenKeys, from: number): Pr
 }
 
 /** The certificate's public key as an uncompressed curve point. */
-export function publicKeyOf(certificate: Certificate): Uint8Array {
+export function certificatePublicKey(certificate: Certificate): Uint8Array {
   const { x = '', y = '' } = new X509Certificate(certificate).publicKey.export({ format: 'jwk' })
   return Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')])
 }
 
 /** @throws AskeeError `agent/authority-key` unless the certificate is for the signer's key */
-export function assertKeyOf(certificate: Certificate, { publicKey }: CertificateSigner, path: string): void {
-  if (bytesEqual(publicKeyOf(certificate), publicKey)) return
+export function assertKeyMatchesCertificate(
+  certificate: Certificate,
+  { publicKey }: CertificateSigner,
+  path: string,
+): void {
+  if (bytesEqual(certificatePublicKey(certificate), publicKey)) return
   throw new AskeeError(
     'agent/authority-key',
     `the opened key does not match ${path}. Choose the device key or token with which this authority was made.`,

@@ -13,7 +13,7 @@ import {
 } from '@askee/keys/authority'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
-import { type AuthorityName, listPath } from './files.ts'
+import { type IssuerName, revocationListPath } from './files.ts'
 
 const MAX_STATE_BYTES = 65_536
 
@@ -35,15 +35,15 @@ const stateSchema = z.discriminatedUnion('v', [
 ])
 type StoredState = z.output<typeof stateSchema>
 
-export interface ListLocation {
+export interface RevocationListLocation {
   readonly directory: string
-  readonly which: AuthorityName
+  readonly which: IssuerName
   readonly store: KeyStore
   /** The certificate of the authority that signs the revocation list. */
   readonly issuer: Certificate
 }
 
-function stateName(which: AuthorityName): string {
+function stateName(which: IssuerName): string {
   return `authority-${which}-state`
 }
 
@@ -51,16 +51,16 @@ function digestOf(list: Uint8Array): string {
   return toHex(createHash('sha256').update(list).digest())
 }
 
-async function readState({ store, which }: ListLocation): Promise<StoredState | undefined> {
+async function readState({ store, which }: RevocationListLocation): Promise<StoredState | undefined> {
   const stored = await store.read(stateName(which))
   return stored === undefined ? undefined : decode(stored, stateSchema, MAX_STATE_BYTES)
 }
 
 /** Reads and verifies the published revocation list. On failure it returns the reason instead of throwing. */
 async function readPublished(
-  location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
+  location: Pick<RevocationListLocation, 'directory' | 'which' | 'issuer'>,
 ): Promise<(RevocationList & { readonly digest: string }) | { readonly why: string }> {
-  const path = listPath(location.directory, location.which)
+  const path = revocationListPath(location.directory, location.which)
   try {
     const bytes = fromPem(await readFile(path, 'latin1'), 'X509 CRL')
     return { ...(await readRevocationList(bytes, location.issuer)), digest: digestOf(bytes) }
@@ -70,8 +70,8 @@ async function readPublished(
 }
 
 /** The expiry time of the published revocation list, or 0 if it is missing, has another issuer or is not valid yet. */
-export async function publishedUntil(
-  location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
+export async function readCrlExpiry(
+  location: Pick<RevocationListLocation, 'directory' | 'which' | 'issuer'>,
   now: Timestamp,
 ): Promise<Timestamp> {
   const list = await readPublished(location)
@@ -79,8 +79,8 @@ export async function publishedUntil(
 }
 
 /** The serial numbers on an issuer's published revocation list. Empty if it has no valid list. */
-export async function publishedRevoked(
-  location: Pick<ListLocation, 'directory' | 'which' | 'issuer'>,
+export async function readRevokedSerials(
+  location: Pick<RevocationListLocation, 'directory' | 'which' | 'issuer'>,
 ): Promise<ReadonlySet<string>> {
   const list = await readPublished(location)
   return new Set('why' in list ? [] : list.revoked.map(({ serial }) => serial))
@@ -91,7 +91,7 @@ export async function publishedRevoked(
  * state is accepted, so that neither a crash nor a restored backup loses a revocation.
  * @throws AskeeError `agent/authority-state-missing`, `agent/authority-list-older`
  */
-export async function lastPublished(location: ListLocation): Promise<AuthorityState> {
+export async function loadIssuerState(location: RevocationListLocation): Promise<AuthorityState> {
   const state = await readState(location)
   if (state === undefined) throw stateMissing(location)
   return reconcile(location, state)
@@ -102,8 +102,8 @@ export async function lastPublished(location: ListLocation): Promise<AuthoritySt
  * @param loss `accept` also allows an outdated or missing list, which undoes any later revocations
  * @throws AskeeError `agent/authority-list-older`
  */
-export async function recoverFrom(
-  location: ListLocation,
+export async function recoverIssuerState(
+  location: RevocationListLocation,
   now: Timestamp,
   loss: 'refuse' | 'accept',
 ): Promise<AuthorityState> {
@@ -123,10 +123,14 @@ export async function recoverFrom(
  * if it never published one.
  * @throws AskeeError `agent/authority-list-older`
  */
-export async function takeOver(location: ListLocation, now: Timestamp): Promise<AuthorityState> {
+export async function resumeIssuerState(
+  location: RevocationListLocation,
+  now: Timestamp,
+): Promise<AuthorityState> {
   const isKnown =
-    (await readState(location)) !== undefined || existsSync(listPath(location.directory, location.which))
-  return isKnown ? recoverFrom(location, now, 'refuse') : { listNumber: freshNumber(now), revoked: [] }
+    (await readState(location)) !== undefined ||
+    existsSync(revocationListPath(location.directory, location.which))
+  return isKnown ? recoverIssuerState(location, now, 'refuse') : { listNumber: freshNumber(now), revoked: [] }
 }
 
 /** A CRL number above all earlier ones: the time in seconds, since fewer than one list per second is published. */
@@ -134,7 +138,7 @@ function freshNumber(now: Timestamp): number {
   return Math.floor(now / 1000)
 }
 
-async function reconcile(location: ListLocation, state: StoredState): Promise<AuthorityState> {
+async function reconcile(location: RevocationListLocation, state: StoredState): Promise<AuthorityState> {
   const list = await readPublished(location)
   if (state.v === 1) {
     // This state is complete, but if it is an old copy the list may have more entries.
@@ -153,20 +157,20 @@ async function reconcile(location: ListLocation, state: StoredState): Promise<Au
 }
 
 /** Writes a revocation list, then the issuer's state, which can be rebuilt from the list after a crash. */
-export async function publishList(
-  location: ListLocation,
+export async function publishRevocationList(
+  location: RevocationListLocation,
   state: AuthorityState,
   list: Uint8Array,
 ): Promise<void> {
   const { directory, which, store } = location
-  writeDurably(listPath(directory, which), Buffer.from(listToPem(list)))
+  writeDurably(revocationListPath(directory, which), Buffer.from(listToPem(list)))
   await store.replace(
     stateName(which),
     encode({ v: 2, listNumber: state.listNumber, digest: digestOf(list) }),
   )
 }
 
-function stateMissing({ directory, which }: ListLocation): AskeeError {
+function stateMissing({ directory, which }: RevocationListLocation): AskeeError {
   return new AskeeError(
     'agent/authority-state-missing',
     `the keys of ${directory} do not record which revocation list of its ${which} was published last. An old list would make revoked certificates valid again. Put the newest published lists into ${directory}, then run: askee authority recover ${shellQuote(directory)}`,
@@ -174,10 +178,10 @@ function stateMissing({ directory, which }: ListLocation): AskeeError {
   )
 }
 
-function listOlder({ directory, which }: ListLocation, why: string): AskeeError {
+function listOlder({ directory, which }: RevocationListLocation, why: string): AskeeError {
   return new AskeeError(
     'agent/authority-list-older',
-    `${listPath(directory, which)} is not the list that was published last (${why}). Using it would make revoked certificates valid again. Put the newest list back. If it is lost: askee authority recover ${shellQuote(directory)} --accept-loss`,
+    `${revocationListPath(directory, which)} is not the list that was published last (${why}). Using it would make revoked certificates valid again. Put the newest list back. If it is lost: askee authority recover ${shellQuote(directory)} --accept-loss`,
     { directory, which },
   )
 }

@@ -9,11 +9,11 @@ import {
 } from '@askee/keys/authority'
 import {
   type AuthorityCertificates,
-  certificatesOf,
   type Intermediate,
-  listPath,
-  newestOf,
-  publishedFile,
+  newestIntermediate,
+  readAuthorityCertificates,
+  readPemFile,
+  revocationListPath,
 } from './files.ts'
 
 /**
@@ -27,11 +27,11 @@ export async function verifyIssued(
   pem: string,
   capability?: Capability,
 ): Promise<VerifiedCertificate> {
-  const certificates = await certificatesOf(directory)
+  const certificates = await readAuthorityCertificates(directory)
   const node = fromPem(pem, 'CERTIFICATE')
   const { name, certificate: intermediate } = issuerOf(node, certificates)
   const listOf = (which: 'root' | typeof name) =>
-    publishedFile(directory, listPath(directory, which), 'X509 CRL')
+    readPemFile(directory, revocationListPath(directory, which), 'X509 CRL')
   const lists = { root: await listOf('root'), intermediate: await listOf(name) }
   const trust = { root: certificates.root, lists, now: systemClock.now() }
   return verifyNodeCertificate({ node, intermediate }, trust, capability)
@@ -48,5 +48,5 @@ function issuerOf(node: Certificate, certificates: AuthorityCertificates): Inter
   const named = certificates.intermediates.find(
     ({ certificate }) => new X509Certificate(certificate).subject === issuer,
   )
-  return named ?? newestOf(certificates)
+  return named ?? newestIntermediate(certificates)
 }

@@ -33,7 +33,10 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-const house = (): AuthorityInit => ({ directory: join(folder, 'house'), deviceKey: { provider: 'software' } })
+const authorityInit = (): AuthorityInit => ({
+  directory: join(folder, 'house'),
+  deviceKey: { provider: 'software' },
+})
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
   promise.then(
     () => 'none',
@@ -42,7 +45,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
 
 describe('a certificate authority', () => {
   it('KEY-3 issues certificates that verify with the allowed capabilities until they are revoked', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const node = createIdentity(systemRandom)
     const want = { capabilities: ['compute', 'operate'] as const, hours: 24 }
@@ -61,7 +64,7 @@ describe('a certificate authority', () => {
   })
 
   it('KEY-3 is created by init only once, and never by opening a missing folder', async () => {
-    const init = house()
+    const init = authorityInit()
     expect(await codeOf(openAuthority(init, (open) => open.publishLists()))).toBe('agent/no-authority')
     expect(existsSync(init.directory)).toBe(false)
     await initAuthority({ ...init, name: 'Test House' })
@@ -102,7 +105,7 @@ describe('a certificate authority', () => {
   }
 
   it('KEY-3 loses no revocation when its stored state is missing or outdated', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const [first, second] = [await issue(init), await issue(init)]
     copyFileSync(at(init, LIST), join(folder, 'list-1'))
@@ -162,7 +165,7 @@ describe('a certificate authority', () => {
   })
 
   it('KEY-3 loses no revocation when root.pem is lost, whichever way it is recovered', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial, pem } = await issue(init)
     await openAuthority(init, (open) => open.revoke(serial, 'compromised'))
@@ -182,7 +185,7 @@ describe('a certificate authority', () => {
   })
 
   it('KEY-3 treats a revocation list dated in the future as not current', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial } = await issue(init)
     const ahead = async (use: () => Promise<unknown>) => {
@@ -201,7 +204,7 @@ describe('a certificate authority', () => {
   })
 
   it('KEY-3 accepts a serial number in upper case with colons', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     for (const print of [
       (serial: string) => serial.toUpperCase(),
@@ -214,7 +217,7 @@ describe('a certificate authority', () => {
   })
 
   it('KEY-3 recovers from a crash between publishing a list and storing its state', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial, pem } = await issue(init)
     copyFileSync(at(init, STATE), join(folder, 'state'))
@@ -227,7 +230,7 @@ describe('a certificate authority', () => {
   })
 
   it('KEY-3 migrates the state of an earlier version without losing a revocation', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const [one, two] = [await issue(init), await issue(init)]
     await openAuthority(init, (open) => open.revoke(two.serial, 'ended'))
@@ -242,7 +245,7 @@ describe('a certificate authority', () => {
   })
 
   it('KEY-3 refuses to reuse the keys of an existing authority, or to open with another key', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     // A folder in which only the keys remain.
     const second = { ...init, directory: join(folder, 'second') }
@@ -272,7 +275,7 @@ describe('a certificate authority', () => {
   })
 
   it('KEY-3 needs the root key only to publish the root’s revocation list', async () => {
-    const init = house()
+    const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const root = at(init, 'keys/secrets/authority-root.secret')
     copyFileSync(root, join(folder, 'root-key'))

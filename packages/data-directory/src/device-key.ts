@@ -91,7 +91,8 @@ async function openWithPassphrase(
 
 /**
  * Replaces the passphrase of a directory's device key. After a crash exactly one of the two passphrases opens it.
- * @throws AskeeError `store/in-use` while an agent runs, `keys/wrong-passphrase`, `keys/device-key-file`, `agent/secret-file`
+ * @throws AskeeError `store/in-use` while an agent runs, `keys/wrong-passphrase`, `keys/device-key-file`,
+ *   `agent/secret-file`
  */
 export async function changeDevicePassphrase(init: {
   readonly directory: string

@@ -43,10 +43,11 @@ export function isInUse(directory: string): boolean {
 }
 
 /**
- * Deletes everything that an agent created in its data directory, including its keys, and then the directory if it is empty.
+ * Deletes everything that an agent created in its data directory, including its keys, and then the directory if it is
+ * empty.
  * @returns the names of the entries that were left because no agent created them
  * @throws AskeeError `store/in-use` while an agent runs there; `agent/not-erased` if an entry is a symbolic link, whose
- * target may hold other files too and is therefore left to the user
+ *   target may hold other files too and is therefore left to the user
  */
 export function eraseData(directory: string): string[] {
   const links: string[] = []

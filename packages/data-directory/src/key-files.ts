@@ -65,7 +65,7 @@ export async function keyFiles(
       // Decrypt first, so that damage is reported as such and not as a rollback.
       for (const file of older(found)) if (found.has(file)) await store.read(nameOf(file))
       const [first] = record.known() === 'another' ? older(found) : []
-      if (first !== undefined) throw ofAnotherTime(secrets, first)
+      if (first !== undefined) throw rolledBackError(secrets, first)
       for (const file of record.check(found)) await unlink(join(secrets, file))
       return openKeyStore({ directory: secrets, deviceKey, random, record })
     },
@@ -79,7 +79,7 @@ async function readAll(folder: string): Promise<Map<string, Uint8Array>> {
   return new Map(await Promise.all(names.map(read)))
 }
 
-function ofAnotherTime(folder: string, file: string): AskeeError {
+function rolledBackError(folder: string, file: string): AskeeError {
   return new AskeeError(
     'store/rolled-back',
     `${join(folder, file)} does not match the keys that this data directory last used. Put the newest copy of the folder back. If you restored this copy yourself: askee data accept-restored`,

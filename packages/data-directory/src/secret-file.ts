@@ -7,7 +7,7 @@ const MAX_SECRET_FILE_BYTES = 2048
 /** Matches control characters other than tab, which indicate UTF-32, or UTF-16 without a byte order mark. */
 const CONTROL_CHARACTER = /[^\P{Cc}\t]/u
 /** Advice not to convert the passphrase file in place, because existing keys may open only with its exact bytes. */
-const KEEP_IT =
+const KEEP_FILE_ADVICE =
   'Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
 
 /**
@@ -19,12 +19,12 @@ export async function readSecretFile(path: string): Promise<string> {
   if (line === undefined)
     throw refusal(
       path,
-      `is not text in UTF-8 or UTF-16, so some of its characters cannot be read. ${KEEP_IT}`,
+      `is not text in UTF-8 or UTF-16, so some of its characters cannot be read. ${KEEP_FILE_ADVICE}`,
     )
   if (CONTROL_CHARACTER.test(line))
     throw refusal(
       path,
-      `has control characters, so it is probably UTF-32, or UTF-16 without a byte order mark. ${KEEP_IT}`,
+      `has control characters, so it is probably UTF-32, or UTF-16 without a byte order mark. ${KEEP_FILE_ADVICE}`,
     )
   return line
 }

@@ -36,7 +36,7 @@ const KEY_BYTES = 32
 /**
  * The secrets that are created before any database. They are never recreated, which would change the node's identity.
  */
-const FIRST = ['node', 'owner', 'audit-subjects'] as const
+const REQUIRED_SECRETS = ['node', 'owner', 'audit-subjects'] as const
 
 export interface SecretsInit {
   /**
@@ -90,16 +90,16 @@ async function openWith(
   { lostGenerations = 'refuse', olderKeys = 'refuse' }: SecretsInit,
 ): Promise<Secrets> {
   const unrecorded = await openKeyStore({ directory: paths.secrets, deviceKey, random })
-  const held = await unrecorded.names()
+  const storedNames = await unrecorded.names()
   const isNew = !existsSync(paths.generations)
-  if (isNew && held.length > 0 && lostGenerations === 'refuse') throw generationsMissing(paths)
-  if (!existsSync(paths.storeKey) && (!isNew || held.length > 0)) throw keysMissing(paths, ['store'])
+  if (isNew && storedNames.length > 0 && lostGenerations === 'refuse') throw generationsMissing(paths)
+  if (!existsSync(paths.storeKey) && (!isNew || storedNames.length > 0)) throw keysMissing(paths, ['store'])
   const key = await openStoreKey({ deviceKey, random }, { path: paths.storeKey })
   const generations = openGenerations({ random }, { path: paths.generations, key })
   // With `make`, the file is written only after the user confirms.
   if (isNew && lostGenerations === 'refuse') generations.persist()
-  if (generations.names().length > 0 || (isNew && held.length > 0)) {
-    const missing = FIRST.filter((name) => !held.includes(name))
+  if (generations.names().length > 0 || (isNew && storedNames.length > 0)) {
+    const missing = REQUIRED_SECRETS.filter((name) => !storedNames.includes(name))
     if (missing.length > 0) throw keysMissing(paths, missing)
   }
   // Write nothing before the user has confirmed.

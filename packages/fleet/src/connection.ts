@@ -10,7 +10,7 @@ const MAX_RESPONSE_BYTES = 2 * MAX_POLICY_BYTES
 
 const problemSchema = z.object({ code: z.string().max(64), detail: z.string().max(2000) })
 
-export interface ServiceConnection {
+export interface FleetServerConnection {
   /** The fleet server's address as `host:port`. */
   readonly at: string
   /** The node ID of the key that the server must present in the TLS handshake. */
@@ -26,7 +26,7 @@ export interface ServiceConnection {
  * @throws AskeeError `fleet/unreachable`, `fleet/impostor`, or the server's error code
  */
 export async function callFleetServer<S extends z.ZodType>(
-  to: ServiceConnection,
+  to: FleetServerConnection,
   path: string,
   body: unknown,
   schema: S,
@@ -52,7 +52,7 @@ export async function callFleetServer<S extends z.ZodType>(
 }
 
 async function exchange(
-  to: ServiceConnection,
+  to: FleetServerConnection,
   path: string,
   body: string,
   signal: AbortSignal,
@@ -81,7 +81,7 @@ async function exchange(
 
 /** Connects over TLS. The server is authenticated by its pinned key, not by name or root, before anything is sent. */
 async function open(
-  { at, service, identity, certificate }: ServiceConnection,
+  { at, service, identity, certificate }: FleetServerConnection,
   signal: AbortSignal,
 ): Promise<TLSSocket> {
   const credentials = certificate === null ? {} : { key: await privateKeyPem(identity), cert: certificate }

@@ -10,7 +10,7 @@ const POLICY_DOMAIN = 'askee/fleet-policy/1'
 export const MAX_POLICY_BYTES = 512 * 1024
 const MAX_INVITATIONS = 64
 const MAX_PEERS = 16
-export const SECRET_BYTES = 16
+export const JOIN_SECRET_BYTES = 16
 
 const addressSchema = z
   .string()
@@ -23,11 +23,11 @@ const codeSchema = z.strictObject({
   name: z.string().max(64),
   at: addressSchema,
   service: nodeSchema,
-  secret: z.instanceof(Uint8Array).refine(({ byteLength }) => byteLength === SECRET_BYTES),
+  secret: z.instanceof(Uint8Array).refine(({ byteLength }) => byteLength === JOIN_SECRET_BYTES),
 })
 
 /** The contents of a join code, which admits a machine to a fleet. */
-export interface FleetCode {
+export interface JoinCode {
   readonly name: string
   /** The fleet server's address as `host:port`. */
   readonly at: string
@@ -36,11 +36,11 @@ export interface FleetCode {
   readonly secret: Uint8Array
 }
 
-export function isAddress(text: string): boolean {
+export function isHostAndPort(text: string): boolean {
   return addressSchema.safeParse(text).success && Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535
 }
 
-export function writeCode(code: FleetCode): string {
+export function writeCode(code: JoinCode): string {
   return `${CODE_PREFIX}${Buffer.from(encode({ v: 1, ...code })).toString('base64url')}`
 }
 
@@ -48,7 +48,7 @@ export function writeCode(code: FleetCode): string {
  * Parses a join code, which may be folded, quoted in a reply or enclosed in brackets.
  * @throws AskeeError `fleet/code`
  */
-export function readCode(text: string): FleetCode {
+export function readCode(text: string): JoinCode {
   const [, body = ''] = /^askee-fleet-([\w-]+)$/.exec(text.replace(/[\s<>()[\]`'"]/g, '')) ?? []
   try {
     const { v: _, ...code } = decode(Buffer.from(body, 'base64url'), codeSchema, MAX_CODE_BYTES)
@@ -104,7 +104,7 @@ export const certificateRequestSchema = z.object({
 export const certificateSchema = z.object({ certificate: z.string().max(16_384) })
 
 /** A machine's status report. Newer versions may add fields. */
-export const reportSchema = z.object({
+export const machineReportSchema = z.object({
   /** The machine's host name. */
   host: z.string().max(255),
   version: z.string().max(64),
@@ -116,7 +116,7 @@ export const reportSchema = z.object({
   /** The number of the policy that the machine has applied, or 0 if it has none. */
   policy: z.number().int().min(0),
 })
-export type MachineReport = z.output<typeof reportSchema>
+export type MachineReport = z.output<typeof machineReportSchema>
 export const answerSchema = z.object({
   policy: base64.nullable(),
   /** The server's new address, if it has moved. */

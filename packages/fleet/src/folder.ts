@@ -29,11 +29,11 @@ import { writeDurably } from '@askee/store'
 import { z } from 'zod'
 import {
   type FleetPolicy,
-  isAddress,
+  isHostAndPort,
+  JOIN_SECRET_BYTES,
   type MachineReport,
+  machineReportSchema,
   readPolicy,
-  reportSchema,
-  SECRET_BYTES,
   signPolicy,
   writeCode,
 } from './documents.ts'
@@ -55,7 +55,7 @@ const codeSchema = z.strictObject({ left: z.number().int(), until: z.number() })
 const lastReport = {
   /** When the machine last reported, or null if it has not reported yet. */
   seen: z.number().nullable(),
-  report: reportSchema.nullable(),
+  report: machineReportSchema.nullable(),
 }
 /** A machine's registration file. It has the last report's fields only because earlier versions stored them here. */
 const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
@@ -107,12 +107,15 @@ export async function initFleet(
   }
   assertAddress(at)
   await initAuthority(init)
-  const service = await withIdentity(init, async ({ id }) => id)
+  const service = await withServerIdentity(init, async ({ id }) => id)
   writeJson(settingsPath(directory), { name, at, service })
 }
 
 /** Calls `use` with the server's key, which also signs policies. */
-export function withIdentity<T>(init: AuthorityInit, use: (service: Identity) => Promise<T>): Promise<T> {
+export function withServerIdentity<T>(
+  init: AuthorityInit,
+  use: (service: Identity) => Promise<T>,
+): Promise<T> {
   return retryWhileLocked(() =>
     withAuthorityKeys(init, 'held', async ({ store }) => use(await store.identity('fleet'))),
   )
@@ -210,14 +213,14 @@ export function moveFleet(directory: string, at: string): void {
 }
 
 function assertAddress(at: string): void {
-  if (isAddress(at)) return
+  if (isHostAndPort(at)) return
   throw new AskeeError('fleet/address', `${at} is not a host and port, such as fleet.example.org:7443.`)
 }
 
 /** Creates a join code that admits up to `machines` machines within `hours`. */
 export function makeCode(directory: string, machines: number, hours: number): string {
   const { name, at, service } = openFleet(directory)
-  const secret = systemRandom.bytes(SECRET_BYTES)
+  const secret = systemRandom.bytes(JOIN_SECRET_BYTES)
   writeJson(codePath(directory, secret), { left: machines, until: systemClock.now() + hours * HOUR })
   return writeCode({ name, at, service, secret })
 }
@@ -228,7 +231,7 @@ export async function publishPolicy(
   content: Omit<FleetPolicy, 'number' | 'at'>,
 ): Promise<FleetPolicy> {
   const fleet = openFleet(init.directory)
-  return withIdentity(init, async (service) => {
+  return withServerIdentity(init, async (service) => {
     const last = fleet.policy()?.policy ?? { number: 0, at: 0 }
     // Machines accept only a later time, so it must increase even if the clock was set back.
     const at = Math.max(systemClock.now(), last.at + 1)

@@ -13,8 +13,8 @@ import {
 import { type Identity, signerOf } from '@askee/keys'
 import { identityToPem, requestCertificate, toPem } from '@askee/keys/authority'
 import fastify, { type FastifyReply } from 'fastify'
-import { certificateRequestSchema, MAX_POLICY_BYTES, reportSchema } from './documents.ts'
-import { openFleet, retryWhileLocked, withIdentity } from './folder.ts'
+import { certificateRequestSchema, MAX_POLICY_BYTES, machineReportSchema } from './documents.ts'
+import { openFleet, retryWhileLocked, withServerIdentity } from './folder.ts'
 
 const HOUR = 3_600_000
 /** How often the server renews its revocation lists, which last one day, and its certificate, which lasts three. */
@@ -27,8 +27,8 @@ export interface FleetService {
 }
 
 /**
- * Serves certificates and the policy to a fleet's machines over mutual TLS 1.3. A machine without a valid certificate can only
- * request one, with a join code or as a registered machine.
+ * Serves certificates and the policy to a fleet's machines over mutual TLS 1.3. A machine without a valid certificate
+ * can only request one, with a join code or as a registered machine.
  * @throws AskeeError `fleet/none`, `fleet/owner`, `fleet/cannot-listen`
  */
 export async function serveFleet(
@@ -38,7 +38,7 @@ export async function serveFleet(
 ): Promise<FleetService> {
   const { directory } = init
   const fleet = openFleet(directory)
-  const identity = await withIdentity(init, async (service) => service)
+  const identity = await withServerIdentity(init, async (service) => service)
   const withAuthority = sharedAuthority(init)
   const tlsOptions = async () => ({
     key: identityToPem(identity),
@@ -84,7 +84,7 @@ export async function serveFleet(
   })
 
   server.post('/v1/check-in', async ({ body, raw }) => {
-    const report = parse(body, reportSchema)
+    const report = parse(body, machineReportSchema)
     const certificate = (raw.socket as TLSSocket).getPeerCertificate().raw
     if (certificate === undefined) throw unknownMachine()
     const { node } = await verifyIssued(directory, toPem(certificate), 'compute')

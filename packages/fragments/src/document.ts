@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { type NodeId, type Timestamp, utf8 } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { type FragmentKind, KIND_NAMES } from './kinds.ts'
+import { FRAGMENT_KIND_NAMES, type FragmentKind } from './kinds.ts'
 
 const DOMAIN = 'askee/fragment/1'
 /** Maximum size of a fragment's body. */
@@ -15,7 +15,7 @@ const schema = z.strictObject({
   v: z.literal(1),
   /** The only node that may submit the fragment, so that others cannot replay it to extend its lifetime. */
   node: z.string().max(64),
-  kind: z.enum(KIND_NAMES),
+  kind: z.enum(FRAGMENT_KIND_NAMES),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
   /** The fragment's encrypted values by field name. Each field has its own key. */
   fields: z
@@ -52,7 +52,7 @@ export function verifyFragment(bytes: Uint8Array): Fragment {
 }
 
 /** A fragment's 32-byte key in the DHT. The nodes closest to this key store the fragment. */
-export function addressOf(owner: NodeId, kind: FragmentKind): Uint8Array {
+export function fragmentDhtKey(owner: NodeId, kind: FragmentKind): Uint8Array {
   return createHash('sha256')
     .update(utf8(`${DOMAIN}\0${owner}\0${kind}`))
     .digest()

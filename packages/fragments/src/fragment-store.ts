@@ -1,5 +1,5 @@
 import { AskeeError, type Milliseconds, toHex } from '@askee/core'
-import { addressOf, type Fragment } from './document.ts'
+import { type Fragment, fragmentDhtKey } from './document.ts'
 import { FRAGMENT_KINDS } from './kinds.ts'
 
 export type FragmentErrorCode =
@@ -38,7 +38,7 @@ export class FragmentStore {
    */
   keep(fragment: Fragment, now: Milliseconds): void {
     this.expire(now)
-    const address = toHex(addressOf(fragment.owner, fragment.kind))
+    const address = toHex(fragmentDhtKey(fragment.owner, fragment.kind))
     const before = this.#entries.get(address)?.fragment
     // Reject a replay, which would keep the fragment alive without its owner.
     if (before !== undefined && before.at >= fragment.at) {

@@ -17,4 +17,4 @@ export const FRAGMENT_KINDS = {
 } as const satisfies Record<string, Kind>
 
 export type FragmentKind = keyof typeof FRAGMENT_KINDS
-export const KIND_NAMES = Object.keys(FRAGMENT_KINDS) as [FragmentKind, ...FragmentKind[]]
+export const FRAGMENT_KIND_NAMES = Object.keys(FRAGMENT_KINDS) as [FragmentKind, ...FragmentKind[]]

@@ -18,10 +18,16 @@ import {
 import type { Identity } from '@askee/keys'
 import { fileSealing } from '@askee/store'
 import { z } from 'zod'
-import { addressOf, type Fragment, MAX_FRAGMENT_BYTES, signFragment, verifyFragment } from './document.ts'
-import { FRAGMENT_KINDS, type FragmentKind, KIND_NAMES } from './kinds.ts'
+import {
+  type Fragment,
+  fragmentDhtKey,
+  MAX_FRAGMENT_BYTES,
+  signFragment,
+  verifyFragment,
+} from './document.ts'
+import { FRAGMENT_KIND_NAMES, FRAGMENT_KINDS, type FragmentKind } from './kinds.ts'
 import { FIND, KEEP } from './protocol.ts'
-import { search } from './search.ts'
+import { searchForFragment } from './search.ts'
 
 export interface FragmentPublisherComponents {
   readonly mesh: Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'onPeer'>
@@ -114,7 +120,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
 
   constructor(components: FragmentPublisherComponents) {
     this.#components = components
-    for (const kind of KIND_NAMES) {
+    for (const kind of FRAGMENT_KIND_NAMES) {
       const fields = components.fields[kind]
       if (fields !== undefined) this.#publications.set(kind, { fields, ...UNPUBLISHED })
     }
@@ -151,7 +157,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
 
   placements(): readonly FragmentPlacement[] {
     const now = this.#components.clock.now()
-    return KIND_NAMES.map((kind) => {
+    return FRAGMENT_KIND_NAMES.map((kind) => {
       const { holders = [], at = null } = this.#publications.get(kind) ?? {}
       const isExpired = at === null || at + FRAGMENT_KINDS[kind].lifetime <= now
       return isExpired ? { kind, holders: [], at: null } : { kind, holders, at }
@@ -160,7 +166,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
 
   async find<S extends z.ZodType>(kind: FragmentKind, schema: S): Promise<z.output<S> | undefined> {
     const { mesh, owner, clock, timers } = this.#components
-    const address = addressOf(owner.id, kind)
+    const address = fragmentDhtKey(owner.id, kind)
     const { copies, lifetime } = FRAGMENT_KINDS[kind]
     const ask = async (node: NodeId): Promise<Fragment | undefined> => {
       const options = { timeout: TIMEOUT, maxResponseBytes: MAX_FRAGMENT_BYTES }
@@ -182,7 +188,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
       const near = await nearest()
       const candidates = near.filter((node) => !asked.has(node))
       for (const node of candidates) asked.add(node)
-      const found = await search(
+      const found = await searchForFragment(
         { candidates, width: wanted === 'first' ? copies : CANDIDATES, wanted, ask },
         timers,
       )
@@ -240,7 +246,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
   async #replicate(kind: FragmentKind, publication: Publication, fields: FragmentFields): Promise<void> {
     const { mesh, owner, clock } = this.#components
     const { copies } = FRAGMENT_KINDS[kind]
-    const address = addressOf(owner.id, kind)
+    const address = fragmentDhtKey(owner.id, kind)
     const at = Math.max(clock.now(), (publication.at ?? -1) + 1)
     const fragment = this.#seal(kind, at, fields)
     const likely = publication.holders.length > 0 ? publication.holders : mesh.closestKnown(address, copies)

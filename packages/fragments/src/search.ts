@@ -4,7 +4,7 @@ import type { Fragment } from './document.ts'
 /** How long to wait for responses before querying further nodes as well. */
 const HEDGE_DELAY: Milliseconds = 300
 
-export interface Search {
+export interface FragmentSearchOptions {
   /** Nodes that may have the fragment, most likely first. */
   readonly candidates: readonly NodeId[]
   /** Number of nodes queried in parallel. */
@@ -16,8 +16,8 @@ export interface Search {
 }
 
 /** Queries the candidate nodes in parallel batches until one returns a valid fragment. */
-export function search(
-  { candidates, width, wanted, ask }: Search,
+export function searchForFragment(
+  { candidates, width, wanted, ask }: FragmentSearchOptions,
   timers: Timers,
 ): Promise<Fragment | undefined> {
   const { promise, resolve } = Promise.withResolvers<Fragment | undefined>()

@@ -2,7 +2,7 @@ import { type NodeId, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { addressOf, signFragment, verifyFragment } from '../src/document.ts'
+import { fragmentDhtKey, signFragment, verifyFragment } from '../src/document.ts'
 import { FIND } from '../src/protocol.ts'
 import { holders, type TestHolder } from './nodes.ts'
 
@@ -60,7 +60,7 @@ describe('the fragment publisher', () => {
   it('PER-2 publishes to known nodes first, then to closer nodes found by a DHT lookup', async () => {
     const { time, own, owner, node, holding } = await holders(12)
     const onlooker = await node('onlooker')
-    const byDistance = await onlooker.closestPeers(addressOf(owner.id, 'core'), 12)
+    const byDistance = await onlooker.closestPeers(fragmentDhtKey(owner.id, 'core'), 12)
     // Stop it: it stores no fragments, and would be among the closest nodes in a third of the runs.
     await onlooker.stop()
     const [close, far] = [byDistance.slice(0, 5), byDistance.slice(-5)]
@@ -97,7 +97,7 @@ describe('the fragment publisher', () => {
     const nothing = elsewhere.find('core', schema)
     await time.advance(4000)
     expect(await nothing).toBeUndefined()
-    expect(addressOf(owner.id, 'core')).not.toEqual(addressOf(thief.id, 'core'))
+    expect(fragmentDhtKey(owner.id, 'core')).not.toEqual(fragmentDhtKey(thief.id, 'core'))
   })
 
   it('PER-2 returns the newest version despite stale and forged responses', async () => {
@@ -108,7 +108,7 @@ describe('the fragment publisher', () => {
     await time.advance(10)
     const [stuck, forger] = [...all.values()] as [TestHolder, TestHolder]
     const reader = await node('reader')
-    const older = await reader.request(stuck.mesh.self, FIND, addressOf(owner.id, 'relationships'))
+    const older = await reader.request(stuck.mesh.self, FIND, fragmentDhtKey(owner.id, 'relationships'))
     expect(verifyFragment(older).kind).toBe('relationships')
     await respondWith(stuck, () => older)
     tally = 2
@@ -182,7 +182,7 @@ describe('the fragment publisher', () => {
     await fragments.stop()
     const [one] = [...all.values()] as [TestHolder]
     const reader = await node('reader')
-    const held = verifyFragment(await reader.request(one.mesh.self, FIND, addressOf(owner.id, 'core')))
+    const held = verifyFragment(await reader.request(one.mesh.self, FIND, fragmentDhtKey(owner.id, 'core')))
     expect(Buffer.from(held.bytes).includes('patience')).toBe(false)
     const { traits: a, quirks: b } = held.fields as Record<string, Uint8Array>
     const swapped = { traits: b as Uint8Array, quirks: a as Uint8Array }

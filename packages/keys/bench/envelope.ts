@@ -13,7 +13,7 @@ import { parseEnvelope } from '../src/sealing/envelope.ts'
 import { sealingKeyPair } from '../src/sealing/suites.ts'
 
 /** Envelope throughput in messages per CPU second. Each figure is the median of several rounds. */
-export interface EnvelopeFigures {
+export interface EnvelopeRates {
   readonly seal: number
   readonly open: number
   readonly sealDouble: number
@@ -30,7 +30,7 @@ const ROUNDS = 5
  * Measures sealing and opening envelopes.
  * @param messages the number of messages per round
  */
-export async function measureEnvelopes(messages = 100): Promise<EnvelopeFigures> {
+export async function measureEnvelopes(messages = 100): Promise<EnvelopeRates> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
   const keys = new Map<string, Awaited<ReturnType<typeof sealingKeyPair>>>()
   const recipients = new Map<string, { kid: string; publicKey: Uint8Array }>()
@@ -57,7 +57,7 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeFigures>
   const message = { to: bob.id, conv: 'bench', typ: 'bench/1', body: systemRandom.bytes(BODY_BYTES) }
   const raw = rawParty(message.body)
 
-  const taken: EnvelopeFigures[] = []
+  const results: EnvelopeRates[] = []
   // The first round is a warm-up.
   for (let round = 0; round <= ROUNDS; round++) {
     const single: Uint8Array[] = []
@@ -72,10 +72,10 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeFigures>
     const open = await rate(messages, async (i) => void (await opener.open(single[i] as Uint8Array)))
     const openDouble = await rate(messages, async (i) => void (await opener.open(double[i] as Uint8Array)))
     const rawOpen = await rate(messages, (i) => raw.open(rawSealed[i] as RawEnvelope))
-    if (round > 0) taken.push({ seal, open, sealDouble, openDouble, rawSeal, rawOpen })
+    if (round > 0) results.push({ seal, open, sealDouble, openDouble, rawSeal, rawOpen })
   }
-  const median = (name: keyof EnvelopeFigures): number =>
-    taken.map((one) => one[name]).sort((a, b) => a - b)[taken.length >> 1] as number
+  const median = (name: keyof EnvelopeRates): number =>
+    results.map((one) => one[name]).sort((a, b) => a - b)[results.length >> 1] as number
   return {
     seal: median('seal'),
     open: median('open'),
@@ -135,7 +135,7 @@ function rawParty(body: Uint8Array): { seal(): RawEnvelope; open(one: RawEnvelop
 }
 
 /** Counts how many of 1,000 tampered envelopes are accepted, which must be 0 for the benchmark to be valid. */
-export async function forgeriesTaken(): Promise<number> {
+export async function countAcceptedForgeries(): Promise<number> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
   const { pair, publicKey } = await sealingKeyPair('sealing', systemRandom.bytes(32))
   const key = { kid: kidOf('sealing', publicKey), publicKey }
@@ -153,15 +153,15 @@ export async function forgeriesTaken(): Promise<number> {
   })
   const bytes = await sealer.seal({ to: bob.id, conv: 'bench', typ: 'bench/1', body: new Uint8Array(64) })
   parseEnvelope(bytes)
-  let taken = 0
+  let results = 0
   for (let i = 0; i < 1000; i++) {
     const altered = Uint8Array.from(bytes)
     const at = systemRandom.below(bytes.byteLength)
     altered[at] = (altered[at] as number) ^ (1 << systemRandom.below(8))
     await opener.open(altered).then(
-      () => taken++,
+      () => results++,
       () => undefined,
     )
   }
-  return taken
+  return results
 }

@@ -1,5 +1,5 @@
 /** Compares envelopes with bare node:crypto calls. `node packages/keys/bench/main.ts`. */
-import { forgeriesTaken, measureEnvelopes } from './envelope.ts'
+import { countAcceptedForgeries, measureEnvelopes } from './envelope.ts'
 
 const figures = await measureEnvelopes()
 const row = (name: string, value: number, raw: number): string =>
@@ -12,7 +12,7 @@ process.stdout.write(
     row('open double', figures.openDouble, figures.rawOpen),
     row('raw seal', figures.rawSeal, figures.rawSeal),
     row('raw open', figures.rawOpen, figures.rawOpen),
-    `forgeries taken: ${await forgeriesTaken()} of 1,000`,
+    `forgeries taken: ${await countAcceptedForgeries()} of 1,000`,
     '',
   ].join('\n'),
 )

@@ -3,33 +3,33 @@
  * `node --expose-gc packages/keys/bench/session-memory.ts`.
  */
 import { systemClock, systemRandom } from '@askee/core'
-import { rootOf, signCheckpoint } from '../src/sessions/checkpoint.ts'
+import { hashMessageDigests, signCheckpoint } from '../src/sessions/checkpoint.ts'
 import { sealLayers } from '../src/sessions/cipher.ts'
 import { encodeContent, type FrameContent } from '../src/sessions/content.ts'
 import { encodeFrameHeader, FRAME_KINDS, joinFrame, parseFrame } from '../src/sessions/frame.ts'
 import type { Session } from '../src/sessions/session.ts'
-import { type SessionPair, sessionPair } from '../test/support/session-pair.ts'
+import { createSessionPair, type SessionPair } from '../test/support/session-pair.ts'
 
 const SESSIONS = 200
 const WINDOW = 1024
 /** The maximum number of messages that a session checkpoint may cover before they arrive. */
-const PROMISED = 256
+const COVERED_IN_ADVANCE = 256
 /** The maximum number of messages per direction that no session checkpoint covers yet. */
 const UNCOVERED = 511
 const TYPE = 'bench/1'
 
 function pair(): SessionPair {
-  return sessionPair(systemClock, { window: WINDOW })
+  return createSessionPair(systemClock, { window: WINDOW })
 }
 
 /**
  * Builds the worst case for memory: a session whose peer sends as many unsigned messages as allowed and acknowledges no
  * checkpoint.
  */
-function filled(): Session {
+function worstCaseSession(): Session {
   const { a, b, alice, bob, keys } = pair()
   const { sid, conv, handshake } = a.context
-  const say = (seq: number, checkpoint?: FrameContent['checkpoint']): void => {
+  const send = (seq: number, checkpoint?: FrameContent['checkpoint']): void => {
     const content = encodeContent({ typ: TYPE, checkpoint, body: new Uint8Array(1) })
     const header = encodeFrameHeader(
       {
@@ -48,7 +48,7 @@ function filled(): Session {
     const frame = parseFrame(joinFrame(header, sealLayers(keys[0], seq, header, content)))
     b.accept(frame, b.decrypt(frame), { typ: TYPE, kinds: [FRAME_KINDS.request] })
   }
-  const leaves = systemRandom.bytes(32 * PROMISED)
+  const leaves = systemRandom.bytes(32 * COVERED_IN_ADVANCE)
   const document = signCheckpoint(alice, {
     sid,
     conv,
@@ -56,14 +56,14 @@ function filled(): Session {
     direction: 0,
     handshake,
     first: 1,
-    last: PROMISED,
-    root: rootOf(leaves),
+    last: COVERED_IN_ADVANCE,
+    root: hashMessageDigests(leaves),
     at: systemClock.now(),
   })
-  say(WINDOW + 1, { document, leaves })
+  send(WINDOW + 1, { document, leaves })
   for (let i = 1; i <= UNCOVERED; i++) {
-    say(PROMISED + i)
-    b.seal(FRAME_KINDS.answer, TYPE, new Uint8Array(1), PROMISED + i)
+    send(COVERED_IN_ADVANCE + i)
+    b.seal(FRAME_KINDS.answer, TYPE, new Uint8Array(1), COVERED_IN_ADVANCE + i)
   }
   return b
 }
@@ -85,5 +85,5 @@ function measured(make: () => Session): number {
   return (inUse() - before) / kept.length / 1024
 }
 
-const [idle, full] = [measured(() => pair().b), measured(filled)]
+const [idle, full] = [measured(() => pair().b), measured(worstCaseSession)]
 process.stdout.write(`a session, idle: ${idle.toFixed(1)} KiB; filled: ${full.toFixed(1)} KiB\n`)

@@ -1,10 +1,10 @@
 import { systemClock, systemRandom } from '@askee/core'
 import { createIdentity, type MessageEncoding, verifySignature } from '../src/index.ts'
 import { FRAME_KINDS, parseFrame } from '../src/sessions/frame.ts'
-import { sessionPair } from '../test/support/session-pair.ts'
+import { createSessionPair } from '../test/support/session-pair.ts'
 
 /** Throughput and latency of verifying, decrypting and recording session messages. */
-export interface SessionFigures {
+export interface SessionBenchmarkResult {
   /** Messages per CPU second, as the median of interleaved rounds. */
   readonly opened: number
   /** 99th percentile of the time from received bytes to body, in milliseconds. */
@@ -19,8 +19,8 @@ export interface SessionFigures {
 const BODY_BYTES = 1024
 const ROUNDS = 9
 const TYPE = 'bench/1'
-const QUESTION = { typ: TYPE, kinds: [FRAME_KINDS.request] }
-const ANSWER = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
+const EXPECTED_REQUEST = { typ: TYPE, kinds: [FRAME_KINDS.request] }
+const EXPECTED_RESPONSE = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
 
 /**
  * Measures how fast session messages are verified and decrypted.
@@ -30,8 +30,8 @@ const ANSWER = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
 export function measureSessions(
   forms?: readonly [MessageEncoding, MessageEncoding],
   messages = 2000,
-): SessionFigures {
-  const { a, b, alice } = sessionPair(systemClock, {
+): SessionBenchmarkResult {
+  const { a, b, alice } = createSessionPair(systemClock, {
     window: 1024,
     ...(forms === undefined ? {} : { forms }),
   })
@@ -46,7 +46,7 @@ export function measureSessions(
   }
   const open = (bytes: Uint8Array): number => {
     const frame = parseFrame(bytes)
-    return b.accept(frame, b.decrypt(frame), QUESTION).seq
+    return b.accept(frame, b.decrypt(frame), EXPECTED_REQUEST).seq
   }
   const rounds: { opened: Sample; raw: Sample; hundred: Sample }[] = []
   // The first round is a warm-up.
@@ -61,7 +61,7 @@ export function measureSessions(
         const seq = open(frames[i % 100] as Uint8Array)
         if (i % 100 !== 99) return
         const answer = parseFrame(b.seal(FRAME_KINDS.answer, TYPE, body, seq).bytes)
-        a.accept(answer, a.decrypt(answer), ANSWER)
+        a.accept(answer, a.decrypt(answer), EXPECTED_RESPONSE)
       },
     })
     const verify = (): void => void verifySignature(alice.publicKey, body, signature)

@@ -20,7 +20,7 @@ export async function readIfExists(path: string): Promise<Uint8Array | undefined
 }
 
 /** Creates a folder with mode 0700, or restricts an existing one to it. */
-export async function privateFolder(path: string): Promise<void> {
+export async function ensurePrivateFolder(path: string): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 })
   await chmod(path, 0o700)
 }
@@ -71,7 +71,11 @@ export async function replaceFile(path: string, bytes: Uint8Array, random: Rando
  * Atomically creates a file with mode 0600 unless it exists.
  * @returns the file's actual contents, so that concurrent callers all get the same bytes
  */
-export async function createFile(path: string, bytes: Uint8Array, random: Random): Promise<Uint8Array> {
+export async function createFileIfAbsent(
+  path: string,
+  bytes: Uint8Array,
+  random: Random,
+): Promise<Uint8Array> {
   const temporary = await writeTemporary(path, bytes, random)
   try {
     await link(temporary, path)

@@ -14,14 +14,14 @@ function encodingOf(bytes: Uint8Array): Encoding {
 }
 
 /**
- * Decodes a text file whose payload is ASCII, such as a key share or a link. Characters of a legacy code page around the
- * payload become U+FFFD, so never use this for a passphrase.
+ * Decodes a text file whose payload is ASCII, such as a key share or a link. Characters of a legacy code page around
+ * the payload become U+FFFD, so never use this for a passphrase.
  */
 export function decodeTextFile(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes)
 }
 
-/** The first line of a UTF-8 or UTF-16 file without byte order mark and line ending, or undefined if decoding would lose bytes. */
+/** The first line of a UTF-8 or UTF-16 file, without BOM and line ending. Undefined if decoding would lose bytes. */
 export function decodeFirstLine(bytes: Uint8Array): string | undefined {
   const [line = ''] = decodeTextFile(bytes).split('\n')
   // A literal U+FFFD means that another program already lost the original character.

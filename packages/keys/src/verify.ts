@@ -10,8 +10,8 @@ const cache = new BoundedMap<string, KeyObject>(MAX_CACHED_KEYS)
 
 function keyObject(publicKey: Uint8Array): KeyObject {
   const name = Buffer.from(publicKey).toString('latin1')
-  const held = cache.get(name)
-  if (held !== undefined) return held
+  const cached = cache.get(name)
+  if (cached !== undefined) return cached
   const key = createPublicKey({ key: Buffer.concat([SPKI_PREFIX, publicKey]), format: 'der', type: 'spki' })
   cache.set(name, key)
   return key

@@ -13,11 +13,22 @@ import {
   toPem,
   verifyNodeCertificate,
 } from '../src/authority/index.ts'
-import { issueNode } from '../src/authority/issue.ts'
-import { cryptoOf, SIGNING_ALGORITHM, SIGNING_KEY, spkiOf, x509 } from '../src/authority/library.ts'
+import { issueNodeCertificate } from '../src/authority/issue.ts'
+import {
+  encodeP256Spki,
+  PLACEHOLDER_SIGNING_KEY,
+  SIGNING_ALGORITHM,
+  webCryptoForSigner,
+  x509,
+} from '../src/authority/x509.ts'
 import { createIdentity, type Identity } from '../src/index.ts'
 import { initialiseToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
-import { newSigner, type TestAuthority, testAuthority, useSignerStore } from './support/test-authority.ts'
+import {
+  createTestAuthority,
+  newSigner,
+  type TestAuthority,
+  useSignerStore,
+} from './support/test-authority.ts'
 
 useSignerStore()
 
@@ -33,7 +44,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 function suite(name: string, openRoot: () => Promise<CertificateSigner | undefined>): void {
   describe(`certificates, root ${name}`, () => {
     it(`KEY-3 ${name}: issues a node certificate that verifies up to the root`, async () => {
-      const at = await testAuthority(await openRoot())
+      const at = await createTestAuthority(await openRoot())
       const node = createIdentity(random)
       const certificate = await at.issue(node, ['compute', 'witness', 'operate'], 48)
       const found = await verifyNodeCertificate(
@@ -58,7 +69,7 @@ function suite(name: string, openRoot: () => Promise<CertificateSigner | undefin
     })
 
     it(`KEY-3 ${name}: rejects all certificates of a revoked intermediate`, async () => {
-      const at = await testAuthority(await openRoot())
+      const at = await createTestAuthority(await openRoot())
       const node = await at.issue(createIdentity(random))
       const serial = new x509.X509Certificate(Uint8Array.from(at.intermediate)).serialNumber
       await at.rootAuthority.revoke(serial, 'compromised')
@@ -106,7 +117,7 @@ describe('certificates', () => {
   const life =
     (span: number): Attack =>
     async (at, _, node) => ({
-      node: await issueNode(
+      node: await issueNodeCertificate(
         { clock: at.clock, random },
         { signer: at.signer, certificate: at.intermediate },
         { node: node.id, capabilities: [], life: span },
@@ -127,10 +138,10 @@ describe('certificates', () => {
         notAfter: new Date(at.clock.now() + DAY),
         signingAlgorithm: SIGNING_ALGORITHM,
         publicKey: new x509.PublicKey(Uint8Array.from(spki)),
-        signingKey: SIGNING_KEY,
+        signingKey: PLACEHOLDER_SIGNING_KEY,
         extensions,
       },
-      cryptoOf(at.signer),
+      webCryptoForSigner(at.signer),
     )
     return new Uint8Array(made.rawData)
   }
@@ -188,7 +199,7 @@ describe('certificates', () => {
       'with the list of another house',
       'certificate/list-signature',
       async (at) => {
-        const other = await (await testAuthority(undefined, at.clock.now())).trust()
+        const other = await (await createTestAuthority(undefined, at.clock.now())).trust()
         return {
           trust: { lists: { root: (await at.trust()).lists.root, intermediate: other.lists.intermediate } },
         }
@@ -205,7 +216,7 @@ describe('certificates', () => {
       'of another house with the same names',
       'certificate/signature',
       async (at, _, node) => {
-        const other = await testAuthority(undefined, at.clock.now())
+        const other = await createTestAuthority(undefined, at.clock.now())
         return { node: await other.issue(node), intermediate: other.intermediate }
       },
     ],
@@ -216,7 +227,7 @@ describe('certificates', () => {
         const signer = await newSigner()
         const node = createIdentity(random)
         return {
-          node: await issueNode(
+          node: await issueNodeCertificate(
             { clock: at.clock, random },
             { signer, certificate: good },
             { node: node.id, capabilities: ['operate'], life: DAY },
@@ -228,7 +239,7 @@ describe('certificates', () => {
       'signed by the root itself',
       'certificate/issuer',
       async (at, _, node) => ({
-        node: await issueNode(
+        node: await issueNodeCertificate(
           { clock: at.clock, random },
           { signer: at.rootSigner, certificate: at.root },
           { node: node.id, capabilities: [], life: DAY },
@@ -252,11 +263,11 @@ describe('certificates', () => {
             notBefore: new Date(at.clock.now()),
             notAfter: new Date(at.clock.now() + DAY),
             signingAlgorithm: SIGNING_ALGORITHM,
-            publicKey: new x509.PublicKey(Uint8Array.from(spkiOf(at.signer.publicKey))),
-            signingKey: SIGNING_KEY,
+            publicKey: new x509.PublicKey(Uint8Array.from(encodeP256Spki(at.signer.publicKey))),
+            signingKey: PLACEHOLDER_SIGNING_KEY,
             extensions: [new x509.BasicConstraintsExtension(false, undefined, true)],
           },
-          cryptoOf(at.rootSigner),
+          webCryptoForSigner(at.rootSigner),
         )
         return { intermediate: new Uint8Array(made.rawData) }
       },
@@ -315,7 +326,7 @@ describe('certificates', () => {
       'of a key that is no node',
       'certificate/subject',
       async (at, _, node) => ({
-        node: await odd(at, spkiOf(at.signer.publicKey), leafOf([`askee:node:${node.id}`])),
+        node: await odd(at, encodeP256Spki(at.signer.publicKey), leafOf([`askee:node:${node.id}`])),
       }),
     ],
     [
@@ -338,7 +349,7 @@ describe('certificates', () => {
   ]
   for (const [what, code, attack] of table) {
     it(`KEY-3 rejects a certificate ${what}: ${code}`, async () => {
-      const at = await testAuthority()
+      const at = await createTestAuthority()
       const node = createIdentity(random)
       const good = await at.issue(node)
       const changed = await attack(at, good, node)
@@ -349,7 +360,7 @@ describe('certificates', () => {
   }
 
   it('KEY-3 rejects a certificate without the required capability', async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const chain = { node: await at.issue(createIdentity(random), ['compute']), intermediate: at.intermediate }
     expect(await codeOf(verifyNodeCertificate(chain, await at.trust(), 'operate'))).toBe(
       'certificate/capability',
@@ -357,7 +368,7 @@ describe('certificates', () => {
   })
 
   it('KEY-3 rejects a certificate with any byte flipped', async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const good = await at.issue(createIdentity(random))
     const trust = await at.trust()
     for (let byte = 0; byte < good.byteLength; byte += byte < 6 ? 1 : 17) {
@@ -371,7 +382,7 @@ describe('certificates', () => {
   })
 
   it("KEY-3 issues a certificate only for a fresh request signed by the key's holder", async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const request = requestCertificate(createIdentity(random), {
       capabilities: ['compute'],
       hours: 24,
@@ -387,7 +398,7 @@ describe('certificates', () => {
   })
 
   it('KEY-3 never grants more capabilities than were requested', async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const generous = createAuthority({
       clock: at.clock,
       random,
@@ -403,7 +414,7 @@ describe('certificates', () => {
   })
 
   it('KEY-3 round-trips through PEM and rejects other text', async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const list = (await at.trust()).lists.root
     expect(fromPem(toPem(at.root, at.intermediate), 'CERTIFICATE')).toEqual(at.root)
     expect(fromPem(listToPem(list), 'X509 CRL')).toEqual(list)

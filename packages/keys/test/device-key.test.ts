@@ -11,7 +11,7 @@ import {
   openSoftwareDeviceKey,
 } from '../src/index.ts'
 import { deviceKeyAcceptance } from '../src/testing/index.ts'
-import { secretServiceMissing, startSecretService } from './support/secret-service.ts'
+import { secretServiceSkipReason, startSecretService } from './support/secret-service.ts'
 import { initialiseToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
 
 const random = systemRandom
@@ -97,7 +97,7 @@ describe('device key behind a passphrase', () => {
   })
 })
 
-const noKeychain = secretServiceMissing()
+const noKeychain = secretServiceSkipReason()
 if (noKeychain === undefined) {
   let stop: (() => void) | undefined
   afterAll(() => stop?.())

@@ -9,8 +9,8 @@ import {
   emptyChain,
   type KeyRecord,
 } from '../src/hierarchy/chain.ts'
-import { stepChain } from '../src/hierarchy/machine.ts'
-import { isOpenable, KEY_TRANSITIONS } from '../src/hierarchy/states.ts'
+import { stepKeyChain } from '../src/hierarchy/machine.ts'
+import { canDecryptInState, KEY_TRANSITIONS } from '../src/hierarchy/states.ts'
 
 const HOUR = 3_600_000
 const POLICY = { activeFor: 24 * HOUR, lead: HOUR, grace: 24 * HOUR }
@@ -29,9 +29,9 @@ class Chain {
   send(event: ChainEvent): void {
     const before = structuredClone(this.state)
     const frozen = structuredClone(this.state)
-    const { state, effects } = stepChain(this.state, event)
+    const { state, effects } = stepKeyChain(this.state, event)
     expect(this.state, 'a machine changes nothing it was given').toEqual(frozen)
-    expect(stepChain(before, event)).toEqual({ state, effects })
+    expect(stepKeyChain(before, event)).toEqual({ state, effects })
     for (const key of state.keys) {
       const old = before.keys.find(({ kid }) => kid === key.kid)
       if (old !== undefined && old.state !== key.state) this.changes.push([key.kid, old.state, key.state])
@@ -62,7 +62,7 @@ class Chain {
 
   /** The IDs of the keys that can currently decrypt. */
   openable(): string[] {
-    return this.state.keys.filter(({ state }) => isOpenable(state)).map(({ kid }) => kid)
+    return this.state.keys.filter(({ state }) => canDecryptInState(state)).map(({ kid }) => kid)
   }
 
   pass(span: number): void {
@@ -168,19 +168,19 @@ describe('key chain state machine', () => {
     chain.pass(20 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })
     const known = chain.state.nextSequence
-    const afresh = stepChain(emptyChain('sealing', POLICY), { type: 'loaded', now: chain.now + 1 })
+    const afresh = stepKeyChain(emptyChain('sealing', POLICY), { type: 'loaded', now: chain.now + 1 })
     expect(afresh.state.making?.sequence).toBeGreaterThanOrEqual(known)
-    const back = stepChain(chain.state, { type: 'rotate', now: START - HOUR })
+    const back = stepKeyChain(chain.state, { type: 'rotate', now: START - HOUR })
     expect(back.state.making?.sequence).toBe(known)
   })
 
   it('KEY-1 repeats interrupted effects after a restart', () => {
     const chain = begun()
-    const { state } = stepChain(chain.state, { type: 'compromised', now: chain.now, reason: 'lost' })
-    const { effects } = stepChain(state, { type: 'loaded', now: chain.now })
+    const { state } = stepKeyChain(chain.state, { type: 'compromised', now: chain.now, reason: 'lost' })
+    const { effects } = stepKeyChain(state, { type: 'loaded', now: chain.now })
     expect(effects.map(({ type }) => type)).toEqual(['destroy', 'revoke', 'make'])
     // A key that the previous process requested is discarded.
-    const answered = stepChain(stepChain(state, { type: 'loaded', now: chain.now }).state, {
+    const answered = stepKeyChain(stepKeyChain(state, { type: 'loaded', now: chain.now }).state, {
       type: 'made',
       now: chain.now,
       sequence: state.making?.sequence as number,
@@ -228,9 +228,9 @@ describe('key chain state machine', () => {
           expect([...chain.secrets].sort()).toEqual(chain.openable().sort())
           for (const kid of void_) expect(chain.openable()).not.toContain(kid)
           // Every published key can decrypt until its grace period ends.
-          for (const told of chain.published) {
-            if (void_.has(told.kid) || told.expires + POLICY.grace <= chain.now) continue
-            expect(chain.openable()).toContain(told.kid)
+          for (const publishedKey of chain.published) {
+            if (void_.has(publishedKey.kid) || publishedKey.expires + POLICY.grace <= chain.now) continue
+            expect(chain.openable()).toContain(publishedKey.kid)
           }
           expect(keys.length).toBeLessThan(40)
         }

@@ -3,7 +3,7 @@ import { fromHex, systemRandom, toHex, utf8 } from '@askee/core'
 import * as hpke from 'hpke'
 import { describe, expect, it } from 'vitest'
 import { p256FromSeed } from '../src/p256.ts'
-import { SUITES, sealingKeyPair } from '../src/sealing/suites.ts'
+import { HPKE_SUITES, sealingKeyPair } from '../src/sealing/suites.ts'
 
 const uses = ['sealing', 'sealing-inner'] as const
 /** The library's WebCrypto implementations. */
@@ -37,8 +37,10 @@ describe('HPKE primitives', () => {
       for (const size of [0, 1, 1000]) {
         const body = systemRandom.bytes(size)
         const a = await theirs.Seal(theirPublic, body, { aad, info })
-        expect(await SUITES[use].Open(pair, a.encapsulatedSecret, a.ciphertext, { aad, info })).toEqual(body)
-        const b = await SUITES[use].Seal(await SUITES[use].DeserializePublicKey(publicKey), body, {
+        expect(await HPKE_SUITES[use].Open(pair, a.encapsulatedSecret, a.ciphertext, { aad, info })).toEqual(
+          body,
+        )
+        const b = await HPKE_SUITES[use].Seal(await HPKE_SUITES[use].DeserializePublicKey(publicKey), body, {
           aad,
           info,
         })
@@ -50,7 +52,7 @@ describe('HPKE primitives', () => {
 
     it(`MSG-1 ${use}: rejects wrong associated data and truncated or modified ciphertext`, async () => {
       const { pair, publicKey } = await sealingKeyPair(use, systemRandom.bytes(32))
-      const suite = SUITES[use]
+      const suite = HPKE_SUITES[use]
       const { encapsulatedSecret: enc, ciphertext: ct } = await suite.Seal(
         await suite.DeserializePublicKey(publicKey),
         utf8('x'),
@@ -103,11 +105,11 @@ describe('HPKE primitives', () => {
       'ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f',
     ]
     for (const point of small) {
-      const key = await SUITES.sealing.DeserializePublicKey(fromHex(point))
-      await expect(SUITES.sealing.Seal(key, utf8('x'))).rejects.toThrow()
+      const key = await HPKE_SUITES.sealing.DeserializePublicKey(fromHex(point))
+      await expect(HPKE_SUITES.sealing.Seal(key, utf8('x'))).rejects.toThrow()
     }
     for (const point of [new Uint8Array(65), new Uint8Array(65).fill(4), new Uint8Array(33).fill(2)]) {
-      await expect(SUITES['sealing-inner'].DeserializePublicKey(point)).rejects.toThrow()
+      await expect(HPKE_SUITES['sealing-inner'].DeserializePublicKey(point)).rejects.toThrow()
     }
   })
 })

@@ -287,10 +287,10 @@ describe('key ring', () => {
     await a.ring.emergency('compromised', ['sealing'])
     for (let i = 0; i < 16; i++) await a.ring.emergency('paranoid', ['status'])
     const late = await node(time, network)
-    const told: string[] = []
-    late.peerKeys.onVoid((_node, use) => void told.push(use))
+    const announced: string[] = []
+    late.peerKeys.onVoid((_node, use) => void announced.push(use))
     await late.exchange.fetch(a.identity.id)
-    expect(told).toEqual(['sealing', 'status'])
+    expect(announced).toEqual(['sealing', 'status'])
     for (const one of [a, late]) await one.ring.stop()
   })
 
@@ -312,7 +312,7 @@ describe('key ring', () => {
   it('KEY-1 destroys revoked keys even if storing the revocation fails, and retries that later', async () => {
     const time = new VirtualTime()
     const { store } = await keyStore()
-    const told: string[] = []
+    const announced: string[] = []
     const broken = { audit: false, store: false }
     const fail = (): never => {
       throw new Error('the disk is full')
@@ -324,7 +324,7 @@ describe('key ring', () => {
       random,
       logger: silentLogger,
       store: { ...store, replace: (name, bytes) => (broken.store ? fail() : store.replace(name, bytes)) },
-      announcer: { announce: async (kind) => void told.push(kind) },
+      announcer: { announce: async (kind) => void announced.push(kind) },
       audit: { append: async () => (broken.audit ? fail() : { index: 0, leaf: '' }) },
     })
     await ring.start()
@@ -332,7 +332,7 @@ describe('key ring', () => {
     broken.audit = true
     await expect(ring.emergency('compromised')).rejects.toThrow('full')
     expect((await store.names()).filter((name) => old.includes(name))).toEqual([])
-    expect(told.filter((kind) => kind === 'revocation')).toHaveLength(3)
+    expect(announced.filter((kind) => kind === 'revocation')).toHaveLength(3)
     expect(ring.keys().filter(({ state }) => state === 'active')).toHaveLength(4)
 
     broken.audit = false

@@ -61,12 +61,12 @@ describe('the key store', () => {
   it('KEY-1 destroys a secret even if the rollback record cannot be written first', async () => {
     const { directory, deviceKey, open } = await home()
     await (await open()).replace('stolen', utf8('key'))
-    const told: string[] = []
+    const recorded: string[] = []
     let isFull = true
     const record = {
       changing(file: string, next: Uint8Array | null) {
         if (isFull) throw new Error('ENOSPC: no space left on device, write')
-        return () => void told.push(`${file} ${next === null ? 'gone' : 'there'}`)
+        return () => void recorded.push(`${file} ${next === null ? 'gone' : 'there'}`)
       },
     }
     const store = await openKeyStore({ directory, deviceKey, random, record })
@@ -75,7 +75,7 @@ describe('the key store', () => {
     expect(await store.names()).toEqual([])
     isFull = false
     await store.destroy('stolen')
-    expect(told).toEqual(['stolen.secret gone'])
+    expect(recorded).toEqual(['stolen.secret gone'])
   })
 
   it('STO-1 keeps secrets across a restart in encrypted files that only the user can read', async () => {
@@ -180,16 +180,16 @@ describe('the key store', () => {
       const child = spawn(process.execPath, [script, at.directory, at.keyPath, `${next}`], {
         stdio: ['ignore', 'pipe', 'inherit'],
       })
-      let said = ''
+      let output = ''
       const enough = 3 + ((kill * 7) % 11)
       await new Promise<void>((resolve) => {
         child.stdout.on('data', (data) => {
-          said += data
-          if (said.split('\n').length > enough) child.kill('SIGKILL')
+          output += data
+          if (output.split('\n').length > enough) child.kill('SIGKILL')
         })
         child.once('close', () => resolve())
       })
-      const acknowledged = Number(said.trimEnd().split('\n').at(-1))
+      const acknowledged = Number(output.trimEnd().split('\n').at(-1))
       const bytes = (await (await at.open()).read('counter')) as Uint8Array
       const kept = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0)
       expect(kept).toBeGreaterThanOrEqual(acknowledged)

@@ -3,9 +3,9 @@ import { systemRandom as random } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { identityToPem, listToPem, toPem } from '../src/authority/index.ts'
-import { x509 } from '../src/authority/library.ts'
+import { x509 } from '../src/authority/x509.ts'
 import { createIdentity, type Identity } from '../src/index.ts'
-import { type TestAuthority, testAuthority, useSignerStore } from './support/test-authority.ts'
+import { createTestAuthority, type TestAuthority, useSignerStore } from './support/test-authority.ts'
 
 useSignerStore()
 
@@ -55,11 +55,11 @@ describe('mutual TLS', () => {
   }
 
   it('KEY-3 connects only nodes with unrevoked certificates from the same authority', async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const [server, client] = [createIdentity(random), createIdentity(random)]
     const lists = async (): Promise<Uint8Array[]> => Object.values((await at.trust()).lists)
     expect(await handshake(at, server, at, client, await lists())).toContain(`askee:node:${client.id}`)
-    const other = await testAuthority()
+    const other = await createTestAuthority()
     const stranger: TestAuthority = { ...other, root: at.root }
     expect(await handshake(at, server, stranger, client, await lists())).toMatch(
       /^[A-Z_]*(FAILURE|UNABLE)[A-Z_]*$/,

@@ -237,7 +237,7 @@ describe('a revoked identity', () => {
       const documents = () => ({ revocations: [], bundles: [] })
       const exchange = createKeyExchange({ mesh, peerKeys, documents, logger: silentLogger })
       const memory = createRevokedIdentityStore({ store, peerKeys, timers: time, logger: silentLogger })
-      const book = createRevocationPublisher({
+      const revocationPublisher = createRevocationPublisher({
         store,
         peerKeys,
         announcer: exchange,
@@ -247,12 +247,12 @@ describe('a revoked identity', () => {
       })
       if (name !== 'forgetful') await memory.start()
       await exchange.start()
-      await book.start()
+      await revocationPublisher.start()
       return {
         peerKeys,
-        book,
+        revocationPublisher,
         stop: async () => {
-          await book.stop()
+          await revocationPublisher.stop()
           await exchange.stop()
           await memory.stop()
         },
@@ -280,7 +280,7 @@ describe('a revoked identity', () => {
     const isVoid = async () =>
       (await codeOf(() => hearer.peerKeys.assertIdentity(lost.id))) === 'keys/identity-revoked'
     expect(await isVoid()).toBe(false)
-    expect(await teller.book.publish(document)).toMatchObject({ node: lost.id, root: root.id })
+    expect(await teller.revocationPublisher.publish(document)).toMatchObject({ node: lost.id, root: root.id })
     await eventually(isVoid)
 
     await hearer.stop()
@@ -315,7 +315,7 @@ describe('a revoked identity', () => {
     expect(judged('void', document.subarray(1))).toBe('reject')
     expect(judged('revocation', document)).toBe('reject')
     expect(judged('void', document)).toBe('accept')
-    expect(await codeOf(() => hearer.book.publish(future))).toBe('keys/revocation-forged')
+    expect(await codeOf(() => hearer.revocationPublisher.publish(future))).toBe('keys/revocation-forged')
     await teller.stop()
     await hearer.stop()
   })

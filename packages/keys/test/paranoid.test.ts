@@ -23,7 +23,12 @@ import {
   signAlert,
   signDocument,
 } from '../src/index.ts'
-import { NORMAL, type ParanoidEvent, type ParanoidState, stepParanoid } from '../src/paranoid/machine.ts'
+import {
+  INITIAL_PARANOID_STATE,
+  type ParanoidEvent,
+  type ParanoidState,
+  stepParanoidMode,
+} from '../src/paranoid/machine.ts'
 import { parseEnvelope } from '../src/sealing/envelope.ts'
 
 const HOUR = 3_600_000
@@ -324,9 +329,9 @@ describe('paranoid mode', () => {
     )
     fc.assert(
       fc.property(fc.array(event, { maxLength: 30 }), (events: ParanoidEvent[]) => {
-        let state: ParanoidState = NORMAL
+        let state: ParanoidState = INITIAL_PARANOID_STATE
         for (const one of events) {
-          const { state: next, effects } = stepParanoid(state, one, rules)
+          const { state: next, effects } = stepParanoidMode(state, one, rules)
           const kinds = effects.map(({ type }) => type)
           if (one.type === 'alert') {
             const taken = !kinds.includes('refused')

@@ -11,9 +11,14 @@ import {
   readRevocationList,
   verifyNodeCertificate,
 } from '../src/authority/index.ts'
-import { cryptoOf, SIGNING_ALGORITHM, SIGNING_KEY, x509 } from '../src/authority/library.ts'
+import {
+  PLACEHOLDER_SIGNING_KEY,
+  SIGNING_ALGORITHM,
+  webCryptoForSigner,
+  x509,
+} from '../src/authority/x509.ts'
 import { createIdentity } from '../src/index.ts'
-import { testAuthority, useSignerStore } from './support/test-authority.ts'
+import { createTestAuthority, useSignerStore } from './support/test-authority.ts'
 
 useSignerStore()
 
@@ -28,7 +33,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 
 describe('certificate revocation lists', () => {
   it('KEY-3 keep all revocations while the clock is temporarily wrong', async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const wrong = { by: 0 }
     const authority = createAuthority({
       clock: { now: () => at.clock.now() + wrong.by, monotonic: () => at.clock.monotonic() },
@@ -60,7 +65,7 @@ describe('certificate revocation lists', () => {
   })
 
   it('KEY-3 do not accept a serial number that the authority did not issue', async () => {
-    const [at, other] = [await testAuthority(), await testAuthority()]
+    const [at, other] = [await createTestAuthority(), await createTestAuthority()]
     const serialOf = (certificate: Certificate): string =>
       new x509.X509Certificate(Uint8Array.from(certificate)).serialNumber
     const mine = serialOf(await at.issue(createIdentity(random)))
@@ -78,19 +83,19 @@ describe('certificate revocation lists', () => {
     for (const serial of ['', 'x', '4', mine.toUpperCase().replace(/^/, 'A'), '0'.repeat(42)]) {
       expect(await codeOf(at.authority.revoke(serial, 'ended')), serial).toBe('certificate/serial')
     }
-    expect(at.kept).toEqual([])
+    expect(at.storedStates).toEqual([])
     await at.authority.revoke(mine, 'ended')
     await at.authority.revoke(others, 'ended', 'any')
     // Once listed, a serial number stays, however it was added.
     await at.authority.revoke(others, 'compromised')
-    expect(at.kept.at(-1)?.revoked.map(({ serial, reason }) => [serial, reason])).toEqual([
+    expect(at.storedStates.at(-1)?.revoked.map(({ serial, reason }) => [serial, reason])).toEqual([
       [mine, 'ended'],
       [others, 'ended'],
     ])
   })
 
   it("KEY-3 suffice to restore the authority's state", async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const certificate = await at.issue(createIdentity(random))
     const { serialNumber: serial } = new x509.X509Certificate(Uint8Array.from(certificate))
     const list = await at.authority.revoke(serial, 'superseded')
@@ -127,13 +132,13 @@ describe('certificate revocation lists', () => {
         thisUpdate: new Date(now),
         nextUpdate: new Date(now + DAY),
         signingAlgorithm: SIGNING_ALGORITHM,
-        signingKey: SIGNING_KEY,
+        signingKey: PLACEHOLDER_SIGNING_KEY,
         entries: [
           { serialNumber: serial, revocationDate: new Date(now), reason: x509.X509CrlReason.superseded },
         ],
         extensions: [new x509.Extension('2.5.29.20', false, Uint8Array.of(2, 1, 1))],
       },
-      cryptoOf(at.signer),
+      webCryptoForSigner(at.signer),
     )
     expect(readRevocationList(new Uint8Array(theirs.rawData), at.intermediate)).toEqual(
       readRevocationList(list, at.intermediate),
@@ -141,7 +146,7 @@ describe('certificate revocation lists', () => {
   })
 
   it('KEY-3 still verify when full, and then refuse further revocations', async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const good = await at.issue(createIdentity(random))
     const bad = await at.issue(createIdentity(random))
     const at0 = at.clock.now() - HOUR
@@ -184,7 +189,7 @@ describe('certificate revocation lists', () => {
   }, 60_000)
 
   it('KEY-3 are stored before they are returned, with increasing CRL numbers', async () => {
-    const at = await testAuthority()
+    const at = await createTestAuthority()
     const serials = await Promise.all(
       [1, 2, 3].map(async () => {
         const certificate = await at.issue(createIdentity(random))
@@ -192,9 +197,9 @@ describe('certificate revocation lists', () => {
       }),
     )
     await Promise.all(serials.map((serial) => at.authority.revoke(serial, 'ended')))
-    expect(at.kept.map(({ listNumber }) => listNumber)).toEqual([1, 2, 3])
+    expect(at.storedStates.map(({ listNumber }) => listNumber)).toEqual([1, 2, 3])
     expect(
-      at.kept
+      at.storedStates
         .at(-1)
         ?.revoked.map(({ serial }) => serial)
         .sort(),

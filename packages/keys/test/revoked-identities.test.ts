@@ -80,7 +80,7 @@ describe('revoked identities', () => {
     const store = await newStore()
     const [requester, ownRoot] = [createIdentity(random), createIdentity(random)]
     const first = await open(store, time, (id) => id === requester.id || id === ownRoot.id)
-    const [owned, told, stranger] = [newRevocation(ownRoot), newRevocation(), newRevocation()]
+    const [owned, announced, stranger] = [newRevocation(ownRoot), newRevocation(), newRevocation()]
     const ended = {
       use: 'signing',
       sequence: 0,
@@ -91,10 +91,10 @@ describe('revoked identities', () => {
     } as const
     first.peerKeys.acceptRevocation(signKeyRevocation(requester, ended))
     first.peerKeys.acceptVoid(owned.document)
-    first.peerKeys.acceptVoid(told.document, 'person')
+    first.peerKeys.acceptVoid(announced.document, 'person')
     first.peerKeys.acceptVoid(stranger.document)
     for (let i = 0; i < 101; i++) first.peerKeys.acceptVoid(newRevocation().document)
-    const mine = [requester.id, owned.node, told.node]
+    const mine = [requester.id, owned.node, announced.node]
     expect(mine.map(first.isVoid)).toEqual([true, true, true])
     expect(first.isVoid(stranger.node)).toBe(false)
     await first.memory.stop()
@@ -108,21 +108,21 @@ describe('revoked identities', () => {
 
   it('KEY-1 are not evicted by revocations of known peers if the local user revoked them', async () => {
     const { peerKeys } = await open(await newStore(), new VirtualTime(NOW), () => true)
-    const [strange, told] = [newRevocation(), newRevocation()]
+    const [strange, announced] = [newRevocation(), newRevocation()]
     const flood = (name: string): void =>
       peerKeys.recallVoid(Array.from({ length: 1001 }, (_, i) => `${name} ${i}` as NodeId))
     const isVoid = (node: NodeId): boolean => peerKeys.voids.has(node)
     peerKeys.recallVoid([strange.node], 'strangers')
     // A revocation that was first received from the mesh can be issued locally too.
-    for (const { document } of [strange, told]) peerKeys.acceptVoid(document, 'person')
+    for (const { document } of [strange, announced]) peerKeys.acceptVoid(document, 'person')
     flood('worker')
-    expect([strange.node, told.node].map(isVoid)).toEqual([true, true])
+    expect([strange.node, announced.node].map(isVoid)).toEqual([true, true])
     // Only the last 32 local ones are protected; earlier ones are evicted like any other.
     for (let i = 0; i < 30; i++) peerKeys.acceptVoid(newRevocation().document, 'person')
     peerKeys.acceptVoid(strange.document, 'person')
     peerKeys.acceptVoid(newRevocation().document, 'person')
     flood('other')
-    expect([strange.node, told.node].map(isVoid)).toEqual([true, false])
+    expect([strange.node, announced.node].map(isVoid)).toEqual([true, false])
     expect(peerKeys.voids.list('known')).toHaveLength(1000)
   })
 
@@ -231,13 +231,15 @@ describe('revoked identities when the known tier is full', () => {
 
 describe('identity revocation publisher', () => {
   const open = async (store: KeyStore, time: VirtualTime, log = { isFull: false }) => {
-    const told: NodeId[] = []
+    const announced: NodeId[] = []
     const acts: AuditEvent[] = []
     const peerKeys = createPeerKeys(time)
-    const book = createRevocationPublisher({
+    const revocationPublisher = createRevocationPublisher({
       store,
       peerKeys,
-      announcer: { announce: async (_, document) => void told.push(verifyIdentityRevocation(document).node) },
+      announcer: {
+        announce: async (_, document) => void announced.push(verifyIdentityRevocation(document).node),
+      },
       audit: {
         append: async (act) => {
           if (log.isFull) throw new Error('no space left')
@@ -248,8 +250,8 @@ describe('identity revocation publisher', () => {
       random,
       logger: silentLogger,
     })
-    await book.start()
-    return { book, peerKeys, told, acts }
+    await revocationPublisher.start()
+    return { revocationPublisher, peerKeys, announced, acts }
   }
 
   it('KEY-1 rebroadcasts every revocation within the gossip rate limit, even if the agent runs only briefly', async () => {
@@ -257,28 +259,28 @@ describe('identity revocation publisher', () => {
     const store = await newStore()
     const first = await open(store, time)
     const voids = Array.from({ length: 33 }, () => newRevocation())
-    for (const { document } of voids) await first.book.publish(document)
-    await first.book.stop()
+    for (const { document } of voids) await first.revocationPublisher.publish(document)
+    await first.revocationPublisher.stop()
     const kept = new Set(voids.slice(1).map(({ node }) => node))
 
     const long = await open(store, time)
-    expect(long.told.length).toBe(8)
+    expect(long.announced.length).toBe(8)
     for (let minute = 0; minute < 60; minute++) {
-      const before = long.told.length
+      const before = long.announced.length
       await time.advance(60_000)
-      expect(long.told.length - before).toBeLessThanOrEqual(1)
+      expect(long.announced.length - before).toBeLessThanOrEqual(1)
     }
-    expect(new Set(long.told)).toEqual(kept)
-    expect(long.told.length).toBeLessThanOrEqual(8 + 32)
-    await long.book.stop()
+    expect(new Set(long.announced)).toEqual(kept)
+    expect(long.announced.length).toBeLessThanOrEqual(8 + 32)
+    await long.revocationPublisher.stop()
 
-    const told = new Set<NodeId>()
-    for (let run = 0; run < 200 && told.size < kept.size; run++) {
+    const announced = new Set<NodeId>()
+    for (let run = 0; run < 200 && announced.size < kept.size; run++) {
       const short = await open(store, time)
-      for (const node of short.told) told.add(node)
-      await short.book.stop()
+      for (const node of short.announced) announced.add(node)
+      await short.revocationPublisher.stop()
     }
-    expect(told).toEqual(kept)
+    expect(announced).toEqual(kept)
   })
 
   it('KEY-1 reapplies every stored revocation after a restart, even if other revocations were loaded first', async () => {
@@ -286,32 +288,34 @@ describe('identity revocation publisher', () => {
     const store = await newStore()
     const first = await open(store, time)
     const { node, document } = newRevocation()
-    await first.book.publish(document)
-    await first.book.stop()
-    const { book, peerKeys } = await open(store, time)
+    await first.revocationPublisher.publish(document)
+    await first.revocationPublisher.stop()
+    const { revocationPublisher, peerKeys } = await open(store, time)
     peerKeys.recallVoid(
       Array.from({ length: 1001 }, (_, i) => `worker ${i}` as NodeId),
       'known',
     )
     expect(refusal(() => peerKeys.assertIdentity(node))).toBe('keys/identity-revoked')
-    await book.stop()
+    await revocationPublisher.stop()
   })
 
   it('KEY-1 keeps one entry per node, however often it is revoked', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
-    const { book } = await open(store, time)
+    const { revocationPublisher } = await open(store, time)
     const lost = createIdentity(random)
     const adoption = signAdoption(lost, root.id, NOW)
     const first = newRevocation()
-    await book.publish(first.document)
+    await revocationPublisher.publish(first.document)
     for (let i = 0; i < 40; i++) {
-      await book.publish(signIdentityRevocation(root, adoption, { at: NOW - i, reason: 'lost' }))
+      await revocationPublisher.publish(
+        signIdentityRevocation(root, adoption, { at: NOW - i, reason: 'lost' }),
+      )
     }
-    await book.stop()
+    await revocationPublisher.stop()
     const again = await open(store, time)
-    expect([...again.told].sort()).toEqual([first.node, lost.id].sort())
-    await again.book.stop()
+    expect([...again.announced].sort()).toEqual([first.node, lost.id].sort())
+    await again.revocationPublisher.stop()
   })
 
   it('STO-2 announces a revocation on a full disk, but confirms it only once it is stored', async () => {
@@ -320,21 +324,21 @@ describe('identity revocation publisher', () => {
     const disk = { isFull: true }
     const full = onDisk(store, disk)
     const log = { isFull: false }
-    const { book, peerKeys, told, acts } = await open(full, time, log)
+    const { revocationPublisher, peerKeys, announced, acts } = await open(full, time, log)
     const [first, second] = [newRevocation(), newRevocation()]
-    await expect(book.publish(first.document)).rejects.toMatchObject({
+    await expect(revocationPublisher.publish(first.document)).rejects.toMatchObject({
       code: 'keys/not-written',
       message: expect.stringMatching(/is void here and the mesh was told.*no space left.*Free some/),
       details: { node: first.node },
     })
-    expect(told).toEqual([first.node])
+    expect(announced).toEqual([first.node])
     expect(refusal(() => peerKeys.assertIdentity(first.node))).toBe('keys/identity-revoked')
     // Publishing it again also fails.
-    await expect(book.publish(first.document)).rejects.toThrow('space')
+    await expect(revocationPublisher.publish(first.document)).rejects.toThrow('space')
     disk.isFull = false
-    await book.publish(first.document)
+    await revocationPublisher.publish(first.document)
     disk.isFull = true
-    await expect(book.publish(second.document)).rejects.toThrow('space')
+    await expect(revocationPublisher.publish(second.document)).rejects.toThrow('space')
     disk.isFull = false
     log.isFull = true
     const written = () => acts.map(({ action, content }) => [action, content.node])
@@ -347,44 +351,44 @@ describe('identity revocation publisher', () => {
     await eventually(() => expect(acts).toHaveLength(2))
     expect(written()[1]).toEqual(['key.identity-voided', second.node])
     await time.advance(HOUR)
-    await book.stop()
+    await revocationPublisher.stop()
     expect(acts).toHaveLength(2)
     const again = await open(store, time)
-    expect([...again.told].sort()).toEqual([first.node, second.node].sort())
-    await again.book.stop()
+    expect([...again.announced].sort()).toEqual([first.node, second.node].sort())
+    await again.revocationPublisher.stop()
   })
 
   it('KEY-1 rebroadcasts a single revocation once an hour', async () => {
     const time = new VirtualTime(NOW)
-    const { book, told } = await open(await newStore(), time)
+    const { revocationPublisher, announced } = await open(await newStore(), time)
     const { node, document } = newRevocation()
-    await book.publish(document)
-    expect(told).toEqual([node])
+    await revocationPublisher.publish(document)
+    expect(announced).toEqual([node])
     await time.advance(HOUR)
-    expect(told).toEqual([node, node])
-    await book.stop()
+    expect(announced).toEqual([node, node])
+    await revocationPublisher.stop()
   })
 
   it('KEY-1 keeps rebroadcasting revocations after the clock is set back, until peers accept them', async () => {
     const store = await newStore()
     const first = await open(store, new VirtualTime(NOW))
     const { node, document } = newRevocation()
-    await first.book.publish(document)
-    await first.book.stop()
+    await first.revocationPublisher.publish(document)
+    await first.revocationPublisher.stop()
 
     const behind = new VirtualTime(NOW - 24 * HOUR)
-    const { book, peerKeys, told } = await open(store, behind)
+    const { revocationPublisher, peerKeys, announced } = await open(store, behind)
     expect(refusal(() => peerKeys.assertIdentity(node))).toBe('keys/identity-revoked')
     await behind.advance(HOUR)
-    expect(told).toContain(node)
+    expect(announced).toContain(node)
     // A new one is now future-dated and rejected, without affecting the others.
     const other = newRevocation()
     expect(refusal(() => peerKeys.acceptVoid(other.document))).toBe('keys/revocation-forged')
-    await expect(book.publish(other.document)).rejects.toThrow('clock')
+    await expect(revocationPublisher.publish(other.document)).rejects.toThrow('clock')
     expect(refusal(() => peerKeys.assertIdentity(other.node))).toBe('none')
     await behind.advance(24 * HOUR)
     expect(peerKeys.acceptVoid(other.document)).toBe(true)
     expect(refusal(() => peerKeys.assertIdentity(other.node))).toBe('keys/identity-revoked')
-    await book.stop()
+    await revocationPublisher.stop()
   })
 })

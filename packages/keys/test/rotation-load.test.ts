@@ -22,7 +22,7 @@ import {
   type Sealer,
   sealErrorReply,
 } from '../src/index.ts'
-import { settled } from './support/settled.ts'
+import { waitForKeyRotations } from './support/settled.ts'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
@@ -147,7 +147,7 @@ describe('rotation under load', () => {
       await time.advance(4 * MINUTE)
       await arrive()
       await time.advance(11 * MINUTE)
-      await settled(bob.ring(), time.now())
+      await waitForKeyRotations(bob.ring(), time.now())
     }
     expect(Object.fromEntries(codes)).toEqual({ opened: sent })
     expect(sent).toBeGreaterThan(200)

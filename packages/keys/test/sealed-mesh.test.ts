@@ -1,8 +1,16 @@
 import { AskeeError, type RequestHandler, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { echo, failure, house, MINUTE, meddler, say, tapped } from './support/sealed-house.ts'
-import { keepNodes, LIMITS, type SessionNode, TALK } from './support/session-node.ts'
+import {
+  captureErrorCodes,
+  createRequestInterceptor,
+  echo,
+  house,
+  MINUTE,
+  recordTraffic,
+  say,
+} from './support/sealed-house.ts'
+import { keepNodes, type SessionNode, TEST_PROTOCOL, TEST_PROTOCOL_LIMITS } from './support/session-node.ts'
 
 keepNodes()
 
@@ -10,15 +18,18 @@ describe('a sealed mesh', () => {
   it('MSG-1 encrypts requests, responses and errors end to end', async () => {
     const { node } = house()
     const seen: string[] = []
-    const [alice, bob] = [await node({ wrap: tapped(seen) }), await node()]
-    const heard = echo(bob)
+    const [alice, bob] = [await node({ wrap: recordTraffic(seen) }), await node()]
+    const received = echo(bob)
     expect(await say(alice, bob, 'swordfish')).toBe('swordfish heard')
-    expect(await failure(say(alice, bob, 'no test/reason'))).toEqual({
+    expect(await captureErrorCodes(say(alice, bob, 'no test/reason'))).toEqual({
       code: 'mesh/refused',
-      told: 'test/reason',
+      peerCode: 'test/reason',
     })
-    expect(await failure(say(alice, bob, 'throw'))).toEqual({ code: 'mesh/refused', told: 'internal' })
-    expect(heard).toEqual(['swordfish', 'no test/reason', 'throw'])
+    expect(await captureErrorCodes(say(alice, bob, 'throw'))).toEqual({
+      code: 'mesh/refused',
+      peerCode: 'internal',
+    })
+    expect(received).toEqual(['swordfish', 'no test/reason', 'throw'])
     expect(seen.length).toBeGreaterThan(6)
     for (const text of seen) expect(text).not.toMatch(/swordfish|reason|heard|secret|throw/)
     expect([alice.sessions.size, bob.sessions.size]).toEqual([1, 1])
@@ -33,46 +44,52 @@ describe('a sealed mesh', () => {
     expect(answers).toEqual(texts.map((text) => `${text} heard`))
     expect([alice.sessions.size, bob.sessions.size]).toEqual([1, 1])
     const plain: RequestHandler = async ({ body }) => body
-    bob.sealed.handle('/askee/test/plain/1', LIMITS, plain)
+    bob.sealed.handle('/askee/test/plain/1', TEST_PROTOCOL_LIMITS, plain)
     expect(await alice.sealed.request(bob.id, '/askee/test/plain/1', utf8('x'))).toEqual(utf8('x'))
   })
 
   it('MSG-1 sends no request if no session can be opened', async () => {
     const { node, network } = house()
     const seen: string[] = []
-    const [alice, bob] = [await node({ wrap: tapped(seen) }), await node()]
-    const heard = echo(bob)
+    const [alice, bob] = [await node({ wrap: recordTraffic(seen) }), await node()]
+    const received = echo(bob)
     await bob.ring.revokeIdentity('compromised')
     await alice.exchange.fetch(bob.id)
-    expect(await failure(say(alice, bob, 'swordfish'))).toEqual({
+    expect(await captureErrorCodes(say(alice, bob, 'swordfish'))).toEqual({
       code: 'mesh/unreachable',
-      told: 'keys/identity-revoked',
+      peerCode: 'keys/identity-revoked',
     })
     const carol = await node()
-    carol.sealed.handle('/askee/test/plain/1', LIMITS, async ({ body }) => body)
+    carol.sealed.handle('/askee/test/plain/1', TEST_PROTOCOL_LIMITS, async ({ body }) => body)
     network.partition([alice.id], [carol.id])
-    expect((await failure(say(alice, carol, 'swordfish'))).code).toBe('mesh/unreachable')
+    expect((await captureErrorCodes(say(alice, carol, 'swordfish'))).code).toBe('mesh/unreachable')
     network.heal()
     const mute = network.node('12D3KooWmute' as SessionNode['id'], { topics: new Map() })
     await mute.start()
-    const unsupported = await failure(alice.sealed.request(mute.self, TALK, utf8('swordfish')))
+    const unsupported = await captureErrorCodes(
+      alice.sealed.request(mute.self, TEST_PROTOCOL, utf8('swordfish')),
+    )
     expect(unsupported.code).toBe('mesh/unsupported-protocol')
-    expect(heard).toEqual([])
+    expect(received).toEqual([])
     for (const text of seen) expect(text).not.toMatch(/swordfish/)
   })
 
   it("MSG-1 enforces a protocol's size limits", async () => {
     const { node } = house()
     const [alice, bob] = [await node(), await node()]
-    bob.sealed.handle(TALK, LIMITS, async ({ body }) => new Uint8Array(2 * body.byteLength))
-    const largest = LIMITS.maxRequestBytes
+    bob.sealed.handle(
+      TEST_PROTOCOL,
+      TEST_PROTOCOL_LIMITS,
+      async ({ body }) => new Uint8Array(2 * body.byteLength),
+    )
+    const largest = TEST_PROTOCOL_LIMITS.maxRequestBytes
     const ask = (size: number, maxResponseBytes = 10 * largest): Promise<unknown> =>
-      alice.sealed.request(bob.id, TALK, new Uint8Array(size), { maxResponseBytes })
-    expect((await failure(ask(largest / 2))).code).toBe('answered')
-    expect((await failure(ask(largest / 2 + 1))).code).toBe('mesh/too-large')
-    expect((await failure(ask(largest + 1))).code).toBe('mesh/too-large')
-    expect((await failure(ask(100, 199))).code).toBe('mesh/too-large')
-    expect((await failure(ask(100, 200))).code).toBe('answered')
+      alice.sealed.request(bob.id, TEST_PROTOCOL, new Uint8Array(size), { maxResponseBytes })
+    expect((await captureErrorCodes(ask(largest / 2))).code).toBe('answered')
+    expect((await captureErrorCodes(ask(largest / 2 + 1))).code).toBe('mesh/too-large')
+    expect((await captureErrorCodes(ask(largest + 1))).code).toBe('mesh/too-large')
+    expect((await captureErrorCodes(ask(100, 199))).code).toBe('mesh/too-large')
+    expect((await captureErrorCodes(ask(100, 200))).code).toBe('answered')
   })
 
   it('MSG-1 applies the timeout to both the handshake and the response', async () => {
@@ -80,14 +97,16 @@ describe('a sealed mesh', () => {
     const [alice, bob] = [await node(), await node()]
     const mute = network.node('12D3KooWmute' as SessionNode['id'], { topics: new Map() })
     await mute.start()
-    mute.handle('/askee/keys/documents/1', LIMITS, () => new Promise(() => {}))
-    const opening = failure(alice.sealed.request(mute.self, TALK, utf8('x'), { timeout: 500 }))
+    mute.handle('/askee/keys/documents/1', TEST_PROTOCOL_LIMITS, () => new Promise(() => {}))
+    const opening = captureErrorCodes(
+      alice.sealed.request(mute.self, TEST_PROTOCOL, utf8('x'), { timeout: 500 }),
+    )
     await time.advance(500)
     expect((await opening).code).toBe('mesh/timeout')
-    bob.sealed.handle(TALK, LIMITS, () => new Promise(() => {}))
-    const asked = failure(say(alice, bob, 'x', { timeout: 60_000 }))
+    bob.sealed.handle(TEST_PROTOCOL, TEST_PROTOCOL_LIMITS, () => new Promise(() => {}))
+    const asked = captureErrorCodes(say(alice, bob, 'x', { timeout: 60_000 }))
     const gone = new AbortController()
-    const left = failure(say(alice, bob, 'x', { signal: gone.signal }))
+    const left = captureErrorCodes(say(alice, bob, 'x', { signal: gone.signal }))
     await eventually(() => alice.sessions.size === 1)
     gone.abort(new AskeeError('test/gone', 'no longer wanted'))
     expect((await left).code).toBe('test/gone')
@@ -98,11 +117,11 @@ describe('a sealed mesh', () => {
   it('MSG-1 resends a request in a new session after the peer restarts', async () => {
     const { node } = house()
     const [alice, bob] = [await node(), await node()]
-    const heard = echo(bob)
+    const received = echo(bob)
     await say(alice, bob, 'one')
     bob.sessions.endAll('restart')
     expect(await say(alice, bob, 'two')).toBe('two heard')
-    expect(heard).toEqual(['one', 'two'])
+    expect(received).toEqual(['one', 'two'])
   })
 
   it.each([-4, 4])(
@@ -123,21 +142,21 @@ describe('a sealed mesh', () => {
   ])('MSG-1 refuses a session with a peer whose clock is %i minutes off: %s', async (minutes, code) => {
     const { node, time } = house()
     const [alice, bob] = [await node({ clockOff: minutes * MINUTE }), await node()]
-    const heard = echo(bob)
+    const received = echo(bob)
     // Wait until both nodes' keys are valid by both clocks.
     await time.advance(15 * MINUTE)
-    const { code: mesh, told } = await failure(say(alice, bob, 'one'))
+    const { code: mesh, peerCode } = await captureErrorCodes(say(alice, bob, 'one'))
     expect(mesh).toBe('mesh/unreachable')
     // Alice cannot open the rejection either, because it has the same skew.
-    expect([code, code === 'envelope/stale' ? 'envelope/future' : 'envelope/stale']).toContain(told)
-    expect(heard).toEqual([])
+    expect([code, code === 'envelope/stale' ? 'envelope/future' : 'envelope/stale']).toContain(peerCode)
+    expect(received).toEqual([])
   })
 
   it('MSG-1 never handles a request twice if it is replayed, reflected, truncated or relayed by another peer', async () => {
     const { node } = house()
-    const wire = meddler()
+    const wire = createRequestInterceptor()
     const [alice, bob, carol] = [await node({ wrap: wire.wrap }), await node(), await node()]
-    const heard = echo(bob)
+    const received = echo(bob)
     echo(carol)
     let frame = new Uint8Array()
     wire.next = (to, protocol, body, options) => {
@@ -147,9 +166,9 @@ describe('a sealed mesh', () => {
     await say(alice, bob, 'pay 10')
     await say(alice, carol, 'hello')
     const brought = async (by: SessionNode, to: SessionNode, bytes: Uint8Array): Promise<unknown> =>
-      (await failure(by.mesh.request(to.id, TALK, bytes))).told
+      (await captureErrorCodes(by.mesh.request(to.id, TEST_PROTOCOL, bytes))).peerCode
     // The session's real peer gets the error inside the session.
-    const replayed = await alice.mesh.request(bob.id, TALK, frame)
+    const replayed = await alice.mesh.request(bob.id, TEST_PROTOCOL, frame)
     expect(Buffer.from(replayed).toString('latin1')).not.toMatch(/session/)
     expect(replayed[1]).toBe(3)
     expect(await brought(carol, bob, frame)).toBe('session/wrong-peer')
@@ -162,14 +181,14 @@ describe('a sealed mesh', () => {
     flipped[60] = (flipped[60] as number) ^ 1
     expect(await brought(alice, bob, flipped)).toBe('session/unreadable')
     expect(await brought(alice, bob, utf8('hello'))).toBe('session/malformed')
-    expect(heard).toEqual(['pay 10'])
+    expect(received).toEqual(['pay 10'])
   })
 
   it('MSG-1 accepts only the response that matches its request', async () => {
     const { node } = house()
-    const wire = meddler()
+    const wire = createRequestInterceptor()
     const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
-    const heard = echo(bob)
+    const received = echo(bob)
     let first = new Uint8Array()
     wire.next = async (...args) => {
       first = Uint8Array.from(await alice.mesh.request(...args))
@@ -177,18 +196,21 @@ describe('a sealed mesh', () => {
     }
     expect(await say(alice, bob, 'one')).toBe('one heard')
     wire.next = async () => first
-    expect(await failure(say(alice, bob, 'two'))).toEqual({
+    expect(await captureErrorCodes(say(alice, bob, 'two'))).toEqual({
       code: 'mesh/unreachable',
-      told: 'session/answer',
+      peerCode: 'session/answer',
     })
     wire.next = async (_, __, body) => body
-    expect(await failure(say(alice, bob, 'three'))).toEqual({
+    expect(await captureErrorCodes(say(alice, bob, 'three'))).toEqual({
       code: 'mesh/unreachable',
-      told: 'session/answer',
+      peerCode: 'session/answer',
     })
     wire.next = async (...args) => (await alice.mesh.request(...args)).slice(0, -1)
-    expect(await failure(say(alice, bob, 'four'))).toEqual({ code: 'mesh/unreachable', told: 'session/cut' })
+    expect(await captureErrorCodes(say(alice, bob, 'four'))).toEqual({
+      code: 'mesh/unreachable',
+      peerCode: 'session/cut',
+    })
     expect(await say(alice, bob, 'five')).toBe('five heard')
-    expect(heard).toEqual(['one', 'four', 'five'])
+    expect(received).toEqual(['one', 'four', 'five'])
   })
 })

@@ -2,9 +2,17 @@ import { AskeeError, type Mesh, silentLogger } from '@askee/core'
 import { decorate, eventually } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { signAlert } from '../src/index.ts'
-import { echo, failure, HOUR, house, MINUTE, meddler, say } from './support/sealed-house.ts'
+import {
+  captureErrorCodes,
+  createRequestInterceptor,
+  echo,
+  HOUR,
+  house,
+  MINUTE,
+  say,
+} from './support/sealed-house.ts'
 import { keepNodes, type SessionNode } from './support/session-node.ts'
-import { settled } from './support/settled.ts'
+import { waitForKeyRotations } from './support/settled.ts'
 
 keepNodes()
 
@@ -12,7 +20,7 @@ describe('sessions and key changes', () => {
   it('KEY-1 replaces sessions, dropping messages in flight, after either side revokes its keys', async () => {
     const { node, network } = house()
     const [alice, bob] = [await node(), await node()]
-    const heard = echo(bob)
+    const received = echo(bob)
     await say(alice, bob, 'one')
     // Bob's emergency reaches Alice by gossip, and both sessions end at once.
     await bob.ring.emergency('compromised', ['sealing'])
@@ -31,16 +39,16 @@ describe('sessions and key changes', () => {
     network.heal()
     expect(alice.sessions.size).toBe(0)
     expect(await say(alice, bob, 'four')).toBe('four heard')
-    expect(heard).toEqual(['one', 'two', 'three', 'four'])
+    expect(received).toEqual(['one', 'two', 'three', 'four'])
     await bob.ring.revokeIdentity('compromised')
     await eventually(() => alice.sessions.size === 0)
-    expect((await failure(say(alice, bob, 'five'))).told).toBe('keys/identity-revoked')
+    expect((await captureErrorCodes(say(alice, bob, 'five'))).peerCode).toBe('keys/identity-revoked')
   })
 
   it('KEY-1 loses no message during daily key rotation under load', async () => {
     const { node, time } = house()
     const [alice, bob] = [await node(), await node()]
-    const heard = echo(bob)
+    const received = echo(bob)
     const opened = new Set<string>()
     for (let step = 0; step < 30; step++) {
       const texts = [0, 1, 2].map((i) => `${step}.${i}`)
@@ -48,9 +56,9 @@ describe('sessions and key changes', () => {
       expect(answers).toEqual(texts.map((text) => `${text} heard`))
       opened.add((await alice.sessions.to(bob.id, 'test')).context.responderKid)
       await time.advance(2 * HOUR)
-      await settled(bob.ring, time.now())
+      await waitForKeyRotations(bob.ring, time.now())
     }
-    expect(heard.length).toBe(90)
+    expect(received.length).toBe(90)
     expect(opened.size).toBeGreaterThanOrEqual(3)
   })
 
@@ -63,7 +71,7 @@ describe('sessions and key changes', () => {
     const pass = async (hours: number): Promise<void> => {
       for (let hour = 0; hour < hours; hour++) {
         await time.advance(HOUR)
-        for (const one of [alice, bob]) await settled(one.ring, time.now())
+        for (const one of [alice, bob]) await waitForKeyRotations(one.ring, time.now())
       }
     }
     await pass(47)
@@ -141,7 +149,7 @@ describe('sessions', () => {
       expect(await say(alice, bob, 'on')).toBe('on heard')
       await time.advance(5 * MINUTE)
     }
-    expect((await failure(say(alice, bob, 'on'))).code).toBe('mesh/unreachable')
+    expect((await captureErrorCodes(say(alice, bob, 'on'))).code).toBe('mesh/unreachable')
     expect([alice.sessions.size, bob.sessions.size]).toEqual([0, 0])
     isBlocked = false
     expect(await say(alice, bob, 'on')).toBe('on heard')
@@ -164,11 +172,11 @@ describe('sessions', () => {
         },
       })
     const [alice, bob, carol] = [await node({ wrap }), await node(), await node()]
-    const heard = echo(bob)
+    const received = echo(bob)
     await say(alice, bob, 'one')
     const [hello, accept] = [hellos[0], answers[0]] as [Uint8Array, Uint8Array]
-    const brought = await failure(carol.mesh.request(bob.id, open, hello))
-    expect(brought.told).toBe('session/wrong-peer')
+    const brought = await captureErrorCodes(carol.mesh.request(bob.id, open, hello))
+    expect(brought.peerCode).toBe('session/wrong-peer')
     await alice.mesh.request(bob.id, open, hello)
     expect(bob.sessions.size).toBe(1)
     // If the session is gone, a replay creates one whose keys nobody has, which costs only one of Alice's slots.
@@ -177,13 +185,13 @@ describe('sessions', () => {
     expect(await say(alice, bob, 'two')).toBe('two heard')
     alice.sessions.endAll('restart')
     instead = accept
-    expect((await failure(say(alice, bob, 'three'))).told).toBe('session/accept')
+    expect((await captureErrorCodes(say(alice, bob, 'three'))).peerCode).toBe('session/accept')
     instead = undefined
-    const refused = { code: 'session/refused', told: 'session/conversation' }
-    expect(await failure(alice.sessions.to(bob.id, 'none'))).toEqual(refused)
+    const refused = { code: 'session/refused', peerCode: 'session/conversation' }
+    expect(await captureErrorCodes(alice.sessions.to(bob.id, 'none'))).toEqual(refused)
     instead = answers.at(-1)
-    expect((await failure(alice.sessions.to(bob.id, 'none'))).code).toBe('session/accept')
-    expect(heard).toEqual(['one', 'two'])
+    expect((await captureErrorCodes(alice.sessions.to(bob.id, 'none'))).code).toBe('session/accept')
+    expect(received).toEqual(['one', 'two'])
   })
 
   it('MSG-1 end with a warning if the peer does not sign its messages', async () => {
@@ -210,9 +218,9 @@ describe('sessions', () => {
 
   it('MSG-1 stay open after one message is rejected', async () => {
     const { node, time } = house()
-    const wire = meddler()
+    const wire = createRequestInterceptor()
     const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
-    const heard = echo(bob)
+    const received = echo(bob)
     await say(alice, bob, 'one')
     const { sid } = (await alice.sessions.to(bob.id, 'test')).context
     // Delay the message beyond its lifetime.
@@ -228,7 +236,7 @@ describe('sessions', () => {
     }
     expect(await say(alice, bob, 'slow')).toBe('slow heard')
     expect((await alice.sessions.to(bob.id, 'test')).context.sid).toBe(sid)
-    expect(heard.filter((text) => text !== 'fast')).toEqual(['one', 'two', 'slow'])
+    expect(received.filter((text) => text !== 'fast')).toEqual(['one', 'two', 'slow'])
   })
 
   it.each([
@@ -236,9 +244,9 @@ describe('sessions', () => {
     ['in the session', 'no \u001b[2J', 'mesh/unreachable', 'codec/schema'],
   ])(
     "NET-5 pass on a peer's error only if it is a well-formed code (%s)",
-    async (where, text, code, told) => {
+    async (where, text, code, peerCode) => {
       const { node } = house()
-      const wire = meddler()
+      const wire = createRequestInterceptor()
       const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
       echo(bob)
       if (where === 'bare') {
@@ -248,7 +256,7 @@ describe('sessions', () => {
         }
         wire.next = refuse
       }
-      expect(await failure(say(alice, bob, text))).toEqual({ code, told })
+      expect(await captureErrorCodes(say(alice, bob, text))).toEqual({ code, peerCode })
     },
   )
 
@@ -258,7 +266,7 @@ describe('sessions', () => {
     const limits = { acceptedPerPeer: 2, sessions: 12 }
     const [alice, erin] = [await node(), await node()]
     const bob = await node({ sessions: { limits }, isKnown: (peer) => peer === erin.id })
-    const heard = echo(bob)
+    const received = echo(bob)
     for (const text of ['one', 'two', 'three', 'four']) {
       await say(alice, bob, text)
       alice.sessions.endAll('forgotten')
@@ -267,16 +275,16 @@ describe('sessions', () => {
     const [carol, dave] = [await node(), await node()]
     await say(carol, bob, 'five')
     expect(bob.sessions.size).toBe(3)
-    expect((await failure(say(dave, bob, 'six'))).told).toBe('session/limit')
+    expect((await captureErrorCodes(say(dave, bob, 'six'))).peerCode).toBe('session/limit')
     echo(dave)
     expect(await say(bob, dave, 'to a stranger')).toBe('to a stranger heard')
     expect(await say(erin, bob, 'known')).toBe('known heard')
-    heard.splice(5, 1)
+    received.splice(5, 1)
     expect(bob.sessions.size).toBe(5)
     await time.advance(61_000)
     expect(await say(dave, bob, 'seven')).toBe('seven heard')
     expect(bob.sessions.size).toBe(5)
-    expect(heard).toEqual(['one', 'two', 'three', 'four', 'five', 'seven'])
+    expect(received).toEqual(['one', 'two', 'three', 'four', 'five', 'seven'])
   })
 
   it('MSG-2 use two encryption layers in paranoid mode, where only critical conversations continue', async () => {
@@ -300,8 +308,8 @@ describe('sessions', () => {
     expect([bob.sessions.size, carol.sessions.size]).toEqual([0, 0])
     expect(await say(alice, bob, 'two')).toBe('two heard')
     expect((await alice.sessions.to(bob.id, 'test')).layers).toBe('double')
-    expect((await failure(say(alice, carol, 'two'))).told).toBe('paranoid/frozen')
-    expect((await failure(say(carol, alice, 'two'))).told).toBe('paranoid/frozen')
+    expect((await captureErrorCodes(say(alice, carol, 'two'))).peerCode).toBe('paranoid/frozen')
+    expect((await captureErrorCodes(say(carol, alice, 'two'))).peerCode).toBe('paranoid/frozen')
     await alert('leave', carol)
     expect(await say(alice, carol, 'three')).toBe('three heard')
     expect((await alice.sessions.to(carol.id, 'test')).layers).toBe('single')

@@ -21,9 +21,9 @@ import {
 import {
   encodeEnvelope,
   encodeHeader,
+  envelopeSigningInput,
   type ParsedEnvelope,
   parseEnvelope,
-  signedPart,
 } from '../src/sealing/envelope.ts'
 import type { ReplayGuardLimits } from '../src/sealing/replay-guard.ts'
 import { type SealingKeyPair, sealingKeyPair } from '../src/sealing/suites.ts'
@@ -99,7 +99,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 function resigned(envelope: ParsedEnvelope, by: Identity, change: Partial<EnvelopeHeader> = {}): Uint8Array {
   const hdr = encodeHeader({ ...envelope.header, ...change })
   const { enc, ct } = envelope
-  return encodeEnvelope({ hdr, enc, ct, sig: by.sign(signedPart({ hdr, enc, ct })) })
+  return encodeEnvelope({ hdr, enc, ct, sig: by.sign(envelopeSigningInput({ hdr, enc, ct })) })
 }
 
 describe('envelopes', () => {

@@ -1,10 +1,10 @@
 import { errorCode, type NodeId, systemRandom as random } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { makeSid } from '../src/sessions/handshake.ts'
+import { createSessionId } from '../src/sessions/handshake.ts'
 import { Session, type SessionInit } from '../src/sessions/session.ts'
 import { SESSION_LIMITS, SessionTable } from '../src/sessions/table.ts'
-import { sessionPair } from './support/session-pair.ts'
+import { createSessionPair } from './support/session-pair.ts'
 
 /** The default session limits with a smaller table, because filling the real one takes seconds. */
 const LIMITS = { ...SESSION_LIMITS, sessions: 400 }
@@ -25,12 +25,12 @@ interface Table {
 /** Creates a session table in which peers whose names begin with `friend` count as known. */
 function table(): Table {
   const time = new VirtualTime(1_700_000_000_000)
-  const { a, alice, keys } = sessionPair(time)
+  const { a, alice, keys } = createSessionPair(time)
   const made = new SessionTable(LIMITS, (peer) => peer.startsWith('friend'))
   const add: Table['add'] = (name, role = 'responder') => {
     const peer = name as NodeId
     const [initiator, responder] = role === 'responder' ? [peer, alice.id] : [alice.id, peer]
-    const context = { ...a.context, sid: makeSid(random), initiator, responder }
+    const context = { ...a.context, sid: createSessionId(random), initiator, responder }
     const span = { renewAfter: LIMITS.renewAfter, lifetime: LIMITS.lifetime }
     const session = new Session({ context, role, keys, window: 0, peerSequence: 1, ...span }, alice, time)
     try {

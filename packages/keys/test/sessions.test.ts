@@ -4,30 +4,30 @@ import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createIdentity } from '../src/index.ts'
-import { type Checkpoint, rootOf, signCheckpoint } from '../src/sessions/checkpoint.ts'
+import { hashMessageDigests, type SessionCheckpoint, signCheckpoint } from '../src/sessions/checkpoint.ts'
 import { sealLayers } from '../src/sessions/cipher.ts'
 import { FRAME_HEADER_BYTES, FRAME_KINDS, joinFrame, parseFrame } from '../src/sessions/frame.ts'
-import { CHECKPOINT_MESSAGES, CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
+import { CHECKPOINT_INTERVAL_MESSAGES, CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
 import { ReplayWindow } from '../src/sessions/replay-window.ts'
 import { createEphemeralKeys, deriveKeys, type SessionContext } from '../src/sessions/schedule.ts'
 import {
-  altered,
-  ask,
-  codeOf,
-  flush,
-  forged,
+  alterFrameHeader,
+  exchangeCheckpoints,
+  forgeFrame,
   MINUTE,
-  open,
-  plain,
-  START,
-  TYPE,
+  receiveFrame,
+  sampleFrameContent,
+  sealRequest,
+  TEST_MESSAGE_TYPE,
+  TEST_START_TIME,
+  thrownErrorCode,
 } from './support/session-frames.ts'
-import { type SessionPair, sessionPair } from './support/session-pair.ts'
+import { createSessionPair, type SessionPair } from './support/session-pair.ts'
 
 /** Builds a frame from Alice whose session checkpoint is modified to be invalid. */
 function withCheckpoint(
   pair: SessionPair,
-  change: Partial<Checkpoint>,
+  change: Partial<SessionCheckpoint>,
   by = pair.alice,
   leaves?: Uint8Array,
   seq = 2,
@@ -42,46 +42,46 @@ function withCheckpoint(
     handshake,
     first: 1,
     last: 1,
-    root: rootOf(own),
-    at: START,
+    root: hashMessageDigests(own),
+    at: TEST_START_TIME,
     ...change,
   })
-  return forged(pair, { seq, checkpoint: true }, plain({ document, leaves: own }))
+  return forgeFrame(pair, { seq, checkpoint: true }, sampleFrameContent({ document, leaves: own }))
 }
 
 describe('a session', () => {
   it.each(['single', 'double'] as const)('MSG-1 encrypts messages with %s-layer encryption', (layers) => {
-    const { a, b } = sessionPair(new VirtualTime(START), { layers })
-    const question = ask(a)
-    const { seq, body } = open(b, question)
+    const { a, b } = createSessionPair(new VirtualTime(TEST_START_TIME), { layers })
+    const question = sealRequest(a)
+    const { seq, body } = receiveFrame(b, question)
     expect(body).toEqual(utf8('meet at noon'))
-    const answer = b.seal(FRAME_KINDS.answer, TYPE, utf8('with pleasure'), seq).bytes
-    expect(open(a, answer)).toMatchObject({ re: seq, body: utf8('with pleasure') })
+    const answer = b.seal(FRAME_KINDS.answer, TEST_MESSAGE_TYPE, utf8('with pleasure'), seq).bytes
+    expect(receiveFrame(a, answer)).toMatchObject({ re: seq, body: utf8('with pleasure') })
     for (const bytes of [question, answer]) {
       expect(Buffer.from(bytes).toString('latin1')).not.toMatch(/noon|pleasure|text/)
     }
   })
 
   it('MSG-2 needs the keys of both encryption layers to decrypt a double-layer message', () => {
-    const { a, b, keys } = sessionPair(new VirtualTime(START), { layers: 'double' })
-    const question = ask(a)
+    const { a, b, keys } = createSessionPair(new VirtualTime(TEST_START_TIME), { layers: 'double' })
+    const question = sealRequest(a)
     const [outer, inner] = keys[0]
     expect([outer?.cipher, inner?.cipher]).toEqual(['aes-256-gcm', 'chacha20-poly1305'])
     expect(outer?.key.equals(inner?.key as KeyObject)).toBe(false)
     const header = question.subarray(0, FRAME_HEADER_BYTES)
     const single = joinFrame(header, sealLayers(keys[0].slice(0, 1), 1, header, random.bytes(40)))
     const frame = { ...parseFrame(question), sealed: single.subarray(FRAME_HEADER_BYTES) }
-    expect(codeOf(() => b.decrypt(frame))).toBe('session/unreadable')
+    expect(thrownErrorCode(() => b.decrypt(frame))).toBe('session/unreadable')
   })
 
-  const other = (): Uint8Array => ask(sessionPair(new VirtualTime(START)).a)
+  const other = (): Uint8Array => sealRequest(createSessionPair(new VirtualTime(TEST_START_TIME)).a)
   const hostile: [string, string, (pair: SessionPair) => Uint8Array][] = [
     [
       'a replay',
       'session/replay',
       ({ a, b }) => {
-        const bytes = ask(a)
-        open(b, bytes)
+        const bytes = sealRequest(a)
+        receiveFrame(b, bytes)
         return bytes
       },
     ],
@@ -89,46 +89,70 @@ describe('a session', () => {
       'one that was overtaken',
       'session/reordered',
       ({ a, b }) => {
-        const first = ask(a)
-        open(b, ask(a))
+        const first = sealRequest(a)
+        receiveFrame(b, sealRequest(a))
         return first
       },
     ],
-    ['one that is cut', 'session/cut', ({ a }) => ask(a).slice(0, -1)],
-    ['one with more behind it', 'session/cut', ({ a }) => concat(ask(a), Uint8Array.of(0))],
-    ['less than a header', 'session/malformed', ({ a }) => ask(a).slice(0, FRAME_HEADER_BYTES - 1)],
-    ['another version', 'session/malformed', ({ a }) => concat(Uint8Array.of(9), ask(a).slice(1))],
+    ['one that is cut', 'session/cut', ({ a }) => sealRequest(a).slice(0, -1)],
+    ['one with more behind it', 'session/cut', ({ a }) => concat(sealRequest(a), Uint8Array.of(0))],
+    ['less than a header', 'session/malformed', ({ a }) => sealRequest(a).slice(0, FRAME_HEADER_BYTES - 1)],
+    ['another version', 'session/malformed', ({ a }) => concat(Uint8Array.of(9), sealRequest(a).slice(1))],
     [
       'its own message, sent back',
       'session/direction',
-      ({ b }) => b.seal(FRAME_KINDS.answer, TYPE, utf8('x'), 1).bytes,
+      ({ b }) => b.seal(FRAME_KINDS.answer, TEST_MESSAGE_TYPE, utf8('x'), 1).bytes,
     ],
-    ['one turned to the other direction', 'session/direction', ({ a }) => altered(ask(a), { direction: 1 })],
-    ['one of another session', 'session/unreadable', ({ a }) => altered(other(), { sid: a.context.sid })],
-    ['a stripped checkpoint flag', 'session/unreadable', ({ a }) => altered(ask(a), { checkpoint: true })],
-    ['a later sequence', 'session/unreadable', ({ a }) => altered(ask(a), { seq: 9 })],
-    ['a younger date', 'session/unreadable', ({ a }) => altered(ask(a), { ts: START + MINUTE })],
+    [
+      'one turned to the other direction',
+      'session/direction',
+      ({ a }) => alterFrameHeader(sealRequest(a), { direction: 1 }),
+    ],
+    [
+      'one of another session',
+      'session/unreadable',
+      ({ a }) => alterFrameHeader(other(), { sid: a.context.sid }),
+    ],
+    [
+      'a stripped checkpoint flag',
+      'session/unreadable',
+      ({ a }) => alterFrameHeader(sealRequest(a), { checkpoint: true }),
+    ],
+    ['a later sequence', 'session/unreadable', ({ a }) => alterFrameHeader(sealRequest(a), { seq: 9 })],
+    [
+      'a younger date',
+      'session/unreadable',
+      ({ a }) => alterFrameHeader(sealRequest(a), { ts: TEST_START_TIME + MINUTE }),
+    ],
     [
       'one of a clock that is behind',
       'session/stale',
-      (pair) => forged(pair, { ts: START - 5 * MINUTE - 1 }),
+      (pair) => forgeFrame(pair, { ts: TEST_START_TIME - 5 * MINUTE - 1 }),
     ],
     [
       'one of a clock that is ahead',
       'session/future',
-      (pair) => forged(pair, { ts: START + 5 * MINUTE + 1 }),
+      (pair) => forgeFrame(pair, { ts: TEST_START_TIME + 5 * MINUTE + 1 }),
     ],
-    ['one that expired', 'session/expired', (pair) => forged(pair, { ts: START - 1000, life: 999 })],
-    ['an answer to who asked nothing', 'session/kind', (pair) => forged(pair, { kind: FRAME_KINDS.answer })],
-    ['sequence 0', 'session/reordered', (pair) => forged(pair, { seq: 0 })],
+    [
+      'one that expired',
+      'session/expired',
+      (pair) => forgeFrame(pair, { ts: TEST_START_TIME - 1000, life: 999 }),
+    ],
+    [
+      'an answer to who asked nothing',
+      'session/kind',
+      (pair) => forgeFrame(pair, { kind: FRAME_KINDS.answer }),
+    ],
+    ['sequence 0', 'session/reordered', (pair) => forgeFrame(pair, { seq: 0 })],
     ['another type', 'session/type', ({ a }) => a.seal(FRAME_KINDS.request, 'text/2', utf8('x')).bytes],
-    ['an empty content', 'session/malformed', (pair) => forged(pair, {}, new Uint8Array(0))],
+    ['an empty content', 'session/malformed', (pair) => forgeFrame(pair, {}, new Uint8Array(0))],
     [
       'a type that is longer than all',
       'session/malformed',
-      (pair) => forged(pair, {}, Uint8Array.of(200, 1)),
+      (pair) => forgeFrame(pair, {}, Uint8Array.of(200, 1)),
     ],
-    ['a type that is no text', 'session/malformed', (pair) => forged(pair, {}, Uint8Array.of(1, 0xff))],
+    ['a type that is no text', 'session/malformed', (pair) => forgeFrame(pair, {}, Uint8Array.of(1, 0xff))],
     [
       'a checkpoint signed by somebody else',
       'session/checkpoint-signature',
@@ -138,7 +162,11 @@ describe('a session', () => {
       'a checkpoint without a signature',
       'session/checkpoint-signature',
       (pair) =>
-        forged(pair, { checkpoint: true }, plain({ document: new Uint8Array(0), leaves: new Uint8Array(0) })),
+        forgeFrame(
+          pair,
+          { checkpoint: true },
+          sampleFrameContent({ document: new Uint8Array(0), leaves: new Uint8Array(0) }),
+        ),
     ],
     [
       'a checkpoint of other leaves',
@@ -175,34 +203,34 @@ describe('a session', () => {
       'a checkpoint that says something else',
       'session/checkpoint-mismatch',
       (pair) => {
-        open(pair.b, forged(pair, { seq: 1 }))
+        receiveFrame(pair.b, forgeFrame(pair, { seq: 1 }))
         return withCheckpoint(pair, {}, pair.alice, random.bytes(32))
       },
     ],
   ]
   it.each(hostile)('MSG-1 refuses %s: %s', (_, code, attack) => {
-    const pair = sessionPair(new VirtualTime(START))
-    expect(codeOf(() => open(pair.b, attack(pair)))).toBe(code)
+    const pair = createSessionPair(new VirtualTime(TEST_START_TIME))
+    expect(thrownErrorCode(() => receiveFrame(pair.b, attack(pair)))).toBe(code)
     const isFatal = code.startsWith('session/checkpoint-')
     expect(pair.b.ended).toBe(isFatal ? code : undefined)
-    if (isFatal) expect(codeOf(() => ask(pair.b))).toBe('session/ended')
+    if (isFatal) expect(thrownErrorCode(() => sealRequest(pair.b))).toBe('session/ended')
   })
 
   it('MSG-1 rejects a frame with any bit flipped', () => {
-    const pair = sessionPair(new VirtualTime(START))
-    const bytes = ask(pair.a)
+    const pair = createSessionPair(new VirtualTime(TEST_START_TIME))
+    const bytes = sealRequest(pair.a)
     const at = fc.nat(bytes.byteLength * 8 - 1)
     fc.assert(
       fc.property(at, (bit) => {
         const changed = Uint8Array.from(bytes)
         changed[bit >> 3] = (changed[bit >> 3] as number) ^ (1 << (bit & 7))
-        const code = codeOf(() => open(pair.b, changed))
+        const code = thrownErrorCode(() => receiveFrame(pair.b, changed))
         // A wrong session ID or version is detected before decryption.
         return code !== 'opened' && pair.b.ended === undefined
       }),
       { numRuns: 300 },
     )
-    expect(codeOf(() => open(pair.b, bytes))).toBe('opened')
+    expect(thrownErrorCode(() => receiveFrame(pair.b, bytes))).toBe('opened')
   })
 
   it('MSG-1 accepts each sequence number once, and none that is behind the replay window', () => {
@@ -214,7 +242,7 @@ describe('a session', () => {
         let top = 0
         for (const seq of seqs) {
           const isFresh = !taken.has(seq) && seq >= top - size
-          expect(codeOf(() => window.claim(seq)) === 'opened').toBe(isFresh)
+          expect(thrownErrorCode(() => window.claim(seq)) === 'opened').toBe(isFresh)
           if (isFresh) taken.add(seq)
           if (isFresh) top = Math.max(top, seq)
         }
@@ -227,14 +255,14 @@ describe('a session', () => {
     const delivery = fc.record({ delay: fc.nat(20), copies: fc.constantFrom(0, 1, 1, 1, 2) })
     fc.assert(
       fc.property(fc.array(delivery, { minLength: 150, maxLength: 400 }), (plan) => {
-        const { a, b } = sessionPair(new VirtualTime(START), { window: 32 })
+        const { a, b } = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 32 })
         const due = plan.flatMap(({ delay, copies }, i) => {
-          const bytes = ask(a, `message ${i}`)
+          const bytes = sealRequest(a, `message ${i}`)
           return Array.from({ length: copies }, (_, copy) => ({ i, at: i + delay + 5 * copy, bytes }))
         })
         const arrived = new Set<number>()
         for (const { i, bytes } of due.toSorted((x, y) => x.at - y.at)) {
-          const code = codeOf(() => open(b, bytes))
+          const code = thrownErrorCode(() => receiveFrame(b, bytes))
           expect(code).toBe(arrived.has(i) ? 'session/replay' : 'opened')
           arrived.add(i)
         }
@@ -258,7 +286,7 @@ describe('a session', () => {
       handshake: new Uint8Array(32),
     }
     const secrets = [random.bytes(32), random.bytes(32)] as const
-    const told = { share: theirs.publicKey, innerShare: theirs.innerKey, secret: secrets[1] }
+    const peerShare = { share: theirs.publicKey, innerShare: theirs.innerKey, secret: secrets[1] }
     const changes: Partial<SessionContext>[] = [
       {},
       { sid: 'f'.repeat(32) },
@@ -271,64 +299,67 @@ describe('a session', () => {
       { handshake: new Uint8Array(32).fill(1) },
     ]
     const all = changes.flatMap((change) => {
-      const keys = deriveKeys({ ...context, ...change }, own, told, secrets)
+      const keys = deriveKeys({ ...context, ...change }, own, peerShare, secrets)
       return [...keys[0], ...keys[1]].map(({ key }) => toHex(key.export()))
     })
     const [one, two] = secrets
-    const swapped = deriveKeys(context, own, told, [two, one])
+    const swapped = deriveKeys(context, own, peerShare, [two, one])
     all.push(...swapped[0].map(({ key }) => toHex(key.export())))
     expect(new Set(all).size).toBe(all.length)
-    const zero = { ...told, share: new Uint8Array(32) }
-    expect(codeOf(() => deriveKeys(context, own, zero, secrets))).toBe('session/share')
-    const single = { ...told, innerShare: null }
-    expect(codeOf(() => deriveKeys(context, own, single, secrets))).toBe('session/share')
+    const zero = { ...peerShare, share: new Uint8Array(32) }
+    expect(thrownErrorCode(() => deriveKeys(context, own, zero, secrets))).toBe('session/share')
+    const single = { ...peerShare, innerShare: null }
+    expect(thrownErrorCode(() => deriveKeys(context, own, single, secrets))).toBe('session/share')
   })
 })
 
 describe('session checkpoints', () => {
-  it(`MSG-1 are signed every ${CHECKPOINT_MESSAGES} messages`, () => {
-    const { a, b } = sessionPair(new VirtualTime(START))
-    const sent = Array.from({ length: CHECKPOINT_MESSAGES + 1 }, () => ask(a))
-    for (const bytes of sent) open(b, bytes)
+  it(`MSG-1 are signed every ${CHECKPOINT_INTERVAL_MESSAGES} messages`, () => {
+    const { a, b } = createSessionPair(new VirtualTime(TEST_START_TIME))
+    const sent = Array.from({ length: CHECKPOINT_INTERVAL_MESSAGES + 1 }, () => sealRequest(a))
+    for (const bytes of sent) receiveFrame(b, bytes)
     const signed = sent.map((bytes) => parseFrame(bytes).checkpoint)
-    expect(signed).toEqual([...Array(CHECKPOINT_MESSAGES).fill(false), true])
+    expect(signed).toEqual([...Array(CHECKPOINT_INTERVAL_MESSAGES).fill(false), true])
     // After the acknowledgment, the next checkpoint starts behind it.
-    open(a, b.seal(FRAME_KINDS.answer, TYPE, utf8('')).bytes)
+    receiveFrame(a, b.seal(FRAME_KINDS.answer, TEST_MESSAGE_TYPE, utf8('')).bytes)
     expect(a.wantsFlush).toBe(false)
     expect(b.ended).toBeUndefined()
   })
 
   it('MSG-1 are required within a minute, or the receiver stops accepting messages', async () => {
-    const time = new VirtualTime(START)
-    const { a, b } = sessionPair(time)
-    open(b, ask(a))
+    const time = new VirtualTime(TEST_START_TIME)
+    const { a, b } = createSessionPair(time)
+    receiveFrame(b, sealRequest(a))
     expect(a.wantsFlush).toBe(false)
     await time.advance(CHECKPOINT_PERIOD)
     expect([a.wantsFlush, b.wantsFlush, b.isUnsigned]).toEqual([true, true, false])
-    flush({ a, b })
+    exchangeCheckpoints({ a, b })
     await time.advance(CHECKPOINT_PERIOD)
     expect([a.wantsFlush, b.wantsFlush]).toEqual([false, false])
-    open(b, ask(a))
+    receiveFrame(b, sealRequest(a))
     await time.advance(3 * CHECKPOINT_PERIOD + 1)
     expect(b.isUnsigned).toBe(true)
   })
 
   it('MSG-1 must arrive before too many unsigned messages accumulate', () => {
-    const pair = sessionPair(new VirtualTime(START))
+    const pair = createSessionPair(new VirtualTime(TEST_START_TIME))
     let seq = 0
-    const next = (): string => codeOf(() => open(pair.b, forged(pair, { seq: ++seq })))
-    while (seq < 4 * CHECKPOINT_MESSAGES) expect(next()).toBe('opened')
+    const next = (): string => thrownErrorCode(() => receiveFrame(pair.b, forgeFrame(pair, { seq: ++seq })))
+    while (seq < 4 * CHECKPOINT_INTERVAL_MESSAGES) expect(next()).toBe('opened')
     expect(next()).toBe('session/unsigned')
     expect(pair.b.ended).toBe('session/unsigned')
   })
 
   it('MSG-1 may cover only a limited number of messages that have not arrived yet', () => {
-    const pair = sessionPair(new VirtualTime(START), { window: 1024 })
+    const pair = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 1024 })
     const { alice, b } = pair
     const vouch = (first: number, last: number, seq: number): string => {
       const leaves = random.bytes(32 * (last - first + 1))
-      return codeOf(() =>
-        open(b, withCheckpoint(pair, { first, last, root: rootOf(leaves) }, alice, leaves, seq)),
+      return thrownErrorCode(() =>
+        receiveFrame(
+          b,
+          withCheckpoint(pair, { first, last, root: hashMessageDigests(leaves) }, alice, leaves, seq),
+        ),
       )
     }
     expect(vouch(1, 256, 300)).toBe('opened')
@@ -337,21 +368,23 @@ describe('session checkpoints', () => {
   })
 
   it('MSG-1 must be acknowledged, or the sender stops sending', () => {
-    const { a } = sessionPair(new VirtualTime(START))
-    for (let i = 0; i < 4 * CHECKPOINT_MESSAGES; i++) ask(a)
-    expect(codeOf(() => ask(a))).toBe('session/unacknowledged')
-    expect(codeOf(() => ask(a))).toBe('session/ended')
+    const { a } = createSessionPair(new VirtualTime(TEST_START_TIME))
+    for (let i = 0; i < 4 * CHECKPOINT_INTERVAL_MESSAGES; i++) sealRequest(a)
+    expect(thrownErrorCode(() => sealRequest(a))).toBe('session/unacknowledged')
+    expect(thrownErrorCode(() => sealRequest(a))).toBe('session/ended')
   })
 
   it('MSG-1 reject a late message that differs from the one that they covered', () => {
-    const pair = sessionPair(new VirtualTime(START), { window: 1024 })
+    const pair = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 1024 })
     const { a, b } = pair
-    const late = ask(a, 'late')
-    for (let i = 0; i < CHECKPOINT_MESSAGES; i++) open(b, ask(a))
-    expect(open(b, late).body).toEqual(utf8('late'))
-    const again = sessionPair(new VirtualTime(START), { window: 1024 })
-    ask(again.a, 'late')
-    for (let i = 0; i < CHECKPOINT_MESSAGES; i++) open(again.b, ask(again.a))
-    expect(codeOf(() => open(again.b, forged(again, { seq: 1 })))).toBe('session/checkpoint-mismatch')
+    const late = sealRequest(a, 'late')
+    for (let i = 0; i < CHECKPOINT_INTERVAL_MESSAGES; i++) receiveFrame(b, sealRequest(a))
+    expect(receiveFrame(b, late).body).toEqual(utf8('late'))
+    const again = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 1024 })
+    sealRequest(again.a, 'late')
+    for (let i = 0; i < CHECKPOINT_INTERVAL_MESSAGES; i++) receiveFrame(again.b, sealRequest(again.a))
+    expect(thrownErrorCode(() => receiveFrame(again.b, forgeFrame(again, { seq: 1 })))).toBe(
+      'session/checkpoint-mismatch',
+    )
   })
 })

@@ -55,13 +55,13 @@ async function rate(body: () => Promise<void>): Promise<number> {
 }
 
 if (import.meta.main) {
-  const taken = { plain: [] as BlockRates[], sealed: [] as BlockRates[] }
+  const samples = { plain: [] as BlockRates[], sealed: [] as BlockRates[] }
   for (let i = 0; i < 5; i++) {
-    for (const kind of ['plain', 'sealed'] as const) taken[kind].push(await measureBlocks(kind))
+    for (const kind of ['plain', 'sealed'] as const) samples[kind].push(await measureBlocks(kind))
   }
   for (const kind of ['plain', 'sealed'] as const) {
     const columns = (['put', 'get', 'range'] as const).map((figure) =>
-      median(taken[kind].map((one) => one[figure]))
+      median(samples[kind].map((one) => one[figure]))
         .toFixed(0)
         .padStart(7),
     )

@@ -52,11 +52,11 @@ over.abort()
 await Promise.all(writers)
 for (const [kind, all] of Object.entries(times)) {
   all.sort((a, b) => a - b)
-  const [median, most, slowest] = [0.5, 0.99, 1].map((part) =>
+  const [median, p99, slowest] = [0.5, 0.99, 1].map((part) =>
     all[Math.floor((all.length - 1) * part)]?.toFixed(1),
   )
   console.log(
-    `synchronised ${kind}: ${all.length} commits, median ${median} ms, 99 % ${most} ms, slowest ${slowest} ms`,
+    `synchronised ${kind}: ${all.length} commits, median ${median} ms, 99 % ${p99} ms, slowest ${slowest} ms`,
   )
 }
 await log.close()

@@ -87,11 +87,11 @@ export function measureDatabases(
   rounds: number,
   kinds: readonly Kind[] = ['plain', 'sealed'],
 ): Map<Kind, DatabaseRates> {
-  const taken = new Map<Kind, DatabaseRates[]>(kinds.map((kind) => [kind, []]))
-  for (let i = 0; i < rounds; i++) for (const kind of kinds) taken.get(kind)?.push(measureDatabase(kind))
+  const samples = new Map<Kind, DatabaseRates[]>(kinds.map((kind) => [kind, []]))
+  for (let i = 0; i < rounds; i++) for (const kind of kinds) samples.get(kind)?.push(measureDatabase(kind))
   const middle = (all: DatabaseRates[], figure: keyof DatabaseRates) => median(all.map((one) => one[figure]))
   return new Map(
-    [...taken].map(([kind, all]) => [
+    [...samples].map(([kind, all]) => [
       kind,
       {
         insert: middle(all, 'insert'),

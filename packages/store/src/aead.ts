@@ -12,12 +12,17 @@ const OPTIONS = { authTagLength: TAG_BYTES }
 // bytes.
 
 /** Encrypts and returns the ciphertext followed by its tag. A nonce must never be reused with the same key. */
-export function seal(key: Uint8Array, nonce: Uint8Array, context: Uint8Array, plain: Uint8Array): Uint8Array {
-  return concat(...sealParts(key, nonce, context, plain))
+export function aeadEncrypt(
+  key: Uint8Array,
+  nonce: Uint8Array,
+  context: Uint8Array,
+  plain: Uint8Array,
+): Uint8Array {
+  return concat(...aeadEncryptDetached(key, nonce, context, plain))
 }
 
-/** Like `seal`, but returns ciphertext and tag separately, which saves a copy. */
-export function sealParts(
+/** Like `aeadEncrypt`, but returns ciphertext and tag separately, which saves a copy. */
+export function aeadEncryptDetached(
   key: Uint8Array,
   nonce: Uint8Array,
   context: Uint8Array,
@@ -31,7 +36,7 @@ export function sealParts(
 }
 
 /** Decrypts, or returns undefined if authentication fails. */
-export function unseal(
+export function aeadDecrypt(
   key: Uint8Array,
   nonce: Uint8Array,
   context: Uint8Array,

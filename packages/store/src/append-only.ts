@@ -42,9 +42,9 @@ export function appendOnly(table: string): string {
  */
 export function purge(
   database: Database,
-  order: { table: string; where: string; parameters: readonly unknown[]; reason: string; at: Timestamp },
+  request: { table: string; where: string; parameters: readonly unknown[]; reason: string; at: Timestamp },
 ): number {
-  const { table, where, parameters, reason, at } = order
+  const { table, where, parameters, reason, at } = request
   checkName(table)
   if (reason.length === 0 || reason.length > MAX_REASON) {
     throw new AskeeError('store/purge', `a purge needs a reason of 1 to ${MAX_REASON} characters`, { table })
@@ -67,9 +67,9 @@ export function listPurges(database: Database): PurgeRecord[] {
     .all() as PurgeRecord[]
 }
 
-function refusal(table: string, act: 'UPDATE' | 'DELETE', when: string): string {
+function refusal(table: string, operation: 'UPDATE' | 'DELETE', when: string): string {
   return `
-    CREATE TRIGGER IF NOT EXISTS ${table}_refuses_${act.toLowerCase()} BEFORE ${act} ON ${table} WHEN ${when}
+    CREATE TRIGGER IF NOT EXISTS ${table}_refuses_${operation.toLowerCase()} BEFORE ${operation} ON ${table} WHEN ${when}
     BEGIN SELECT RAISE(ABORT, '${table} is append-only'); END;`
 }
 

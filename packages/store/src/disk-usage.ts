@@ -13,8 +13,9 @@ export function fileDiskBytes(length: number, allocationUnit = DEFAULT_ALLOCATIO
 }
 
 /**
- * The space that the file system of `directory` allocates for a one-byte file, and at least 4 KiB. It is measured because
- * `statfs` reports the transfer size on NFS and the largest record size on ZFS. A full or read-only disk gives 4 KiB.
+ * The space that the file system of `directory` allocates for a one-byte file, and at least 4 KiB. It is measured
+ * because `statfs` reports the transfer size on NFS and the largest record size on ZFS. A full or read-only disk gives
+ * 4 KiB.
  */
 export async function measureAllocationUnit(directory: string): Promise<number> {
   const probe = join(directory, 'allocation-probe.tmp')

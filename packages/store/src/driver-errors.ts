@@ -12,7 +12,7 @@ const MIN_FREE_BYTES = 128 * 1024
  * Finds the real cause of an SQLite I/O error by querying the file system. It does not open the file, because
  * closing it would drop this process's locks.
  */
-export function driverError(path: string, error: unknown): AskeeError | undefined {
+export function diagnoseSqliteIoError(path: string, error: unknown): AskeeError | undefined {
   const known = fileError(error, path)
   if (known === undefined || known.code === 'file/disk-full') return known
   return fileError(accessErrorAt(path), path) ?? known

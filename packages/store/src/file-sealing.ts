@@ -1,5 +1,5 @@
 import { AskeeError, bytesEqual, concat, type Random, utf8 } from '@askee/core'
-import { NONCE_BYTES, seal, unseal } from './aead.ts'
+import { aeadDecrypt, aeadEncrypt, NONCE_BYTES } from './aead.ts'
 import { deriveKey } from './derive-key.ts'
 
 const CHECK_BYTES = 16
@@ -33,19 +33,19 @@ export function fileSealing(random: Random, storeKey: Uint8Array, kind: string):
 
   const refusal = (found: Uint8Array, name: string): AskeeError => {
     const matching = found.filter((byte, i) => i >= magic.byteLength && byte === header[i]).length
-    const isOfOthers =
+    const isOtherKey =
       found.byteLength === header.byteLength &&
       bytesEqual(found.subarray(0, magic.byteLength), magic) &&
       // A flipped bit leaves most of the key check intact, whereas another key changes almost all of it.
       matching < CHECK_BYTES / 2
-    return isOfOthers
+    return isOtherKey
       ? new AskeeError('store/wrong-key', `"${name}" was encrypted with another key`)
       : new AskeeError('store/damaged', `"${name}" is damaged, or is not a file of ${kind}`)
   }
   return {
     seal(name, plain) {
       const nonce = random.bytes(NONCE_BYTES)
-      return concat(header, nonce, seal(key, nonce, concat(header, utf8(name)), plain))
+      return concat(header, nonce, aeadEncrypt(key, nonce, concat(header, utf8(name)), plain))
     },
     open(name, sealed) {
       const found = sealed.subarray(0, header.byteLength)
@@ -53,7 +53,7 @@ export function fileSealing(random: Random, storeKey: Uint8Array, kind: string):
       const nonce = sealed.subarray(header.byteLength, header.byteLength + NONCE_BYTES)
       const body = sealed.subarray(header.byteLength + NONCE_BYTES)
       const isWhole = nonce.byteLength === NONCE_BYTES
-      const plain = isWhole ? unseal(key, nonce, concat(header, utf8(name)), body) : undefined
+      const plain = isWhole ? aeadDecrypt(key, nonce, concat(header, utf8(name)), body) : undefined
       if (plain === undefined) throw refusal(found, name)
       return plain
     },

@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
-import { databaseKey, unlock } from './encryption/cipher.ts'
+import { deriveDatabaseKey, setConnectionKey } from './encryption/cipher.ts'
 
 /** A database whose main file stays unchanged until `release`, while writes continue in its write-ahead log. */
 export interface FrozenDatabase {
@@ -19,20 +19,20 @@ export interface FrozenDatabase {
  * @throws AskeeError `store/busy` if a database is being read. Then none is frozen; retry soon
  */
 export function freezeDatabaseFiles(paths: readonly string[], key: Uint8Array): readonly FrozenDatabase[] {
-  const held: FrozenDatabase[] = []
+  const frozen: FrozenDatabase[] = []
   try {
-    for (const path of paths) held.push(hold(path, key))
-    return held
+    for (const path of paths) frozen.push(freeze(path, key))
+    return frozen
   } catch (error) {
-    for (const { release } of held) release()
+    for (const { release } of frozen) release()
     throw error
   }
 }
 
-function hold(path: string, key: Uint8Array): FrozenDatabase {
+function freeze(path: string, key: Uint8Array): FrozenDatabase {
   const reader = new SQLite(path, { fileMustExist: true, timeout: 0 })
   try {
-    unlock(reader, databaseKey(key, basename(path)))
+    setConnectionKey(reader, deriveDatabaseKey(key, basename(path)))
     const [result] = reader.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
     if (result?.busy !== 0) throw new AskeeError('store/busy', `${path} is being read`, { path })
     reader.exec('BEGIN')

@@ -28,6 +28,6 @@ export function lockDirectory(directory: string): () => void {
       { cause },
     )
   }
-  const held = lock
-  return () => held.close()
+  const connection = lock
+  return () => connection.close()
 }

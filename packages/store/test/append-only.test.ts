@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { appendOnly, type Database, listPurges, openDatabase, purge } from '../src/index.ts'
-import { codeOf } from './support/folder.ts'
+import { thrownErrorCode } from './support/folder.ts'
 
 const SCHEMA = [
   {
@@ -62,9 +62,9 @@ describe('an append-only table', () => {
   it('AUD-2 rejects a purge without a reason or with an invalid table name', () => {
     const database = filled()
     const order = { table: 'acts', where: 'TRUE', parameters: [], reason: 'test', at: 1 }
-    expect(codeOf(() => purge(database, { ...order, reason: '' }))).toBe('store/purge')
-    expect(codeOf(() => purge(database, { ...order, table: 'acts"; --' }))).toBe('store/purge')
-    expect(codeOf(() => appendOnly('Acts'))).toBe('store/purge')
+    expect(thrownErrorCode(() => purge(database, { ...order, reason: '' }))).toBe('store/purge')
+    expect(thrownErrorCode(() => purge(database, { ...order, table: 'acts"; --' }))).toBe('store/purge')
+    expect(thrownErrorCode(() => appendOnly('Acts'))).toBe('store/purge')
     expect(ids(database)).toHaveLength(5)
   })
 })

@@ -2,7 +2,7 @@ import { copyFileSync, existsSync, mkdirSync, statSync, truncateSync, utimesSync
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { createDeferredSync, type Database, openDatabase } from '../src/index.ts'
-import { codeOf, temporaryFolder } from './support/folder.ts'
+import { temporaryFolder, thrownErrorCode } from './support/folder.ts'
 
 const folder = temporaryFolder()
 const KEY = new Uint8Array(32).fill(7)
@@ -38,7 +38,7 @@ describe('deferred sync', () => {
     }
     const open = (copy: string, late: boolean) =>
       openDatabase(copy, SCHEMA, { key: KEY, name: 'notes.db', late })
-    expect(codeOf(() => open(lost('running'), true))).toBe('store/damaged')
+    expect(thrownErrorCode(() => open(lost('running'), true))).toBe('store/damaged')
     const restarted = lost('restarted')
     // A modification time before the last boot.
     utimesSync(`${restarted}-shm`, 1, 1)
@@ -47,7 +47,7 @@ describe('deferred sync', () => {
     opened.close()
     const strict = lost('strict')
     utimesSync(`${strict}-shm`, 1, 1)
-    expect(codeOf(() => open(strict, false))).toBe('store/damaged')
+    expect(thrownErrorCode(() => open(strict, false))).toBe('store/damaged')
     await log.close()
     database.close()
   })

@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { bytesEqual, systemRandom, toHex } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { type Database, deriveKey, openDatabase, openGenerations } from '../src/index.ts'
-import { allBytes, codeOf, temporaryFolder } from './support/folder.ts'
+import { readAllFileBytes, temporaryFolder, thrownErrorCode } from './support/folder.ts'
 
 const folder = temporaryFolder()
 const KEY = new Uint8Array(32).fill(7)
@@ -19,7 +19,7 @@ const SCHEMA = [{ version: 1, sql: 'CREATE TABLE people (id INTEGER PRIMARY KEY,
 const SECRET = 'Wilhelmina Tell of Altdorf'
 
 let number = 0
-const place = (): string => {
+const newFolder = (): string => {
   const path = join(folder, `${number++}`)
   mkdirSync(path)
   return path
@@ -39,7 +39,7 @@ describe('key derivation', () => {
     expect(a).toHaveLength(32)
     expect(bytesEqual(a, deriveKey(KEY, 'b'))).toBe(false)
     expect(bytesEqual(a, deriveKey(new Uint8Array(32).fill(8), 'a'))).toBe(false)
-    expect(codeOf(() => deriveKey(new Uint8Array(31), 'a'))).toBe('store/key')
+    expect(thrownErrorCode(() => deriveKey(new Uint8Array(31), 'a'))).toBe('store/key')
   })
 
   it('STO-1 matches an independent HKDF (RFC 5869) test vector', () => {
@@ -52,15 +52,15 @@ describe('key derivation', () => {
 
 describe('an encrypted database', () => {
   it('STO-1 writes no plaintext to the database, write-ahead log, index or temporary files', () => {
-    const path = place()
+    const path = newFolder()
     const database = openDatabase(join(path, 'a.db'), SCHEMA, { key: KEY })
     fill(database)
     expect(readFileSync(join(path, 'a.db-wal')).byteLength).toBeGreaterThan(4096)
-    const open = allBytes(path)
+    const open = readAllFileBytes(path)
     database.prepare('PRAGMA wal_checkpoint').all()
-    const settled = allBytes(path)
+    const settled = readAllFileBytes(path)
     database.close()
-    for (const bytes of [open, settled, allBytes(path)]) {
+    for (const bytes of [open, settled, readAllFileBytes(path)]) {
       for (const word of ['Wilhelmina', 'people', 'CREATE TABLE', 'SQLite format'])
         expect(bytes.includes(word)).toBe(false)
     }
@@ -74,7 +74,7 @@ describe('an encrypted database', () => {
   })
 
   it('STO-1 writes no plaintext to a rollback journal', () => {
-    const path = place()
+    const path = newFolder()
     const database = openDatabase(join(path, 'a.db'), SCHEMA, { key: KEY })
     fill(database)
     database.pragma('journal_mode = DELETE')
@@ -88,7 +88,7 @@ describe('an encrypted database', () => {
   })
 
   it('STO-1 reopens with its key, with temporary tables held in memory', () => {
-    const path = join(place(), 'a.db')
+    const path = join(newFolder(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database)
     database.close()
@@ -99,30 +99,32 @@ describe('an encrypted database', () => {
   })
 
   it('STO-1 distinguishes a wrong key from a file swapped with another database', () => {
-    const path = place()
+    const path = newFolder()
     for (const name of ['a.db', 'b.db']) openDatabase(join(path, name), SCHEMA, { key: KEY }).close()
     const other = { key: new Uint8Array(32).fill(8) }
-    expect(codeOf(() => openDatabase(join(path, 'a.db'), SCHEMA, other))).toBe('store/wrong-key')
-    expect(codeOf(() => openDatabase(join(path, 'a.db'), SCHEMA, { key: KEY, name: 'c.db' }))).toBe(
+    expect(thrownErrorCode(() => openDatabase(join(path, 'a.db'), SCHEMA, other))).toBe('store/wrong-key')
+    expect(thrownErrorCode(() => openDatabase(join(path, 'a.db'), SCHEMA, { key: KEY, name: 'c.db' }))).toBe(
       'store/wrong-key',
     )
-    expect(codeOf(() => openDatabase(join(path, 'a.db'), SCHEMA))).toBe('store/damaged')
+    expect(thrownErrorCode(() => openDatabase(join(path, 'a.db'), SCHEMA))).toBe('store/damaged')
     renameSync(join(path, 'a.db'), join(path, 'x'))
     renameSync(join(path, 'b.db'), join(path, 'a.db'))
     renameSync(join(path, 'x'), join(path, 'b.db'))
     expect(() => openDatabase(join(path, 'a.db'), SCHEMA, { key: KEY })).toThrow(/holds the database b\.db/)
-    expect(codeOf(() => openDatabase(join(path, 'b.db'), SCHEMA, { key: KEY }))).toBe('store/swapped')
+    expect(thrownErrorCode(() => openDatabase(join(path, 'b.db'), SCHEMA, { key: KEY }))).toBe(
+      'store/swapped',
+    )
   })
 
   it('STO-1 reports a truncated file', () => {
-    const path = join(place(), 'a.db')
+    const path = join(newFolder(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database)
     database.close()
     const whole = readFileSync(path)
     for (const length of [1, 15, 100, 4095, 4096, 8192, whole.byteLength - 4096, whole.byteLength - 1]) {
       writeFileSync(path, whole.subarray(0, length))
-      expect([length, codeOf(() => openDatabase(path, SCHEMA, { key: KEY }))]).toEqual([
+      expect([length, thrownErrorCode(() => openDatabase(path, SCHEMA, { key: KEY }))]).toEqual([
         length,
         'store/damaged',
       ])
@@ -131,7 +133,7 @@ describe('an encrypted database', () => {
   })
 
   it('STO-1 detects a flipped byte anywhere, even without a rollback record', () => {
-    const path = join(place(), 'a.db')
+    const path = join(newFolder(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database, 20)
     database.close()
@@ -143,15 +145,18 @@ describe('an encrypted database', () => {
       const flipped = Buffer.from(whole)
       flipped[at] = flipped[at]! ^ 1
       writeFileSync(path, flipped)
-      expect([at, codeOf(() => openDatabase(path, SCHEMA, { key: KEY }))]).toEqual([at, 'store/damaged'])
+      expect([at, thrownErrorCode(() => openDatabase(path, SCHEMA, { key: KEY }))]).toEqual([
+        at,
+        'store/damaged',
+      ])
     }
   })
 
   it('STO-2 stays usable after an older version has refused its newer schema', () => {
-    const path = join(place(), 'a.db')
+    const path = join(newFolder(), 'a.db')
     const newer = [...SCHEMA, { version: 2, sql: 'CREATE TABLE more (x INTEGER) STRICT' }]
     openDatabase(path, newer, { key: KEY }).close()
-    expect(codeOf(() => openDatabase(path, SCHEMA, { key: KEY }))).toBe('store/newer-schema')
+    expect(thrownErrorCode(() => openDatabase(path, SCHEMA, { key: KEY }))).toBe('store/newer-schema')
     openDatabase(path, newer, { key: KEY }).close()
   })
 
@@ -180,19 +185,19 @@ describe('an existing plaintext database', () => {
   const TWO = [...SCHEMA, { version: 2, sql: '' }]
 
   it('STO-1 is rejected and left unchanged by default', () => {
-    const path = join(place(), 'a.db')
+    const path = join(newFolder(), 'a.db')
     plain(path)
     const before = readFileSync(path)
     const generations = openGenerations({ random: systemRandom }, { path: `${path}.seen`, key: KEY })
     for (const sealing of [{ key: KEY }, { key: KEY, generations }]) {
-      expect(codeOf(() => openDatabase(path, TWO, sealing))).toBe('store/not-encrypted')
+      expect(thrownErrorCode(() => openDatabase(path, TWO, sealing))).toBe('store/not-encrypted')
     }
     expect(readFileSync(path).equals(before)).toBe(true)
     expect(generations.names()).toEqual([])
   })
 
   it('STO-1 is encrypted with all its data when the user confirms that it is theirs', () => {
-    const path = join(place(), 'a.db')
+    const path = join(newFolder(), 'a.db')
     plain(path)
     const database = openDatabase(path, TWO, { key: KEY, plain: 'encrypt' })
     expect(count(database)).toBe(200)
@@ -207,7 +212,7 @@ describe('an existing plaintext database', () => {
   })
 
   it('STO-1 keeps the rows in its write-ahead log when it is encrypted', () => {
-    const path = place()
+    const path = newFolder()
     const source = openDatabase(join(path, 'source.db'), SCHEMA)
     fill(source)
     // Copied while open, so the rows are only in the log, as after a crash.
@@ -219,7 +224,7 @@ describe('an existing plaintext database', () => {
   })
 
   it('STO-2 resumes encryption after a crash', () => {
-    const path = place()
+    const path = newFolder()
     const file = join(path, 'a.db')
     plain(file)
     // A crash leaves a partial copy.
@@ -232,12 +237,14 @@ describe('an existing plaintext database', () => {
   })
 
   it('STO-1 is left unchanged and unencrypted if it is damaged', () => {
-    const path = join(place(), 'a.db')
+    const path = join(newFolder(), 'a.db')
     plain(path)
     const bytes = readFileSync(path)
     bytes.fill(0xff, 4096, 8192)
     writeFileSync(path, bytes)
-    expect(codeOf(() => openDatabase(path, TWO, { key: KEY, plain: 'encrypt' }))).toBe('store/damaged')
+    expect(thrownErrorCode(() => openDatabase(path, TWO, { key: KEY, plain: 'encrypt' }))).toBe(
+      'store/damaged',
+    )
     // Only the journal mode in the header may differ.
     expect(readFileSync(path).subarray(100).equals(bytes.subarray(100))).toBe(true)
   })

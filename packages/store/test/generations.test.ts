@@ -13,7 +13,7 @@ import {
   openDatabase,
   openGenerations,
 } from '../src/index.ts'
-import { codeOf, temporaryFolder } from './support/folder.ts'
+import { temporaryFolder, thrownErrorCode } from './support/folder.ts'
 
 const folder = temporaryFolder()
 const KEY = new Uint8Array(32).fill(7)
@@ -77,7 +77,7 @@ describe('database rollback detection', () => {
     open().close()
     copyFileSync(path, `${path}.new`)
     copyFileSync(`${path}.old`, path)
-    for (let i = 0; i < 2; i++) expect(codeOf(open)).toBe('store/rolled-back')
+    for (let i = 0; i < 2; i++) expect(thrownErrorCode(open)).toBe('store/rolled-back')
     copyFileSync(`${path}.new`, path)
     open().close()
   })
@@ -89,7 +89,7 @@ describe('database rollback detection', () => {
     copyFileSync(path, `${path}.old`)
     database.close()
     copyFileSync(`${path}.old`, path)
-    expect(codeOf(open)).toBe('store/rolled-back')
+    expect(thrownErrorCode(open)).toBe('store/rolled-back')
   })
 
   it('STO-1 detects a single page that was rolled back', () => {
@@ -114,7 +114,8 @@ describe('database rollback detection', () => {
       old.copy(mixed, at, at, at + 4096)
       writeFileSync(path, mixed)
       // Rolling back the page with the generation gives the second code.
-      for (let i = 0; i < 2; i++) expect(['store/damaged', 'store/rolled-back']).toContain(codeOf(open))
+      for (let i = 0; i < 2; i++)
+        expect(['store/damaged', 'store/rolled-back']).toContain(thrownErrorCode(open))
       replaced++
     }
     expect(replaced).toBeGreaterThan(3)
@@ -126,15 +127,15 @@ describe('database rollback detection', () => {
     const { path, open } = newStore()
     open().close()
     rmSync(path)
-    expect(codeOf(open)).toBe('store/rolled-back')
+    expect(thrownErrorCode(open)).toBe('store/rolled-back')
     writeFileSync(path, '')
-    expect(codeOf(open)).toBe('store/rolled-back')
+    expect(thrownErrorCode(open)).toBe('store/rolled-back')
     rmSync(path)
     openDatabase(path, SCHEMA, { key: KEY }).close()
-    expect(codeOf(open)).toBe('store/rolled-back')
+    expect(thrownErrorCode(open)).toBe('store/rolled-back')
     rmSync(path)
     openDatabase(path, SCHEMA).close()
-    expect(codeOf(open)).toBe('store/not-encrypted')
+    expect(thrownErrorCode(open)).toBe('store/not-encrypted')
   })
 
   it('STO-1 detects a generations file that is missing, older, damaged or from another store', () => {
@@ -149,18 +150,18 @@ describe('database rollback detection', () => {
     open().close()
     const bytes = readFileSync(seen)
     rmSync(seen)
-    for (let i = 0; i < 2; i++) expect(codeOf(open)).toBe('store/rolled-back')
+    for (let i = 0; i < 2; i++) expect(thrownErrorCode(open)).toBe('store/rolled-back')
     writeFileSync(seen, before)
-    for (let i = 0; i < 2; i++) expect(codeOf(open)).toBe('store/rolled-back')
+    for (let i = 0; i < 2; i++) expect(thrownErrorCode(open)).toBe('store/rolled-back')
     copyFileSync(`${seen}.other`, seen)
-    expect(codeOf(open)).toBe('store/wrong-key')
+    expect(thrownErrorCode(open)).toBe('store/wrong-key')
     for (let at = 0; at < bytes.byteLength; at++) {
       const flipped = Buffer.from(bytes)
       flipped[at] = flipped[at]! ^ (1 << (at % 8))
       writeFileSync(seen, flipped)
-      expect([at, codeOf(generations)]).toEqual([at, 'store/damaged'])
+      expect([at, thrownErrorCode(generations)]).toEqual([at, 'store/damaged'])
       writeFileSync(seen, bytes.subarray(0, at))
-      expect([at, codeOf(generations)]).toEqual([at, 'store/damaged'])
+      expect([at, thrownErrorCode(generations)]).toEqual([at, 'store/damaged'])
     }
     writeFileSync(seen, bytes)
     open().close()
@@ -174,7 +175,7 @@ describe('database rollback detection', () => {
     copyFileSync(`${path}-wal`, `${path}.log`)
     database.close()
     copyFileSync(`${path}.log`, `${path}-wal`)
-    expect(codeOf(open)).toBe('store/damaged')
+    expect(thrownErrorCode(open)).toBe('store/damaged')
     rmSync(`${path}-wal`)
     open().close()
   })
@@ -191,13 +192,15 @@ describe('database rollback detection', () => {
     rmSync(directory, { recursive: true })
     cpSync(`${directory}.old`, directory, { recursive: true })
     const older = open()
-    expect(codeOf(() => checkNotOlder(older, kept))).toBe('store/rolled-back')
+    expect(thrownErrorCode(() => checkNotOlder(older, kept))).toBe('store/rolled-back')
     while (fingerprint(older).generation < kept.generation + 3) advanceGeneration(older)
     expect(() => checkNotOlder(older, kept)).toThrow(/diverged from the history/)
-    expect(codeOf(() => checkNotOlder(older, { ...fingerprint(older), name: 'b.db' }))).toBe('store/swapped')
-    expect(codeOf(() => checkNotOlder(older, { ...fingerprint(older), epoch: '00'.repeat(16) }))).toBe(
-      'store/rolled-back',
+    expect(thrownErrorCode(() => checkNotOlder(older, { ...fingerprint(older), name: 'b.db' }))).toBe(
+      'store/swapped',
     )
+    expect(
+      thrownErrorCode(() => checkNotOlder(older, { ...fingerprint(older), epoch: '00'.repeat(16) })),
+    ).toBe('store/rolled-back')
     older.close()
   })
 
@@ -210,7 +213,7 @@ describe('database rollback detection', () => {
     generations().accept('a.db')
     open().close()
     copyFileSync(`${path}.backup`, path)
-    expect(codeOf(open)).toBe('store/rolled-back')
+    expect(thrownErrorCode(open)).toBe('store/rolled-back')
   })
 
   it('STO-1 withdraws the acceptance of a restored file that belongs to another store', () => {
@@ -222,7 +225,7 @@ describe('database rollback detection', () => {
     copyFileSync(`${path}.whole`, path)
     undo()
     expect(generations().names()).toEqual([])
-    expect(codeOf(open)).toBe('store/rolled-back')
+    expect(thrownErrorCode(open)).toBe('store/rolled-back')
     // A known database gets its previous record back.
     rmSync(path)
     open().close()
@@ -245,7 +248,7 @@ describe('database rollback detection', () => {
     open().close()
     checkDatabase(path, { key: KEY, generations: generations() })
     copyFileSync(`${path}.old`, path)
-    expect(codeOf(() => checkDatabase(path, { key: KEY, generations: generations() }))).toBe(
+    expect(thrownErrorCode(() => checkDatabase(path, { key: KEY, generations: generations() }))).toBe(
       'store/rolled-back',
     )
   })
@@ -253,7 +256,9 @@ describe('database rollback detection', () => {
   it('STO-2 refuses to advance the generation inside a transaction', () => {
     const { open } = newStore()
     const database = open()
-    expect(codeOf(database.transaction(() => advanceGeneration(database)))).toBe('store/in-transaction')
+    expect(thrownErrorCode(database.transaction(() => advanceGeneration(database)))).toBe(
+      'store/in-transaction',
+    )
     database.close()
     open().close()
   })
@@ -261,7 +266,7 @@ describe('database rollback detection', () => {
   it('STO-1 refuses to fingerprint a plaintext database', () => {
     const plain = openDatabase(':memory:', SCHEMA)
     for (const ask of [fingerprint, advanceGeneration])
-      expect(codeOf(() => ask(plain))).toBe('store/not-sealed')
+      expect(thrownErrorCode(() => ask(plain))).toBe('store/not-sealed')
     plain.close()
   })
 
@@ -292,7 +297,7 @@ describe('folder rollback detection', () => {
     record.changing('a', utf8('a2'))(utf8('a2'))
     record.changing('b', null)(null)
     const check = (contents: Record<string, string>) =>
-      codeOf(() => generations().folder('keys', 'e1').check(files(contents)))
+      thrownErrorCode(() => generations().folder('keys', 'e1').check(files(contents)))
     expect(check({ a: 'a1' })).toBe('store/rolled-back')
     expect(check({})).toBe('store/rolled-back')
     expect(check({ a: 'a2', b: 'b1' })).toBe('store/rolled-back')
@@ -322,12 +327,12 @@ describe('folder rollback detection', () => {
       record.changing('c', utf8('c1'))
       const again = generations().folder('keys', 'e1')
       const check = () => again.check(files({ a: found, b: '\0\0' }))
-      if (found === 'a3') expect(codeOf(check)).toBe('store/rolled-back')
+      if (found === 'a3') expect(thrownErrorCode(check)).toBe('store/rolled-back')
       else {
         expect(check()).toEqual(['b'])
         const other = found === 'a1' ? 'a2' : 'a1'
         expect(
-          codeOf(() =>
+          thrownErrorCode(() =>
             generations()
               .folder('keys', 'e1')
               .check(files({ a: other })),
@@ -349,14 +354,14 @@ describe('folder rollback detection', () => {
     rmSync(`${seen}.tmp`, { recursive: true })
     record.changing('b', utf8('b1'))(utf8('b1'))
     expect(
-      codeOf(() =>
+      thrownErrorCode(() =>
         generations()
           .folder('keys', 'e1')
           .check(files({ a: 'a2', b: 'b1' })),
       ),
     ).toBe('store/rolled-back')
     expect(
-      codeOf(() =>
+      thrownErrorCode(() =>
         generations()
           .folder('keys', 'e1')
           .check(files({ a: 'a1', b: 'b1' })),
@@ -381,13 +386,13 @@ describe('folder rollback detection', () => {
       sealing.seal('', encode({ 'a.db': { epoch: entry?.epoch, generation: 0, file: null } })),
     )
     // The file is older than the database's record of it.
-    expect(codeOf(open)).toBe('store/rolled-back')
+    expect(thrownErrorCode(open)).toBe('store/rolled-back')
     expect(generations().names()).toEqual(['a.db'])
     generations().accept('a.db')
     open().close()
     const before = readFileSync(seen)
     open().close()
     writeFileSync(seen, before)
-    expect(codeOf(open)).toBe('store/rolled-back')
+    expect(thrownErrorCode(open)).toBe('store/rolled-back')
   })
 })

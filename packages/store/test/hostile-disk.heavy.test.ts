@@ -3,17 +3,17 @@ import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { temporaryFolder } from './support/folder.ts'
 import {
-  flip,
-  judge,
+  type CorruptionOutcome,
+  classifyCorruption,
+  flipBitInFile,
+  isCorruptionPossiblyHarmless,
+  listFileSizes,
   makeSnapshots,
-  mayPass,
-  type Outcome,
+  reportedFileName,
   type StoreSnapshot,
-  sizesOf,
-  stemOf,
 } from './support/hostile.ts'
-import { oneBlockStore } from './support/one-block-store.ts'
-import { oneDatabase } from './support/one-database.ts'
+import { createBlockCorruptionTester } from './support/one-block-store.ts'
+import { createDatabaseCorruptionTester } from './support/one-database.ts'
 
 const folder = temporaryFolder()
 const work = join(folder, 'work')
@@ -25,21 +25,21 @@ const MIDDLE_POSITIONS = 500
 const ALL = process.env.ASKEE_FLIPS === 'all'
 
 /** Returns a function that flips a bit in `file` and classifies the outcome without opening the whole store. */
-async function judgeOf(
+async function createFlipTester(
   stored: StoreSnapshot,
   file: string,
-): Promise<(at: number) => Outcome | Promise<Outcome>> {
+): Promise<(at: number) => CorruptionOutcome | Promise<CorruptionOutcome>> {
   if (file.startsWith('blocks')) {
-    const alone = await oneBlockStore(stored, work)
+    const alone = await createBlockCorruptionTester(stored, work)
     return (at) => alone.judge(file, at)
   }
-  if (!file.includes('.db')) return (at) => judge(stored, work, flip(file, at))
+  if (!file.includes('.db')) return (at) => classifyCorruption(stored, work, flipBitInFile(file, at))
   const bytes = readFileSync(join(stored.directory, file))
-  const alone = await oneDatabase(stored, stemOf(file), work)
-  return (at) => alone.judge(file.slice(stemOf(file).length), at, bytes[at] as number)
+  const alone = await createDatabaseCorruptionTester(stored, reportedFileName(file), work)
+  return (at) => alone.judge(file.slice(reportedFileName(file).length), at, bytes[at] as number)
 }
 
-function placesIn(size: number): number[] {
+function positionsToCorrupt(size: number): number[] {
   const middle = size - 2 * EDGE_BYTES
   // An odd stride reaches every offset within a word, row or page.
   const stride = ALL ? 1 : Math.max(1, Math.ceil(middle / MIDDLE_POSITIONS)) | 1
@@ -48,28 +48,28 @@ function placesIn(size: number): number[] {
   )
 }
 
-let standings: Readonly<Record<'closed' | 'crashed' | 'older', StoreSnapshot>>
+let snapshots: Readonly<Record<'closed' | 'crashed' | 'older', StoreSnapshot>>
 beforeAll(async () => {
-  standings = await makeSnapshots(folder, 10)
+  snapshots = await makeSnapshots(folder, 10)
 })
 
 describe('exhaustive bit flips on disk', { timeout: 3_600_000 }, () => {
   it.each(['closed', 'crashed'] as const)(
     'STO-1 detects every flipped byte in a store that was %s',
     async (state) => {
-      const stored = standings[state]
-      for (const [file, size] of sizesOf(stored)) {
-        const one = await judgeOf(stored, file)
+      const stored = snapshots[state]
+      for (const [file, size] of listFileSizes(stored)) {
+        const one = await createFlipTester(stored, file)
         const counts: Record<string, number> = {}
-        const places = placesIn(size)
+        const places = positionsToCorrupt(size)
         for (const at of places) {
           const outcome = await one(at)
-          const told = outcome.kind === 'named' ? outcome.code : outcome.kind
-          counts[told] = (counts[told] ?? 0) + 1
+          const result = outcome.kind === 'named' ? outcome.code : outcome.kind
+          counts[result] = (counts[result] ?? 0) + 1
           const where = `${state} ${file} at ${at} of ${size}`
-          const allowed = mayPass(state, file) ? ['named', 'whole'] : ['named']
+          const allowed = isCorruptionPossiblyHarmless(state, file) ? ['named', 'whole'] : ['named']
           if (!allowed.includes(outcome.kind)) expect({ where, ...outcome }).toEqual({ where, kind: allowed })
-          if (outcome.kind === 'named') expect(outcome.text).toContain(stemOf(file))
+          if (outcome.kind === 'named') expect(outcome.text).toContain(reportedFileName(file))
         }
         process.stdout.write(
           `${state} ${file}, ${places.length} of ${size} bytes: ${JSON.stringify(counts)}\n`,

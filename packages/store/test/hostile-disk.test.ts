@@ -3,16 +3,16 @@ import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { temporaryFolder } from './support/folder.ts'
 import {
-  cut,
-  flip,
-  judge,
+  type CorruptionOutcome,
+  classifyCorruption,
+  flipBitInFile,
+  isCorruptionPossiblyHarmless,
+  listFileSizes,
   makeSnapshots,
-  mayPass,
-  type Outcome,
+  reportedFileName,
   type StoreSnapshot,
   samplePositions,
-  sizesOf,
-  stemOf,
+  truncateFile,
 } from './support/hostile.ts'
 
 const folder = temporaryFolder()
@@ -28,23 +28,28 @@ beforeAll(async () => {
 })
 
 /** Asserts that a corruption was reported with the file's name, unless it is harmless in that file. */
-function expectNamed(state: 'closed' | 'crashed', file: string, where: string, outcome: Outcome): void {
-  const expected = mayPass(state, file) ? ['named', 'whole'] : ['named']
+function expectNamed(
+  state: 'closed' | 'crashed',
+  file: string,
+  where: string,
+  outcome: CorruptionOutcome,
+): void {
+  const expected = isCorruptionPossiblyHarmless(state, file) ? ['named', 'whole'] : ['named']
   expect({ state, where, ...outcome }).toEqual({
     state,
     where,
     ...outcome,
     kind: expect.toBeOneOf(expected),
   })
-  if (outcome.kind === 'named') expect(outcome.text).toContain(stemOf(file))
+  if (outcome.kind === 'named') expect(outcome.text).toContain(reportedFileName(file))
 }
 
 describe('disk corruption', { timeout: 300_000 }, () => {
   it('STO-1 reads back all data after a clean close and after a crash', async () => {
     for (const stored of Object.values(standings)) {
-      expect(await judge(stored, work, () => undefined)).toEqual({ kind: 'whole' })
+      expect(await classifyCorruption(stored, work, () => undefined)).toEqual({ kind: 'whole' })
     }
-    expect(sizesOf(standings.crashed).map(([file]) => file)).toEqual(
+    expect(listFileSizes(standings.crashed).map(([file]) => file)).toEqual(
       expect.arrayContaining(['rows.db-wal', 'rows.db-shm', 'generations', 'store-key', 'blocks/key-check']),
     )
   })
@@ -52,9 +57,9 @@ describe('disk corruption', { timeout: 300_000 }, () => {
   it.each(['closed', 'crashed'] as const)(
     'STO-1 reports flipped bytes in a store that was %s',
     async (state) => {
-      for (const [file, size] of sizesOf(standings[state])) {
+      for (const [file, size] of listFileSizes(standings[state])) {
         for (const at of samplePositions(size, SAMPLES, SEED)) {
-          const outcome = await judge(standings[state], work, flip(file, at))
+          const outcome = await classifyCorruption(standings[state], work, flipBitInFile(file, at))
           expectNamed(state, file, `${file} at ${at} of ${size}`, outcome)
         }
       }
@@ -64,9 +69,9 @@ describe('disk corruption', { timeout: 300_000 }, () => {
   it.each(['closed', 'crashed'] as const)(
     'STO-1 reports truncated files in a store that was %s',
     async (state) => {
-      for (const [file, size] of sizesOf(standings[state])) {
+      for (const [file, size] of listFileSizes(standings[state])) {
         for (const length of new Set([0, 1, size >> 1, size - 4096, size - 1].filter((one) => one >= 0))) {
-          const outcome = await judge(standings[state], work, cut(file, length))
+          const outcome = await classifyCorruption(standings[state], work, truncateFile(file, length))
           expectNamed(state, file, `${file} to ${length} of ${size}`, outcome)
         }
       }
@@ -76,11 +81,13 @@ describe('disk corruption', { timeout: 300_000 }, () => {
   it.each(['closed', 'crashed'] as const)(
     'STO-1 reports missing files in a store that was %s',
     async (state) => {
-      for (const [file] of sizesOf(standings[state])) {
-        const outcome = await judge(standings[state], work, (directory) => rmSync(join(directory, file)))
+      for (const [file] of listFileSizes(standings[state])) {
+        const outcome = await classifyCorruption(standings[state], work, (directory) =>
+          rmSync(join(directory, file)),
+        )
         // Blocks are a cache, so there is no record of which ones existed.
         if (file.endsWith('.sealed')) expect(outcome).toEqual({ kind: 'lost' })
-        else if (mayPass(state, file)) expect(outcome.kind).toBeOneOf(['whole', 'named'])
+        else if (isCorruptionPossiblyHarmless(state, file)) expect(outcome.kind).toBeOneOf(['whole', 'named'])
         else expect([file, outcome]).toEqual([file, expect.objectContaining({ kind: 'named' })])
       }
     },
@@ -91,7 +98,7 @@ describe('disk corruption', { timeout: 300_000 }, () => {
     async (state) => {
       const stored = standings[state]
       for (const file of ['rows.db', 'fields.db', 'generations']) {
-        const outcome = await judge(stored, work, (directory) => {
+        const outcome = await classifyCorruption(stored, work, (directory) => {
           cpSync(join(standings.older.directory, file), join(directory, file))
           for (const end of ['-wal', '-shm']) rmSync(join(directory, `${file}${end}`), { force: true })
         })
@@ -104,7 +111,10 @@ describe('disk corruption', { timeout: 300_000 }, () => {
           renameSync(join(directory, 'x'), join(directory, `fields.db${end}`))
         }
       }
-      expect(await judge(stored, work, swap)).toMatchObject({ kind: 'named', code: 'store/swapped' })
+      expect(await classifyCorruption(stored, work, swap)).toMatchObject({
+        kind: 'named',
+        code: 'store/swapped',
+      })
     },
   )
 })

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { temporaryFolder } from './support/folder.ts'
-import { CHILD, killEncrypters, programIn } from './support/kill-rounds.ts'
+import { KILL_CHILD_PATH, programIn, runEncryptionKillRounds } from './support/kill-rounds.ts'
 
 const folder = temporaryFolder()
 
 // test/e2e/killed-writers.heavy.test.ts kills writers 500 times, together with the audit log.
 describe('kill -9', { timeout: 3_600_000 }, () => {
   it('STO-2 leaves an intact database after 50 kills during encryption', async () => {
-    const { lost, interrupted } = await killEncrypters(
+    const { lost, interrupted } = await runEncryptionKillRounds(
       folder,
-      await programIn(folder, CHILD),
+      await programIn(folder, KILL_CHILD_PATH),
       50,
       Math.random,
     )

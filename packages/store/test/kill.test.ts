@@ -1,23 +1,28 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { temporaryFolder } from './support/folder.ts'
-import { CHILD, killEncrypters, killWriters, programIn } from './support/kill-rounds.ts'
+import {
+  KILL_CHILD_PATH,
+  programIn,
+  runEncryptionKillRounds,
+  runWriterKillRounds,
+} from './support/kill-rounds.ts'
 
 const folder = temporaryFolder()
 let program: string
 beforeAll(async () => {
-  program = await programIn(folder, CHILD)
+  program = await programIn(folder, KILL_CHILD_PATH)
 })
 
 // kill.heavy.test.ts and test/e2e/killed-writers.heavy.test.ts run hundreds of rounds.
 describe('kill -9', { timeout: 600_000 }, () => {
   it('STO-2 loses no acknowledged write in 8 kills', async () => {
-    const { acknowledged, lost } = await killWriters(folder, program, 8, Math.random)
+    const { acknowledged, lost } = await runWriterKillRounds(folder, program, 8, Math.random)
     expect(lost).toEqual([])
     expect(acknowledged).toBeGreaterThan(10)
   })
 
   it('STO-2 leaves an intact plaintext or encrypted database when killed during encryption', async () => {
-    const { lost } = await killEncrypters(folder, program, 2, Math.random)
+    const { lost } = await runEncryptionKillRounds(folder, program, 2, Math.random)
     expect(lost).toEqual([])
   })
 })

@@ -5,7 +5,7 @@ import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createBlockStore, fileDiskBytes } from '../src/index.ts'
-import { allBytes, allocatedBytes, temporaryFolder } from './support/folder.ts'
+import { allocatedBytes, readAllFileBytes, temporaryFolder } from './support/folder.ts'
 
 const folder = temporaryFolder()
 const clock = new VirtualTime()
@@ -13,7 +13,7 @@ const KEY = new Uint8Array(32).fill(7)
 const CHUNK = 256 * 1024
 
 let number = 0
-const place = (): string => join(folder, `${number++}`)
+const newFolder = (): string => join(folder, `${number++}`)
 /** The errors that the block store passed to `onDamaged`, in order. */
 const reports: AskeeError[] = []
 const open = (directory: string, maxBytes = 2 ** 30, key: Uint8Array | undefined = KEY) =>
@@ -38,7 +38,7 @@ const SMALL_BLOCK = fileDiskBytes(1) + 4096
 
 describe('encrypted blocks', () => {
   it('CMP-9 keep the real disk usage of many small blocks within the limit', async () => {
-    const directory = place()
+    const directory = newFolder()
     const store = await open(directory, 1_500_000)
     await Promise.all(Array.from({ length: 400 }, (_, i) => store.put(utf8(`${i}`))))
     expect(store.size()).toBeLessThanOrEqual(1_500_000)
@@ -50,15 +50,15 @@ describe('encrypted blocks', () => {
   })
 
   it('CMP-9 count their encryption overhead towards the disk usage', async () => {
-    const store = await open(place())
+    const store = await open(newFolder())
     expect(store.diskBytes(4096)).toBe(fileDiskBytes(2 * 4096))
   })
 
   it('STO-1 reveal neither their content nor their digest on disk', async () => {
-    const directory = place()
+    const directory = newFolder()
     const text = utf8('The quick brown fox of the clinic in Altdorf. '.repeat(1000))
     const digest = await (await open(directory)).put(text)
-    expect(allBytes(directory).includes('brown fox')).toBe(false)
+    expect(readAllFileBytes(directory).includes('brown fox')).toBe(false)
     expect(readdirSync(directory, { recursive: true }).join()).not.toContain(digest.slice(0, 8))
     const store = await open(directory)
     expect(await store.get(digest)).toEqual(text)
@@ -67,7 +67,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-1 are stored identically however their input stream is chunked', async () => {
-    const store = await open(place())
+    const store = await open(newFolder())
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.integer({ min: 0, max: 400_000 }), { maxLength: 5 }),
@@ -88,7 +88,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-2 are not stored if the stream does not match their digest or length', async () => {
-    const directory = place()
+    const directory = newFolder()
     const store = await open(directory)
     const digest = digestOf(block(1))
     for (const [length, pieces] of [
@@ -108,7 +108,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-2 reserve disk space while they are being received, without blocking other writes', async () => {
-    const store = await open(place(), 2 * SMALL_BLOCK)
+    const store = await open(newFolder(), 2 * SMALL_BLOCK)
     const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()
     const slow = async function* () {
       yield block(1, 300)
@@ -124,7 +124,7 @@ describe('encrypted blocks', () => {
   })
 
   it('CON-5 are all removed by `removeAllBut` unless pinned or listed, including those found at startup', async () => {
-    const directory = place()
+    const directory = newFolder()
     const before = await open(directory)
     const [named, pinned, rest] = await Promise.all([1, 2, 3].map((fill) => before.put(block(fill))))
     const store = await open(directory)
@@ -139,7 +139,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-1 can be read in any byte range, whatever their length', async () => {
-    const store = await open(place())
+    const store = await open(newFolder())
     const pattern = Uint8Array.from({ length: 5 * CHUNK + 256 }, (_, i) => (i * 31 + (i >> 8)) & 255)
     const length = fc.oneof(
       fc.integer({ min: 0, max: 3 * CHUNK }),
@@ -166,7 +166,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-1 are reported and deleted if any byte is flipped or the file is truncated', async () => {
-    const directory = place()
+    const directory = newFolder()
     const bytes = block(3, 70)
     const digest = await (await open(directory)).put(bytes)
     const path = files(directory)[0]!
@@ -193,7 +193,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-1 are rejected if chunks are missing, reordered or taken from another block', async () => {
-    const directory = place()
+    const directory = newFolder()
     const store = await open(directory)
     const bytes = Uint8Array.from({ length: 3 * CHUNK }, (_, i) => (i * 7) & 255)
     const digest = await store.put(bytes)
@@ -229,7 +229,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-1 are not returned from a byte range that was modified after verification', async () => {
-    const directory = place()
+    const directory = newFolder()
     const store = await open(directory)
     const digest = await store.put(block(1, 2 * CHUNK))
     const path = files(directory)[0]!
@@ -241,7 +241,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-2 replace a damaged file from an earlier run when they are stored again', async () => {
-    const directory = place()
+    const directory = newFolder()
     const digest = await (await open(directory)).put(block(1))
     const [path = ''] = files(directory)
     const bytes = readFileSync(path)
@@ -254,7 +254,7 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-1 are left intact when the store is opened with a wrong or missing key', async () => {
-    const directory = place()
+    const directory = newFolder()
     const digest = await (await open(directory)).put(block(1))
     const other = new Uint8Array(32).fill(8)
     await expect(open(directory, 1000, other)).rejects.toMatchObject({ code: 'store/wrong-key' })
@@ -266,13 +266,13 @@ describe('encrypted blocks', () => {
   })
 
   it('STO-1 are created from existing plaintext blocks at startup, except from damaged ones', async () => {
-    const directory = place()
+    const directory = newFolder()
     const plain = await open(directory, 2 ** 30, PLAIN)
     const text = utf8('in clear until now')
     const digests = [await plain.put(text), await plain.put(block(5, CHUNK + 1)), await plain.put(block(6))]
     writeFileSync(join(directory, digests[2]!.slice(0, 2), digests[2]!), block(7))
     const store = await open(directory)
-    expect(allBytes(directory).includes('in clear')).toBe(false)
+    expect(readAllFileBytes(directory).includes('in clear')).toBe(false)
     expect(await store.get(digests[0]!)).toEqual(text)
     expect(await store.get(digests[1]!)).toEqual(block(5, CHUNK + 1))
     expect(await store.has(digests[2]!)).toBe(false)
@@ -281,7 +281,7 @@ describe('encrypted blocks', () => {
   })
 
   it('CMP-9 stay within the storage limit across a restart that finds partial files', async () => {
-    const directory = place()
+    const directory = newFolder()
     const store = await open(directory, 3 * SMALL_BLOCK)
     const first = await store.put(block(1))
     store.pin(first)

@@ -2,11 +2,11 @@ import type { Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import { parseEntry } from '../entry.ts'
 import type { AuditLog } from '../log.ts'
-import { createYielder, type Yielder, type YielderComponents } from '../yielder.ts'
-import { DAY_MS, expiredContents } from './expired.ts'
-import { missingHolds } from './holds.ts'
-import { type ComplianceProfile, type Region, ruleFor } from './profile.ts'
-import { contentsOf, entriesOf, isErased } from './scan.ts'
+import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
+import { DAY_MS, findExpiredContents } from './expired.ts'
+import { findMissingHolds } from './holds.ts'
+import { type ComplianceProfile, findRetentionRule, type Region } from './profile.ts'
+import { isErased, scanContentRows, scanEntryRows } from './scan.ts'
 
 /** A violation of a compliance rule. */
 export interface ComplianceFinding {
@@ -31,12 +31,12 @@ export interface ComplianceCheckComponents extends YielderComponents {
 }
 
 /** The action that logs a person's erasure request. The erasure also makes this event unreadable. */
-export const ERASURE_REQUESTED = 'erasure.requested'
+export const ERASURE_REQUESTED_ACTION = 'erasure.requested'
 
 interface CheckContext {
   readonly log: AuditLog
   readonly database: Database
-  readonly yielder: Yielder
+  readonly yielder: EventLoopYielder
 }
 
 /**
@@ -49,19 +49,23 @@ export async function checkCompliance(
   profile: ComplianceProfile,
   { now, region }: { now: Timestamp; region: Region },
 ): Promise<ComplianceFinding[]> {
-  const parts = { ...checked, yielder: createYielder(checked) }
+  const context = { ...checked, yielder: createEventLoopYielder(checked) }
   const found = [
-    ...(await keptTooLong(parts, profile, now, region)),
-    ...(await removedTooEarly(parts, profile, now, region)),
+    ...(await keptTooLong(context, profile, now, region)),
+    ...(await removedTooEarly(context, profile, now, region)),
   ]
-  for (const rule of profile.evidence) found.push(...(await missingEvidence(parts, rule, now)))
-  return [...found, ...(await overdueErasures(parts, profile, now)), ...(await missingHoldFindings(parts))]
+  for (const rule of profile.evidence) found.push(...(await missingEvidence(context, rule, now)))
+  return [
+    ...found,
+    ...(await overdueErasures(context, profile, now)),
+    ...(await missingHoldFindings(context)),
+  ]
 }
 
 /** Finds legal holds that were logged and never released, but are not in force. */
-async function missingHoldFindings(parts: CheckContext): Promise<ComplianceFinding[]> {
+async function missingHoldFindings(context: CheckContext): Promise<ComplianceFinding[]> {
   const tally = new Tally()
-  for (const { index } of await missingHolds(parts)) tally.add(index)
+  for (const { index } of await findMissingHolds(context)) tally.add(index)
   const text =
     'some legal holds were never released but are not in force: place them again (askee audit hold), then release each missing hold by its number'
   return tally.count === 0 ? [] : [finding('compliance/hold-missing', 'legal-hold', tally, text)]
@@ -98,13 +102,13 @@ function finding(
 }
 
 async function keptTooLong(
-  parts: CheckContext,
+  context: CheckContext,
   profile: ComplianceProfile,
   now: Timestamp,
   region: Region,
 ): Promise<ComplianceFinding[]> {
   const late = new Tallies()
-  for await (const { rule, index } of expiredContents(parts, profile, now, region))
+  for await (const { rule, index } of findExpiredContents(context, profile, now, region))
     late.of(rule.name).add(index)
   return [...late].map(([name, tally]) => {
     const days = profile.retention.find((rule) => rule.name === name)?.mostDays
@@ -120,9 +124,9 @@ async function removedTooEarly(
   region: Region,
 ): Promise<ComplianceFinding[]> {
   const early = new Tallies()
-  for await (const { idx, entry: bytes, subject } of entriesOf(database, yielder)) {
+  for await (const { idx, entry: bytes, subject } of scanEntryRows(database, yielder)) {
     const { at, action } = parseEntry(Uint8Array.from(bytes))
-    const rule = ruleFor(profile, action, region)
+    const rule = findRetentionRule(profile, action, region)
     if (rule === undefined || at <= now - rule.leastDays * DAY_MS) continue
     if (subject !== null && profile.erasure !== null) continue
     await yielder.spend(1)
@@ -136,15 +140,15 @@ async function removedTooEarly(
 }
 
 async function missingEvidence(
-  parts: CheckContext,
+  context: CheckContext,
   rule: ComplianceProfile['evidence'][number],
   now: Timestamp,
 ): Promise<ComplianceFinding[]> {
-  const { log, database } = parts
+  const { log, database } = context
   const missing = (tally: Tally, text: string) =>
     finding('compliance/evidence-missing', rule.name, tally, text)
   if (rule.kind === 'before') {
-    const tally = await missingPrerequisites(parts, rule)
+    const tally = await missingPrerequisites(context, rule)
     return tally.count === 0 ? [] : [missing(tally, `${rule.act} without ${rule.needs} before it`)]
   }
   const since = now - rule.days * DAY_MS
@@ -158,7 +162,7 @@ async function missingEvidence(
       ? []
       : [missing(new Tally(), `no ${rule.act} in the last ${rule.days} days`)]
   }
-  const old = await notCosigned(parts, since)
+  const old = await notCosigned(context, since)
   return old.count === 0 ? [] : [missing(old, `older than ${rule.days} days and not cosigned`)]
 }
 
@@ -171,7 +175,7 @@ async function missingPrerequisites(
     'SELECT 1 FROM audit_contents WHERE action = ? AND subject = ? AND idx < ? LIMIT 1',
   )
   const tally = new Tally()
-  for await (const { idx, action, subject } of contentsOf(database, yielder)) {
+  for await (const { idx, action, subject } of scanContentRows(database, yielder)) {
     if (action !== act) continue
     await yielder.spend(1)
     if (before.get(needs, subject, idx) === undefined) tally.add(idx)
@@ -183,7 +187,7 @@ async function missingPrerequisites(
 async function notCosigned({ database, yielder }: CheckContext, since: Timestamp): Promise<Tally> {
   const covered = database.prepare('SELECT max(size) FROM audit_cosignatures').pluck().get() as number | null
   const tally = new Tally()
-  for await (const { idx, entry } of entriesOf(database, yielder, covered ?? 0)) {
+  for await (const { idx, entry } of scanEntryRows(database, yielder, covered ?? 0)) {
     if (parseEntry(Uint8Array.from(entry)).at >= since) break
     tally.add(idx)
   }
@@ -198,8 +202,9 @@ async function overdueErasures(
 ): Promise<ComplianceFinding[]> {
   if (erasure === null) return []
   const overdue = new Tally()
-  for await (const { idx, action, at, isHeld } of contentsOf(database, yielder)) {
-    if (action !== ERASURE_REQUESTED || isHeld === 1 || at >= now - erasure.withinDays * DAY_MS) continue
+  for await (const { idx, action, at, isHeld } of scanContentRows(database, yielder)) {
+    if (action !== ERASURE_REQUESTED_ACTION || isHeld === 1 || at >= now - erasure.withinDays * DAY_MS)
+      continue
     await yielder.spend(1)
     if (!isErased(log, idx)) overdue.add(idx)
   }

@@ -1,9 +1,15 @@
 import type { Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import type { Yielder } from '../yielder.ts'
-import { type ComplianceProfile, type Region, type RetentionRule, regionSchema, ruleFor } from './profile.ts'
-import { contentStateOf, contentsOf } from './scan.ts'
+import type { EventLoopYielder } from '../yielder.ts'
+import {
+  type ComplianceProfile,
+  findRetentionRule,
+  type Region,
+  type RetentionRule,
+  regionSchema,
+} from './profile.ts'
+import { scanContentRows, tryReadEvent } from './scan.ts'
 
 export const DAY_MS = 86_400_000
 
@@ -14,8 +20,8 @@ export interface ExpiredContent {
 }
 
 /** Yields the entries whose contents have expired, in log order, except those erased or under legal hold. */
-export async function* expiredContents(
-  { log, database, yielder }: { log: AuditLog; database: Database; yielder: Yielder },
+export async function* findExpiredContents(
+  { log, database, yielder }: { log: AuditLog; database: Database; yielder: EventLoopYielder },
   profile: ComplianceProfile,
   now: Timestamp,
   region: Region,
@@ -24,13 +30,13 @@ export async function* expiredContents(
     ...profile.retention.map(({ mostDays }) => mostDays ?? Number.POSITIVE_INFINITY),
   )
   if (shortestRetention === Number.POSITIVE_INFINITY) return
-  for await (const { idx, action, at, isHeld } of contentsOf(database, yielder)) {
+  for await (const { idx, action, at, isHeld } of scanContentRows(database, yielder)) {
     if (isHeld === 1 || at >= now - shortestRetention * DAY_MS) continue
     await yielder.spend(1)
-    const event = contentStateOf(log, idx)
+    const event = tryReadEvent(log, idx)
     if (event === 'erased' || event === 'purged') continue
     const stated = event === 'damaged' ? undefined : event.content.region
-    const rule = ruleFor(profile, action, regionOf(stated, region))
+    const rule = findRetentionRule(profile, action, regionOf(stated, region))
     if (rule?.mostDays == null || at >= now - rule.mostDays * DAY_MS) continue
     yield { rule, index: idx }
   }

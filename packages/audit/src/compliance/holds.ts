@@ -1,14 +1,14 @@
 import { AskeeError } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import type { Yielder } from '../yielder.ts'
-import { contentStateOf } from './scan.ts'
+import type { EventLoopYielder } from '../yielder.ts'
+import { tryReadEvent } from './scan.ts'
 
 /** Placeholder index for a hold whose log event is not written yet. */
 const UNWRITTEN = -1
 
 /** Whether a subject is under legal hold, which overrides all retention rules and erasure requests. */
-export function isHeld(database: Database, tag: string): boolean {
+export function isUnderLegalHold(database: Database, tag: string): boolean {
   return holdsOn(database, tag).length > 0
 }
 
@@ -21,7 +21,7 @@ function holdsOn(database: Database, tag: string): number[] {
 }
 
 /** @throws AskeeError `audit/legal-hold` if the subject is under legal hold */
-export function checkNotHeld(database: Database, tag: string): void {
+export function assertNoLegalHold(database: Database, tag: string): void {
   const holds = holdsOn(database, tag)
   if (holds.length === 0) return
   throw new AskeeError(
@@ -35,14 +35,14 @@ export function checkNotHeld(database: Database, tag: string): void {
  * Checks that a legal hold can be released: it is active, or it was logged but its database row has disappeared.
  * @throws AskeeError `audit/not-held`
  */
-export async function checkReleasable(
-  parts: { log: AuditLog; database: Database; yielder: Yielder },
+export async function assertHoldReleasable(
+  context: { log: AuditLog; database: Database; yielder: EventLoopYielder },
   tag: string,
   hold: number,
 ): Promise<void> {
-  const holds = holdsOn(parts.database, tag)
+  const holds = holdsOn(context.database, tag)
   if (holds.includes(hold)) return
-  if ((await missingHolds(parts, tag)).some((missing) => missing.hold === hold)) return
+  if ((await findMissingHolds(context, tag)).some((missing) => missing.hold === hold)) return
   throw new AskeeError(
     'audit/not-held',
     holds.length === 0
@@ -113,8 +113,8 @@ interface MissingHold {
 }
 
 /** Finds legal holds that were logged and never released but are not active, for one subject if `tag` is given. */
-export async function missingHolds(
-  { log, database, yielder }: { log: AuditLog; database: Database; yielder: Yielder },
+export async function findMissingHolds(
+  { log, database, yielder }: { log: AuditLog; database: Database; yielder: EventLoopYielder },
   tag?: string,
 ): Promise<MissingHold[]> {
   const events = database
@@ -146,7 +146,7 @@ export async function missingHolds(
 
 /** The legal hold's ID in the log event at `index`. Undefined if the event was erased or predates hold IDs. */
 function holdNumberAt(log: AuditLog, index: number): number | undefined {
-  const event = contentStateOf(log, index)
+  const event = tryReadEvent(log, index)
   const hold = typeof event === 'string' ? undefined : event.content.hold
   return typeof hold === 'number' ? hold : undefined
 }

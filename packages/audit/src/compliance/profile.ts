@@ -74,7 +74,7 @@ export function parseProfile(data: unknown): ComplianceProfile {
 }
 
 /** The retention rule for an action and region, if any. */
-export function ruleFor(
+export function findRetentionRule(
   profile: ComplianceProfile,
   action: string,
   region: Region,

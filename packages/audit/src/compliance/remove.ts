@@ -1,16 +1,21 @@
 import type { AuditReceipt, Clock } from '@askee/core'
 import { type Database, purge, type Vault } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import { formatPositions, MAX_POSITIONS } from '../removals/positions.ts'
-import { ERASED, PURGED, REMOVALS_SUBJECT, removalContent } from '../removals/removal-event.ts'
-import { HELD_SUBJECTS } from '../schema.ts'
-import { createYielder, type Yielder, type YielderComponents } from '../yielder.ts'
-import { ERASURE_REQUESTED } from './check.ts'
-import { expiredContents } from './expired.ts'
-import { checkNotHeld, isHeld } from './holds.ts'
+import { formatPositions, MAX_POSITIONS_PER_EVENT } from '../removals/positions.ts'
+import {
+  buildRemovalEventContent,
+  ERASED_ACTION,
+  PURGED_ACTION,
+  REMOVALS_SUBJECT,
+} from '../removals/removal-event.ts'
+import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
+import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
+import { ERASURE_REQUESTED_ACTION } from './check.ts'
+import { findExpiredContents } from './expired.ts'
+import { assertNoLegalHold, isUnderLegalHold } from './holds.ts'
 import type { ComplianceProfile, Region } from './profile.ts'
 
-/** The `Yielder` cost of destroying a key. It syncs to disk, so it gets a whole event-loop turn. */
+/** The cost of destroying a key. It syncs to disk, so the cost is set high enough to always yield to the event loop. */
 const ERASE_UNITS = 1_000
 
 export interface RetentionComponents extends YielderComponents {
@@ -41,36 +46,45 @@ export interface ErasureResult {
 }
 
 /** Deletes all event contents that exceed the profile's retention periods; see `Retention.purge`. */
-export async function purgeAll(
+export async function purgeExpiredContents(
   components: RetentionComponents,
   profile: ComplianceProfile,
   region: Region,
 ): Promise<PurgeResult[]> {
-  const yielder = createYielder(components)
-  const parts = { ...components, yielder }
+  const yielder = createEventLoopYielder(components)
+  const context = { ...components, yielder }
   const purged: PurgeResult[] = []
   const waiting = new Map<string, number[]>()
   const flush = async (rule: string, indices: readonly number[]): Promise<void> => {
     waiting.delete(rule)
-    purged.push(await purgeBatch(parts, `${profile.id}/${rule}`, indices))
+    purged.push(await purgeBatch(context, `${profile.id}/${rule}`, indices))
   }
-  for await (const { rule, index } of expiredContents(parts, profile, components.clock.now(), region)) {
+  for await (const { rule, index } of findExpiredContents(context, profile, components.clock.now(), region)) {
     const indices = waiting.get(rule.name) ?? []
     waiting.set(rule.name, indices)
     indices.push(index)
-    if (indices.length === MAX_POSITIONS) await flush(rule.name, indices)
+    if (indices.length === MAX_POSITIONS_PER_EVENT) await flush(rule.name, indices)
   }
   for (const [rule, indices] of [...waiting]) await flush(rule, indices)
   return purged
 }
 
-type Parts = RetentionComponents & { readonly yielder: Yielder }
+type PurgeContext = RetentionComponents & { readonly yielder: EventLoopYielder }
 
-async function purgeBatch(parts: Parts, rule: string, indices: readonly number[]): Promise<PurgeResult> {
-  const { log } = parts
-  const content = removalContent({ rule }, indices)
-  const receipt = await log.append({ action: PURGED, subject: REMOVALS_SUBJECT, outcome: 'done', content })
-  await deleteContents(parts, rule, indices, receipt)
+async function purgeBatch(
+  context: PurgeContext,
+  rule: string,
+  indices: readonly number[],
+): Promise<PurgeResult> {
+  const { log } = context
+  const content = buildRemovalEventContent({ rule }, indices)
+  const receipt = await log.append({
+    action: PURGED_ACTION,
+    subject: REMOVALS_SUBJECT,
+    outcome: 'done',
+    content,
+  })
+  await deleteContents(context, rule, indices, receipt)
   return {
     rule,
     count: indices.length,
@@ -86,14 +100,14 @@ async function purgeBatch(parts: Parts, rule: string, indices: readonly number[]
  * @param event the log event that announced the purge
  */
 export async function deleteContents(
-  { log, database, vault, clock, yielder }: Parts,
+  { log, database, vault, clock, yielder }: PurgeContext,
   rule: string,
   indices: readonly number[],
   event: Pick<AuditReceipt, 'index'>,
 ): Promise<void> {
   const list = JSON.stringify(indices)
   // Check holds again in the delete statement, in case one was placed since the event was written.
-  const among = `idx IN (SELECT value FROM json_each(?)) AND subject NOT IN (${HELD_SUBJECTS})`
+  const among = `idx IN (SELECT value FROM json_each(?)) AND subject NOT IN (${LEGAL_HOLD_SUBJECTS_SQL})`
   const tags = database
     .prepare(`SELECT DISTINCT subject FROM audit_contents WHERE ${among}`)
     .pluck()
@@ -107,7 +121,7 @@ export async function deleteContents(
       at: clock.now(),
     })
   } catch (error) {
-    await cancel(log, PURGED, event)
+    await cancel(log, PURGED_ACTION, event)
     throw error
   }
   const left = database.prepare('SELECT 1 FROM audit_contents WHERE subject = ?')
@@ -120,30 +134,35 @@ export async function deleteContents(
 }
 
 /** Logs an erasure request and erases the subject unless it is under legal hold; see `Retention.erase`. */
-export async function erase(
+export async function eraseSubject(
   components: RetentionComponents,
   tag: string,
   { subject, reason }: { subject: string; reason: string },
 ): Promise<ErasureResult> {
   const { log, database } = components
-  const outcome = isHeld(database, tag) ? 'refused' : 'done'
-  const request = await log.append({ action: ERASURE_REQUESTED, subject, outcome, content: { reason } })
-  checkNotHeld(database, tag)
-  return destroy(components, tag, request)
+  const outcome = isUnderLegalHold(database, tag) ? 'refused' : 'done'
+  const request = await log.append({
+    action: ERASURE_REQUESTED_ACTION,
+    subject,
+    outcome,
+    content: { reason },
+  })
+  assertNoLegalHold(database, tag)
+  return destroySubjectKey(components, tag, request)
 }
 
 /**
  * Logs which entries belong to the subject, then destroys the subject's key.
  * @param request the log event of the erasure request
  */
-export async function destroy(
+export async function destroySubjectKey(
   { log, database, vault }: RetentionComponents,
   tag: string,
   request: AuditReceipt,
 ): Promise<ErasureResult> {
   const page = database
     .prepare(
-      `SELECT idx FROM audit_contents WHERE subject = ? AND idx > ? ORDER BY idx LIMIT ${MAX_POSITIONS}`,
+      `SELECT idx FROM audit_contents WHERE subject = ? AND idx > ? ORDER BY idx LIMIT ${MAX_POSITIONS_PER_EVENT}`,
     )
     .pluck()
   let contents = 0
@@ -155,18 +174,18 @@ export async function destroy(
     const indices = page.all(tag, lastListed) as number[]
     if (indices.length === 0) break
     // The event lists indexes only, and does not identify the subject.
-    const content = removalContent({ request: request.index }, indices)
-    receipt = await log.append({ action: ERASED, subject: REMOVALS_SUBJECT, outcome: 'done', content })
+    const content = buildRemovalEventContent({ request: request.index }, indices)
+    receipt = await log.append({ action: ERASED_ACTION, subject: REMOVALS_SUBJECT, outcome: 'done', content })
     first ??= receipt
     contents += indices.length
     lastListed = indices.at(-1) as number
   }
   try {
     // Check again, in case a hold was placed while the events were written.
-    checkNotHeld(database, tag)
+    assertNoLegalHold(database, tag)
     vault.erase(tag)
   } catch (error) {
-    if (first !== undefined && vault.has(tag)) await cancel(log, ERASED, first)
+    if (first !== undefined && vault.has(tag)) await cancel(log, ERASED_ACTION, first)
     throw error
   }
   return { contents, receipt }
@@ -175,7 +194,7 @@ export async function destroy(
 /** Logs that a purge or erasure failed after its event `first` had been written. */
 async function cancel(
   log: AuditLog,
-  action: typeof PURGED | typeof ERASED,
+  action: typeof PURGED_ACTION | typeof ERASED_ACTION,
   first: Pick<AuditReceipt, 'index'>,
 ): Promise<void> {
   await log.append({

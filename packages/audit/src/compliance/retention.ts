@@ -1,11 +1,17 @@
 import { AskeeError, type AuditEvent, type AuditReceipt, SerialQueue } from '@askee/core'
 import { isCustodySubject } from '../removals/removal-event.ts'
-import { subjectTags } from '../subject.ts'
-import { createYielder } from '../yielder.ts'
-import { checkReleasable, endHold, insertHold, linkHoldToEvent, withdrawHold } from './holds.ts'
+import { createSubjectHasher } from '../subject.ts'
+import { createEventLoopYielder } from '../yielder.ts'
+import { assertHoldReleasable, endHold, insertHold, linkHoldToEvent, withdrawHold } from './holds.ts'
 import type { ComplianceProfile, Region } from './profile.ts'
-import { type ErasureResult, erase, type PurgeResult, purgeAll, type RetentionComponents } from './remove.ts'
-import { resume } from './resume.ts'
+import {
+  type ErasureResult,
+  eraseSubject,
+  type PurgeResult,
+  purgeExpiredContents,
+  type RetentionComponents,
+} from './remove.ts'
+import { resumeInterruptedRemoval } from './resume.ts'
 
 export type { ErasureResult, PurgeResult, RetentionComponents } from './remove.ts'
 
@@ -56,7 +62,7 @@ export function createRetention(
   { subjectKey }: { subjectKey: Uint8Array },
 ): Retention {
   const { log, database } = components
-  const tagOf = subjectTags(subjectKey)
+  const tagOf = createSubjectHasher(subjectKey)
   // Removals run one at a time, so a cancellation always refers to the newest.
   const queue = new SerialQueue()
   /** False while an interrupted purge or erasure may exist, which must be completed before the next one starts. */
@@ -72,7 +78,7 @@ export function createRetention(
     })
   const resumeOnce = async (): Promise<boolean> => {
     if (isResumed) return false
-    const wasOpen = await resume(components)
+    const wasOpen = await resumeInterruptedRemoval(components)
     isResumed = true
     return wasOpen
   }
@@ -89,7 +95,7 @@ export function createRetention(
   ): Promise<AuditReceipt> => log.append({ action, subject, outcome: 'done', content })
 
   return {
-    purge: (profile, region) => remove(() => purgeAll(components, profile, region)),
+    purge: (profile, region) => remove(() => purgeExpiredContents(components, profile, region)),
     async hold(subject, reason) {
       checkReason(reason)
       const hold = insertHold(database, tagOf(subject))
@@ -105,7 +111,11 @@ export function createRetention(
     },
     async release(subject, hold, reason) {
       checkReason(reason)
-      await checkReleasable({ ...components, yielder: createYielder(components) }, tagOf(subject), hold)
+      await assertHoldReleasable(
+        { ...components, yielder: createEventLoopYielder(components) },
+        tagOf(subject),
+        hold,
+      )
       // Log first, so that a crash retains too much rather than too little.
       const receipt = await write('audit.released', subject, { reason, hold })
       endHold(database, hold, receipt.index)
@@ -119,7 +129,7 @@ export function createRetention(
           `${subject} is not a person. It is the log's own record of removals, exports and verifications, and it stays. Nothing was erased.`,
         )
       }
-      return remove(() => erase(components, tagOf(subject), { subject, reason }))
+      return remove(() => eraseSubject(components, tagOf(subject), { subject, reason }))
     },
     resume: () => enqueue(resumeOnce),
   }

@@ -1,12 +1,12 @@
 import { AskeeError, type AuditEvent, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import { HELD_SUBJECTS } from '../schema.ts'
-import type { Yielder } from '../yielder.ts'
+import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
+import type { EventLoopYielder } from '../yielder.ts'
 
 /** Rows per query. */
 const PAGE = 128
-/** The `Yielder` cost of scanning one page of rows without decrypting them. */
+/** The cost of scanning one page of rows without decrypting, in the work units of `EventLoopYielder`. */
 const PAGE_UNITS = 8
 
 /** A row of the `audit_contents` table without its ciphertext. */
@@ -20,9 +20,12 @@ export interface ContentMetadata {
 }
 
 /** Iterates over the metadata of all event contents in log order, yielding to the event loop between pages. */
-export async function* contentsOf(database: Database, yielder: Yielder): AsyncGenerator<ContentMetadata> {
+export async function* scanContentRows(
+  database: Database,
+  yielder: EventLoopYielder,
+): AsyncGenerator<ContentMetadata> {
   const page = database.prepare(
-    `SELECT idx, subject, action, at, subject IN (${HELD_SUBJECTS}) AS isHeld
+    `SELECT idx, subject, action, at, subject IN (${LEGAL_HOLD_SUBJECTS_SQL}) AS isHeld
      FROM audit_contents WHERE idx > ? ORDER BY idx LIMIT ${PAGE}`,
   )
   let after = -1
@@ -44,7 +47,11 @@ export interface EntryRow {
 }
 
 /** Iterates over entries from index `from`, yielding to the event loop between pages. */
-export async function* entriesOf(database: Database, yielder: Yielder, from = 0): AsyncGenerator<EntryRow> {
+export async function* scanEntryRows(
+  database: Database,
+  yielder: EventLoopYielder,
+  from = 0,
+): AsyncGenerator<EntryRow> {
   const page = database.prepare(
     `SELECT idx, entry, subject FROM audit_entries LEFT JOIN audit_contents USING (idx)
      WHERE idx >= ? ORDER BY idx LIMIT ${PAGE}`,
@@ -61,7 +68,7 @@ export async function* entriesOf(database: Database, yielder: Yielder, from = 0)
 }
 
 /** Returns the event at `index`, or why it is unreadable. Damage is returned, not thrown, so that scans continue. */
-export function contentStateOf(log: AuditLog, index: number): AuditEvent | 'erased' | 'purged' | 'damaged' {
+export function tryReadEvent(log: AuditLog, index: number): AuditEvent | 'erased' | 'purged' | 'damaged' {
   try {
     return log.read(index).event
   } catch (error) {

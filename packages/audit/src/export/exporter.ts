@@ -4,31 +4,31 @@ import { type Identity, signDocument } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { parseContent, parseEntry } from '../entry.ts'
 import type { AuditLog } from '../log.ts'
-import { removalEvents } from '../removals/list.ts'
+import { scanRemovalEvents } from '../removals/list.ts'
 import type { Checkpointing } from '../witness/checkpointing.ts'
-import { createYielder, type Yielder, type YielderComponents } from '../yielder.ts'
+import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
 import {
-  EXPORT_DOMAIN,
-  EXPORTED,
-  type ExportBody,
+  EXPORT_MAGIC_BYTES,
+  EXPORT_SIGNATURE_DOMAIN,
+  EXPORTED_ACTION,
   type ExportItem,
   type ExportRecord,
-  exportedSchema,
-  frame,
-  MAGIC,
+  type ExportTrailer,
+  encodeExportFrame,
+  exportRecordSchema,
   MAX_EXPORT_BYTES,
   MAX_EXPORT_ENTRIES,
+  MAX_EXPORT_REASON_LENGTH,
   MAX_PREVIOUS_EXPORTS,
-  MAX_REASON,
 } from './format.ts'
 
 /** The audit subject under which exports are logged. */
 const SUBJECT = 'audit-exports'
 /** Bytes of an export file that are reserved for its header and signed trailer. */
 const END_BYTES = 128 * 1024
-/** The `Yielder` cost of exporting one entry with its inclusion proof. */
+/** The cost of exporting one entry with its inclusion proof, in the work units of `EventLoopYielder`. */
 const ITEM_UNITS = 4
-/** How many buffers, of about 700 bytes each, are copied for one unit of `Yielder` cost. */
+/** How many buffers, of about 700 bytes each, are copied per work unit of `EventLoopYielder`. */
 const PARTS_PER_UNIT = 64
 
 export interface ExporterComponents extends YielderComponents {
@@ -76,7 +76,7 @@ async function make(components: ExporterComponents, request: ExportRequest): Pro
   // An open alarm prevents signing, but earlier signed entries are needed as evidence just then.
   const signedSize = signError === undefined ? log.size() : (checkpointing.latest()?.size ?? 0)
   const { from, to } = checkRequest(request, signedSize, signError)
-  const yielder = createYielder(components)
+  const yielder = createEventLoopYielder(components)
   const found = await collect(
     components,
     { ...request, from, to, ...(signError && { signedSize, signError }) },
@@ -103,7 +103,7 @@ async function make(components: ExporterComponents, request: ExportRequest): Pro
     const { entry, hashes } = log.prove(index, checkpoint.size)
     file.add({ kind, index, entry, proof: [...hashes], content })
   }
-  const body: Omit<ExportBody, 'items'> = {
+  const body: Omit<ExportTrailer, 'items'> = {
     v: 2,
     node: identity.id,
     exporter: request.exporter,
@@ -115,7 +115,7 @@ async function make(components: ExporterComponents, request: ExportRequest): Pro
     ...(signError === undefined || unproven === 0 ? {} : { unproven }),
     note: checkpoint.note,
   }
-  const digest = file.end((items) => signDocument(identity, EXPORT_DOMAIN, { ...body, items }))
+  const digest = file.end((items) => signDocument(identity, EXPORT_SIGNATURE_DOMAIN, { ...body, items }))
   const exported: ExportRecord = {
     number: body.number,
     digest,
@@ -127,7 +127,7 @@ async function make(components: ExporterComponents, request: ExportRequest): Pro
     content: request.content,
   }
   const bytes = await file.bytes(yielder)
-  await log.append({ action: EXPORTED, subject: SUBJECT, outcome: 'done', content: exported })
+  await log.append({ action: EXPORTED_ACTION, subject: SUBJECT, outcome: 'done', content: exported })
   return bytes
 }
 
@@ -138,7 +138,7 @@ class ExportFile {
   #bytes = 0
 
   constructor() {
-    this.#push(MAGIC)
+    this.#push(EXPORT_MAGIC_BYTES)
   }
 
   #push(part: Uint8Array): void {
@@ -149,7 +149,7 @@ class ExportFile {
 
   /** @throws AskeeError `audit/export-too-large` */
   add(item: ExportItem): void {
-    this.#push(frame('item', encode(item)))
+    this.#push(encodeExportFrame('item', encode(item)))
     if (this.#bytes > MAX_EXPORT_BYTES - END_BYTES) throw tooLarge()
   }
 
@@ -158,12 +158,12 @@ class ExportFile {
    * @param sign creates the trailer from the SHA-256 of everything before it
    */
   end(sign: (items: string) => Uint8Array): string {
-    this.#push(frame('end', sign(this.#hash.copy().digest('hex'))))
+    this.#push(encodeExportFrame('end', sign(this.#hash.copy().digest('hex'))))
     return this.#hash.digest('hex')
   }
 
   /** Returns the complete file and frees the buffers that it was assembled from. */
-  async bytes(yielder: Yielder): Promise<Uint8Array> {
+  async bytes(yielder: EventLoopYielder): Promise<Uint8Array> {
     const bytes = new Uint8Array(this.#bytes)
     let at = 0
     for (const [i, part] of this.#parts.entries()) {
@@ -187,9 +187,9 @@ function trySign(checkpointing: Checkpointing): AskeeError | undefined {
   }
 }
 
-type Collected = Pick<ExportItem, 'kind' | 'index' | 'content'>
+type CollectedItem = Pick<ExportItem, 'kind' | 'index' | 'content'>
 
-interface Collecting {
+interface CollectOptions {
   readonly from: number
   readonly to: number
   readonly content: ExportRequest['content']
@@ -202,11 +202,11 @@ interface Collecting {
 /** Reads the entries to export, without proofs. Call it before signing the checkpoint that must cover them. */
 async function collect(
   components: ExporterComponents,
-  { from, to, content, signedSize = Number.POSITIVE_INFINITY, signError }: Collecting,
-  yielder: Yielder,
-): Promise<{ items: Collected[]; newest: ExportRecord | undefined }> {
+  { from, to, content, signedSize = Number.POSITIVE_INFINITY, signError }: CollectOptions,
+  yielder: EventLoopYielder,
+): Promise<{ items: CollectedItem[]; newest: ExportRecord | undefined }> {
   const { log } = components
-  const items: Collected[] = []
+  const items: CollectedItem[] = []
   const removed = { purged: new Set<number>(), erased: new Set<number>() }
   let bytes = 0
   for (let index = from; index < to; index++) {
@@ -221,7 +221,7 @@ async function collect(
   for (const { index } of events) items.push({ kind: 'export', index, content: contentOf(log, index) })
   if (removed.purged.size + removed.erased.size > 0) {
     const explained = new Set<number>()
-    for await (const { index, removal } of removalEvents(components, yielder, from + 1)) {
+    for await (const { index, removal } of scanRemovalEvents(components, yielder, from + 1)) {
       const covered: number[] = []
       for (const { first, last } of removal.ranges) {
         for (let at = Math.max(first, from); at <= Math.min(last, to - 1); at++) {
@@ -277,10 +277,10 @@ function checkRequest(
   size: number,
   signError: AskeeError | undefined,
 ): { from: number; to: number } {
-  if (reason.length === 0 || reason.length > MAX_REASON || exporter.length === 0) {
+  if (reason.length === 0 || reason.length > MAX_EXPORT_REASON_LENGTH || exporter.length === 0) {
     throw new AskeeError(
       'audit/export-reason',
-      `an export needs a reason of 1 to ${MAX_REASON} characters and an exporter`,
+      `an export needs a reason of 1 to ${MAX_EXPORT_REASON_LENGTH} characters and an exporter`,
     )
   }
   const end = to ?? size
@@ -310,12 +310,12 @@ function checkRequest(
 /** The log events of earlier exports, oldest first. It goes back no further than the newest unreadable one. */
 async function previousExports(
   { log, database }: ExporterComponents,
-  yielder: Yielder,
+  yielder: EventLoopYielder,
 ): Promise<{ index: number; exported: ExportRecord }[]> {
   const indices = database
     .prepare('SELECT idx FROM audit_contents WHERE action = ? ORDER BY idx DESC LIMIT ?')
     .pluck()
-    .all(EXPORTED, MAX_PREVIOUS_EXPORTS) as number[]
+    .all(EXPORTED_ACTION, MAX_PREVIOUS_EXPORTS) as number[]
   const events: { index: number; exported: ExportRecord }[] = []
   for (const index of indices) {
     await yielder.spend(ITEM_UNITS)
@@ -324,7 +324,7 @@ async function previousExports(
     if (typeof content === 'string') break
     events.unshift({
       index,
-      exported: parse(parseContent(content, parseEntry(entry)).content, exportedSchema),
+      exported: parse(parseContent(content, parseEntry(entry)).content, exportRecordSchema),
     })
   }
   return events

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { AskeeError, bytesEqual, toHex, utf8 } from '@askee/core'
 import { z } from 'zod'
 import { MAX_NOTE_CHARACTERS } from '../checkpoint.ts'
-import { MAX_ENTRY_BYTES, MAX_OPENED_BYTES } from '../entry.ts'
+import { MAX_DECRYPTED_CONTENT_BYTES, MAX_ENTRY_BYTES } from '../entry.ts'
 import { MAX_PROOF_HASHES } from '../merkle.ts'
 
 /** Maximum file size. Longer logs are exported in parts. */
@@ -11,16 +11,16 @@ export const MAX_EXPORT_BYTES = 64 * 1024 * 1024
 export const MAX_EXPORT_ENTRIES = 20_000
 /** Maximum number of earlier exports that an export file lists as its chain of custody. */
 export const MAX_PREVIOUS_EXPORTS = 100
-export const MAX_REASON = 500
+export const MAX_EXPORT_REASON_LENGTH = 500
 /** Maximum number of items in a file: the entries, one removal event for each, and the earlier exports. */
 const MAX_ITEMS = 2 * MAX_EXPORT_ENTRIES + MAX_PREVIOUS_EXPORTS
 
 /** Domain separation string for an export's signature. */
-export const EXPORT_DOMAIN = 'askee/audit/export/2'
+export const EXPORT_SIGNATURE_DOMAIN = 'askee/audit/export/2'
 /** The action of the log event that records an export. */
-export const EXPORTED = 'audit.exported'
+export const EXPORTED_ACTION = 'audit.exported'
 
-export const MAGIC = utf8('askee audit export 2\n')
+export const EXPORT_MAGIC_BYTES = utf8('askee audit export 2\n')
 /** Size of a frame header: type and length. */
 const FRAME_BYTES = 5
 const ITEM = 0
@@ -34,7 +34,7 @@ const hash = z.custom<Uint8Array>((b) => b instanceof Uint8Array && b.byteLength
 const position = z.int().min(0)
 const digest = z.string().regex(/^[0-9a-f]{64}$/)
 
-export const itemSchema = z.strictObject({
+export const exportItemSchema = z.strictObject({
   /** Whether the item is a requested entry, the record of an earlier export, or the record of a purge or erasure. */
   kind: z.enum(['entry', 'export', 'removal']),
   index: position,
@@ -42,20 +42,20 @@ export const itemSchema = z.strictObject({
   /** Inclusion proof for `index` under the checkpoint's root. */
   proof: z.array(hash).max(MAX_PROOF_HASHES),
   /** The entry's decrypted content, or why it is absent. */
-  content: z.union([bytes(MAX_OPENED_BYTES), z.enum(['erased', 'purged', 'withheld', 'damaged'])]),
+  content: z.union([bytes(MAX_DECRYPTED_CONTENT_BYTES), z.enum(['erased', 'purged', 'withheld', 'damaged'])]),
 })
-export type ExportItem = z.output<typeof itemSchema>
+export type ExportItem = z.output<typeof exportItemSchema>
 /** Maximum size of an item in canonical encoding. */
-export const MAX_ITEM_BYTES = MAX_ENTRY_BYTES + MAX_OPENED_BYTES + 40 * MAX_PROOF_HASHES + 256
+export const MAX_ITEM_BYTES = MAX_ENTRY_BYTES + MAX_DECRYPTED_CONTENT_BYTES + 40 * MAX_PROOF_HASHES + 256
 
 /** The signed trailer at the end of an export file. */
-export const exportSchema = z.strictObject({
+export const exportTrailerSchema = z.strictObject({
   v: z.literal(2),
   /** The node that owns the log. */
   node: z.string().max(64),
   /** The id of the owner on whose behalf the export was made. */
   exporter: z.string().min(1).max(255),
-  reason: z.string().min(1).max(MAX_REASON),
+  reason: z.string().min(1).max(MAX_EXPORT_REASON_LENGTH),
   at: position,
   /** Index of the first entry. */
   from: position,
@@ -70,10 +70,10 @@ export const exportSchema = z.strictObject({
   /** SHA-256 of everything before the trailer, so that the signature covers every item. */
   items: digest,
 })
-export type ExportBody = z.output<typeof exportSchema>
+export type ExportTrailer = z.output<typeof exportTrailerSchema>
 
 /** The content of the log event that records an export. */
-export const exportedSchema = z.strictObject({
+export const exportRecordSchema = z.strictObject({
   number: z.int().min(1),
   /** SHA-256 of the file. */
   digest,
@@ -85,7 +85,7 @@ export const exportedSchema = z.strictObject({
   exporter: z.string(),
   content: z.enum(['included', 'withheld']),
 })
-export type ExportRecord = z.output<typeof exportedSchema>
+export type ExportRecord = z.output<typeof exportRecordSchema>
 
 /** The SHA-256 of an export file, as recorded in the log. */
 export function exportDigest(file: Uint8Array): string {
@@ -93,7 +93,7 @@ export function exportDigest(file: Uint8Array): string {
 }
 
 /** Frames an item or the signed trailer. */
-export function frame(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
+export function encodeExportFrame(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
   const framed = new Uint8Array(FRAME_BYTES + body.byteLength)
   framed[0] = kind === 'item' ? ITEM : END
   new DataView(framed.buffer).setUint32(1, body.byteLength)
@@ -102,7 +102,7 @@ export function frame(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
 }
 
 /** An export file split into its frames, which are not decoded yet. */
-export interface Unframed {
+export interface ExportFrames {
   readonly items: readonly Uint8Array[]
   /** The signed trailer. */
   readonly end: Uint8Array
@@ -114,20 +114,20 @@ export interface Unframed {
  * Splits a file into its frames.
  * @throws AskeeError `audit/export-too-large`, `audit/export-format`, `audit/export-truncated`
  */
-export function unframe(file: Uint8Array): Unframed {
+export function splitExportFrames(file: Uint8Array): ExportFrames {
   if (file.byteLength > MAX_EXPORT_BYTES) {
     throw new AskeeError(
       'audit/export-too-large',
       `an export has at most ${MAX_EXPORT_BYTES} bytes, received ${file.byteLength}`,
     )
   }
-  const known = Math.min(file.byteLength, MAGIC.byteLength)
-  if (!bytesEqual(file.subarray(0, known), MAGIC.subarray(0, known))) {
+  const known = Math.min(file.byteLength, EXPORT_MAGIC_BYTES.byteLength)
+  if (!bytesEqual(file.subarray(0, known), EXPORT_MAGIC_BYTES.subarray(0, known))) {
     throw malformed('this is not an audit log export: its first line is wrong')
   }
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const items: Uint8Array[] = []
-  for (let at = MAGIC.byteLength; at + FRAME_BYTES <= file.byteLength; ) {
+  for (let at = EXPORT_MAGIC_BYTES.byteLength; at + FRAME_BYTES <= file.byteLength; ) {
     const kind = view.getUint8(at)
     const length = view.getUint32(at + 1)
     if (kind > END || length > (kind === END ? MAX_END_BYTES : MAX_ITEM_BYTES)) {

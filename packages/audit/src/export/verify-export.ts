@@ -14,19 +14,25 @@ import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 import { type LogEntry, parseContent, parseEntry } from '../entry.ts'
 import { leafHash, verifyInclusion } from '../merkle.ts'
 import { RemovalCoverage } from '../removals/coverage.ts'
-import { ERASED, isRemovable, PURGED, parseRemoval, type Removal } from '../removals/removal-event.ts'
 import {
-  EXPORT_DOMAIN,
-  EXPORTED,
-  type ExportBody,
+  ERASED_ACTION,
+  isRemovable,
+  PURGED_ACTION,
+  parseRemoval,
+  type Removal,
+} from '../removals/removal-event.ts'
+import {
+  EXPORT_SIGNATURE_DOMAIN,
+  EXPORTED_ACTION,
   type ExportItem,
   type ExportRecord,
+  type ExportTrailer,
   exportDigest,
-  exportedSchema,
-  exportSchema,
-  itemSchema,
+  exportItemSchema,
+  exportRecordSchema,
+  exportTrailerSchema,
   MAX_ITEM_BYTES,
-  unframe,
+  splitExportFrames,
 } from './format.ts'
 
 /** Maximum size of the signed trailer with its envelope. */
@@ -86,7 +92,7 @@ export interface ExportedRemoval {
  * `audit/export-removal`, `audit/export-custody`, `audit/export-signature`
  */
 export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
-  const unframed = unframe(file)
+  const unframed = splitExportFrames(file)
   const { body, signer } = parseTrailer(unframed.end)
   if (node !== undefined && body.node !== node) {
     throw exportError('node', `this is an export of ${body.node}'s log, not of ${node}'s`)
@@ -110,7 +116,7 @@ export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
     )
   }
   try {
-    verifyDocument(unframed.end, EXPORT_DOMAIN, exportSchema, {
+    verifyDocument(unframed.end, EXPORT_SIGNATURE_DOMAIN, exportTrailerSchema, {
       maxBytes: MAX_BODY_BYTES,
       signer: checkpoint.origin,
     })
@@ -135,10 +141,10 @@ export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
   }
 }
 
-function parseTrailer(document: Uint8Array): { body: ExportBody; signer: string } {
+function parseTrailer(document: Uint8Array): { body: ExportTrailer; signer: string } {
   try {
     const { body, signer } = decode(document, envelopeSchema, MAX_BODY_BYTES)
-    return { body: decode(body, exportSchema, MAX_BODY_BYTES), signer }
+    return { body: decode(body, exportTrailerSchema, MAX_BODY_BYTES), signer }
   } catch (cause) {
     throw exportError('format', `this is not an audit log export: ${errorText(cause)}`, { cause })
   }
@@ -163,7 +169,7 @@ function readItems(parts: readonly Uint8Array[], { size, root }: SignedCheckpoin
   for (const [i, part] of parts.entries()) {
     let item: ExportItem
     try {
-      item = decode(part, itemSchema, MAX_ITEM_BYTES)
+      item = decode(part, exportItemSchema, MAX_ITEM_BYTES)
     } catch (cause) {
       throw exportError('format', `item ${i} of this export is invalid: ${errorText(cause)}`, { cause })
     }
@@ -193,7 +199,11 @@ function parseCheckpoint(note: string): SignedCheckpoint {
   }
 }
 
-function checkRange({ from, to }: ExportBody, items: readonly ReadItem[], { size }: SignedCheckpoint): void {
+function checkRange(
+  { from, to }: ExportTrailer,
+  items: readonly ReadItem[],
+  { size }: SignedCheckpoint,
+): void {
   if (from >= to || to > size)
     throw exportError('missing', `the checkpoint covers ${size} entries, not ${from} to ${to - 1}`)
   const present = new Set(items.map(({ index }) => index))
@@ -242,7 +252,8 @@ function removalsOf(
 ): VerifiedExport['removals'] {
   const events = new Map<number, ExportedRemoval>()
   for (const [i, { index, entry, event }] of [...added, ...entries].entries()) {
-    const isRemoval = typeof event !== 'string' && (entry.action === PURGED || entry.action === ERASED)
+    const isRemoval =
+      typeof event !== 'string' && (entry.action === PURGED_ACTION || entry.action === ERASED_ACTION)
     if (!isRemoval && i >= added.length) continue
     try {
       const removal = isRemoval ? parseRemoval(index, event) : undefined
@@ -267,7 +278,7 @@ function removalsOf(
  * range are ignored, because an attacker could choose huge ones.
  */
 function checkRemovedContents(
-  { from, to }: ExportBody,
+  { from, to }: ExportTrailer,
   entries: readonly ExportedEntry[],
   removals: VerifiedExport['removals'],
 ): void {
@@ -288,16 +299,16 @@ function checkRemovedContents(
 
 /** Checks the chain of custody: each earlier export refers to its predecessor, up to this one. */
 function checkCustody(
-  { number, unproven = 0 }: ExportBody,
+  { number, unproven = 0 }: ExportTrailer,
   previous: readonly ExportedEntry[],
   { size }: SignedCheckpoint,
 ): VerifiedExport['previous'] {
   const events = previous.map(({ entry, event, index }) => {
-    if (typeof event === 'string' || entry.action !== EXPORTED || index >= size) {
+    if (typeof event === 'string' || entry.action !== EXPORTED_ACTION || index >= size) {
       throw exportError('custody', `entry ${index} does not say that an export was made`, { index })
     }
     try {
-      return { index, ...parse(event.content, exportedSchema) }
+      return { index, ...parse(event.content, exportRecordSchema) }
     } catch (cause) {
       throw exportError('custody', `entry ${index} is not a valid export record: ${errorText(cause)}`, {
         index,

@@ -2,7 +2,7 @@ import { AskeeError, type AuditEvent, errorText, type Logger, type NodeId, type 
 import type { Database } from '@askee/store'
 import { openCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
-import { LOG_SUBJECT } from './log-start-store.ts'
+import { LOG_LIFECYCLE_SUBJECT } from './log-start-store.ts'
 
 /** Maximum number of open alarms, so that peers cannot grow the table. One alarm already suspends the node. */
 const MAX_ALARMS = 32
@@ -33,7 +33,7 @@ export interface Alarm {
   readonly at: Timestamp
 }
 
-interface Unwritten {
+interface PendingAlarm {
   readonly log: string
   readonly alarm: Alarm
   /** Whether the alarm is in the alarm table yet. `logged` tracks the separate write to the audit log. */
@@ -57,7 +57,7 @@ export class AlarmStore {
   /** Cache of the alarms of the log named `#cachedLog`, because they are polled every second. */
   #open: Alarm[] = []
   #cachedLog: string | undefined
-  readonly #unwritten: Unwritten[] = []
+  readonly #unwritten: PendingAlarm[] = []
 
   constructor(components: AlarmsComponents) {
     this.#components = components
@@ -105,7 +105,7 @@ export class AlarmStore {
   /** Appends to the audit log the alarms that were stored but, because of a crash, not logged. */
   logMissing(log: string): void {
     const { log: own } = this.#components
-    const events = own.about(LOG_SUBJECT).flatMap((index) => contentAt(own, index))
+    const events = own.about(LOG_LIFECYCLE_SUBJECT).flatMap((index) => contentAt(own, index))
     for (const alarm of this.of(log)) {
       if (this.#unwritten.some((one) => one.alarm === alarm)) continue
       const { code, witness, text } = alarm
@@ -117,7 +117,7 @@ export class AlarmStore {
     this.settle()
   }
 
-  #store(one: Unwritten): void {
+  #store(one: PendingAlarm): void {
     if (one.isStored) return
     const { database, logger } = this.#components
     const { code, witness, text, note, at } = one.alarm
@@ -131,13 +131,18 @@ export class AlarmStore {
     }
   }
 
-  #appendToLog(one: Unwritten): void {
+  #appendToLog(one: PendingAlarm): void {
     if (one.logged !== 'no') return
     const { log, logger } = this.#components
     const { code, witness, text } = one.alarm
     one.logged = 'pending'
     log
-      .append({ action: ALARM, subject: LOG_SUBJECT, outcome: 'failed', content: { code, witness, text } })
+      .append({
+        action: ALARM,
+        subject: LOG_LIFECYCLE_SUBJECT,
+        outcome: 'failed',
+        content: { code, witness, text },
+      })
       .then(
         () => {
           one.logged = 'yes'
@@ -155,7 +160,7 @@ export class AlarmStore {
 
   #dropWritten(): void {
     for (let i = this.#unwritten.length - 1; i >= 0; i--) {
-      const one = this.#unwritten[i] as Unwritten
+      const one = this.#unwritten[i] as PendingAlarm
       if (one.isStored && one.logged === 'yes') this.#unwritten.splice(i, 1)
     }
   }

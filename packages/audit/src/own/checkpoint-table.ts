@@ -13,7 +13,7 @@ const WITNESSES_KEPT = 64
 /** Selects only recent cosignatures, to keep frequent queries fast. Other witnesses report their size on request. */
 const RECENT_COSIGNATURES = 'SELECT size, witness FROM audit_cosignatures ORDER BY size DESC LIMIT 1000'
 
-export interface NoteRow {
+export interface CheckpointRow {
   readonly size: number
   readonly note: string
 }
@@ -27,11 +27,11 @@ export class CheckpointTable {
     this.#database = database
   }
 
-  newest(): NoteRow | undefined {
+  newest(): CheckpointRow | undefined {
     const select = this.#database.prepare(
       'SELECT size, note FROM audit_checkpoints ORDER BY size DESC LIMIT 1',
     )
-    return select.get() as NoteRow | undefined
+    return select.get() as CheckpointRow | undefined
   }
 
   /** The newest checkpoint of at least `size` entries, preferring cosigned ones. */
@@ -41,7 +41,7 @@ export class CheckpointTable {
         `SELECT size, note FROM audit_checkpoints WHERE size >= ?
          ORDER BY size IN (SELECT size FROM audit_cosignatures) DESC, size DESC LIMIT 1`,
       )
-      .get(size) as NoteRow | undefined
+      .get(size) as CheckpointRow | undefined
     return row === undefined ? undefined : this.open(row)
   }
 
@@ -51,13 +51,13 @@ export class CheckpointTable {
       .prepare(
         `SELECT size, note FROM audit_checkpoints WHERE size = (SELECT max(size) FROM audit_cosignatures)`,
       )
-      .get() as NoteRow | undefined
+      .get() as CheckpointRow | undefined
     const checkpoint = row === undefined ? undefined : this.open(row)
     return checkpoint?.cosignatures.length === 0 ? undefined : checkpoint
   }
 
   /** Parses and verifies a stored checkpoint together with its stored cosignatures. */
-  open({ size, note }: NoteRow): SignedCheckpoint {
+  open({ size, note }: CheckpointRow): SignedCheckpoint {
     const lines = this.#database.prepare('SELECT line FROM audit_cosignatures WHERE size = ?').pluck()
     const text = note + (lines.all(size) as string[]).join('')
     // Cache the result, so that status polling does not verify the same signatures again.

@@ -1,7 +1,7 @@
 import { AskeeError, errorText, type NodeId, type Timestamp } from '@askee/core'
 import { type Identity, publicKeyFromNodeId, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { LOG_NAME } from '../checkpoint.ts'
+import { LOG_NAME_PATTERN } from '../checkpoint.ts'
 
 const DOMAIN = 'askee/audit/beginning/1'
 /** Maximum size of a signed start record. */
@@ -11,7 +11,7 @@ export const MAX_FORMER_LOGS = 8
 /** Maximum length of the reason for starting a new log. It is short because peers display it. */
 const MAX_REASON = 200
 
-const logName = z.string().regex(LOG_NAME)
+const logName = z.string().regex(LOG_NAME_PATTERN)
 const reason = z
   .string()
   .min(1)

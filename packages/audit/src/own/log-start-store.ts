@@ -11,7 +11,7 @@ import {
 } from './log-start-record.ts'
 
 /** The audit subject of events about the log itself, such as its start and its alarms. */
-export const LOG_SUBJECT = 'audit-log'
+export const LOG_LIFECYCLE_SUBJECT = 'audit-log'
 const NAME_BYTES = 16
 
 export interface LogStartStoreComponents {
@@ -63,7 +63,7 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
     const record = signLogStartRecord(owner, { node, log: name, at: clock.now(), reason, former: named })
     await log.append({
       action: 'audit.began',
-      subject: LOG_SUBJECT,
+      subject: LOG_LIFECYCLE_SUBJECT,
       outcome: 'done',
       content: { log: name, reason, former: named.map((one) => `${one.log}:${one.size}`).join(' ') },
     })

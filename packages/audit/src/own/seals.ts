@@ -21,7 +21,7 @@ const sealSchema = z.strictObject({
  * The signature that an audit key makes just before it is destroyed, over the log's root and the next key's ID. Anyone
  * who noted the key's ID can detect later changes to those entries, even by a thief of all current keys.
  */
-export interface Seal {
+export interface LogSeal {
   readonly node: NodeId
   /** The ID of the audit key that signed this seal. */
   readonly key: string
@@ -61,7 +61,7 @@ export function sealLog(
  * Parses a seal of the audit log and verifies its signature.
  * @throws AskeeError `audit/seal`
  */
-export function openSeal(bytes: Uint8Array): Seal {
+export function verifyLogSeal(bytes: Uint8Array): LogSeal {
   try {
     const { signer, value } = verifyDocument(bytes, DOMAIN, sealSchema, { maxBytes: MAX_SEAL_BYTES })
     const { node, at, size, root, next } = value

@@ -1,16 +1,16 @@
 import type { Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import { createYielder, type Yielder, type YielderComponents } from '../yielder.ts'
+import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
 import { isSameRemoval } from './coverage.ts'
 import { formatRanges } from './positions.ts'
-import { ERASED, PURGED, parseRemoval, type Removal } from './removal-event.ts'
+import { ERASED_ACTION, PURGED_ACTION, parseRemoval, type Removal } from './removal-event.ts'
 
 /** Events per query. */
 const PAGE = 64
 const EVENT_UNITS = 3
 
-export interface RemovalComponents extends YielderComponents {
+export interface RemovalListComponents extends YielderComponents {
   readonly log: AuditLog
   /** The database that stores `log`. */
   readonly database: Database
@@ -40,14 +40,14 @@ export interface RemovalSummary {
 /**
  * Yields purge and erasure events from index `from`, oldest first, skipping cancelled, malformed and unreadable ones.
  */
-export async function* removalEvents(
+export async function* scanRemovalEvents(
   { log, database }: { log: AuditLog; database: Database },
-  yielder: Yielder,
+  yielder: EventLoopYielder,
   from = 0,
 ): AsyncGenerator<RemovalEvent> {
   const page = database
     .prepare(
-      `SELECT idx FROM audit_contents WHERE action IN ('${PURGED}', '${ERASED}') AND idx >= ?
+      `SELECT idx FROM audit_contents WHERE action IN ('${PURGED_ACTION}', '${ERASED_ACTION}') AND idx >= ?
        ORDER BY idx LIMIT ${PAGE}`,
     )
     .pluck()
@@ -79,11 +79,11 @@ export async function* removalEvents(
 }
 
 /** Lists all purges and erasures of the audit log, oldest first. */
-export async function listRemovals(components: RemovalComponents): Promise<RemovalSummary[]> {
+export async function listRemovals(components: RemovalListComponents): Promise<RemovalSummary[]> {
   const { log } = components
-  const yielder = createYielder(components)
+  const yielder = createEventLoopYielder(components)
   const found: RemovalSummary[] = []
-  for await (const { index, at, removal } of removalEvents(components, yielder)) {
+  for await (const { index, at, removal } of scanRemovalEvents(components, yielder)) {
     let left = 0
     for (const { first, last } of removal.ranges) {
       for (let position = first; position <= last; position++) {

@@ -7,9 +7,9 @@ export interface PositionRange {
 }
 
 /** Maximum number of entry indexes in one purge or erasure event, so that the list fits in the event's content. */
-export const MAX_POSITIONS = 500
+export const MAX_POSITIONS_PER_EVENT = 500
 /** Maximum length of a formatted list: 15 digits and a comma for each position. */
-const MAX_TEXT = 16 * MAX_POSITIONS
+const MAX_TEXT = 16 * MAX_POSITIONS_PER_EVENT
 const TEXT = /^\d{1,15}(-\d{1,15})?(,\d{1,15}(-\d{1,15})?)*$/
 
 /**
@@ -46,16 +46,16 @@ export function parsePositions(text: string): PositionRange[] {
     count += last - first + 1
     if (last < first || first <= (ranges[i - 1]?.last ?? -2) + 1) throw malformed('ascending positions')
   }
-  if (count > MAX_POSITIONS) throw malformed(`at most ${MAX_POSITIONS} positions`)
+  if (count > MAX_POSITIONS_PER_EVENT) throw malformed(`at most ${MAX_POSITIONS_PER_EVENT} positions`)
   if (formatRanges(ranges) !== text) throw malformed('positions in canonical form')
   return ranges
 }
 
-export function positionsOf(ranges: readonly PositionRange[]): number[] {
+export function expandRanges(ranges: readonly PositionRange[]): number[] {
   return ranges.flatMap(({ first, last }) => Array.from({ length: last - first + 1 }, (_, i) => first + i))
 }
 
-export function countOf(ranges: readonly PositionRange[]): number {
+export function countPositions(ranges: readonly PositionRange[]): number {
   return ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0)
 }
 

@@ -1,11 +1,11 @@
 import { AskeeError, type AuditEvent, errorText, parse } from '@askee/core'
 import { z } from 'zod'
-import { countOf, formatPositions, type PositionRange, parsePositions } from './positions.ts'
+import { countPositions, formatPositions, type PositionRange, parsePositions } from './positions.ts'
 
 /** The action logged when a retention rule deletes contents. */
-export const PURGED = 'audit.purged'
+export const PURGED_ACTION = 'audit.purged'
 /** The action logged when an erasure request destroys a subject's key. */
-export const ERASED = 'audit.erased'
+export const ERASED_ACTION = 'audit.erased'
 
 /** The audit subject of purge and erasure events. It cannot be erased, because those events prove what was removed. */
 export const REMOVALS_SUBJECT = 'audit-retention'
@@ -33,7 +33,7 @@ export type Removal =
   | { readonly kind: 'cancelled'; readonly cancels: number }
 
 /** Builds the content of the log event that records a purge or erasure. */
-export function removalContent(
+export function buildRemovalEventContent(
   why: { rule: string } | { request: number },
   positions: readonly number[],
 ): AuditEvent['content'] {
@@ -51,10 +51,10 @@ export function removalContent(
  * @throws AskeeError `audit/removal`
  */
 export function parseRemoval(index: number, { action, outcome, content }: AuditEvent): Removal | undefined {
-  if (action !== PURGED && action !== ERASED) return undefined
+  if (action !== PURGED_ACTION && action !== ERASED_ACTION) return undefined
   try {
     if (outcome !== 'done') return { kind: 'cancelled', ...parse(content, cancelledSchema) }
-    if (action === PURGED) {
+    if (action === PURGED_ACTION) {
       const { positions, ...fields } = parse(content, purgedSchema)
       return { kind: 'purged', ...fields, ranges: checkedRanges(index, fields, positions) }
     }
@@ -76,7 +76,7 @@ function checkedRanges(
   positions: string,
 ): PositionRange[] {
   const ranges = parsePositions(positions)
-  const fits = ranges[0]?.first === first && ranges.at(-1)?.last === last && countOf(ranges) === count
+  const fits = ranges[0]?.first === first && ranges.at(-1)?.last === last && countPositions(ranges) === count
   if (fits && last < index) return ranges
   throw new AskeeError('audit/removal', 'its count, first and last do not match its positions')
 }

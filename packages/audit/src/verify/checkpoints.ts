@@ -1,9 +1,9 @@
 import { bytesEqual, errorText, type NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
 import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
-import type { Frontier } from '../frontier.ts'
-import { SIGNATURE_UNITS } from '../yielder.ts'
-import { type Findings, MAX_FINDINGS } from './findings.ts'
+import type { MerkleFrontier } from '../frontier.ts'
+import { SIGNATURE_CHECK_WORK_UNITS } from '../yielder.ts'
+import { type FindingCollector, MAX_FINDINGS } from './findings.ts'
 
 /** Maximum number of checkpoints per query, more than one page of log entries can have. */
 const MAX_AT_ONCE = 256
@@ -17,7 +17,7 @@ interface Note {
 export class CheckpointVerifier {
   readonly #select: ReturnType<Database['prepare']>
   readonly #origin: NodeId
-  readonly #findings: Findings
+  readonly #findings: FindingCollector
   /** Unchecked checkpoints from witnesses, in descending order of log size. */
   readonly #known: SignedCheckpoint[]
   /** Unchecked local checkpoints, in descending order of log size. */
@@ -27,7 +27,7 @@ export class CheckpointVerifier {
   #trusted = 0
   #checked = 0
 
-  constructor(database: Database, origin: NodeId, findings: Findings, known: readonly string[]) {
+  constructor(database: Database, origin: NodeId, findings: FindingCollector, known: readonly string[]) {
     this.#select = database.prepare(
       `SELECT size, note FROM audit_checkpoints WHERE size > ? AND size <= ? ORDER BY size LIMIT ${MAX_AT_ONCE}`,
     )
@@ -47,14 +47,14 @@ export class CheckpointVerifier {
     this.#after = size
   }
 
-  /** Compares the tree's root with the checkpoints of its current size, and returns the work's `Yielder` cost. */
-  check(tree: Frontier): number {
+  /** Compares the tree's root with the checkpoints of its current size, and returns the cost in work units. */
+  check(tree: MerkleFrontier): number {
     let units = 0
     for (let next = this.#own.at(-1); next?.size === tree.size; next = this.#own.at(-1)) {
       this.#own.pop()
       this.#checked++
       for (const checkpoint of this.#open(next.note, next.size)) {
-        units += SIGNATURE_UNITS * (1 + checkpoint.cosignatures.length)
+        units += SIGNATURE_CHECK_WORK_UNITS * (1 + checkpoint.cosignatures.length)
         if (checkpoint.size === next.size) this.#compare(checkpoint, tree)
         else
           this.#refuse(
@@ -71,7 +71,7 @@ export class CheckpointVerifier {
   }
 
   /** Reports checkpoints beyond the end of the log. Call it last. */
-  end(tree: Frontier): void {
+  end(tree: MerkleFrontier): void {
     const own = this.#select.all(tree.size, Number.MAX_SAFE_INTEGER) as Note[]
     const beyond = [
       ...own.flatMap(({ size, note }) => this.#open(note, size)),
@@ -88,7 +88,7 @@ export class CheckpointVerifier {
     this.#checked += own.length
   }
 
-  #compare({ size, root }: SignedCheckpoint, tree: Frontier): void {
+  #compare({ size, root }: SignedCheckpoint, tree: MerkleFrontier): void {
     if (bytesEqual(tree.root(), root)) {
       this.#trusted = size
       return

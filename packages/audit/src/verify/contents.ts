@@ -1,10 +1,10 @@
 import { AskeeError, errorCode, errorText } from '@askee/core'
 import type { Vault } from '@askee/store'
 import { type LogEntry, parseContent } from '../entry.ts'
-import { vaultLocationOf } from '../log.ts'
+import { contentVaultLocation } from '../log.ts'
 import { PositionSet, RemovalCoverage } from '../removals/coverage.ts'
 import { isRemovable, parseRemoval } from '../removals/removal-event.ts'
-import type { Findings, VerificationFinding } from './findings.ts'
+import type { FindingCollector, VerificationFinding } from './findings.ts'
 
 /** The `audit_contents` columns of a log entry. All are null if the entry has no such row. */
 export interface ContentRow {
@@ -36,12 +36,12 @@ const UNEXPLAINED = {
  */
 export class ContentVerifier {
   readonly #vault: Vault
-  readonly #findings: Findings
+  readonly #findings: FindingCollector
   readonly #coverage = new RemovalCoverage()
   readonly #removed = { purged: new PositionSet(), erased: new PositionSet() }
   readonly #counts = { readable: 0, erased: 0, purged: 0, lost: 0 }
 
-  constructor(vault: Vault, findings: Findings) {
+  constructor(vault: Vault, findings: FindingCollector) {
     this.#vault = vault
     this.#findings = findings
   }
@@ -64,7 +64,7 @@ export class ContentVerifier {
       return
     }
     try {
-      const content = this.#vault.open(subject, vaultLocationOf(index), Uint8Array.from(sealed))
+      const content = this.#vault.open(subject, contentVaultLocation(index), Uint8Array.from(sealed))
       const event = parseContent(content, entry)
       this.#counts.readable++
       const removal = parseRemoval(index, event)

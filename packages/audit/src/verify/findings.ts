@@ -31,7 +31,7 @@ interface Found {
 }
 
 /** Collects up to `MAX_FINDINGS` verification findings, merging those of adjacent entries with the same problem. */
-export class Findings {
+export class FindingCollector {
   readonly #listed: { found: Found; says: 'which' | 'all' }[] = []
   readonly #last = new Map<VerificationFinding['code'], Found>()
   #count = 0

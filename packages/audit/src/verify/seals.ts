@@ -1,12 +1,12 @@
 import { bytesEqual, errorText, type NodeId, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
-import type { Frontier } from '../frontier.ts'
-import { openSeal, type Seal } from '../own/seals.ts'
-import { SIGNATURE_UNITS } from '../yielder.ts'
-import type { Findings } from './findings.ts'
+import type { MerkleFrontier } from '../frontier.ts'
+import { type LogSeal, verifyLogSeal } from '../own/seals.ts'
+import { SIGNATURE_CHECK_WORK_UNITS } from '../yielder.ts'
+import type { FindingCollector } from './findings.ts'
 
 /** The prefix of the log that seals prove unchanged. */
-export interface SealedPart {
+export interface SealedLogPrefix {
   readonly size: number
   /** The time of the last seal in the chain, or null if there is none. */
   readonly at: Timestamp | null
@@ -25,14 +25,14 @@ interface Row {
 /** Compares the audit keys' seals with the Merkle roots that verification recomputes entry by entry. */
 export class SealVerifier {
   readonly #origin: NodeId
-  readonly #findings: Findings
+  readonly #findings: FindingCollector
   /** Seals not yet checked, newest first. There is one per day. */
   readonly #waiting: Row[]
-  readonly #good: Seal[] = []
+  readonly #good: LogSeal[] = []
   /** The largest size at which the log matched a seal. */
   #trusted = 0
 
-  constructor(database: Database, origin: NodeId, findings: Findings) {
+  constructor(database: Database, origin: NodeId, findings: FindingCollector) {
     this.#origin = origin
     this.#findings = findings
     const rows = database.prepare('SELECT size, statement FROM audit_seals ORDER BY size DESC, number DESC')
@@ -43,19 +43,19 @@ export class SealVerifier {
     return this.#good.length
   }
 
-  /** Compares the tree's root with the seals of its current size, and returns the work's `Yielder` cost. */
-  check(tree: Frontier): number {
+  /** Compares the tree's root with the seals of its current size, and returns the cost in work units. */
+  check(tree: MerkleFrontier): number {
     let units = 0
     for (let next = this.#waiting.at(-1); next?.size === tree.size; next = this.#waiting.at(-1)) {
       this.#waiting.pop()
-      units += SIGNATURE_UNITS
+      units += SIGNATURE_CHECK_WORK_UNITS
       this.#compare(next, tree)
     }
     return units
   }
 
   /** Reports seals beyond the end of the log. Call it last. */
-  end(tree: Frontier): void {
+  end(tree: MerkleFrontier): void {
     const [last] = this.#waiting
     if (last === undefined) return
     this.#findings.over(
@@ -67,7 +67,7 @@ export class SealVerifier {
   }
 
   /** Follows the chain of seals from the audit key with ID `key`. Reports a finding if no seal mentions that key. */
-  since(key: string): SealedPart {
+  since(key: string): SealedLogPrefix {
     const first = this.#good.findIndex((seal) => seal.key === key)
     if (first < 0) {
       if (!this.#good.some(({ next }) => next === key)) {
@@ -76,14 +76,14 @@ export class SealVerifier {
       }
       return { size: 0, at: null, next: key }
     }
-    let last = this.#good[first] as Seal
+    let last = this.#good[first] as LogSeal
     // After a crash between sealing and storing the next key, the same key seals again and names another
     // successor.
     for (const seal of this.#good.slice(first + 1)) if ([last.next, last.key].includes(seal.key)) last = seal
     return { size: last.size, at: last.at, next: last.next }
   }
 
-  #compare({ size, statement }: Row, tree: Frontier): void {
+  #compare({ size, statement }: Row, tree: MerkleFrontier): void {
     const seal = this.#open(size, statement)
     if (seal === undefined) return
     if (bytesEqual(seal.root, tree.root())) {
@@ -96,10 +96,10 @@ export class SealVerifier {
     this.#findings.over('audit/seal', this.#trusted, Math.max(this.#trusted, size - 1), text)
   }
 
-  #open(size: number, statement: Uint8Array): Seal | undefined {
+  #open(size: number, statement: Uint8Array): LogSeal | undefined {
     let why = `it seals a different log, or a size other than ${size}`
     try {
-      const seal = openSeal(Uint8Array.from(statement))
+      const seal = verifyLogSeal(Uint8Array.from(statement))
       if (seal.node === this.#origin && seal.size === size) return seal
     } catch (error) {
       why = errorText(error)

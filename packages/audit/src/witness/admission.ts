@@ -3,7 +3,7 @@ import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 const DAY: Milliseconds = 86_400_000
 
 /** Once a node's log has been witnessed for this long, an unknown peer cannot evict it from the witness's table. */
-export const ESTABLISHED_AFTER: Milliseconds = DAY
+export const EVICTION_PROTECTION_AGE_MS: Milliseconds = DAY
 
 /** A node whose logs this node witnesses. */
 export interface WitnessedNode {
@@ -13,7 +13,7 @@ export interface WitnessedNode {
   readonly last: Timestamp
 }
 
-export type Admission =
+export type WitnessAdmission =
   | { readonly state: 'admitted'; readonly evict: NodeId | null }
   | { readonly state: 'refused' }
 
@@ -21,20 +21,20 @@ export type Admission =
  * Decides whether a witness accepts a new node and, if its table is full, which node it evicts.
  * - Nodes for which `isProtected` is true are never evicted.
  * - A newcomer with a live consent may evict any other node.
- * - An unknown peer may evict only nodes witnessed for less than `ESTABLISHED_AFTER`, so a Sybil flood evicts itself.
+ * - An unknown peer may evict only nodes witnessed for less than a day, so a Sybil flood evicts itself.
  * Among the candidates, the node witnessed for the shortest time is evicted.
  */
-export function admit(
+export function decideWitnessAdmission(
   entries: readonly WitnessedNode[],
   newcomer: 'stranger' | 'consented',
   limit: number,
   isProtected: (node: NodeId) => boolean,
-): Admission {
+): WitnessAdmission {
   if (entries.length < limit) return { state: 'admitted', evict: null }
   let victim: WitnessedNode | undefined
   for (const entry of entries) {
     if (isProtected(entry.node)) continue
-    if (newcomer === 'stranger' && witnessedFor(entry) >= ESTABLISHED_AFTER) continue
+    if (newcomer === 'stranger' && witnessedFor(entry) >= EVICTION_PROTECTION_AGE_MS) continue
     if (victim === undefined || evictsBefore(entry, victim)) victim = entry
   }
   return victim === undefined ? { state: 'refused' } : { state: 'admitted', evict: victim.node }

@@ -15,13 +15,13 @@ import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { openCheckpoint, type SignedCheckpoint, signCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
-import { CheckpointTable, type NoteRow } from '../own/checkpoint-table.ts'
+import { type CheckpointRow, CheckpointTable } from '../own/checkpoint-table.ts'
 import type { LogHealth } from '../own/log-health.ts'
 import type { LogStartStore } from '../own/log-start-store.ts'
 import { storeFingerprintLines } from '../own/store-fingerprints.ts'
-import { signClaim } from './claim.ts'
+import { signConsistencyClaim } from './claim.ts'
 import {
-  MAX_WITNESS_BYTES,
+  MAX_WITNESS_MESSAGE_BYTES,
   WITNESS_PROTOCOL,
   type WitnessResponse,
   witnessResponseSchema,
@@ -194,7 +194,7 @@ class LogCheckpointing implements Checkpointing {
     return cosigners.size
   }
 
-  async #cosignWith(peer: NodeId, newest: NoteRow, signal: AbortSignal | undefined): Promise<boolean> {
+  async #cosignWith(peer: NodeId, newest: CheckpointRow, signal: AbortSignal | undefined): Promise<boolean> {
     const { standing, inquiry, beginnings } = this.#components
     // Check for a rollback first: a checkpoint of a rolled-back log would be evidence against its honest
     // owner.
@@ -226,14 +226,14 @@ class LogCheckpointing implements Checkpointing {
 
   async #request(
     peer: NodeId,
-    { note, size }: NoteRow,
+    { note, size }: CheckpointRow,
     known: number,
     signal: AbortSignal | undefined,
     statement?: Uint8Array,
   ): Promise<WitnessResponse> {
     const { mesh, log, identity, beginnings } = this.#components
     const from = Math.min(known, size)
-    const claim = signClaim(identity, {
+    const claim = signConsistencyClaim(identity, {
       note,
       from,
       root: log.root(from),
@@ -241,10 +241,10 @@ class LogCheckpointing implements Checkpointing {
     })
     const beginning = from === 0 ? (statement ?? beginnings.current().bytes) : null
     const bytes = await mesh.request(peer, WITNESS_PROTOCOL, encode({ claim, beginning }), {
-      maxResponseBytes: MAX_WITNESS_BYTES,
+      maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
       ...(signal === undefined ? {} : { signal }),
     })
-    return decode(bytes, witnessResponseSchema, MAX_WITNESS_BYTES)
+    return decode(bytes, witnessResponseSchema, MAX_WITNESS_MESSAGE_BYTES)
   }
 
   #signNew(): void {

@@ -9,13 +9,13 @@ const DOMAIN = 'askee/audit/growth/1'
  * Maximum length of a signed checkpoint that a witness accepts, enough for about twenty signatures. It bounds the
  * verification work and disk space that a peer can cause.
  */
-export const MAX_WITNESSED_CHARACTERS = 4_096
+export const MAX_WITNESSED_CHECKPOINT_LENGTH = 4_096
 export const MAX_CLAIM_BYTES = 8 * 1024
 
 const hash = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength === 32, 'expected 32 bytes')
 
 const claimSchema = z.strictObject({
-  note: z.string().max(MAX_WITNESSED_CHARACTERS),
+  note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH),
   /** The log size of the last checkpoint that the witness is believed to have, or 0. */
   from: z.int().min(0),
   /** The log's Merkle root at size `from`. */
@@ -28,7 +28,7 @@ const claimSchema = z.strictObject({
  * A node's signed claim that a checkpoint extends an earlier state of its log. The signature covers the consistency
  * proof, so that an invalid proof is evidence against the node and cannot be blamed on a relay.
  */
-export interface GrowthClaim {
+export interface ConsistencyClaim {
   readonly checkpoint: SignedCheckpoint
   readonly from: number
   readonly root: Hash
@@ -37,7 +37,7 @@ export interface GrowthClaim {
   readonly bytes: Uint8Array
 }
 
-export function signClaim(
+export function signConsistencyClaim(
   node: Identity,
   claim: { note: string; from: number; root: Hash; proof: readonly Hash[] },
 ): Uint8Array {
@@ -48,7 +48,7 @@ export function signClaim(
  * Parses a claim and verifies that the owner of the log signed it.
  * @throws AskeeError `audit/claim`, `audit/checkpoint`, `audit/signature`, `audit/origin`
  */
-export function openClaim(bytes: Uint8Array): GrowthClaim {
+export function verifyConsistencyClaim(bytes: Uint8Array): ConsistencyClaim {
   const { signer, value } = verified(bytes)
   const checkpoint = openCheckpoint(value.note)
   if (checkpoint.origin !== signer) {

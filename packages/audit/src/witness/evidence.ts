@@ -3,12 +3,17 @@ import { AskeeError, bytesEqual, decode, encode, errorText, type NodeId, toHex }
 import { z } from 'zod'
 import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
-import { type GrowthClaim, MAX_CLAIM_BYTES, MAX_WITNESSED_CHARACTERS, openClaim } from './claim.ts'
+import {
+  type ConsistencyClaim,
+  MAX_CLAIM_BYTES,
+  MAX_WITNESSED_CHECKPOINT_LENGTH,
+  verifyConsistencyClaim,
+} from './claim.ts'
 
 /** Maximum size of fork evidence: two signed documents and their framing. */
 export const MAX_EVIDENCE_BYTES = 16 * 1024
 
-const note = z.string().max(MAX_WITNESSED_CHARACTERS)
+const note = z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH)
 const evidenceSchema = z.discriminatedUnion('kind', [
   /** Two signed checkpoints with the same log size but different roots. */
   z.strictObject({ v: z.literal(1), kind: z.literal('fork'), kept: note, received: note }),
@@ -44,7 +49,7 @@ export function evidenceDigest({ bytes }: ForkEvidence): string {
  * consistent, or cannot be compared because the claim starts from a different log size.
  * @param kept the stored checkpoint, as a signed note
  */
-export function findContradiction(kept: string, claim: GrowthClaim): ForkEvidence | undefined {
+export function findContradiction(kept: string, claim: ConsistencyClaim): ForkEvidence | undefined {
   const before = openCheckpoint(kept)
   const { checkpoint } = claim
   if (before.origin !== checkpoint.origin || before.log !== checkpoint.log) return undefined
@@ -76,7 +81,7 @@ function parseEvidence(bytes: Uint8Array) {
     if (document.kind === 'fork') {
       return { document, kept, received: openCheckpoint(document.received), claim: undefined }
     }
-    const claim = openClaim(document.claim)
+    const claim = verifyConsistencyClaim(document.claim)
     return { document, kept, received: claim.checkpoint, claim }
   } catch (cause) {
     throw new AskeeError('audit/evidence', `not evidence: ${errorText(cause)}`, {}, { cause })
@@ -88,7 +93,7 @@ function isFork(a: SignedCheckpoint, b: SignedCheckpoint): boolean {
 }
 
 /** Whether a claim to extend the checkpoint `kept` misstates that checkpoint's root or has an invalid proof. */
-function isFalseClaim(kept: SignedCheckpoint, { from, root, proof, checkpoint }: GrowthClaim): boolean {
+function isFalseClaim(kept: SignedCheckpoint, { from, root, proof, checkpoint }: ConsistencyClaim): boolean {
   if (from !== kept.size) return false
   if (!bytesEqual(root, kept.root)) return true
   return !verifyConsistency(kept.size, kept.root, checkpoint.size, checkpoint.root, proof)

@@ -1,13 +1,13 @@
 import type { ProtocolLimits, ProtocolName } from '@askee/core'
 import { z } from 'zod'
 import { MAX_START_RECORD_BYTES } from '../own/log-start-record.ts'
-import { MAX_CLAIM_BYTES, MAX_WITNESSED_CHARACTERS } from './claim.ts'
+import { MAX_CLAIM_BYTES, MAX_WITNESSED_CHECKPOINT_LENGTH } from './claim.ts'
 import { MAX_EVIDENCE_BYTES } from './evidence.ts'
 
 /** The protocol by which a node asks a witness to cosign its checkpoint. */
 export const WITNESS_PROTOCOL: ProtocolName = '/askee/audit/witness/2'
 /** The protocol by which a node asks a witness for the checkpoints that it has stored of that node's logs. */
-export const STORED_NOTES_PROTOCOL: ProtocolName = '/askee/audit/kept/1'
+export const STORED_CHECKPOINTS_PROTOCOL: ProtocolName = '/askee/audit/kept/1'
 /** The protocol by which peers send each other evidence of a forked audit log. */
 export const EVIDENCE_PROTOCOL: ProtocolName = '/askee/audit/evidence/1'
 
@@ -15,23 +15,23 @@ export const EVIDENCE_PROTOCOL: ProtocolName = '/askee/audit/evidence/1'
 const ENVELOPE_BYTES = 512
 
 /** Maximum size of a witness request or response. It fits a checkpoint, a consistency proof and a log start record. */
-export const MAX_WITNESS_BYTES = 32 * 1024
+export const MAX_WITNESS_MESSAGE_BYTES = 32 * 1024
 /** Maximum number of logs that a witness tracks per node. */
 export const MAX_LOGS_PER_NODE = 4
 
 /** Limits for cosignature requests. A node sends one about every ten seconds, plus an occasional retry. */
 export const WITNESS_LIMITS: ProtocolLimits = {
-  maxRequestBytes: MAX_WITNESS_BYTES,
-  maxResponseBytes: MAX_WITNESS_BYTES,
+  maxRequestBytes: MAX_WITNESS_MESSAGE_BYTES,
+  maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
   ratePerSecond: 0.5,
   burst: 12,
   concurrency: 2,
 }
 
 /** Limits for requests for stored checkpoints, which a node sends when it connects and when it verifies its log. */
-export const STORED_NOTES_LIMITS: ProtocolLimits = {
+export const STORED_CHECKPOINTS_LIMITS: ProtocolLimits = {
   maxRequestBytes: 256,
-  maxResponseBytes: MAX_WITNESS_BYTES,
+  maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
   ratePerSecond: 0.5,
   burst: 12,
   concurrency: 2,
@@ -49,7 +49,7 @@ export const EVIDENCE_LIMITS: ProtocolLimits = {
 const size = z.int().min(0)
 
 export const witnessRequestSchema = z.strictObject({
-  /** The encoded `GrowthClaim`: the checkpoint to cosign and its consistency proof, signed by the log's node. */
+  /** The encoded `ConsistencyClaim`: the checkpoint to cosign and its consistency proof, signed by the log's node. */
   claim: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_CLAIM_BYTES + ENVELOPE_BYTES),
   /** The encoded `LogStartRecord`. It is sent only if the witness may not know the log yet. */
   beginning: z
@@ -61,16 +61,16 @@ export const witnessRequestSchema = z.strictObject({
 export const witnessResponseSchema = z.discriminatedUnion('state', [
   z.strictObject({ state: z.literal('cosigned'), line: z.string().max(1000) }),
   /** The witness's last checkpoint of this node is not the one that was assumed. Retry with a proof from `note`. */
-  z.strictObject({ state: z.literal('known'), size, note: z.string().max(MAX_WITNESSED_CHARACTERS) }),
+  z.strictObject({ state: z.literal('known'), size, note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH) }),
   /** The witness does not know this log: retry from size 0 with the start record. */
   z.strictObject({ state: z.literal('unknown') }),
 ])
 export type WitnessResponse = z.output<typeof witnessResponseSchema>
 
-export const storedNotesRequestSchema = z.strictObject({ v: z.literal(1) })
-export const storedNotesResponseSchema = z.strictObject({
+export const storedCheckpointsRequestSchema = z.strictObject({ v: z.literal(1) })
+export const storedCheckpointsResponseSchema = z.strictObject({
   /** The last checkpoint that the witness cosigned for each of the caller's logs, newest log first. */
-  notes: z.array(z.string().max(MAX_WITNESSED_CHARACTERS)).max(MAX_LOGS_PER_NODE),
+  notes: z.array(z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH)).max(MAX_LOGS_PER_NODE),
 })
 
 export const evidenceResponseSchema = z.strictObject({ state: z.enum(['new', 'known', 'full']) })

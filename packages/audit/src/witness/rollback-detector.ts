@@ -11,7 +11,11 @@ import {
   type Timers,
 } from '@askee/core'
 import type { LogHealth } from '../own/log-health.ts'
-import { MAX_WITNESS_BYTES, STORED_NOTES_PROTOCOL, storedNotesResponseSchema } from './protocol.ts'
+import {
+  MAX_WITNESS_MESSAGE_BYTES,
+  STORED_CHECKPOINTS_PROTOCOL,
+  storedCheckpointsResponseSchema,
+} from './protocol.ts'
 
 /** Request timeout, longer than any honest response takes. */
 const TIMEOUT_MS = 5_000
@@ -192,12 +196,12 @@ class MeshRollbackDetector implements RollbackDetector {
     const { mesh, logger } = this.#components
     const stopping = this.#stopping.signal
     try {
-      const bytes = await mesh.request(peer, STORED_NOTES_PROTOCOL, encode({ v: 1 }), {
-        maxResponseBytes: MAX_WITNESS_BYTES,
+      const bytes = await mesh.request(peer, STORED_CHECKPOINTS_PROTOCOL, encode({ v: 1 }), {
+        maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
         timeout: TIMEOUT_MS,
         signal: signal === undefined ? stopping : AbortSignal.any([signal, stopping]),
       })
-      return decode(bytes, storedNotesResponseSchema, MAX_WITNESS_BYTES).notes
+      return decode(bytes, storedCheckpointsResponseSchema, MAX_WITNESS_MESSAGE_BYTES).notes
     } catch (error) {
       logger.debug({ peer, error: errorText(error) }, 'a witness did not send its stored checkpoints')
       return undefined

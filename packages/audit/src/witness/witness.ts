@@ -16,16 +16,16 @@ import type { Database } from '@askee/store'
 import { cosign, type NoteSigner, type SignedCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
 import { type LogStartRecord, openLogStartRecord } from '../own/log-start-record.ts'
-import { admit, ESTABLISHED_AFTER } from './admission.ts'
-import { type GrowthClaim, openClaim } from './claim.ts'
+import { decideWitnessAdmission, EVICTION_PROTECTION_AGE_MS } from './admission.ts'
+import { type ConsistencyClaim, verifyConsistencyClaim } from './claim.ts'
 import { findContradiction } from './evidence.ts'
 import type { EvidenceStore, StoredEvidence } from './evidence-store.ts'
 import {
   MAX_LOGS_PER_NODE,
-  MAX_WITNESS_BYTES,
-  STORED_NOTES_LIMITS,
-  STORED_NOTES_PROTOCOL,
-  storedNotesRequestSchema,
+  MAX_WITNESS_MESSAGE_BYTES,
+  STORED_CHECKPOINTS_LIMITS,
+  STORED_CHECKPOINTS_PROTOCOL,
+  storedCheckpointsRequestSchema,
   WITNESS_LIMITS,
   WITNESS_PROTOCOL,
   type WitnessResponse,
@@ -102,8 +102,8 @@ class LogWitness implements Witness {
     const { mesh, evidence } = this.#components
     this.#cleanup.push(
       mesh.handle(WITNESS_PROTOCOL, WITNESS_LIMITS, async (request) => encode(this.#handle(request))),
-      mesh.handle(STORED_NOTES_PROTOCOL, STORED_NOTES_LIMITS, async ({ from, body }) => {
-        decode(body, storedNotesRequestSchema, STORED_NOTES_LIMITS.maxRequestBytes)
+      mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_LIMITS, async ({ from, body }) => {
+        decode(body, storedCheckpointsRequestSchema, STORED_CHECKPOINTS_LIMITS.maxRequestBytes)
         return encode({ notes: this.kept(from) })
       }),
       evidence.onNew((stored) => this.#logEvidence(stored)),
@@ -127,8 +127,12 @@ class LogWitness implements Witness {
   }
 
   #handle(request: MeshRequest): WitnessResponse {
-    const { claim: bytes, beginning } = decode(request.body, witnessRequestSchema, MAX_WITNESS_BYTES)
-    const claim = openClaim(bytes)
+    const { claim: bytes, beginning: startRecord } = decode(
+      request.body,
+      witnessRequestSchema,
+      MAX_WITNESS_MESSAGE_BYTES,
+    )
+    const claim = verifyConsistencyClaim(bytes)
     const { checkpoint } = claim
     const { origin, log } = checkpoint
     if (origin !== request.from) {
@@ -137,12 +141,12 @@ class LogWitness implements Witness {
     if (this.#components.evidence.has(origin, log)) throw forkError(origin)
     const logs = this.#logs.of(origin)
     const stored = logs.find((one) => one.log === log)
-    if (stored === undefined) return this.#startLog(checkpoint, beginning, logs)
+    if (stored === undefined) return this.#startLog(checkpoint, startRecord, logs)
     if (stored.ended !== null) throw new AskeeError('audit/ended', `the owner of ${origin} ended this log`)
     return this.#extendLog(claim, stored)
   }
 
-  #extendLog(claim: GrowthClaim, stored: WitnessedLog): WitnessResponse {
+  #extendLog(claim: ConsistencyClaim, stored: WitnessedLog): WitnessResponse {
     const { checkpoint, from, proof } = claim
     const evidence = findContradiction(stored.note, claim)
     if (evidence !== undefined) {
@@ -166,18 +170,18 @@ class LogWitness implements Witness {
     logs: readonly WitnessedLog[],
   ): WitnessResponse {
     if (statement === null) return { state: 'unknown' }
-    const beginning = openLogStartRecord(statement)
+    const startRecord = openLogStartRecord(statement)
     const { origin, log } = checkpoint
-    if (beginning.node !== origin || beginning.log !== log) {
+    if (startRecord.node !== origin || startRecord.log !== log) {
       throw new AskeeError('audit/beginning', 'the statement is about another log')
     }
     // A node has one active log, which ends only by a start record that lists it. No log is dropped silently.
     const open = logs.find((one) => one.ended === null && one.log !== '')
-    if (open !== undefined && !beginning.former.some((named) => named.log === open.log)) {
+    if (open !== undefined && !startRecord.former.some((named) => named.log === open.log)) {
       return { state: 'known', size: open.size, note: open.note }
     }
     if (logs.length === 0) this.#admit(origin)
-    else this.#replaceLog(beginning, logs)
+    else this.#replaceLog(startRecord, logs)
     this.#logs.add(checkpoint, statement, this.#components.clock.now())
     return this.#cosign(checkpoint)
   }
@@ -188,7 +192,7 @@ class LogWitness implements Witness {
     if (newcomer === 'stranger' && !this.#mayAdd()) throw fullError()
     const connected = new Set(mesh.peers())
     const isProtected = (entry: NodeId): boolean => connected.has(entry) || this.#isConsented(entry)
-    const admission = admit(this.#logs.nodes(), newcomer, this.#maxNodes, isProtected)
+    const admission = decideWitnessAdmission(this.#logs.nodes(), newcomer, this.#maxNodes, isProtected)
     if (admission.state === 'refused') throw fullError()
     if (admission.evict !== null) this.#logs.remove(admission.evict)
   }
@@ -196,7 +200,7 @@ class LogWitness implements Witness {
   /** Checks that a node's new log has the same owner as its previous one, and makes room for it. */
   #replaceLog({ owner, node, log, reason }: LogStartRecord, logs: readonly WitnessedLog[]): void {
     const { clock } = this.#components
-    const [last] = logs.flatMap(({ beginning }) => beginning ?? [])
+    const [last] = logs.flatMap(({ beginning: startRecord }) => startRecord ?? [])
     const before = last === undefined ? undefined : openLogStartRecord(Uint8Array.from(last)).owner
     if (before !== undefined && before !== owner) {
       throw new AskeeError(
@@ -243,7 +247,7 @@ class LogWitness implements Witness {
 
   /** Whether this node has a live consent with `node`, or has witnessed its log for at least a day. */
   #isPartner(node: NodeId): boolean {
-    return this.#isConsented(node) || this.#logs.witnessedFor(node) >= ESTABLISHED_AFTER
+    return this.#isConsented(node) || this.#logs.witnessedFor(node) >= EVICTION_PROTECTION_AGE_MS
   }
 
   #isConsented(node: NodeId): boolean {

@@ -41,8 +41,10 @@ export class WitnessedLogs {
 
   /** The time between the first and last cosignature for a node, or 0 if there is none. */
   witnessedFor(node: NodeId): Milliseconds {
-    const tenure = this.#database.prepare('SELECT max(last) - min(first) FROM witnessed_logs WHERE node = ?')
-    return (tenure.pluck().get(node) as number | null) ?? 0
+    const duration = this.#database.prepare(
+      'SELECT max(last) - min(first) FROM witnessed_logs WHERE node = ?',
+    )
+    return (duration.pluck().get(node) as number | null) ?? 0
   }
 
   /** Stores a newer checkpoint of a known log. */

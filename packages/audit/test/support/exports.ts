@@ -2,28 +2,28 @@ import { concat, decode, encode, systemRandom } from '@askee/core'
 import { createIdentity, type Identity, signDocument } from '@askee/keys'
 import { z } from 'zod'
 import {
-  EXPORT_DOMAIN,
-  type ExportBody,
+  EXPORT_MAGIC_BYTES,
+  EXPORT_SIGNATURE_DOMAIN,
   type ExportItem,
+  type ExportTrailer,
+  encodeExportFrame,
   exportDigest,
-  exportSchema,
-  frame,
-  itemSchema,
-  MAGIC,
-  unframe,
+  exportItemSchema,
+  exportTrailerSchema,
+  splitExportFrames,
 } from '../../src/export/format.ts'
 import { createExporter } from '../../src/index.ts'
-import type { OpenLog } from './logs.ts'
-import { ownLog, parts, TestNetwork } from './network.ts'
+import type { LogFixture } from './logs.ts'
+import { createLogServices, systemComponents, TestNetwork } from './network.ts'
 
 /** Creates an exporter for a log, on a mesh with one witness. */
-export async function setupExporter(fixture: OpenLog, owner: Identity = createIdentity(systemRandom)) {
+export async function setupExporter(fixture: LogFixture, owner: Identity = createIdentity(systemRandom)) {
   const network = new TestNetwork()
   const mesh = await network.node(owner)
-  const watcher = await network.addWitness()
-  const { checkpointing, standing } = await ownLog(fixture, { identity: owner, mesh })
-  const exporter = createExporter({ ...parts, ...fixture, checkpointing, identity: owner })
-  return { owner, addWitness: watcher.id, checkpointing, standing, exporter }
+  const testWitness = await network.addWitness()
+  const { checkpointing, standing } = await createLogServices(fixture, { identity: owner, mesh })
+  const exporter = createExporter({ ...systemComponents, ...fixture, checkpointing, identity: owner })
+  return { owner, witnessId: testWitness.id, checkpointing, standing, exporter }
 }
 
 const envelopeSchema = z.object({
@@ -41,26 +41,26 @@ type Mutable<T> = T extends Uint8Array
       : T
 
 type Draft = Mutable<
-  Omit<ExportBody, 'items'> & { items: ExportItem[]; previous: ExportItem[]; removals: ExportItem[] }
+  Omit<ExportTrailer, 'items'> & { items: ExportItem[]; previous: ExportItem[]; removals: ExportItem[] }
 >
 
 /** Returns a modified export file. It is re-signed by `signer` if given, and otherwise keeps its old signature. */
-export function altered(file: Uint8Array, change: (draft: Draft) => void, signer?: Identity): Uint8Array {
-  const unframed = unframe(file)
+export function alterExport(file: Uint8Array, change: (draft: Draft) => void, signer?: Identity): Uint8Array {
+  const unframed = splitExportFrames(file)
   const envelope = decode(unframed.end, envelopeSchema, file.byteLength)
-  const { items: digest, ...body } = decode(envelope.body, exportSchema, file.byteLength)
-  const all = unframed.items.map((part) => decode(part, itemSchema, file.byteLength))
+  const { items: digest, ...body } = decode(envelope.body, exportTrailerSchema, file.byteLength)
+  const all = unframed.items.map((part) => decode(part, exportItemSchema, file.byteLength))
   const of = (kind: ExportItem['kind']) => all.filter((item) => item.kind === kind)
   const draft = { ...body, items: of('entry'), previous: of('export'), removals: of('removal') } as Draft
   change(draft)
   const { items, previous, removals, ...rest } = draft
   const begin = concat(
-    MAGIC,
-    ...[...items, ...previous, ...removals].map((item) => frame('item', encode(item))),
+    EXPORT_MAGIC_BYTES,
+    ...[...items, ...previous, ...removals].map((item) => encodeExportFrame('item', encode(item))),
   )
   const end =
     signer === undefined
       ? encode({ ...envelope, body: encode({ ...rest, items: digest }) })
-      : signDocument(signer, EXPORT_DOMAIN, { ...rest, items: exportDigest(begin) })
-  return concat(begin, frame('end', end))
+      : signDocument(signer, EXPORT_SIGNATURE_DOMAIN, { ...rest, items: exportDigest(begin) })
+  return concat(begin, encodeExportFrame('end', end))
 }

@@ -19,7 +19,7 @@ import {
   type Retention,
 } from '../../src/index.ts'
 
-export interface OpenLog {
+export interface LogFixture {
   readonly log: AuditLog
   readonly database: Database
   readonly vault: Vault
@@ -30,11 +30,11 @@ export interface OpenLog {
 export const SUBJECT_KEY = new Uint8Array(32).fill(7)
 
 /** Opens test logs in a temporary folder. */
-export class Logs {
+export class TestLogFolder {
   readonly directory = mkdtempSync(join(tmpdir(), 'askee-audit-'))
   readonly #open: Database[] = []
 
-  async open(name = 'audit', clock: Clock = systemClock): Promise<OpenLog> {
+  async open(name = 'audit', clock: Clock = systemClock): Promise<LogFixture> {
     const database = openDatabase(join(this.directory, `${name}.db`), AUDIT_MIGRATIONS)
     this.#open.push(database)
     const parts = { database, clock, random: systemRandom }
@@ -59,7 +59,7 @@ export class Logs {
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 
 /** A compliance profile under which every event, except those about the log itself, expires immediately. */
-export const PURGE_ALL = parseProfile({
+export const PURGE_ALL_PROFILE = parseProfile({
   id: 'old',
   title: 'Nothing is kept',
   retention: [
@@ -87,7 +87,7 @@ export function sampleEvent(number: number, subject = 'consent-1'): AuditEvent {
 }
 
 /** Runs SQL as an attacker with the disk and keys would, after dropping the append-only triggers. */
-export function tamper(database: Database, sql: string): void {
+export function tamperWithDatabase(database: Database, sql: string): void {
   const triggers = database.prepare("SELECT name FROM sqlite_master WHERE type = 'trigger'").pluck().all()
   for (const name of triggers) database.exec(`DROP TRIGGER ${name}`)
   database.exec(sql)

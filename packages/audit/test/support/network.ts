@@ -27,14 +27,14 @@ import {
   WITNESS_MIGRATIONS,
   type Witness,
 } from '../../src/index.ts'
-import { signClaim } from '../../src/witness/claim.ts'
+import { signConsistencyClaim } from '../../src/witness/claim.ts'
 import { WITNESS_PROTOCOL } from '../../src/witness/protocol.ts'
-import type { OpenLog } from './logs.ts'
+import type { LogFixture } from './logs.ts'
 
-export const parts = { clock: systemClock, timers: systemTimers, logger: silentLogger }
+export const systemComponents = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
 /** A node's log with its start records, alarms and checkpointing. */
-export interface OwnLog {
+export interface LogServices {
   readonly beginnings: LogStartStore
   readonly standing: LogHealth
   readonly inquiry: RollbackDetector
@@ -44,7 +44,7 @@ export interface OwnLog {
   readonly beginning: () => Uint8Array
 }
 
-export interface OwnLogInit {
+export interface LogServicesInit {
   readonly identity: Identity
   readonly mesh: Mesh
   /** The owner's identity. Defaults to the node's. */
@@ -52,13 +52,23 @@ export interface OwnLogInit {
   readonly stores?: readonly Database[]
 }
 
-export async function ownLog({ log, database }: OpenLog, init: OwnLogInit): Promise<OwnLog> {
+export async function createLogServices(
+  { log, database }: LogFixture,
+  init: LogServicesInit,
+): Promise<LogServices> {
   const { identity, mesh, owner = identity, stores = [] } = init
   const node = identity.id
-  const beginnings = await openLogStartStore({ ...parts, log, database, node, owner, random: systemRandom })
-  const standing = createLogHealth({ ...parts, log, database, beginnings, node, stores })
-  const inquiry = createRollbackDetector({ ...parts, mesh, standing }, { retryPeriod: 10 })
-  const own = { ...parts, log, database, identity, mesh, beginnings, standing, inquiry, stores }
+  const beginnings = await openLogStartStore({
+    ...systemComponents,
+    log,
+    database,
+    node,
+    owner,
+    random: systemRandom,
+  })
+  const standing = createLogHealth({ ...systemComponents, log, database, beginnings, node, stores })
+  const inquiry = createRollbackDetector({ ...systemComponents, mesh, standing }, { retryPeriod: 10 })
+  const own = { ...systemComponents, log, database, identity, mesh, beginnings, standing, inquiry, stores }
   const { current } = beginnings
   return {
     beginnings,
@@ -109,12 +119,18 @@ export class TestNetwork {
     }
     const isConsented = (node: NodeId): boolean => consented.includes(node)
     const evidence = createEvidenceStore({
-      ...parts,
+      ...systemComponents,
       database,
       concerns: (node) => isConsented(node) || witness.kept(node).length > 0,
     })
-    const witness = createWitness({ ...parts, identity, mesh, database, evidence, audit, isConsented }, init)
-    const exchange = createEvidenceExchange({ ...parts, mesh, book: evidence }, { retryPeriod: 10 })
+    const witness = createWitness(
+      { ...systemComponents, identity, mesh, database, evidence, audit, isConsented },
+      init,
+    )
+    const exchange = createEvidenceExchange(
+      { ...systemComponents, mesh, book: evidence },
+      { retryPeriod: 10 },
+    )
     await witness.start()
     await exchange.start()
     const stop = async (): Promise<void> => {
@@ -146,6 +162,6 @@ export function sendClaim(
   to: NodeId,
   { beginning, ...claim }: RawClaim,
 ): Promise<Uint8Array> {
-  const body = encode({ claim: signClaim(signer, claim), beginning: beginning ?? null })
+  const body = encode({ claim: signConsistencyClaim(signer, claim), beginning: beginning ?? null })
   return mesh.request(to, WITNESS_PROTOCOL, body)
 }

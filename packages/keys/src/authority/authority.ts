@@ -2,8 +2,6 @@ import { AskeeError, type Milliseconds, type NodeId, SerialQueue } from '@askee/
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
-import { type Certificate, type IssueComponents, isSerialOf, issueNode } from './issue.ts'
-import { type CertificateRevocationReason, makeRevocationList, type RevokedCertificate } from './list.ts'
 import {
   CAPABILITIES,
   type Capability,
@@ -11,7 +9,13 @@ import {
   MAX_NODE_HOURS,
   MAX_REVOKED,
   MIN_NODE_HOURS,
-} from './names.ts'
+} from './constants.ts'
+import { type Certificate, type IssueComponents, isSerialOf, issueNodeCertificate } from './issue.ts'
+import {
+  type CertificateRevocationReason,
+  makeRevocationList,
+  type RevokedCertificate,
+} from './revocation-list.ts'
 import type { CertificateSigner } from './signer.ts'
 
 const REQUEST_DOMAIN = 'askee/certificate-request/1'
@@ -100,12 +104,12 @@ export function createAuthority(
    * If the revocation list is full, drops one expired entry. Only one is dropped, so that a briefly wrong clock cannot
    * empty the list.
    */
-  const withFreeEntry = (held: readonly RevokedCertificate[]): readonly RevokedCertificate[] => {
-    if (held.length < MAX_REVOKED) return held
+  const withFreeEntry = (entries: readonly RevokedCertificate[]): readonly RevokedCertificate[] => {
+    if (entries.length < MAX_REVOKED) return entries
     const life = components.keepRevokedFor ?? Infinity
-    const over = held.findIndex(({ at }) => at + life <= clock.now())
-    if (over < 0) throw listFull(held, life)
-    return held.toSpliced(over, 1)
+    const over = entries.findIndex(({ at }) => at + life <= clock.now())
+    if (over < 0) throw listFull(entries, life)
+    return entries.toSpliced(over, 1)
   }
 
   return {
@@ -120,17 +124,21 @@ export function createAuthority(
         )
       }
       const capabilities = grant(node, value.capabilities).filter((one) => value.capabilities.includes(one))
-      return issueNode(components, { signer, certificate }, { node, capabilities, life: value.hours * HOUR })
+      return issueNodeCertificate(
+        components,
+        { signer, certificate },
+        { node, capabilities, life: value.hours * HOUR },
+      )
     },
     revoke: (serial, reason, origin = 'own') =>
       queue.run(async () => {
         if (!/^(?:[0-9a-f]{2}){1,20}$/.test(serial)) {
           throw new AskeeError('certificate/serial', 'expected a serial number in hexadecimal')
         }
-        const held = state.revoked
-        if (held.some((one) => one.serial === serial)) return list(held)
+        const entries = state.revoked
+        if (entries.some((one) => one.serial === serial)) return list(entries)
         if (origin === 'own' && !isSerialOf(signer, serial)) throw unknownSerial(serial)
-        return list([...withFreeEntry(held), { serial, at: clock.now(), reason }])
+        return list([...withFreeEntry(entries), { serial, at: clock.now(), reason }])
       }),
     revocationList: () => queue.run(() => list(state.revoked)),
   }
@@ -144,13 +152,13 @@ function unknownSerial(serial: string): AskeeError {
   )
 }
 
-function listFull(held: readonly RevokedCertificate[], life: Milliseconds): AskeeError {
-  const first = Math.min(...held.map(({ at }) => at)) + life
+function listFull(entries: readonly RevokedCertificate[], life: Milliseconds): AskeeError {
+  const first = Math.min(...entries.map(({ at }) => at)) + life
   const when = Number.isFinite(first)
     ? `The first entry can be dropped at ${new Date(first).toISOString()}`
     : 'No entry expires'
   return new AskeeError(
     'certificate/list-full',
-    `${held.length} certificates are on the list, and verifiers accept no more. Nothing was revoked. ${when}.`,
+    `${entries.length} certificates are on the list, and verifiers accept no more. Nothing was revoked. ${when}.`,
   )
 }

@@ -2,7 +2,7 @@
  * The DER (X.690) tags that revocation lists use. The lists are encoded here because the X.509 library cannot read more
  * than a few thousand entries, and takes minutes to write them.
  */
-export const TAG = {
+export const DER_TAGS = {
   boolean: 0x01,
   integer: 0x02,
   bitString: 0x03,
@@ -16,13 +16,13 @@ export const TAG = {
 } as const
 
 /** A DER element: its tag, its content, and its complete encoding. */
-export interface Element {
+export interface DerElement {
   readonly tag: number
   readonly content: Uint8Array
   readonly whole: Uint8Array
 }
 
-export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
+export function encodeDer(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts)
   const length = content.byteLength
   if (length < 0x80) return Buffer.concat([Buffer.of(tag, length), content])
@@ -37,17 +37,17 @@ export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
  * Encodes an INTEGER.
  * @param bytes an unsigned big-endian number
  */
-export function derUnsigned(bytes: Uint8Array, tag: number = TAG.integer): Buffer {
+export function encodeDerUnsigned(bytes: Uint8Array, tag: number = DER_TAGS.integer): Buffer {
   const from = bytes.findIndex((byte) => byte !== 0)
   const digits = from < 0 ? Buffer.of(0) : Buffer.from(bytes.subarray(from))
-  return der(tag, (digits[0] as number) < 0x80 ? digits : Buffer.concat([Buffer.of(0), digits]))
+  return encodeDer(tag, (digits[0] as number) < 0x80 ? digits : Buffer.concat([Buffer.of(0), digits]))
 }
 
 /**
  * The bytes of an unsigned INTEGER, without leading zeros.
  * @throws RangeError if it is negative or empty
  */
-export function unsignedOf({ content }: Element): Uint8Array {
+export function decodeDerUnsigned({ content }: DerElement): Uint8Array {
   if (content.byteLength === 0 || (content[0] as number) >= 0x80)
     throw new RangeError('not a positive number')
   const from = content.findIndex((byte) => byte !== 0)
@@ -58,11 +58,11 @@ export function unsignedOf({ content }: Element): Uint8Array {
  * Encodes a time to the second (RFC 5280, 4.1.2.5).
  * @param at Unix time in milliseconds
  */
-export function derTime(at: number): Buffer {
+export function encodeDerTime(at: number): Buffer {
   const digits = `${new Date(at).toISOString().replace(/[-:T]/g, '').slice(0, 14)}Z`
   const isShort = digits < '2050'
-  return der(
-    isShort ? TAG.utcTime : TAG.generalizedTime,
+  return encodeDer(
+    isShort ? DER_TAGS.utcTime : DER_TAGS.generalizedTime,
     Buffer.from(isShort ? digits.slice(2) : digits, 'latin1'),
   )
 }
@@ -71,13 +71,13 @@ export function derTime(at: number): Buffer {
  * Decodes a time to Unix milliseconds.
  * @throws RangeError if it is invalid
  */
-export function timeOf({ tag, content }: Element): number {
+export function decodeDerTime({ tag, content }: DerElement): number {
   const text = Buffer.from(content).toString('latin1')
-  const digits = tag === TAG.utcTime ? `${text < '50' ? '20' : '19'}${text}` : text
+  const digits = tag === DER_TAGS.utcTime ? `${text < '50' ? '20' : '19'}${text}` : text
   const [, date, month, day, hour, minute, second] =
     /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(digits) ?? []
   const at = Date.parse(`${date}-${month}-${day}T${hour}:${minute}:${second}Z`)
-  if ((tag === TAG.utcTime || tag === TAG.generalizedTime) && Number.isSafeInteger(at)) return at
+  if ((tag === DER_TAGS.utcTime || tag === DER_TAGS.generalizedTime) && Number.isSafeInteger(at)) return at
   throw new RangeError('invalid time')
 }
 
@@ -103,7 +103,7 @@ export class DerReader {
    * Reads the next element.
    * @throws RangeError if it is missing, truncated or has none of `tags`
    */
-  next(...tags: readonly number[]): Element {
+  next(...tags: readonly number[]): DerElement {
     const bytes = this.#bytes
     const start = this.#at
     const tag = bytes[start]

@@ -9,14 +9,6 @@ export {
   createAuthority,
   requestCertificate,
 } from './authority.ts'
-export * from './deprecated.ts'
-export { type Certificate, type IssueComponents, isSerialOf, issueIntermediate, issueRoot } from './issue.ts'
-export {
-  type CertificateRevocationReason,
-  type RevocationList,
-  type RevokedCertificate,
-  readRevocationList,
-} from './list.ts'
 export {
   CAPABILITIES,
   type Capability,
@@ -25,8 +17,16 @@ export {
   MAX_REVOKED,
   MIN_NODE_HOURS,
   NODE_REVOCATION_RETENTION,
-} from './names.ts'
+} from './constants.ts'
+export * from './deprecated.ts'
+export { type Certificate, type IssueComponents, isSerialOf, issueIntermediate, issueRoot } from './issue.ts'
 export { fromPem, identityToPem, listToPem, toPem } from './pem.ts'
+export {
+  type CertificateRevocationReason,
+  type RevocationList,
+  type RevokedCertificate,
+  readRevocationList,
+} from './revocation-list.ts'
 export { type CertificateSigner, openPkcs11Signer, openSoftwareSigner, type WantedKey } from './signer.ts'
 export {
   type CertificateErrorCode,

@@ -11,9 +11,20 @@ import {
   utf8,
 } from '@askee/core'
 import { publicKeyFromNodeId } from '../node-id.ts'
-import { cryptoOf, SIGNING_ALGORITHM, SIGNING_KEY, spkiOf, x509 } from './library.ts'
-import { BACKDATE, CAPABILITY_URI, type Capability, NODE_URI } from './names.ts'
+import {
+  CAPABILITY_URI_PREFIX,
+  type Capability,
+  CERTIFICATE_BACKDATE_MS,
+  NODE_URI_PREFIX,
+} from './constants.ts'
 import type { CertificateSigner } from './signer.ts'
+import {
+  encodeP256Spki,
+  PLACEHOLDER_SIGNING_KEY,
+  SIGNING_ALGORITHM,
+  webCryptoForSigner,
+  x509,
+} from './x509.ts'
 
 /** A DER-encoded X.509 certificate. */
 export type Certificate = Uint8Array
@@ -30,7 +41,7 @@ const SERIAL_RANDOM_BYTES = 10
 /** Length of the checksum that ends a serial number, which identifies the issuer and detects typos. */
 const SERIAL_CHECK_BYTES = 6
 
-interface Plan {
+interface CertificateTemplate {
   readonly subject: string
   readonly issuer: string
   /** The subject's public key as DER-encoded SubjectPublicKeyInfo. */
@@ -49,7 +60,7 @@ export function issueRoot(
   signer: CertificateSigner,
   init: { readonly name: string; readonly days?: number },
 ): Promise<Certificate> {
-  const spki = spkiOf(signer.publicKey)
+  const spki = encodeP256Spki(signer.publicKey)
   const subject = nameOf('root', init.name)
   return make(components, signer, {
     subject,
@@ -80,15 +91,15 @@ export function issueIntermediate(
   return make(components, root.signer, {
     subject: nameOf(kind, name),
     issuer: above.subject,
-    spki: spkiOf(intermediate.publicKey),
-    issuerSpki: spkiOf(root.signer.publicKey),
+    spki: encodeP256Spki(intermediate.publicKey),
+    issuerSpki: encodeP256Spki(root.signer.publicKey),
     life: (init.days ?? 365) * DAY,
     extensions: authorityExtensions(0),
   })
 }
 
 /** Issues a node certificate for the Ed25519 key in the node's ID. */
-export function issueNode(
+export function issueNodeCertificate(
   components: IssueComponents,
   issuer: { readonly signer: CertificateSigner; readonly certificate: Certificate },
   subject: {
@@ -97,12 +108,15 @@ export function issueNode(
     readonly life: Milliseconds
   },
 ): Promise<Certificate> {
-  const uris = [`${NODE_URI}${subject.node}`, ...subject.capabilities.map((one) => `${CAPABILITY_URI}${one}`)]
+  const uris = [
+    `${NODE_URI_PREFIX}${subject.node}`,
+    ...subject.capabilities.map((one) => `${CAPABILITY_URI_PREFIX}${one}`),
+  ]
   return make(components, issuer.signer, {
     subject: `CN=${subject.node}`,
     issuer: new x509.X509Certificate(Uint8Array.from(issuer.certificate)).subject,
     spki: Buffer.concat([ED25519_SPKI, publicKeyFromNodeId(subject.node)]),
-    issuerSpki: spkiOf(issuer.signer.publicKey),
+    issuerSpki: encodeP256Spki(issuer.signer.publicKey),
     life: subject.life,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
@@ -132,10 +146,10 @@ function authorityExtensions(pathLength: number): x509.Extension[] {
 async function make(
   { clock, random }: IssueComponents,
   signer: CertificateSigner,
-  plan: Plan,
+  plan: CertificateTemplate,
 ): Promise<Certificate> {
   const now = clock.now()
-  const crypto = cryptoOf(signer)
+  const crypto = webCryptoForSigner(signer)
   const subjectKey = new x509.PublicKey(Uint8Array.from(plan.spki))
   const issuerKey = new x509.PublicKey(Uint8Array.from(plan.issuerSpki))
   const certificate = await x509.X509CertificateGenerator.create(
@@ -143,11 +157,11 @@ async function make(
       serialNumber: newSerial(random, plan.issuerSpki),
       subject: plan.subject,
       issuer: plan.issuer,
-      notBefore: new Date(now - BACKDATE),
+      notBefore: new Date(now - CERTIFICATE_BACKDATE_MS),
       notAfter: new Date(now + plan.life),
       signingAlgorithm: SIGNING_ALGORITHM,
       publicKey: subjectKey,
-      signingKey: SIGNING_KEY,
+      signingKey: PLACEHOLDER_SIGNING_KEY,
       extensions: [
         ...plan.extensions,
         await x509.SubjectKeyIdentifierExtension.create(subjectKey, false, crypto),
@@ -176,6 +190,6 @@ export function isSerialOf(issuer: Pick<CertificateSigner, 'publicKey'>, serial:
     return false
   }
   const bytes = fromHex(serial)
-  const check = serialCheck(bytes.subarray(0, SERIAL_RANDOM_BYTES), spkiOf(issuer.publicKey))
+  const check = serialCheck(bytes.subarray(0, SERIAL_RANDOM_BYTES), encodeP256Spki(issuer.publicKey))
   return bytesEqual(bytes.subarray(SERIAL_RANDOM_BYTES), check)
 }

@@ -1,10 +1,16 @@
 import { X509Certificate as NodeCertificate } from 'node:crypto'
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { nodeIdFromPublicKey } from '../node-id.ts'
+import {
+  CAPABILITIES,
+  CAPABILITY_URI_PREFIX,
+  type Capability,
+  MAX_NODE_CERTIFICATE_LIFETIME,
+  NODE_URI_PREFIX,
+} from './constants.ts'
 import type { Certificate } from './issue.ts'
-import { usesSupportedAlgorithm, webCrypto, x509 } from './library.ts'
-import { type RevocationList, readRevocationList } from './list.ts'
-import { CAPABILITIES, CAPABILITY_URI, type Capability, MAX_NODE_LIFETIME, NODE_URI } from './names.ts'
+import { type RevocationList, readRevocationList } from './revocation-list.ts'
+import { usesSupportedAlgorithm, webCrypto, x509 } from './x509.ts'
 
 export type CertificateErrorCode =
   | 'certificate/too-large'
@@ -183,15 +189,20 @@ function checkLeaf(leaf: x509.X509Certificate): void {
     refuse('certificate/usage', 'the certificate of a node is for signatures only')
   }
   const life = leaf.notAfter.getTime() - leaf.notBefore.getTime()
-  if (life > MAX_NODE_LIFETIME || life <= 0) {
-    refuse('certificate/lifetime', `expected a lifetime of at most ${MAX_NODE_LIFETIME} ms, received ${life}`)
+  if (life > MAX_NODE_CERTIFICATE_LIFETIME || life <= 0) {
+    refuse(
+      'certificate/lifetime',
+      `expected a lifetime of at most ${MAX_NODE_CERTIFICATE_LIFETIME} ms, received ${life}`,
+    )
   }
 }
 
 function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: Capability[] } {
   const names = leaf.getExtension(x509.SubjectAlternativeNameExtension)?.names.items ?? []
   const uris = names.filter(({ type }) => type === 'url').map(({ value }) => value)
-  const nodes = uris.filter((uri) => uri.startsWith(NODE_URI)).map((uri) => uri.slice(NODE_URI.length))
+  const nodes = uris
+    .filter((uri) => uri.startsWith(NODE_URI_PREFIX))
+    .map((uri) => uri.slice(NODE_URI_PREFIX.length))
   const spki = new Uint8Array(leaf.publicKey.rawData)
   const isEd25519 = leaf.publicKey.algorithm.name === 'Ed25519' && spki.byteLength === SPKI_BYTES
   const node = isEd25519 ? nodeIdFromPublicKey(spki.subarray(SPKI_BYTES - 32)) : undefined
@@ -199,8 +210,8 @@ function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: Ca
     refuse('certificate/subject', 'the key in the certificate does not belong to the node that it names')
   }
   const named = uris
-    .filter((uri) => uri.startsWith(CAPABILITY_URI))
-    .map((uri) => uri.slice(CAPABILITY_URI.length))
+    .filter((uri) => uri.startsWith(CAPABILITY_URI_PREFIX))
+    .map((uri) => uri.slice(CAPABILITY_URI_PREFIX.length))
   return { node, capabilities: CAPABILITIES.filter((one) => named.includes(one)) }
 }
 

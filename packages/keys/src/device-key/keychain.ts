@@ -1,7 +1,7 @@
 import { AskeeError, errorText, fromHex, type Random, toHex } from '@askee/core'
 import type { DeviceKey } from './device-key.ts'
-import { DEVICE_KEY_BYTES, memoryCipher } from './memory-cipher.ts'
-import { wrappingDeviceKey } from './wrapping.ts'
+import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
+import { deviceKeyFromCipher } from './wrapping.ts'
 
 export interface KeychainInit {
   /** The keychain service name, one per installation. */
@@ -29,7 +29,7 @@ export async function openKeychainDeviceKey(init: KeychainInit): Promise<DeviceK
       `the keychain's entry ${init.service}/${init.account} is not a device key. Restore it, or use another account name.`,
     )
   }
-  return wrappingDeviceKey('keychain', memoryCipher(fromHex(text)), init.random)
+  return deviceKeyFromCipher('keychain', createInMemoryCipher(fromHex(text)), init.random)
 }
 
 async function loadOrCreate(init: KeychainInit): Promise<string> {
@@ -38,15 +38,15 @@ async function loadOrCreate(init: KeychainInit): Promise<string> {
     const entryOf = (account: string) =>
       new AsyncEntry(init.service, account, { linux: { store: 'secret-service' } })
     const entry = entryOf(init.account)
-    const held = await entry.getPassword()
-    if (held !== null) return held
+    const existing = await entry.getPassword()
+    if (existing !== null) return existing
     let key: string | null = null
     for (const account of init.formerAccounts ?? []) key ??= (await entryOf(account).getPassword()) ?? null
     // Stored as text, which every system's keychain tool can show and restore.
     await entry.setPassword(key ?? toHex(init.random.bytes(DEVICE_KEY_BYTES)))
-    const kept = await entry.getPassword()
-    if (kept === null) throw new TypeError('the entry was not saved')
-    return kept
+    const saved = await entry.getPassword()
+    if (saved === null) throw new TypeError('the entry was not saved')
+    return saved
   } catch (cause) {
     throw new AskeeError(
       'keys/no-keychain',

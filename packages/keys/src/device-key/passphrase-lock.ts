@@ -3,8 +3,8 @@ import { promisify } from 'node:util'
 import { AskeeError, decode, domainHash, encode, type Random } from '@askee/core'
 import { z } from 'zod'
 import { type DeviceKey, MAX_SECRET_BYTES } from './device-key.ts'
-import { DEVICE_KEY_BYTES, memoryCipher } from './memory-cipher.ts'
-import { WRAPPING_OVERHEAD, wrappingDeviceKey } from './wrapping.ts'
+import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
+import { deviceKeyFromCipher, WRAPPING_OVERHEAD } from './wrapping.ts'
 
 const derive = promisify(argon2)
 
@@ -58,7 +58,7 @@ async function wrappingKey(
     memory: cost.memoryKib,
     passes: cost.passes,
   })
-  return wrappingDeviceKey('passphrase', memoryCipher(key), random)
+  return deviceKeyFromCipher('passphrase', createInMemoryCipher(key), random)
 }
 
 /**

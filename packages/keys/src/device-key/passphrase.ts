@@ -1,10 +1,10 @@
 import { dirname } from 'node:path'
 import { AskeeError, errorCode, type Random } from '@askee/core'
-import { createFile, privateFolder, readIfExists, replaceFile } from '../files.ts'
+import { createFileIfAbsent, ensurePrivateFolder, readIfExists, replaceFile } from '../files.ts'
 import type { DeviceKey } from './device-key.ts'
-import { DEVICE_KEY_BYTES, memoryCipher } from './memory-cipher.ts'
+import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
 import { lockWithPassphrase, unlockWithPassphrase } from './passphrase-lock.ts'
-import { wrappingDeviceKey } from './wrapping.ts'
+import { deviceKeyFromCipher } from './wrapping.ts'
 
 const CONTEXT = 'askee/passphrase-device-key/1'
 
@@ -27,11 +27,15 @@ export async function openPassphraseDeviceKey(init: PassphraseInit): Promise<Dev
   const passphrase = await init.passphrase()
   let file = await readIfExists(path)
   if (file === undefined) {
-    await privateFolder(dirname(path))
+    await ensurePrivateFolder(dirname(path))
     const locked = await lockWithPassphrase(random.bytes(DEVICE_KEY_BYTES), passphrase, CONTEXT, random)
-    file = await createFile(path, locked, random)
+    file = await createFileIfAbsent(path, locked, random)
   }
-  return wrappingDeviceKey('passphrase', memoryCipher(await unlock(path, file, passphrase, random)), random)
+  return deviceKeyFromCipher(
+    'passphrase',
+    createInMemoryCipher(await unlock(path, file, passphrase, random)),
+    random,
+  )
 }
 
 /**

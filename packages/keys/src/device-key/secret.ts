@@ -1,7 +1,7 @@
 import type { Random } from '@askee/core'
 import type { DeviceKey } from './device-key.ts'
-import { memoryCipher } from './memory-cipher.ts'
-import { wrappingDeviceKey } from './wrapping.ts'
+import { createInMemoryCipher } from './memory-cipher.ts'
+import { deviceKeyFromCipher } from './wrapping.ts'
 
 /**
  * Creates a `DeviceKey` from a key store secret, for wrapping data that must be restorable on another machine: backups
@@ -10,5 +10,5 @@ import { wrappingDeviceKey } from './wrapping.ts'
  * @throws AskeeError `keys/device-key-file` for another length
  */
 export function wrapUnderSecret(secret: Uint8Array, random: Random): DeviceKey {
-  return wrappingDeviceKey('software', memoryCipher(secret), random)
+  return deviceKeyFromCipher('software', createInMemoryCipher(secret), random)
 }

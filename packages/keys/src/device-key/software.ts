@@ -1,9 +1,9 @@
 import { dirname } from 'node:path'
 import { AskeeError, type Random } from '@askee/core'
-import { createFile, privateFolder, readIfExists } from '../files.ts'
+import { createFileIfAbsent, ensurePrivateFolder, readIfExists } from '../files.ts'
 import type { DeviceKey } from './device-key.ts'
-import { DEVICE_KEY_BYTES, memoryCipher } from './memory-cipher.ts'
-import { wrappingDeviceKey } from './wrapping.ts'
+import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
+import { deviceKeyFromCipher } from './wrapping.ts'
 
 /**
  * Opens or creates a device key of 32 random bytes in a file of mode 0600. It protects copies of the other files,
@@ -17,8 +17,8 @@ export async function openSoftwareDeviceKey(init: {
   const { path, random } = init
   let key = await readIfExists(path)
   if (key === undefined) {
-    await privateFolder(dirname(path))
-    key = await createFile(path, random.bytes(DEVICE_KEY_BYTES), random)
+    await ensurePrivateFolder(dirname(path))
+    key = await createFileIfAbsent(path, random.bytes(DEVICE_KEY_BYTES), random)
   }
   if (key.byteLength !== DEVICE_KEY_BYTES) {
     throw new AskeeError(
@@ -26,5 +26,5 @@ export async function openSoftwareDeviceKey(init: {
       `${path}: expected ${DEVICE_KEY_BYTES} bytes, found ${key.byteLength}. Restore it from a backup: the secrets that it wrapped cannot be read without it.`,
     )
   }
-  return wrappingDeviceKey('software', memoryCipher(key), random)
+  return deviceKeyFromCipher('software', createInMemoryCipher(key), random)
 }

@@ -32,7 +32,7 @@ function contextId(context: string): Uint8Array {
  * Builds a device key from a cipher. Format: version (1), key ID (8), context ID (8), nonce (12), ciphertext, tag
  * (16). The tag covers the header and the context. The two IDs exist only for precise error messages.
  */
-export function wrappingDeviceKey(
+export function deviceKeyFromCipher(
   provider: DeviceKey['provider'],
   cipher: WrappingCipher,
   random: Random,

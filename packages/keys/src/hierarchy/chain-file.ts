@@ -41,8 +41,8 @@ export async function loadChain(store: KeyStore, empty: ChainState): Promise<Cha
   const bytes = await store.read(fileName(empty.use))
   if (bytes === undefined) return undefined
   try {
-    const { v: _, ...kept } = decode(bytes, chainSchema, MAX_CHAIN_BYTES)
-    return { ...empty, ...kept, keys: kept.keys.map((key) => shortened(key, empty.policy.activeFor)) }
+    const { v: _, ...stored } = decode(bytes, chainSchema, MAX_CHAIN_BYTES)
+    return { ...empty, ...stored, keys: stored.keys.map((key) => shortened(key, empty.policy.activeFor)) }
   } catch (cause) {
     throw new AskeeError('keys/chain-file', `the keys for ${empty.use} cannot be read`, {}, { cause })
   }

@@ -2,8 +2,8 @@ import { identityFromSeed } from '../identity.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { sealingKeyPair } from '../sealing/suites.ts'
 import type { ChainState } from './chain.ts'
-import { isOpenable } from './states.ts'
-import { type ChainUse, isSigning } from './uses.ts'
+import { canDecryptInState } from './states.ts'
+import { type ChainUse, isSigningUse } from './uses.ts'
 
 /** Length of the seed from which a rotating key is derived. */
 export const SEED_BYTES = 32
@@ -16,8 +16,8 @@ export function secretName(use: ChainUse, kid: string): string {
 }
 
 /** Derives the public key from a seed. */
-export async function publicKeyOf(use: ChainUse, seed: Uint8Array): Promise<Uint8Array> {
-  if (isSigning(use)) return identityFromSeed(seed).publicKey
+export async function publicKeyFromSeed(use: ChainUse, seed: Uint8Array): Promise<Uint8Array> {
+  if (isSigningUse(use)) return identityFromSeed(seed).publicKey
   return (await sealingKeyPair(use, seed)).publicKey
 }
 
@@ -28,16 +28,16 @@ export async function publicKeyOf(use: ChainUse, seed: Uint8Array): Promise<Uint
  */
 export async function reconcileSecrets(store: KeyStore, chain: ChainState): Promise<'whole' | 'lost'> {
   const openable = new Set(
-    chain.keys.filter(({ state }) => isOpenable(state)).map(({ kid }) => secretName(chain.use, kid)),
+    chain.keys.filter(({ state }) => canDecryptInState(state)).map(({ kid }) => secretName(chain.use, kid)),
   )
-  const held = (await store.names()).filter((name) => SECRET_NAME.exec(name)?.[1] === chain.use)
+  const storedNames = (await store.names()).filter((name) => SECRET_NAME.exec(name)?.[1] === chain.use)
   const own = new Set(chain.keys.map(({ kid }) => secretName(chain.use, kid)))
-  for (const name of held) if (!own.has(name)) await store.destroy(name)
-  return [...openable].every((name) => held.includes(name)) ? 'whole' : 'lost'
+  for (const name of storedNames) if (!own.has(name)) await store.destroy(name)
+  return [...openable].every((name) => storedNames.includes(name)) ? 'whole' : 'lost'
 }
 
 /** Whether two chain states have the same keys and revocations, so that the periodic tick can skip the disk write. */
-export function sameKeys(a: ChainState, b: ChainState): boolean {
+export function haveSameKeys(a: ChainState, b: ChainState): boolean {
   return (
     a.making === b.making &&
     a.revocations.length === b.revocations.length &&

@@ -6,7 +6,7 @@ export type RevocationReason = 'compromised' | 'lost' | 'paranoid' | 'ended'
 
 /** The public data of one rotating key. */
 export interface KeyRecord {
-  /** The key ID; see `kidOf`. */
+  /** The key ID: a hash of its purpose and public key. */
   readonly kid: string
   readonly publicKey: Uint8Array
   readonly state: KeyState
@@ -30,7 +30,7 @@ export interface RevocationRecord {
 }
 
 /** The parameters of the chain's next key while it is being generated. */
-export interface Successor {
+export interface PendingKey {
   readonly sequence: number
   readonly notBefore: Timestamp
   readonly expires: Timestamp
@@ -44,7 +44,7 @@ export interface ChainState {
   readonly keys: readonly KeyRecord[]
   readonly revocations: readonly RevocationRecord[]
   readonly nextSequence: number
-  readonly making: Successor | null
+  readonly making: PendingKey | null
 }
 
 export type ChainEvent =
@@ -65,7 +65,7 @@ export type ChainEvent =
   | { readonly type: 'secret-gone'; readonly kid: string }
 
 export type ChainEffect =
-  | ({ readonly type: 'make' } & Successor)
+  | ({ readonly type: 'make' } & PendingKey)
   /** Announce the key to peers. */
   | { readonly type: 'publish'; readonly kid: string }
   /** Announce the revocation to peers. */

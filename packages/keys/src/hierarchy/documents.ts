@@ -104,6 +104,6 @@ export function verifyKeyRevocation(
 }
 
 /** Whether `now` is within a published key's validity period. */
-export function isUsable(bundle: KeyBundle, now: Timestamp): boolean {
+export function isKeyValidAt(bundle: KeyBundle, now: Timestamp): boolean {
   return bundle.notBefore <= now && now < bundle.expires
 }

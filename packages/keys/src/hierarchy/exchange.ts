@@ -15,17 +15,17 @@ import { type KeyBundle, MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES } from './docume
 import type { KeyAnnouncer, KeyRing } from './key-ring.ts'
 import type { PeerKeys } from './peer-keys.ts'
 import type { RevocationRecords } from './revocation-records.ts'
-import { type Announcement, decodeAnnouncement, encodeAnnouncement, KEYS_TOPIC } from './topic.ts'
+import { decodeAnnouncement, encodeAnnouncement, KEYS_TOPIC, type KeyAnnouncement } from './topic.ts'
 import type { ChainUse } from './uses.ts'
 
 /** The protocol for fetching a node's signed key bundles and revocations. */
 export const KEY_DOCUMENTS_PROTOCOL: ProtocolName = '/askee/keys/documents/1'
 
 const MAX_DOCUMENTS = 16
-const MAX_ANSWER_BYTES = 65_536
+const MAX_RESPONSE_BYTES = 65_536
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 16,
-  maxResponseBytes: MAX_ANSWER_BYTES,
+  maxResponseBytes: MAX_RESPONSE_BYTES,
   ratePerSecond: 1,
   burst: 10,
   concurrency: 2,
@@ -33,7 +33,7 @@ const LIMITS: ProtocolLimits = {
 
 const documents = (maxBytes: number): z.ZodType<Uint8Array[]> =>
   z.array(z.instanceof(Uint8Array).refine((one) => one.byteLength <= maxBytes)).max(MAX_DOCUMENTS)
-const answerSchema = z.strictObject({
+const responseSchema = z.strictObject({
   revocations: documents(MAX_REVOCATION_BYTES + 256),
   bundles: documents(MAX_BUNDLE_BYTES + 256),
 })
@@ -76,7 +76,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   const { mesh, peerKeys, logger } = components
   const cancels: (() => void)[] = []
 
-  const take = (kind: Announcement['kind'], document: Uint8Array, from: NodeId): void => {
+  const acceptDocument = (kind: KeyAnnouncement['kind'], document: Uint8Array, from: NodeId): void => {
     try {
       if (kind === 'bundle') peerKeys.acceptBundle(document, from)
       else if (kind === 'void') peerKeys.acceptVoid(document)
@@ -93,17 +93,17 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   /** If due, looks for missed key revocations: at the node if it is connected, else in the DHT. Never throws. */
   const checkIfDue = (node: NodeId): Promise<void> => {
     const { records } = components
-    const underWay = checks.get(node)
-    if (underWay !== undefined) return underWay
+    const inProgress = checks.get(node)
+    if (inProgress !== undefined) return inProgress
     if (records?.isDue(node) !== true) return Promise.resolve()
-    const turn = checkRevocations(node, records).finally(() => checks.delete(node))
-    checks.set(node, turn)
-    return turn
+    const check = checkRevocations(node, records).finally(() => checks.delete(node))
+    checks.set(node, check)
+    return check
   }
   const checkRevocations = async (node: NodeId, records: RevocationRecords): Promise<void> => {
     try {
       if (mesh.peers().includes(node)) await fetch(node)
-      else for (const document of await records.find(node)) take('revocation', document, node)
+      else for (const document of await records.find(node)) acceptDocument('revocation', document, node)
       records.looked(node, 'done')
     } catch (error) {
       records.looked(node, 'failed')
@@ -112,11 +112,11 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   }
 
   const fetch = async (node: NodeId, signal?: AbortSignal): Promise<void> => {
-    const options = { maxResponseBytes: MAX_ANSWER_BYTES, ...(signal === undefined ? {} : { signal }) }
+    const options = { maxResponseBytes: MAX_RESPONSE_BYTES, ...(signal === undefined ? {} : { signal }) }
     const bytes = await mesh.request(node, KEY_DOCUMENTS_PROTOCOL, new Uint8Array(0), options)
-    const { revocations, bundles } = decode(bytes, answerSchema, MAX_ANSWER_BYTES)
-    for (const document of revocations) take('revocation', document, node)
-    for (const document of bundles) take('bundle', document, node)
+    const { revocations, bundles } = decode(bytes, responseSchema, MAX_RESPONSE_BYTES)
+    for (const document of revocations) acceptDocument('revocation', document, node)
+    for (const document of bundles) acceptDocument('bundle', document, node)
   }
 
   return {
@@ -125,7 +125,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
         mesh.subscribe(KEYS_TOPIC, ({ from, body }) => {
           if (from === mesh.self) return
           const { kind, document } = decodeAnnouncement(body)
-          take(kind, document, from)
+          acceptDocument(kind, document, from)
         }),
         mesh.handle(KEY_DOCUMENTS_PROTOCOL, LIMITS, async () => {
           const { revocations, bundles } = components.documents()

@@ -22,14 +22,14 @@ import {
   type RevocationReason,
 } from './chain.ts'
 import { loadChain, saveChain } from './chain-file.ts'
-import { publicKeyOf, reconcileSecrets, SEED_BYTES, sameKeys, secretName } from './chain-secrets.ts'
+import { haveSameKeys, publicKeyFromSeed, reconcileSecrets, SEED_BYTES, secretName } from './chain-secrets.ts'
 import { kidOf, signKeyBundle, signKeyRevocation, verifyKeyRevocation } from './documents.ts'
-import { stepChain } from './machine.ts'
-import { isOpenable } from './states.ts'
+import { stepKeyChain } from './machine.ts'
+import { canDecryptInState } from './states.ts'
 import {
   CHAIN_USES,
   type ChainUse,
-  isSigning,
+  isSigningUse,
   type KeyUse,
   ROTATION_POLICIES,
   type RotationPolicy,
@@ -107,7 +107,7 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
 }
 
 class StoredKeyRing implements KeyRing {
-  readonly #parts: KeyRingComponents
+  readonly #components: KeyRingComponents
   readonly #policies: Readonly<Record<ChainUse, RotationPolicy>>
   readonly #chains = new Map<ChainUse, ChainState>()
   readonly #pairs = new Map<string, Promise<SealingKeyPair>>()
@@ -124,7 +124,7 @@ class StoredKeyRing implements KeyRing {
   #identityRevocation: Uint8Array | undefined
 
   constructor(components: KeyRingComponents, init: KeyRingInit) {
-    this.#parts = components
+    this.#components = components
     this.#policies = init.policies ?? ROTATION_POLICIES
   }
 
@@ -132,17 +132,17 @@ class StoredKeyRing implements KeyRing {
     this.#identityRevocation = await this.#storedIdentityRevocation()
     for (const use of CHAIN_USES) {
       const empty = emptyChain(use, this.#policies[use])
-      const chain = (await loadChain(this.#parts.store, empty)) ?? empty
+      const chain = (await loadChain(this.#components.store, empty)) ?? empty
       this.#chains.set(use, chain)
-      const now = this.#parts.clock.now()
-      if ((await reconcileSecrets(this.#parts.store, chain)) === 'lost') {
+      const now = this.#components.clock.now()
+      if ((await reconcileSecrets(this.#components.store, chain)) === 'lost') {
         await this.#send(use, { type: 'compromised', now, reason: 'lost' })
       }
       await this.#send(use, { type: 'loaded', now })
     }
     this.#cancels.push(
-      this.#parts.timers.every(TICK_PERIOD, () => void this.#tick()),
-      this.#parts.timers.every(REBROADCAST_INTERVAL, () => {
+      this.#components.timers.every(TICK_PERIOD, () => void this.#tick()),
+      this.#components.timers.every(REBROADCAST_INTERVAL, () => {
         for (const document of this.documents().revocations) this.#announce('revocation', document)
       }),
     )
@@ -171,22 +171,22 @@ class StoredKeyRing implements KeyRing {
       }
     }
     // After a long suspend the timer may be a minute late, so rotate expired keys now.
-    const now = this.#parts.clock.now()
+    const now = this.#components.clock.now()
     if (this.keys().some(({ state, expires }) => state === 'active' && expires <= now)) void this.#tick()
     return { revocations, bundles }
   }
 
   async keyPair(use: SealingUse, kid: string): Promise<SealingKeyPair> {
-    const key = this.#chains.get(use)?.keys.find((held) => held.kid === kid)
-    if (key === undefined || !isOpenable(key.state)) throw this.#unusable(use, kid, key)
+    const key = this.#chains.get(use)?.keys.find((cached) => cached.kid === kid)
+    if (key === undefined || !canDecryptInState(key.state)) throw this.#unusable(use, kid, key)
     // Check the clock, because the last tick may be overdue.
-    if (key.expires + this.#policies[use].grace <= this.#parts.clock.now()) {
+    if (key.expires + this.#policies[use].grace <= this.#components.clock.now()) {
       throw this.#unusable(use, kid, key)
     }
-    const held = this.#pairs.get(kid) ?? this.#loadPair(use, kid)
-    this.#pairs.set(kid, held)
+    const cached = this.#pairs.get(kid) ?? this.#loadPair(use, kid)
+    this.#pairs.set(kid, cached)
     try {
-      return await held
+      return await cached
     } catch (error) {
       this.#pairs.delete(kid)
       throw error
@@ -194,7 +194,7 @@ class StoredKeyRing implements KeyRing {
   }
 
   async signer(use: SigningUse): Promise<Identity> {
-    await this.#send(use, { type: 'tick', now: this.#parts.clock.now() })
+    await this.#send(use, { type: 'tick', now: this.#components.clock.now() })
     const key = activeKey(this.#chains.get(use) as ChainState)
     const signer = key && (this.#signers.get(key.kid) ?? (await this.#signerOf(use, key.kid)))
     if (key === undefined || signer === undefined)
@@ -209,22 +209,22 @@ class StoredKeyRing implements KeyRing {
   }
 
   async rotate(use: ChainUse): Promise<void> {
-    await this.#send(use, { type: 'rotate', now: this.#parts.clock.now() })
+    await this.#send(use, { type: 'rotate', now: this.#components.clock.now() })
   }
 
   async emergency(reason: RevocationReason, uses: readonly ChainUse[] = CHAIN_USES): Promise<void> {
-    const now = this.#parts.clock.now()
-    const turns = await Promise.allSettled(
+    const now = this.#components.clock.now()
+    const results = await Promise.allSettled(
       uses.map((use) => this.#send(use, { type: 'compromised', now, reason })),
     )
     await this.#announcing
-    const failed = turns.find((turn) => turn.status === 'rejected')
+    const failed = results.find((result) => result.status === 'rejected')
     if (failed !== undefined) throw failed.reason
   }
 
   async revokeIdentity(reason: RevocationReason): Promise<void> {
-    const revokedAt = this.#parts.clock.now()
-    this.#identityRevocation = signKeyRevocation(this.#parts.identity, {
+    const revokedAt = this.#components.clock.now()
+    this.#identityRevocation = signKeyRevocation(this.#components.identity, {
       use: 'signing',
       sequence: 0,
       kids: [],
@@ -232,8 +232,8 @@ class StoredKeyRing implements KeyRing {
       until: FOR_EVER,
       reason,
     })
-    this.#emitDead('signing', kidOf('signing', this.#parts.identity.publicKey))
-    await this.#parts.store.replace(IDENTITY_REVOCATION, this.#identityRevocation)
+    this.#emitDead('signing', kidOf('signing', this.#components.identity.publicKey))
+    await this.#components.store.replace(IDENTITY_REVOCATION, this.#identityRevocation)
     this.#announce('revocation', this.#identityRevocation)
     await this.#announcing
   }
@@ -254,9 +254,9 @@ class StoredKeyRing implements KeyRing {
 
   /** Loads the stored revocation of this node's identity, if any. A revocation of a previous identity is ignored. */
   async #storedIdentityRevocation(): Promise<Uint8Array | undefined> {
-    const kept = await this.#parts.store.read(IDENTITY_REVOCATION)
-    if (kept === undefined) return undefined
-    return verifyKeyRevocation(kept).node === this.#parts.identity.id ? kept : undefined
+    const stored = await this.#components.store.read(IDENTITY_REVOCATION)
+    if (stored === undefined) return undefined
+    return verifyKeyRevocation(stored).node === this.#components.identity.id ? stored : undefined
   }
 
   /** Queues an event for a key chain's state machine. The new state is stored before anything is announced. */
@@ -270,8 +270,8 @@ class StoredKeyRing implements KeyRing {
    */
   async #step(use: ChainUse, event: ChainEvent): Promise<void> {
     const before = this.#chains.get(use) as ChainState
-    const { state, effects } = stepChain(before, event)
-    if (effects.length === 0 && sameKeys(before, state)) return
+    const { state, effects } = stepKeyChain(before, event)
+    if (effects.length === 0 && haveSameKeys(before, state)) return
     this.#chains.set(use, state)
     for (const effect of effects) if (effect.type === 'destroy') this.#emitDead(use, effect.kid)
     const failures: unknown[] = []
@@ -285,7 +285,7 @@ class StoredKeyRing implements KeyRing {
         return false
       }
     }
-    await attempt(() => saveChain(this.#parts.store, state))
+    await attempt(() => saveChain(this.#components.store, state))
     for (const effect of effects) {
       const isDone = await attempt(() => this.#runEffect(use, effect))
       // The previous audit key must sign for its successor, so keep its secret until that exists.
@@ -297,22 +297,22 @@ class StoredKeyRing implements KeyRing {
   async #runEffect(use: ChainUse, effect: ChainEffect): Promise<void> {
     switch (effect.type) {
       case 'make': {
-        const seed = this.#parts.random.bytes(SEED_BYTES)
-        const publicKey = await publicKeyOf(use, seed)
+        const seed = this.#components.random.bytes(SEED_BYTES)
+        const publicKey = await publicKeyFromSeed(use, seed)
         const kid = kidOf(use, publicKey)
         // Store the secret before any peer can encrypt to the key.
-        await this.#parts.store.replace(secretName(use, kid), seed)
+        await this.#components.store.replace(secretName(use, kid), seed)
         seed.fill(0)
         if (use === 'audit') await this.#sealLog(effect.previous, kid)
         for (const listener of this.#createdListeners) listener(use, kid)
-        const now = this.#parts.clock.now()
+        const now = this.#components.clock.now()
         return this.#step(use, { type: 'made', now, sequence: effect.sequence, kid, publicKey })
       }
       case 'publish': {
         const key = this.#chains.get(use)?.keys.find(({ kid }) => kid === effect.kid)
         if (key === undefined) return
         // Signing keys are not gossiped: a status list carries its own key's bundle, and the audit log stays local.
-        if (!isSigning(use)) this.#announce('bundle', this.#signBundle(use, key))
+        if (!isSigningUse(use)) this.#announce('bundle', this.#signBundle(use, key))
         return this.#audit('key.published', use, { kid: effect.kid })
       }
       case 'revoke': {
@@ -323,7 +323,7 @@ class StoredKeyRing implements KeyRing {
       case 'destroy': {
         this.#pairs.delete(effect.kid)
         this.#signers.delete(effect.kid)
-        await this.#parts.store.destroy(secretName(use, effect.kid))
+        await this.#components.store.destroy(secretName(use, effect.kid))
         await this.#step(use, { type: 'secret-gone', kid: effect.kid })
         return this.#audit('key.destroyed', use, { kid: effect.kid })
       }
@@ -336,14 +336,14 @@ class StoredKeyRing implements KeyRing {
     if (key === undefined || key.state === 'compromised') return
     try {
       const signer = await this.#signerOf('audit', key.kid)
-      if (signer !== undefined) this.#parts.sealLog?.(signer, next)
+      if (signer !== undefined) this.#components.sealLog?.(signer, next)
     } catch (error) {
-      this.#parts.logger.error({ error: errorText(error) }, 'the log could not be sealed')
+      this.#components.logger.error({ error: errorText(error) }, 'the log could not be sealed')
     }
   }
 
   async #signerOf(use: SigningUse, kid: string): Promise<Identity | undefined> {
-    const seed = await this.#parts.store.read(secretName(use, kid))
+    const seed = await this.#components.store.read(secretName(use, kid))
     return seed === undefined ? undefined : identityFromSeed(seed)
   }
 
@@ -352,7 +352,7 @@ class StoredKeyRing implements KeyRing {
     use: ChainUse,
     content: Record<string, string | number>,
   ): Promise<void> {
-    await this.#parts.audit?.append({
+    await this.#components.audit?.append({
       action,
       subject: 'system',
       outcome: 'done',
@@ -365,8 +365,8 @@ class StoredKeyRing implements KeyRing {
       // The ring has stopped, and the files may already belong to its successor.
       if (this.#cancels.length === 0) return
       const type = this.#needsRetry.delete(use) ? 'loaded' : 'tick'
-      await this.#send(use, { type, now: this.#parts.clock.now() }).catch((error: unknown) => {
-        this.#parts.logger.error({ use, error: errorText(error) }, 'keys could not be rotated')
+      await this.#send(use, { type, now: this.#components.clock.now() }).catch((error: unknown) => {
+        this.#components.logger.error({ use, error: errorText(error) }, 'keys could not be rotated')
       })
     }
   }
@@ -374,22 +374,25 @@ class StoredKeyRing implements KeyRing {
   /** Announces a key or revocation in the background, so that a slow network cannot delay an emergency revocation. */
   #announce(kind: 'bundle' | 'revocation', document: Uint8Array): void {
     this.#announcing = this.#announcing
-      .then(() => this.#parts.announcer.announce(kind, document))
+      .then(() => this.#components.announcer.announce(kind, document))
       .catch((error: unknown) => {
-        this.#parts.logger.warn({ kind, error: errorText(error) }, 'a key document could not be announced')
+        this.#components.logger.warn(
+          { kind, error: errorText(error) },
+          'a key document could not be announced',
+        )
       })
   }
 
   #signBundle(use: ChainUse, { state: _, ...bundle }: KeyRecord): Uint8Array {
-    return signKeyBundle(this.#parts.identity, { use, ...bundle })
+    return signKeyBundle(this.#components.identity, { use, ...bundle })
   }
 
   #signRevocation(use: ChainUse, revocation: ChainState['revocations'][number]): Uint8Array {
-    return signKeyRevocation(this.#parts.identity, { use, ...revocation, kids: [...revocation.kids] })
+    return signKeyRevocation(this.#components.identity, { use, ...revocation, kids: [...revocation.kids] })
   }
 
   async #loadPair(use: SealingUse, kid: string): Promise<SealingKeyPair> {
-    const seed = await this.#parts.store.read(secretName(use, kid))
+    const seed = await this.#components.store.read(secretName(use, kid))
     if (seed === undefined) throw this.#unusable(use, kid, undefined)
     const { pair } = await sealingKeyPair(use, seed)
     seed.fill(0)

@@ -16,7 +16,7 @@ interface Step {
  * The pure state machine that rotates the keys of one chain, following `KEY_TRANSITIONS`. Unless it is revoked, a
  * published key can decrypt until `expires + grace`, because senders may use it until `expires`.
  */
-export function stepChain(state: ChainState, event: ChainEvent): Step {
+export function stepKeyChain(state: ChainState, event: ChainEvent): Step {
   switch (event.type) {
     case 'loaded': {
       const destroy = (of: KeyState): ChainEffect[] =>
@@ -117,18 +117,18 @@ function made(state: ChainState, event: Extract<ChainEvent, { type: 'made' }>): 
   if (making?.sequence !== event.sequence) return { state, effects: [{ type: 'destroy', kid: event.kid }] }
   const { kid, publicKey } = event
   const key: KeyRecord = { kid, publicKey, state: 'pre-active', ...making }
-  const held = { ...state, keys: [...state.keys, key], making: null }
-  return after(settle(held, event.now), [{ type: 'publish', kid }])
+  const extended = { ...state, keys: [...state.keys, key], making: null }
+  return after(settle(extended, event.now), [{ type: 'publish', kid }])
 }
 
 function compromised(state: ChainState, event: Extract<ChainEvent, { type: 'compromised' }>): Step {
   const { now, reason } = event
-  const struck = state.keys.filter(({ state: at }) => at !== 'destroyed' && at !== 'compromised')
-  const keys = state.keys.map((key) => (struck.includes(key) ? move(key, 'compromised') : key))
-  const until = Math.max(now, ...struck.map((key) => key.expires)) + state.policy.grace
+  const revoked = state.keys.filter(({ state: at }) => at !== 'destroyed' && at !== 'compromised')
+  const keys = state.keys.map((key) => (revoked.includes(key) ? move(key, 'compromised') : key))
+  const until = Math.max(now, ...revoked.map((key) => key.expires)) + state.policy.grace
   const revocation = {
     sequence: state.nextSequence - 1,
-    kids: struck.map((key) => key.kid),
+    kids: revoked.map((key) => key.kid),
     revokedAt: now,
     until,
     reason,
@@ -139,7 +139,7 @@ function compromised(state: ChainState, event: Extract<ChainEvent, { type: 'comp
     state: next,
     effects: [
       { type: 'revoke', revocation },
-      ...struck.map(({ kid }): ChainEffect => ({ type: 'destroy', kid })),
+      ...revoked.map(({ kid }): ChainEffect => ({ type: 'destroy', kid })),
       ...makeEffects(next),
     ],
   }

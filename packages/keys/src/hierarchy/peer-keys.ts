@@ -7,7 +7,7 @@ import {
   type RevokedIdentities,
 } from '../owner-root/revoked-identity-set.ts'
 import {
-  isUsable,
+  isKeyValidAt,
   type KeyBundle,
   type KeyRevocation,
   verifyKeyBundle,
@@ -41,11 +41,11 @@ export interface PeerKeys {
   acceptRevocation(bytes: Uint8Array, from?: NodeId): boolean
   /**
    * Applies the revocation of a node's identity by its owner root. Any peer may deliver it.
-   * @param teller `person` if the local user issued it, in which case revocations from the mesh cannot evict it
+   * @param source `person` if the local user issued it, in which case revocations from the mesh cannot evict it
    * @returns whether it was new
    * @throws AskeeError `keys/not-adopted`, `keys/revocation-forged`, `codec/*`, `signature/*`
    */
-  acceptVoid(bytes: Uint8Array, teller?: 'mesh' | 'person'): boolean
+  acceptVoid(bytes: Uint8Array, source?: 'mesh' | 'person'): boolean
   /**
    * Restores revoked identities that this node verified before a restart.
    * @param as their stored eviction tier, or `told` if the local user revoked them. By default the tier is recomputed
@@ -126,7 +126,7 @@ export function createPeerKeys(
   const tierOf = (node: NodeId, root?: NodeId): RevocationTier =>
     isKnown(node) || (root !== undefined && isKnown(root)) ? 'known' : 'strangers'
 
-  const takeRevocation = (node: NodeId, revocation: KeyRevocation): boolean => {
+  const applyRevocation = (node: NodeId, revocation: KeyRevocation): boolean => {
     if (revocation.use === 'signing') return markRevoked(node, tierOf(node))
     const chain = chainOf(node, revocation.use)
     if (revocation.sequence <= chain.revokedTo) return false
@@ -155,19 +155,19 @@ export function createPeerKeys(
       if (bundle.expires <= now) {
         throw new AskeeError('keys/bundle-expired', `the key ${bundle.kid} of ${node} expired`)
       }
-      return takeBundle(chainOf(node, bundle.use), bundle, node, now)
+      return addBundle(chainOf(node, bundle.use), bundle, node, now)
     },
     acceptRevocation(bytes, from) {
       const { node, revocation } = verifyKeyRevocation(bytes, from)
       assertNotAhead(revocation.revokedAt)
-      const isNew = takeRevocation(node, revocation)
+      const isNew = applyRevocation(node, revocation)
       if (isNew) emit(node, revocation.use, revocation.sequence)
       return isNew
     },
-    acceptVoid(bytes, teller = 'mesh') {
+    acceptVoid(bytes, source = 'mesh') {
       const { node, root, at } = verifyIdentityRevocation(bytes)
       assertNotAhead(at)
-      const isNew = markRevoked(node, teller === 'person' ? 'told' : tierOf(node, root))
+      const isNew = markRevoked(node, source === 'person' ? 'told' : tierOf(node, root))
       if (isNew) emit(node, 'signing', 0)
       return isNew
     },
@@ -186,8 +186,8 @@ export function createPeerKeys(
       // If this clock is behind, a new node's first key lies in the future. Its owner already accepts it, so allow
       // for skew.
       const usable =
-        chain?.bundles.findLast((bundle) => isUsable(bundle, now)) ??
-        chain?.bundles.find((bundle) => isUsable(bundle, now + CLOCK_SKEW))
+        chain?.bundles.findLast((bundle) => isKeyValidAt(bundle, now)) ??
+        chain?.bundles.find((bundle) => isKeyValidAt(bundle, now + CLOCK_SKEW))
       if (usable !== undefined) return usable
       if (chain !== undefined && chain.revokedTo > 0 && chain.bundles.length === 0) {
         throw new AskeeError('keys/revoked', `${node} revoked its key for ${use}; ask it for the new one`)
@@ -197,7 +197,7 @@ export function createPeerKeys(
   }
 }
 
-function takeBundle(chain: Chain, bundle: KeyBundle, node: NodeId, now: number): boolean {
+function addBundle(chain: Chain, bundle: KeyBundle, node: NodeId, now: number): boolean {
   if (bundle.sequence <= chain.revokedTo) {
     throw new AskeeError('keys/revoked', `${node} revoked the key ${bundle.kid}`)
   }
@@ -215,7 +215,7 @@ function takeBundle(chain: Chain, bundle: KeyBundle, node: NodeId, now: number):
     )
   }
   // An older key is useful only while all newer ones are not yet valid.
-  if (chain.bundles.some((held) => held.sequence > bundle.sequence && held.notBefore <= now)) {
+  if (chain.bundles.some((cached) => cached.sequence > bundle.sequence && cached.notBefore <= now)) {
     throw new AskeeError('keys/bundle-stale', `${node} has a newer key for ${bundle.use} than ${bundle.kid}`)
   }
   chain.bundles = [...chain.bundles, bundle].sort((a, b) => a.sequence - b.sequence).slice(-MAX_BUNDLES)

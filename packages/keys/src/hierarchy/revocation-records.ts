@@ -72,14 +72,16 @@ export function createRevocationRecords(components: RevocationRecordsComponents)
   const putAll = async (): Promise<void> => {
     const now = clock.now()
     // Longest-lasting first, which puts an identity revocation at the front.
-    const held = [...newest.values()].filter(({ until }) => until > now).sort((a, b) => b.until - a.until)
+    const unexpired = [...newest.values()]
+      .filter(({ until }) => until > now)
+      .sort((a, b) => b.until - a.until)
     const documents: Uint8Array[] = []
-    for (const { document } of held) {
+    for (const { document } of unexpired) {
       if (encode([...documents, document]).byteLength <= MAX_VALUE_BYTES) documents.push(document)
     }
     const value = encode(documents)
     const text = Buffer.from(value).toString('latin1')
-    const [last] = held
+    const [last] = unexpired
     if (last === undefined || text === recorded) return
     const expires = Math.min(last.until, now + MAX_LIFETIME)
     await own.putNext({ namespace: NAMESPACE, name: NAME, value, expires }, { quorum: QUORUM })

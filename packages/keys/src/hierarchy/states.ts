@@ -26,6 +26,6 @@ export function transitionNumber(from: KeyState, to: KeyState): number | undefin
 }
 
 /** Whether a key in this state can decrypt. `pre-active` is included because peers' clocks may be ahead. */
-export function isOpenable(state: KeyState): boolean {
+export function canDecryptInState(state: KeyState): boolean {
   return state === 'pre-active' || state === 'active' || state === 'grace'
 }

@@ -19,9 +19,9 @@ const announcementSchema = z.strictObject({
   kind: z.enum(['bundle', 'revocation', 'void']),
   document: z.instanceof(Uint8Array),
 })
-export type Announcement = z.output<typeof announcementSchema>
+export type KeyAnnouncement = z.output<typeof announcementSchema>
 
-export function encodeAnnouncement(kind: Announcement['kind'], document: Uint8Array): Uint8Array {
+export function encodeAnnouncement(kind: KeyAnnouncement['kind'], document: Uint8Array): Uint8Array {
   return encode({ kind, document })
 }
 
@@ -29,7 +29,7 @@ export function encodeAnnouncement(kind: Announcement['kind'], document: Uint8Ar
  * Parses a gossip message of the keys topic.
  * @throws AskeeError `codec/*`
  */
-export function decodeAnnouncement(bytes: Uint8Array): Announcement {
+export function decodeAnnouncement(bytes: Uint8Array): KeyAnnouncement {
   return decode(bytes, announcementSchema, MAX_ANNOUNCEMENT_BYTES)
 }
 

@@ -13,7 +13,7 @@ export const CHAIN_USES = ['sealing', 'sealing-inner', 'audit', 'status'] as con
 export type SealingUse = 'sealing' | 'sealing-inner'
 export type SigningUse = Exclude<ChainUse, SealingUse>
 
-export function isSigning(use: ChainUse): use is SigningUse {
+export function isSigningUse(use: ChainUse): use is SigningUse {
   return use === 'audit' || use === 'status'
 }
 
@@ -28,12 +28,12 @@ export interface RotationPolicy {
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
-export const GRACE: Milliseconds = DAY
+export const KEY_GRACE_PERIOD: Milliseconds = DAY
 
 export const ROTATION_POLICIES: Readonly<Record<ChainUse, RotationPolicy>> = {
-  sealing: { activeFor: DAY, lead: HOUR, grace: GRACE },
-  'sealing-inner': { activeFor: DAY, lead: HOUR, grace: GRACE },
+  sealing: { activeFor: DAY, lead: HOUR, grace: KEY_GRACE_PERIOD },
+  'sealing-inner': { activeFor: DAY, lead: HOUR, grace: KEY_GRACE_PERIOD },
   // An audit key's last use is to name its successor, so its secret is destroyed without a grace period.
   audit: { activeFor: DAY, lead: 0, grace: 0 },
-  status: { activeFor: 90 * DAY, lead: DAY, grace: GRACE },
+  status: { activeFor: 90 * DAY, lead: DAY, grace: KEY_GRACE_PERIOD },
 }

@@ -79,9 +79,9 @@ export async function restoreKeys(
   const { secrets } = decode(content, contentSchema, MAX_SECRET_BYTES)
   const missing: typeof secrets = []
   for (const secret of secrets) {
-    const held = await store.read(secret.name)
-    if (held === undefined) missing.push(secret)
-    else if (!bytesEqual(held, secret.bytes)) {
+    const existing = await store.read(secret.name)
+    if (existing === undefined) missing.push(secret)
+    else if (!bytesEqual(existing, secret.bytes)) {
       throw new AskeeError(
         'keys/restore-conflict',
         `another "${secret.name}" is held here; nothing was restored. Restore into an empty place, or destroy that one first.`,

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { AskeeError, bytesEqual, type Random } from '@askee/core'
 import type { DeviceKey } from '../device-key/device-key.ts'
 import {
-  createFile,
+  createFileIfAbsent,
+  ensurePrivateFolder,
   eraseFile,
-  privateFolder,
   readIfExists,
   replaceFile,
   syncFolder,
@@ -77,7 +77,7 @@ function fileOf(directory: string, name: string): string {
 /** Opens the key store in a folder and removes temporary files left by a crash. */
 export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
   const { directory, deviceKey, random, record } = init
-  await privateFolder(directory)
+  await ensurePrivateFolder(directory)
   for (const entry of await readdir(directory)) {
     if (entry.endsWith(TEMPORARY_SUFFIX)) await unlink(join(directory, entry))
   }
@@ -93,17 +93,17 @@ export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
     const wrapped = await deviceKey.wrap(bytes, contextOf(name))
     const path = fileOf(directory, name)
     const changed = changing(name, wrapped)
-    const held = await createFile(path, wrapped, random)
-    changed(held)
-    return deviceKey.unwrap(held, contextOf(name))
+    const stored = await createFileIfAbsent(path, wrapped, random)
+    changed(stored)
+    return deviceKey.unwrap(stored, contextOf(name))
   }
 
   const secret = async (name: string, length: number): Promise<Uint8Array> => {
-    const held = (await read(name)) ?? (await create(name, random.bytes(length)))
-    if (held.byteLength === length) return held
+    const stored = (await read(name)) ?? (await create(name, random.bytes(length)))
+    if (stored.byteLength === length) return stored
     throw new AskeeError(
       'keys/secret-length',
-      `the secret "${name}" has ${held.byteLength} bytes, expected ${length}`,
+      `the secret "${name}" has ${stored.byteLength} bytes, expected ${length}`,
     )
   }
 

@@ -15,7 +15,7 @@ function checkOf(body: Uint8Array): Uint8Array {
     .subarray(0, CHECK_BYTES)
 }
 
-/** Encodes a private key as about sixty letters and digits, to be written on paper. The text is as secret as the key. */
+/** Encodes a private key as about sixty letters and digits for writing on paper. The text is as secret as the key. */
 export function keyForPaper(key: Identity): string {
   const body = concat(Uint8Array.of(VERSION), key.exportSeed())
   return toBase32(concat(body, checkOf(body)))

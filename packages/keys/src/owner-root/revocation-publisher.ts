@@ -50,21 +50,25 @@ const REBROADCAST_INTERVAL = 3_600_000
 /** How many revocations are announced at startup. Gossip allows a burst of 20, and the node's own keys need eight. */
 const INITIAL_ANNOUNCEMENTS = 8
 const SIGNATURE_BYTES = 256
-const keptSchema = z.array(z.instanceof(Uint8Array)).max(MAX_LOCAL_REVOCATIONS)
+const storedSchema = z.array(z.instanceof(Uint8Array)).max(MAX_LOCAL_REVOCATIONS)
 
-interface Kept {
+interface PublishedRevocation {
   readonly node: NodeId
   readonly document: Uint8Array
 }
 
 /** Appends a node's revocation, replacing any earlier one, and keeps the newest `MAX_LOCAL_REVOCATIONS`. */
-function withNewest(kept: readonly Kept[], node: NodeId, document: Uint8Array): readonly Kept[] {
-  return [...kept.filter((one) => one.node !== node), { node, document }].slice(-MAX_LOCAL_REVOCATIONS)
+function withNewest(
+  published: readonly PublishedRevocation[],
+  node: NodeId,
+  document: Uint8Array,
+): readonly PublishedRevocation[] {
+  return [...published.filter((one) => one.node !== node), { node, document }].slice(-MAX_LOCAL_REVOCATIONS)
 }
 
 export function createRevocationPublisher(components: RevocationPublisherComponents): RevocationPublisher {
   const { store, peerKeys, announcer, audit, timers, random, logger } = components
-  let kept: readonly Kept[] = []
+  let published: readonly PublishedRevocation[] = []
   let cancel = (): void => {}
   const queue = new SerialQueue()
 
@@ -77,18 +81,18 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
   // of them eventually.
   let slot = 0
   const announceNext = (): 'told' | 'none' => {
-    const next = kept[slot]
+    const next = published[slot]
     slot = (slot + 1) % MAX_LOCAL_REVOCATIONS
     if (next === undefined) return 'none'
     announce(next.document)
     return 'told'
   }
   // The last stored list. A revocation that could not be stored still applies, and the write is retried.
-  let written = kept
+  let written = published
   const unaudited = new Map<NodeId, IdentityRevocation>()
   const write = async (): Promise<void> => {
-    if (written !== kept) {
-      const next = kept
+    if (written !== published) {
+      const next = published
       await store.replace(PUBLISHED_REVOCATIONS_SECRET, encode(next.map(({ document }) => document)))
       written = next
     }
@@ -102,19 +106,23 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
     async start() {
       const bytes = await store.read(PUBLISHED_REVOCATIONS_SECRET)
       const maxBytes = MAX_LOCAL_REVOCATIONS * (MAX_IDENTITY_REVOCATION_BYTES + SIGNATURE_BYTES)
-      for (const document of bytes === undefined ? [] : decode(bytes, keptSchema, maxBytes)) {
-        kept = withNewest(kept, verifyIdentityRevocation(document).node, document)
+      for (const document of bytes === undefined ? [] : decode(bytes, storedSchema, maxBytes)) {
+        published = withNewest(published, verifyIdentityRevocation(document).node, document)
       }
-      written = kept
+      written = published
       // They were validated on arrival. Skip the time check, so that a clock set back neither blocks startup nor
       // undoes them.
       peerKeys.recallVoid(
-        kept.map(({ node }) => node),
+        published.map(({ node }) => node),
         'told',
       )
       slot = (random.bytes(1)[0] as number) % MAX_LOCAL_REVOCATIONS
-      for (let told = 0, at = 0; told < INITIAL_ANNOUNCEMENTS && at < MAX_LOCAL_REVOCATIONS; at += 1) {
-        if (announceNext() === 'told') told += 1
+      for (
+        let announced = 0, at = 0;
+        announced < INITIAL_ANNOUNCEMENTS && at < MAX_LOCAL_REVOCATIONS;
+        at += 1
+      ) {
+        if (announceNext() === 'told') announced += 1
       }
       cancel = timers.every(REBROADCAST_INTERVAL / MAX_LOCAL_REVOCATIONS, () => {
         announceNext()
@@ -132,7 +140,7 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
         const found = verifyIdentityRevocation(document)
         peerKeys.acceptVoid(document, 'person')
         announce(document)
-        kept = withNewest(kept, found.node, document)
+        published = withNewest(published, found.node, document)
         unaudited.set(found.node, found)
         await write().catch((cause: unknown) => {
           throw notWritten(found.node, cause)

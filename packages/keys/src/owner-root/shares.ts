@@ -235,7 +235,7 @@ function mixed(position: number, first: Share, odd: Share): AskeeError {
   )
 }
 
-function tooFew(held: number, share: Share | undefined): AskeeError {
+function tooFew(received: number, share: Share | undefined): AskeeError {
   const need = share === undefined ? 'some' : `${share.threshold} of ${share.total}`
-  return new AskeeError('keys/shares-too-few', `${need} different shares are needed, received ${held}`)
+  return new AskeeError('keys/shares-too-few', `${need} different shares are needed, received ${received}`)
 }

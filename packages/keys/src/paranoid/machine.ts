@@ -43,7 +43,12 @@ export type AlertRefusal =
   | 'paranoid/alert-replayed'
   | 'paranoid/alert-stale'
 
-export const NORMAL: ParanoidState = { mode: 'normal', since: 0, sequence: 0, rotation: 'done' }
+export const INITIAL_PARANOID_STATE: ParanoidState = {
+  mode: 'normal',
+  since: 0,
+  sequence: 0,
+  rotation: 'done',
+}
 
 /** Maximum age of an alert. An order to enter paranoid mode may reach a sleeping machine a day late. */
 const MAX_AGE = { enter: 24 * 3_600_000, leave: 5 * 60_000 } as const
@@ -55,7 +60,7 @@ interface Step {
 }
 
 /** The pure state machine of paranoid mode. It accepts each signed alert once and in order. */
-export function stepParanoid(state: ParanoidState, event: ParanoidEvent, rules: ParanoidRules): Step {
+export function stepParanoidMode(state: ParanoidState, event: ParanoidEvent, rules: ParanoidRules): Step {
   switch (event.type) {
     case 'loaded':
       return { state, effects: pendingEffects(state) }
@@ -96,6 +101,6 @@ function refusal(
 }
 
 /** Whether a conversation continues in paranoid mode. */
-export function isCritical(conv: string, { critical }: ParanoidRules): boolean {
+export function isCriticalConversation(conv: string, { critical }: ParanoidRules): boolean {
   return critical.some((name) => (name.endsWith('/') ? conv.startsWith(name) : conv === name))
 }

@@ -3,17 +3,17 @@ import { z } from 'zod'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { ERROR_TYPE } from '../sealing/error-reply.ts'
-import type { Freshness, OpenedMessage, Opener } from '../sealing/opener.ts'
+import type { OpenedMessage, Opener, ReplayProtectionMode } from '../sealing/opener.ts'
 import type { Layers, Message, Sealer } from '../sealing/sealer.ts'
 import { verifyAlert } from './alert.ts'
 import {
-  isCritical,
-  NORMAL,
+  INITIAL_PARANOID_STATE,
+  isCriticalConversation,
   type ParanoidEffect,
   type ParanoidEvent,
   type ParanoidRules,
   type ParanoidState,
-  stepParanoid,
+  stepParanoidMode,
 } from './machine.ts'
 
 const STATE_NAME = 'paranoid-mode'
@@ -55,7 +55,7 @@ export interface SecureMessaging {
    * Opens an envelope if the current mode allows it.
    * @throws AskeeError `paranoid/frozen`, `paranoid/single-layer`, and what `Opener.open` throws
    */
-  open(received: Uint8Array, freshness?: Freshness): Promise<OpenedMessage>
+  open(received: Uint8Array, freshness?: ReplayProtectionMode): Promise<OpenedMessage>
   /**
    * Applies a signed alert. Entering paranoid mode revokes and replaces all rotating keys.
    * @throws AskeeError with an AlertRefusal, `codec/*` or `signature/*`
@@ -69,8 +69,9 @@ export async function openSecureMessaging(
   rules: ParanoidRules,
 ): Promise<SecureMessaging> {
   const { sealer, opener, keyRing, store, clock, audit, onFreeze } = components
-  const kept = await store.read(STATE_NAME)
-  let state: ParanoidState = kept === undefined ? NORMAL : decode(kept, stateSchema, MAX_STATE_BYTES)
+  const stored = await store.read(STATE_NAME)
+  let state: ParanoidState =
+    stored === undefined ? INITIAL_PARANOID_STATE : decode(stored, stateSchema, MAX_STATE_BYTES)
   const queue = new SerialQueue()
 
   const runEffect = async (effect: ParanoidEffect): Promise<void> => {
@@ -87,7 +88,7 @@ export async function openSecureMessaging(
     }
   }
   const step = async (event: ParanoidEvent): Promise<void> => {
-    const next = stepParanoid(state, event, rules)
+    const next = stepParanoidMode(state, event, rules)
     if (next.state !== state) {
       // Store it first, so that a crash cannot restore the previous mode.
       await store.replace(STATE_NAME, encode(next.state))
@@ -102,7 +103,7 @@ export async function openSecureMessaging(
     await audit?.append({ action, subject: 'system', outcome: 'done', content: { sequence } })
   }
   const assertAllowed = (conv: string): void => {
-    if (state.mode === 'normal' || isCritical(conv, rules)) return
+    if (state.mode === 'normal' || isCriticalConversation(conv, rules)) return
     throw new AskeeError('paranoid/frozen', `${conv} is frozen while this node is in paranoid mode`)
   }
 

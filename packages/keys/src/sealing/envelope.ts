@@ -11,13 +11,13 @@ export const MAX_ENVELOPE_BYTES = MAX_BODY_BYTES + OVERHEAD_BYTES
 /** Maximum difference between an envelope's timestamp and the local clock. */
 export const MAX_CLOCK_SKEW = 5 * 60_000
 /** Maximum time from an envelope's creation to its expiry. Older envelopes fail the clock skew check anyway. */
-export const MAX_LIFETIME = 10 * 60_000
+export const MAX_ENVELOPE_LIFETIME = 10 * 60_000
 
 const SIGNATURE_DOMAIN = utf8('askee/envelope/1\0')
 /** Length of an X25519 encapsulated key. */
 const ENCAPSULATED_BYTES = 32
 const SIGNATURE_BYTES = 64
-export const MID_BYTES = 16
+export const MESSAGE_ID_BYTES = 16
 export const NONCE_BYTES = 16
 
 const bytes = (length: number): z.ZodType<Uint8Array> =>
@@ -35,7 +35,7 @@ const headerSchema = z.strictObject({
   /** The type of the body. */
   typ: name,
   /** A random 128-bit message ID. */
-  mid: bytes(MID_BYTES),
+  mid: bytes(MESSAGE_ID_BYTES),
   from: nodeId,
   fromKid: kid,
   to: nodeId,
@@ -74,7 +74,7 @@ export interface ParsedEnvelope extends Envelope {
  * The signed bytes: domain, header, encapsulated key and ciphertext. The concatenation is unambiguous, because the
  * header is one CBOR value and `enc` has a fixed length.
  */
-export function signedPart({ hdr, enc, ct }: Pick<Envelope, 'hdr' | 'enc' | 'ct'>): Uint8Array {
+export function envelopeSigningInput({ hdr, enc, ct }: Pick<Envelope, 'hdr' | 'enc' | 'ct'>): Uint8Array {
   return concat(SIGNATURE_DOMAIN, hdr, enc, ct)
 }
 

@@ -1,10 +1,10 @@
 import { AskeeError, decode, encode } from '@askee/core'
 import { z } from 'zod'
 import { MAX_ENVELOPE_BYTES } from './envelope.ts'
-import { type SealingKeyPair, SUITES } from './suites.ts'
+import { HPKE_SUITES, type SealingKeyPair } from './suites.ts'
 
 /** The message type of an envelope whose body is encrypted twice, with independent cipher suites and keys. */
-export const DOUBLE_TYPE = 'double/1'
+export const DOUBLE_ENCRYPTED_MESSAGE_TYPE = 'double/1'
 
 const innerSchema = z.strictObject({
   kid: z.string().regex(/^[0-9a-f]{32}$/),
@@ -22,12 +22,12 @@ export interface RecipientKey {
 }
 
 /** Encrypts the inner layer, bound to the envelope's header so that it cannot be moved to another envelope. */
-export async function sealInner(
+export async function encryptInnerLayer(
   recipient: RecipientKey,
   content: { typ: string; body: Uint8Array },
   hdr: Uint8Array,
 ): Promise<Uint8Array> {
-  const suite = SUITES['sealing-inner']
+  const suite = HPKE_SUITES['sealing-inner']
   const key = await suite.DeserializePublicKey(recipient.publicKey)
   const { encapsulatedSecret: enc, ciphertext: ct } = await suite.Seal(key, encode(content), { aad: hdr })
   return encode({ kid: recipient.kid, enc, ct })
@@ -37,7 +37,7 @@ export async function sealInner(
  * Decrypts the inner layer.
  * @throws AskeeError `envelope/unreadable`, and what `keyPair` throws
  */
-export async function openInner(
+export async function decryptInnerLayer(
   bytes: Uint8Array,
   hdr: Uint8Array,
   keyPair: (kid: string) => Promise<SealingKeyPair>,
@@ -45,7 +45,7 @@ export async function openInner(
   const { kid, enc, ct } = decode(bytes, innerSchema, MAX_ENVELOPE_BYTES)
   const pair = await keyPair(kid)
   try {
-    const plain = await SUITES['sealing-inner'].Open(pair, enc, ct, { aad: hdr })
+    const plain = await HPKE_SUITES['sealing-inner'].Open(pair, enc, ct, { aad: hdr })
     return decode(plain, contentSchema, MAX_ENVELOPE_BYTES)
   } catch (cause) {
     throw new AskeeError('envelope/unreadable', 'the second layer cannot be decrypted', {}, { cause })

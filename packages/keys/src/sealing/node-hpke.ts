@@ -90,7 +90,7 @@ export const aes256Gcm = aead(0x0002, 'AES-256-GCM', 'aes-256-gcm')
 export const chacha20Poly1305 = aead(0x0003, 'ChaCha20Poly1305', 'chacha20-poly1305')
 
 /** An HPKE key backed by a node:crypto KeyObject. */
-export interface NodeKey extends hpke.Key {
+export interface NodeCryptoHpkeKey extends hpke.Key {
   readonly handle: KeyObject
   /** The serialized form of a public key, cached to avoid an export per message. */
   readonly raw?: Uint8Array
@@ -147,12 +147,12 @@ const p256: Curve = {
   },
 }
 
-function keyOf(curve: Curve, type: 'public' | 'private', handle: KeyObject): NodeKey {
+function keyOf(curve: Curve, type: 'public' | 'private', handle: KeyObject): NodeCryptoHpkeKey {
   return { algorithm: { name: curve.name }, extractable: type === 'public', type, handle }
 }
 
 /** DHKEM over a curve with HKDF-SHA256 (RFC 9180, 4.1). */
-function dhkem(curve: Curve): hpke.KEMFactory<NodeKey> {
+function dhkem(curve: Curve): hpke.KEMFactory<NodeCryptoHpkeKey> {
   const kdf = hkdfSha256()
   const suite = concat(utf8('KEM'), Uint8Array.of(curve.id >> 8, curve.id & 0xff))
   const sharedSecret = async (
@@ -163,11 +163,11 @@ function dhkem(curve: Curve): hpke.KEMFactory<NodeKey> {
     const prk = await hpke.LabeledExtract(kdf, suite, EMPTY, utf8('eae_prk'), dh)
     return hpke.LabeledExpand(kdf, suite, prk, utf8('shared_secret'), concat(enc, recipient), HASH_BYTES)
   }
-  const pairOf = (publicKey: KeyObject, privateKey: KeyObject): hpke.KeyPair<NodeKey> => ({
+  const pairOf = (publicKey: KeyObject, privateKey: KeyObject): hpke.KeyPair<NodeCryptoHpkeKey> => ({
     publicKey: keyOf(curve, 'public', publicKey),
     privateKey: keyOf(curve, 'private', privateKey),
   })
-  const rawOf = (key: NodeKey): Uint8Array => key.raw ?? curve.serialize(key.handle)
+  const rawOf = (key: NodeCryptoHpkeKey): Uint8Array => key.raw ?? curve.serialize(key.handle)
   const never = (): Promise<never> =>
     Promise.reject(
       new AskeeError('keys/not-exportable', 'private keys are derived from seeds and are never exported'),

@@ -6,16 +6,16 @@ import { publicKeyFromNodeId } from '../node-id.ts'
 import { verifySignature } from '../verify.ts'
 import {
   type EnvelopeHeader,
+  envelopeSigningInput,
   MAX_CLOCK_SKEW,
-  MAX_LIFETIME,
+  MAX_ENVELOPE_LIFETIME,
   type ParsedEnvelope,
   parseEnvelope,
-  signedPart,
 } from './envelope.ts'
-import { DOUBLE_TYPE, openInner } from './layers.ts'
+import { DOUBLE_ENCRYPTED_MESSAGE_TYPE, decryptInnerLayer } from './layers.ts'
 import { ReplayGuard, type ReplayGuardLimits } from './replay-guard.ts'
 import type { Layers } from './sealer.ts'
-import { SUITES } from './suites.ts'
+import { HPKE_SUITES } from './suites.ts'
 
 export type EnvelopeErrorCode =
   | 'envelope/wrong-recipient'
@@ -58,7 +58,7 @@ export interface OpenerComponents {
  * How an envelope is protected against replay. `by-clock` checks its timestamp and the replay cache. `by-exchange`
  * skips the cache, which an attacker could fill, for messages that are bound to a challenge, as in a session handshake.
  */
-export type Freshness = 'by-clock' | 'by-exchange'
+export type ReplayProtectionMode = 'by-clock' | 'by-exchange'
 
 export interface Opener {
   /**
@@ -67,7 +67,7 @@ export interface Opener {
    * `keys/key-revoked` or `keys/identity-revoked`. If the signature was valid, `details.sender` is an
    * AuthenticSender
    */
-  open(received: Uint8Array, freshness?: Freshness): Promise<OpenedMessage>
+  open(received: Uint8Array, freshness?: ReplayProtectionMode): Promise<OpenedMessage>
 }
 
 export function createOpener(components: OpenerComponents, limits: Partial<ReplayGuardLimits> = {}): Opener {
@@ -84,8 +84,9 @@ export function createOpener(components: OpenerComponents, limits: Partial<Repla
         checkTime(header, now)
         if (freshness === 'by-clock') guard.claim(header, now)
         const outer = await openOuter(envelope, keyRing)
-        if (typ !== DOUBLE_TYPE) return { from, mid, conv, typ, body: outer, layers: 'single', header }
-        const inner = await openInner(outer, hdr, (kid) => keyRing.keyPair('sealing-inner', kid))
+        if (typ !== DOUBLE_ENCRYPTED_MESSAGE_TYPE)
+          return { from, mid, conv, typ, body: outer, layers: 'single', header }
+        const inner = await decryptInnerLayer(outer, hdr, (kid) => keyRing.keyPair('sealing-inner', kid))
         return { from, mid, conv, typ: inner.typ, body: inner.body, layers: 'double', header }
       } catch (error) {
         if (!(error instanceof AskeeError)) throw error
@@ -102,7 +103,7 @@ function verifySender(envelope: ParsedEnvelope, { self, peerKeys }: OpenerCompon
     throw new AskeeError('envelope/wrong-recipient', `it is for ${header.to}, this is ${self}`)
   }
   const publicKey = publicKeyFromNodeId(header.from)
-  if (!verifySignature(publicKey, signedPart(envelope), sig)) {
+  if (!verifySignature(publicKey, envelopeSigningInput(envelope), sig)) {
     throw new AskeeError('envelope/signature', `the signature of ${header.from} does not cover this envelope`)
   }
   if (header.fromKid !== kidOf('signing', publicKey)) {
@@ -112,10 +113,10 @@ function verifySender(envelope: ParsedEnvelope, { self, peerKeys }: OpenerCompon
 }
 
 function checkTime({ ts, exp }: EnvelopeHeader, now: number): void {
-  if (exp < ts || exp - ts > MAX_LIFETIME) {
+  if (exp < ts || exp - ts > MAX_ENVELOPE_LIFETIME) {
     throw new AskeeError(
       'envelope/lifetime',
-      `expected a lifetime of 0 to ${MAX_LIFETIME} ms, received ${exp - ts}`,
+      `expected a lifetime of 0 to ${MAX_ENVELOPE_LIFETIME} ms, received ${exp - ts}`,
     )
   }
   if (ts > now + MAX_CLOCK_SKEW) {
@@ -131,7 +132,7 @@ async function openOuter(envelope: ParsedEnvelope, keyRing: Pick<KeyRing, 'keyPa
   const { header, hdr, enc, ct } = envelope
   const pair = await keyRing.keyPair('sealing', header.toKid)
   try {
-    return await SUITES.sealing.Open(pair, enc, ct, { aad: hdr })
+    return await HPKE_SUITES.sealing.Open(pair, enc, ct, { aad: hdr })
   } catch (cause) {
     throw new AskeeError('envelope/unreadable', 'the body cannot be decrypted', {}, { cause })
   }

@@ -6,14 +6,14 @@ import {
   type EnvelopeHeader,
   encodeEnvelope,
   encodeHeader,
+  envelopeSigningInput,
   MAX_BODY_BYTES,
   MAX_CLOCK_SKEW,
-  MID_BYTES,
+  MESSAGE_ID_BYTES,
   NONCE_BYTES,
-  signedPart,
 } from './envelope.ts'
-import { DOUBLE_TYPE, type RecipientKey, sealInner } from './layers.ts'
-import { type SealingPublicKey, SUITES } from './suites.ts'
+import { DOUBLE_ENCRYPTED_MESSAGE_TYPE, encryptInnerLayer, type RecipientKey } from './layers.ts'
+import { HPKE_SUITES, type SealingPublicKey } from './suites.ts'
 
 export interface SealerComponents {
   readonly identity: Identity
@@ -66,9 +66,9 @@ export function createSealer(components: SealerComponents): Sealer {
     return seq
   }
   const parsed = async ({ kid, publicKey }: RecipientKey): Promise<SealingPublicKey> => {
-    const held = keys.get(kid)
-    if (held !== undefined) return held
-    const key = await SUITES.sealing.DeserializePublicKey(publicKey)
+    const cached = keys.get(kid)
+    if (cached !== undefined) return cached
+    const key = await HPKE_SUITES.sealing.DeserializePublicKey(publicKey)
     keys.set(kid, key)
     return key
   }
@@ -88,8 +88,8 @@ export function createSealer(components: SealerComponents): Sealer {
       const ts = clock.now()
       const header: EnvelopeHeader = {
         v: 1,
-        typ: inner === undefined ? typ : DOUBLE_TYPE,
-        mid: random.bytes(MID_BYTES),
+        typ: inner === undefined ? typ : DOUBLE_ENCRYPTED_MESSAGE_TYPE,
+        mid: random.bytes(MESSAGE_ID_BYTES),
         from: identity.id,
         fromKid,
         to,
@@ -101,15 +101,15 @@ export function createSealer(components: SealerComponents): Sealer {
         conv,
       }
       const hdr = encodeHeader(header)
-      const plain = inner === undefined ? body : await sealInner(inner, { typ, body }, hdr)
-      const { encapsulatedSecret: enc, ciphertext: ct } = await SUITES.sealing.Seal(
+      const plain = inner === undefined ? body : await encryptInnerLayer(inner, { typ, body }, hdr)
+      const { encapsulatedSecret: enc, ciphertext: ct } = await HPKE_SUITES.sealing.Seal(
         await parsed(outer),
         plain,
         {
           aad: hdr,
         },
       )
-      return encodeEnvelope({ hdr, enc, ct, sig: identity.sign(signedPart({ hdr, enc, ct })) })
+      return encodeEnvelope({ hdr, enc, ct, sig: identity.sign(envelopeSigningInput({ hdr, enc, ct })) })
     },
   }
 }

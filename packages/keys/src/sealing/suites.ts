@@ -1,26 +1,33 @@
 import { createPublicKey } from 'node:crypto'
 import * as hpke from 'hpke'
 import type { SealingUse } from '../hierarchy/uses.ts'
-import { aes256Gcm, chacha20Poly1305, dhkemP256, dhkemX25519, hkdfSha256, type NodeKey } from './node-hpke.ts'
+import {
+  aes256Gcm,
+  chacha20Poly1305,
+  dhkemP256,
+  dhkemX25519,
+  hkdfSha256,
+  type NodeCryptoHpkeKey,
+} from './node-hpke.ts'
 
 /**
  * The HPKE cipher suites (RFC 9180) of the outer and inner encryption layers. They share neither curve nor cipher, so a
  * weakness in one leaves the other intact.
  */
-export const SUITES: Readonly<Record<SealingUse, hpke.CipherSuite<NodeKey>>> = {
+export const HPKE_SUITES: Readonly<Record<SealingUse, hpke.CipherSuite<NodeCryptoHpkeKey>>> = {
   sealing: new hpke.CipherSuite(dhkemX25519, hkdfSha256, aes256Gcm),
   'sealing-inner': new hpke.CipherSuite(dhkemP256, hkdfSha256, chacha20Poly1305),
 }
 
-export type SealingKeyPair = hpke.KeyPair<NodeKey>
-export type SealingPublicKey = NodeKey
+export type SealingKeyPair = hpke.KeyPair<NodeCryptoHpkeKey>
+export type SealingPublicKey = NodeCryptoHpkeKey
 
 /** Derives an HPKE encryption key pair from a 32-byte seed. */
 export async function sealingKeyPair(
   use: SealingUse,
   seed: Uint8Array,
 ): Promise<{ pair: SealingKeyPair; publicKey: Uint8Array }> {
-  const suite = SUITES[use]
+  const suite = HPKE_SUITES[use]
   const privateKey = await suite.DeserializePrivateKey(seed)
   const handle = createPublicKey(privateKey.handle)
   const raw = await suite.SerializePublicKey({ ...privateKey, type: 'public', extractable: true, handle })

@@ -8,7 +8,7 @@ const DOMAIN = 'askee/session-checkpoint/1'
 const LEAF_BYTES = 32
 export const MAX_CHECKPOINT_BYTES = 512
 /** Maximum number of messages that one checkpoint covers. */
-export const MAX_LEAVES = 256
+export const MAX_MESSAGES_PER_CHECKPOINT = 256
 
 const bytes = (length: number): z.ZodType<Uint8Array> =>
   z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
@@ -31,10 +31,10 @@ const schema = z.strictObject({
   root: bytes(32),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
 })
-export type Checkpoint = z.output<typeof schema>
+export type SessionCheckpoint = z.output<typeof schema>
 
 /** A signed session checkpoint with the digests (leaves) of the messages that it covers. */
-export interface CoveredMessages {
+export interface CheckpointWithDigests {
   readonly document: Uint8Array
   /** Concatenated message digests of 32 bytes each. */
   readonly leaves: Uint8Array
@@ -44,15 +44,15 @@ export interface CoveredMessages {
  * The SHA-256 of an encrypted frame, which a session checkpoint covers. It is returned as a Latin-1 string, because a
  * session stores hundreds and byte arrays would take four times the memory.
  */
-export function leafOf(frame: Uint8Array): string {
+export function hashFrame(frame: Uint8Array): string {
   return hash('sha256', frame, 'binary')
 }
 
-export function rootOf(leaves: Uint8Array): Uint8Array {
+export function hashMessageDigests(leaves: Uint8Array): Uint8Array {
   return hash('sha256', leaves, 'buffer')
 }
 
-export function signCheckpoint(identity: Identity, checkpoint: Omit<Checkpoint, 'v'>): Uint8Array {
+export function signCheckpoint(identity: Identity, checkpoint: Omit<SessionCheckpoint, 'v'>): Uint8Array {
   return signDocument(identity, DOMAIN, { v: 1, ...checkpoint })
 }
 
@@ -60,19 +60,22 @@ export function signCheckpoint(identity: Identity, checkpoint: Omit<Checkpoint, 
  * Verifies a session checkpoint's signature, and that it covers the given message digests.
  * @throws AskeeError `session/checkpoint-signature`, `session/checkpoint-leaves`
  */
-export function verifyCheckpoint({ document, leaves }: CoveredMessages, signer: NodeId): Checkpoint {
+export function verifyCheckpoint(
+  { document, leaves }: CheckpointWithDigests,
+  signer: NodeId,
+): SessionCheckpoint {
   const checkpoint = verified(document, signer)
   const count = checkpoint.last - checkpoint.first + 1
-  if (count < 1 || count > MAX_LEAVES || leaves.byteLength !== count * LEAF_BYTES) {
+  if (count < 1 || count > MAX_MESSAGES_PER_CHECKPOINT || leaves.byteLength !== count * LEAF_BYTES) {
     throw new AskeeError('session/checkpoint-leaves', `expected ${count} leaves of ${LEAF_BYTES} bytes`)
   }
-  if (!bytesEqual(rootOf(leaves), checkpoint.root)) {
+  if (!bytesEqual(hashMessageDigests(leaves), checkpoint.root)) {
     throw new AskeeError('session/checkpoint-leaves', 'the leaves are not those that were signed')
   }
   return checkpoint
 }
 
-function verified(document: Uint8Array, signer: NodeId): Checkpoint {
+function verified(document: Uint8Array, signer: NodeId): SessionCheckpoint {
   try {
     return verifyDocument(document, DOMAIN, schema, { maxBytes: MAX_CHECKPOINT_BYTES, signer }).value
   } catch (cause) {
@@ -86,12 +89,12 @@ function verified(document: Uint8Array, signer: NodeId): Checkpoint {
 }
 
 /** Extracts the message digest at `index` from concatenated digests, as a Latin-1 string. */
-export function leafAt(leaves: Uint8Array, index: number): string {
+export function messageDigestAt(leaves: Uint8Array, index: number): string {
   const view = Buffer.from(leaves.buffer, leaves.byteOffset, leaves.byteLength)
   return view.toString('latin1', index * LEAF_BYTES, (index + 1) * LEAF_BYTES)
 }
 
 /** Concatenates message digests, given as Latin-1 strings, into bytes. */
-export function joinLeaves(leaves: readonly string[]): Uint8Array {
+export function joinMessageDigests(leaves: readonly string[]): Uint8Array {
   return Buffer.from(leaves.join(''), 'latin1')
 }

@@ -6,7 +6,7 @@ const TAG_BYTES = 16
 const OPTIONS = { authTagLength: TAG_BYTES }
 
 /** The encryption overhead in bytes. */
-export function sealingBytes(keys: DirectionKeys): number {
+export function encryptionOverheadBytes(keys: DirectionKeys): number {
   return keys.length * TAG_BYTES
 }
 

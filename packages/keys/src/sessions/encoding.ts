@@ -13,13 +13,13 @@ export interface FrameMetadata {
 
 /** How the plaintext of a session's frames is encoded and decoded. */
 export interface MessageEncoding {
-  write(content: FrameContent, place: FrameMetadata): Uint8Array
+  write(content: FrameContent, metadata: FrameMetadata): Uint8Array
   /**
    * Decodes a decrypted message that has passed the replay check.
    * @throws AskeeError `session/malformed`, or `session/unusual` if the peer's encoding is not the expected one, which
    *   ends the session
    */
-  read(place: FrameMetadata, content: Uint8Array): FrameContent
+  read(metadata: FrameMetadata, content: Uint8Array): FrameContent
   /** The age at which the session should be renewed. */
   readonly renewAfter: Milliseconds
 }

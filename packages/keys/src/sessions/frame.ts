@@ -11,10 +11,10 @@ export const FRAME_KINDS = { request: 1, answer: 2, refusal: 3, flush: 4, flushe
 export type FrameKind = (typeof FRAME_KINDS)[keyof typeof FRAME_KINDS]
 
 /** 0 for frames from the initiator, 1 for frames from the responder. */
-export type Direction = 0 | 1
+export type FrameDirection = 0 | 1
 
 const VERSION = 1
-export const SID_BYTES = 16
+export const SESSION_ID_BYTES = 16
 export const FRAME_HEADER_BYTES = 52
 const MAX_KIND = 5
 /** The largest sequence number or timestamp that fits in the header's six-byte fields. */
@@ -22,7 +22,7 @@ const MAX_U48 = 2 ** 48 - 1
 
 export interface FrameHeader {
   readonly kind: FrameKind
-  readonly direction: Direction
+  readonly direction: FrameDirection
   /** Whether a signed checkpoint precedes the body. */
   readonly checkpoint: boolean
   /** The session ID in hexadecimal. */
@@ -51,7 +51,7 @@ export function encodeFrameHeader(header: FrameHeader, sealedBytes: number): Uin
   out[1] = header.kind
   out[2] = header.direction
   out[3] = header.checkpoint ? 1 : 0
-  out.write(header.sid, 4, SID_BYTES, 'hex')
+  out.write(header.sid, 4, SESSION_ID_BYTES, 'hex')
   out.writeUIntBE(header.seq, 20, 6)
   out.writeUIntBE(header.re, 26, 6)
   out.writeUIntBE(Math.min(header.ts, MAX_U48), 32, 6)
@@ -77,9 +77,9 @@ export function readFrameHeader(bytes: Uint8Array): FrameHeader & { readonly sea
   if (kind < 1 || kind > MAX_KIND || direction > 1 || checkpoint > 1) throw malformed('an unknown kind')
   return {
     kind: kind as FrameKind,
-    direction: direction as Direction,
+    direction: direction as FrameDirection,
     checkpoint: checkpoint === 1,
-    sid: view.toString('hex', 4, 4 + SID_BYTES),
+    sid: view.toString('hex', 4, 4 + SESSION_ID_BYTES),
     seq: view.readUIntBE(20, 6),
     re: view.readUIntBE(26, 6),
     ts: view.readUIntBE(32, 6),

@@ -2,20 +2,20 @@ import { AskeeError, bytesEqual, concat, decode, encode, type Random, utf8 } fro
 import { z } from 'zod'
 import type { OpenedMessage } from '../sealing/opener.ts'
 import type { Layers } from '../sealing/sealer.ts'
-import { SID_BYTES } from './frame.ts'
-import { createEphemeralKeys, digest, type EphemeralKeys } from './schedule.ts'
+import { SESSION_ID_BYTES } from './frame.ts'
+import { createEphemeralKeys, type EphemeralKeys, sha256Digest } from './schedule.ts'
 
-/** The message type of the envelope that opens a session. The peer responds with `ACCEPT_TYPE`. */
-export const HELLO_TYPE = 'session-hello/1'
-export const ACCEPT_TYPE = 'session-accept/1'
+/** The message type of the envelope that opens a session. The peer responds with `ACCEPT_MESSAGE_TYPE`. */
+export const HELLO_MESSAGE_TYPE = 'session-hello/1'
+export const ACCEPT_MESSAGE_TYPE = 'session-accept/1'
 
 const SECRET_BYTES = 32
 /**
  * Length of the marker at the end of a handshake secret that signals support for negotiated encodings. An older agent's
  * random secret matches it with probability 2^-64.
  */
-const ANNOUNCEMENT_BYTES = 8
-const ANNOUNCEMENT_DOMAIN = 'askee/session-forms/1\0'
+const MARKER_BYTES = 8
+const MARKER_DOMAIN = 'askee/session-forms/1\0'
 const MAX_BYTES = 512
 
 const bytes = (length: number): z.ZodType<Uint8Array> =>
@@ -34,8 +34,8 @@ const helloSchema = z.strictObject({
 })
 const acceptSchema = z.strictObject({ ...offer, hello: bytes(32) })
 
-export type Hello = z.output<typeof helloSchema>
-export type Accept = z.output<typeof acceptSchema>
+export type HelloMessage = z.output<typeof helloSchema>
+export type AcceptMessage = z.output<typeof acceptSchema>
 
 /** One side's ephemeral keys and secret for a handshake. */
 export interface HandshakeSecrets {
@@ -51,30 +51,30 @@ export function createHandshakeSecrets(layers: Layers, random: Random): Handshak
  * Marks a handshake secret to signal support for negotiated encodings, leaving 192 random bits. Older peers see only
  * random bytes, as with the downgrade marker of TLS 1.3 (RFC 8446, 4.1.3).
  */
-export function withEncodingMarker(opening: HandshakeSecrets, sid: string): HandshakeSecrets {
-  const secret = Uint8Array.from(opening.secret)
-  secret.set(encodingMarker(secret, sid), SECRET_BYTES - ANNOUNCEMENT_BYTES)
-  return { ...opening, secret }
+export function withEncodingMarker(secrets: HandshakeSecrets, sid: string): HandshakeSecrets {
+  const secret = Uint8Array.from(secrets.secret)
+  secret.set(encodingMarker(secret, sid), SECRET_BYTES - MARKER_BYTES)
+  return { ...secrets, secret }
 }
 
 /** Whether a peer's handshake secret signals support for negotiated message encodings. */
 export function hasEncodingMarker(secret: Uint8Array, sid: string): boolean {
-  return bytesEqual(secret.subarray(SECRET_BYTES - ANNOUNCEMENT_BYTES), encodingMarker(secret, sid))
+  return bytesEqual(secret.subarray(SECRET_BYTES - MARKER_BYTES), encodingMarker(secret, sid))
 }
 
 function encodingMarker(secret: Uint8Array, sid: string): Uint8Array {
-  const random = secret.subarray(0, SECRET_BYTES - ANNOUNCEMENT_BYTES)
-  return digest(concat(utf8(`${ANNOUNCEMENT_DOMAIN}${sid}`), random)).subarray(0, ANNOUNCEMENT_BYTES)
+  const random = secret.subarray(0, SECRET_BYTES - MARKER_BYTES)
+  return sha256Digest(concat(utf8(`${MARKER_DOMAIN}${sid}`), random)).subarray(0, MARKER_BYTES)
 }
 
-export function makeSid(random: Random): string {
-  return Buffer.from(random.bytes(SID_BYTES)).toString('hex')
+export function createSessionId(random: Random): string {
+  return Buffer.from(random.bytes(SESSION_ID_BYTES)).toString('hex')
 }
 
 export function encodeHello(
   sid: string,
   { share, secret }: HandshakeSecrets,
-  keys: Hello['keys'],
+  keys: HelloMessage['keys'],
 ): Uint8Array {
   return encode({ v: 1, sid, share: share.publicKey, innerShare: share.innerKey, secret, keys })
 }
@@ -90,7 +90,7 @@ export function encodeAccept(
     share: share.publicKey,
     innerShare: share.innerKey,
     secret,
-    hello: digest(hello),
+    hello: sha256Digest(hello),
   })
 }
 
@@ -98,9 +98,9 @@ export function encodeAccept(
  * Parses the initiator's handshake message.
  * @throws AskeeError `session/hello`, `codec/*`
  */
-export function readHello(opened: OpenedMessage): Hello {
-  if (opened.typ !== HELLO_TYPE) {
-    throw new AskeeError('session/hello', `expected ${HELLO_TYPE}, received ${opened.typ}`)
+export function readHello(opened: OpenedMessage): HelloMessage {
+  if (opened.typ !== HELLO_MESSAGE_TYPE) {
+    throw new AskeeError('session/hello', `expected ${HELLO_MESSAGE_TYPE}, received ${opened.typ}`)
   }
   return decode(opened.body, helloSchema, MAX_BYTES)
 }
@@ -109,12 +109,12 @@ export function readHello(opened: OpenedMessage): Hello {
  * Parses the responder's handshake message and checks that it matches the hello that was sent.
  * @throws AskeeError `session/accept`, `codec/*`
  */
-export function readAccept(opened: OpenedMessage, sid: string, hello: Uint8Array): Accept {
-  if (opened.typ !== ACCEPT_TYPE) {
-    throw new AskeeError('session/accept', `expected ${ACCEPT_TYPE}, received ${opened.typ}`)
+export function readAccept(opened: OpenedMessage, sid: string, hello: Uint8Array): AcceptMessage {
+  if (opened.typ !== ACCEPT_MESSAGE_TYPE) {
+    throw new AskeeError('session/accept', `expected ${ACCEPT_MESSAGE_TYPE}, received ${opened.typ}`)
   }
   const accept = decode(opened.body, acceptSchema, MAX_BYTES)
-  if (accept.sid !== sid || !bytesEqual(accept.hello, digest(hello))) {
+  if (accept.sid !== sid || !bytesEqual(accept.hello, sha256Digest(hello))) {
     throw new AskeeError('session/accept', 'it answers another hello')
   }
   return accept

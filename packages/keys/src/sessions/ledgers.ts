@@ -1,14 +1,20 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
-import { type Checkpoint, type CoveredMessages, joinLeaves, leafAt, MAX_LEAVES } from './checkpoint.ts'
+import {
+  type CheckpointWithDigests,
+  joinMessageDigests,
+  MAX_MESSAGES_PER_CHECKPOINT,
+  messageDigestAt,
+  type SessionCheckpoint,
+} from './checkpoint.ts'
 
 /** A session checkpoint is due after this many messages in one direction. */
-export const CHECKPOINT_MESSAGES = 128
+export const CHECKPOINT_INTERVAL_MESSAGES = 128
 /** A session checkpoint is due once a sent message has gone this long without being covered by one. */
 export const CHECKPOINT_PERIOD: Milliseconds = 60_000
 /** Maximum number of messages that are accepted before a session checkpoint covers them. */
-const MAX_UNCOVERED = 4 * CHECKPOINT_MESSAGES
+const MAX_UNCOVERED = 4 * CHECKPOINT_INTERVAL_MESSAGES
 /** Maximum number of messages that a session checkpoint may cover although they have not arrived yet. */
-const MAX_PROMISED = MAX_LEAVES
+const MAX_COVERED_IN_ADVANCE = MAX_MESSAGES_PER_CHECKPOINT
 /** The session ends if a received message is not covered by a checkpoint within this time. */
 const MAX_WAIT: Milliseconds = 3 * CHECKPOINT_PERIOD
 
@@ -19,10 +25,10 @@ const MARK_PERIOD: Milliseconds = 1000
  * `waits` for an ordinary message, which a later session checkpoint must cover. `carries` for a message that only
  * delivers a checkpoint, which must not make another one due.
  */
-export type CheckpointRole = 'waits' | 'carries'
+export type MessageCheckpointRole = 'waits' | 'carries'
 
 /** Tracks how long messages have waited for a checkpoint or acknowledgment, with one timestamp per second. */
-class Waiting {
+class WaitTracker {
   #marks: { to: number; readonly at: Milliseconds }[] = []
 
   add(seq: number, at: Milliseconds): void {
@@ -44,19 +50,19 @@ class Waiting {
 }
 
 /** Digests of the sent messages, kept until the peer acknowledges a checkpoint that covers them. */
-export class SentLedger {
+export class SentMessageDigests {
   /** The digests of the unacknowledged messages, starting at the sequence number `#first`. */
   readonly #leaves: string[] = []
   #first = 1
   /** The highest sequence number that a sent checkpoint covers. */
   #signedTo = 0
-  readonly #unsigned = new Waiting()
-  readonly #unacknowledged = new Waiting()
+  readonly #unsigned = new WaitTracker()
+  readonly #unacknowledged = new WaitTracker()
 
   /** Records a sent message. It must be called for every message, in order. */
-  add(leaf: string, at: Milliseconds, weight: CheckpointRole): void {
+  add(leaf: string, at: Milliseconds, role: MessageCheckpointRole): void {
     this.#leaves.push(leaf)
-    if (weight === 'carries') return
+    if (role === 'carries') return
     this.#unsigned.add(this.#last, at)
     this.#unacknowledged.add(this.#last, at)
   }
@@ -71,7 +77,7 @@ export class SentLedger {
 
   /** Whether the next message should carry a checkpoint. */
   isDue(at: Milliseconds): boolean {
-    if (this.#last - this.#signedTo >= CHECKPOINT_MESSAGES) return true
+    if (this.#last - this.#signedTo >= CHECKPOINT_INTERVAL_MESSAGES) return true
     return (this.#unsigned.since(at) ?? 0) >= CHECKPOINT_PERIOD
   }
 
@@ -81,15 +87,15 @@ export class SentLedger {
   }
 
   /** Whether the peer has stopped acknowledging checkpoints, so that the session must be replaced. */
-  get isWorn(): boolean {
+  get isBacklogFull(): boolean {
     return this.#leaves.length >= MAX_UNCOVERED
   }
 
   /** The range and digests of the messages that the next checkpoint covers, or undefined if there are none. */
   next(): { first: number; last: number; leaves: Uint8Array } | undefined {
-    const covered = this.#leaves.slice(0, MAX_LEAVES)
+    const covered = this.#leaves.slice(0, MAX_MESSAGES_PER_CHECKPOINT)
     if (covered.length === 0) return undefined
-    return { first: this.#first, last: this.#first + covered.length - 1, leaves: joinLeaves(covered) }
+    return { first: this.#first, last: this.#first + covered.length - 1, leaves: joinMessageDigests(covered) }
   }
 
   /** Records that a checkpoint covering the messages up to the sequence number `to` was sent. */
@@ -104,12 +110,12 @@ export class SentLedger {
 }
 
 /** Digests of the received messages, kept until a checkpoint of the peer covers them. */
-export class ReceivedLedger {
+export class ReceivedMessageDigests {
   /** The digests of received messages that no checkpoint covers yet, by sequence number. */
   readonly #uncovered = new Map<number, string>()
   /** The digests of messages that a checkpoint covered before they arrived, by sequence number. */
-  readonly #promised = new Map<number, string>()
-  readonly #waiting = new Waiting()
+  readonly #coveredInAdvance = new Map<number, string>()
+  readonly #waiting = new WaitTracker()
   #coveredTo = 0
 
   get coveredTo(): number {
@@ -120,18 +126,18 @@ export class ReceivedLedger {
    * Records a received message.
    * @throws AskeeError `session/unsigned`, `session/checkpoint-mismatch`
    */
-  add(seq: number, leaf: string, at: Milliseconds, weight: CheckpointRole): void {
+  add(seq: number, leaf: string, at: Milliseconds, role: MessageCheckpointRole): void {
     if (seq <= this.#coveredTo) {
-      const promised = this.#promised.get(seq)
-      this.#promised.delete(seq)
-      if (promised !== leaf) throw mismatch(seq)
+      const expected = this.#coveredInAdvance.get(seq)
+      this.#coveredInAdvance.delete(seq)
+      if (expected !== leaf) throw mismatch(seq)
       return
     }
     if (this.#uncovered.size >= MAX_UNCOVERED) {
       throw new AskeeError('session/unsigned', `${MAX_UNCOVERED} messages came without a checkpoint`)
     }
     this.#uncovered.set(seq, leaf)
-    if (weight === 'waits') this.#waiting.add(seq, at)
+    if (role === 'waits') this.#waiting.add(seq, at)
   }
 
   /** Whether the peer's checkpoint is due. */
@@ -148,7 +154,7 @@ export class ReceivedLedger {
    * Applies a verified checkpoint of the peer. One that covers nothing new is ignored.
    * @throws AskeeError `session/checkpoint-gap`, `session/checkpoint-mismatch`, `session/checkpoint-ahead`
    */
-  cover({ first, last }: Checkpoint, { leaves }: CoveredMessages, oldestWanted: number): void {
+  cover({ first, last }: SessionCheckpoint, { leaves }: CheckpointWithDigests, oldestWanted: number): void {
     if (last <= this.#coveredTo) return
     if (first > this.#coveredTo + 1) {
       throw new AskeeError(
@@ -157,19 +163,20 @@ export class ReceivedLedger {
       )
     }
     for (let seq = this.#coveredTo + 1; seq <= last; seq++) {
-      const leaf = leafAt(leaves, seq - first)
+      const leaf = messageDigestAt(leaves, seq - first)
       const own = this.#uncovered.get(seq)
-      if (own === undefined) this.#promised.set(seq, leaf)
+      if (own === undefined) this.#coveredInAdvance.set(seq, leaf)
       else if (own !== leaf) throw mismatch(seq)
       this.#uncovered.delete(seq)
     }
     this.#coveredTo = last
     this.#waiting.end(last)
-    for (const seq of this.#promised.keys()) if (seq < oldestWanted) this.#promised.delete(seq)
-    if (this.#promised.size > MAX_PROMISED) {
+    for (const seq of this.#coveredInAdvance.keys())
+      if (seq < oldestWanted) this.#coveredInAdvance.delete(seq)
+    if (this.#coveredInAdvance.size > MAX_COVERED_IN_ADVANCE) {
       throw new AskeeError(
         'session/checkpoint-ahead',
-        `more than ${MAX_PROMISED} messages that it covers did not come`,
+        `more than ${MAX_COVERED_IN_ADVANCE} messages that it covers did not come`,
       )
     }
   }

@@ -12,7 +12,7 @@ import {
 import type { KeyExchange } from '../hierarchy/exchange.ts'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
 import type { PeerKeys } from '../hierarchy/peer-keys.ts'
-import { GRACE } from '../hierarchy/uses.ts'
+import { KEY_GRACE_PERIOD } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
 import type { SecureMessaging } from '../paranoid/paranoid.ts'
 import { parseEnvelope } from '../sealing/envelope.ts'
@@ -21,25 +21,25 @@ import type { OpenedMessage } from '../sealing/opener.ts'
 import type { Layers, Sealer } from '../sealing/sealer.ts'
 import { type EncodingSelector, PLAIN_ENCODING } from './encoding.ts'
 import {
-  ACCEPT_TYPE,
+  ACCEPT_MESSAGE_TYPE,
   createHandshakeSecrets,
+  createSessionId,
   encodeAccept,
   encodeHello,
   type HandshakeSecrets,
-  HELLO_TYPE,
-  type Hello,
+  HELLO_MESSAGE_TYPE,
+  type HelloMessage,
   hasEncodingMarker,
-  makeSid,
   readAccept,
   readHello,
   withEncodingMarker,
 } from './handshake.ts'
-import { deriveKeys, handshakeOf, type SessionContext, secretOf } from './schedule.ts'
+import { deriveExporterSecret, deriveKeys, handshakeOf, type SessionContext } from './schedule.ts'
 import { Session, type SessionInit } from './session.ts'
 
 /** The protocol of the session handshake, which is one signed envelope in each direction. */
 export const SESSION_OPEN_PROTOCOL: ProtocolName = '/askee/session/open/1'
-export const MAX_OPENING_BYTES = 4096
+export const MAX_HANDSHAKE_BYTES = 4096
 
 /** Handshake attempts: the first, and one retry each for a changed key on either side and for paranoid mode. */
 const MAX_ATTEMPTS = 4
@@ -56,7 +56,7 @@ export interface HandshakeComponents {
   readonly keyRing: Pick<KeyRing, 'keys'>
   readonly peerKeys: Pick<PeerKeys, 'current'>
   readonly exchange: Pick<KeyExchange, 'fetch'>
-  readonly ages: SessionAges
+  readonly ages: SessionAgeLimits
   /** How many messages may arrive out of order in a conversation, or undefined if this node does not support it. */
   readonly windowOf: (conv: string) => number | undefined
   /** Chooses the message encoding of each session. Default: the plain encoding. */
@@ -64,7 +64,7 @@ export interface HandshakeComponents {
 }
 
 /** Age limits of a session, which bound what stolen session keys reveal. */
-export interface SessionAges {
+export interface SessionAgeLimits {
   /** The age at which a replacement session is opened. The old session stays in use until the new one is ready. */
   readonly renewAfter: Milliseconds
   /** The age at which a session ends, even without a replacement. */
@@ -80,7 +80,7 @@ const ACCEPT = '/accept'
 
 interface Attempt {
   readonly layers: Layers
-  readonly keys: Hello['keys']
+  readonly keys: HelloMessage['keys']
 }
 
 /** The peer's rejection of a handshake, with its error code. */
@@ -98,7 +98,7 @@ class Refusal extends Error {
  *   mesh
  */
 export async function openSession(
-  parts: HandshakeComponents,
+  components: HandshakeComponents,
   peer: NodeId,
   conv: string,
   options: { readonly timeout: number; readonly signal?: AbortSignal },
@@ -106,10 +106,10 @@ export async function openSession(
   let attempt: Attempt = { layers: 'single', keys: 'known' }
   for (let i = 1; ; i++) {
     try {
-      return await tryOpening(parts, peer, conv, attempt, options)
+      return await tryOpening(components, peer, conv, attempt, options)
     } catch (error) {
       const next =
-        i < MAX_ATTEMPTS ? await retryParameters(parts, peer, attempt, error, options.signal) : undefined
+        i < MAX_ATTEMPTS ? await retryParameters(components, peer, attempt, error, options.signal) : undefined
       if (next === undefined) throw withCode(error, peer)
       attempt = next
     }
@@ -147,22 +147,25 @@ function withCode(error: unknown, peer: NodeId): unknown {
 }
 
 async function tryOpening(
-  parts: HandshakeComponents,
+  components: HandshakeComponents,
   peer: NodeId,
   conv: string,
   { layers, keys }: Attempt,
   options: { readonly timeout: number; readonly signal?: AbortSignal },
 ): Promise<Session> {
-  const { mesh, identity, random } = parts
-  const messaging = parts.conversations()
+  const { mesh, identity, random } = components
+  const messaging = components.conversations()
   const wanted: Layers = messaging.mode() === 'paranoid' ? 'double' : layers
-  const sid = makeSid(random)
-  const own = openingOf(parts, wanted, sid)
+  const sid = createSessionId(random)
+  const own = createOwnSecrets(components, wanted, sid)
   const body = encodeHello(sid, own, keys)
-  const hello = await messaging.seal({ to: peer, conv: `${conv}${OPEN}`, typ: HELLO_TYPE, body }, wanted)
+  const hello = await messaging.seal(
+    { to: peer, conv: `${conv}${OPEN}`, typ: HELLO_MESSAGE_TYPE, body },
+    wanted,
+  )
   const answer = await mesh.request(peer, SESSION_OPEN_PROTOCOL, hello, {
     ...options,
-    maxResponseBytes: MAX_OPENING_BYTES,
+    maxResponseBytes: MAX_HANDSHAKE_BYTES,
     // A duplicate is harmless, because the peer accepts a session ID only once.
     repeatable: true,
   })
@@ -187,55 +190,55 @@ async function tryOpening(
     handshake: handshakeOf(hello, answer),
   }
   const derived = deriveKeys(context, own.share, accept, [own.secret, accept.secret])
-  return sessionOf(parts, context, 'initiator', derived, accept.secret)
+  return buildSession(components, context, 'initiator', derived, accept.secret)
 }
 
 /**
  * Responds to a peer's handshake message with an acceptance or, if the peer is authenticated, an encrypted rejection.
- * @param take stores the session; it may throw
+ * @param store stores the session; it may throw
  * @throws AskeeError if the peer is not authenticated, in which case it receives only the error code
  */
 export async function acceptSession(
-  parts: HandshakeComponents,
+  components: HandshakeComponents,
   from: NodeId,
   received: Uint8Array,
-  take: (session: Session) => void,
+  store: (session: Session) => void,
 ): Promise<Uint8Array> {
-  const messaging = parts.conversations()
+  const messaging = components.conversations()
   try {
     const opened = await messaging.open(received, 'by-exchange')
     if (opened.from !== from) {
       throw new AskeeError('session/wrong-peer', `a hello from ${opened.from} was sent by ${from}`)
     }
     try {
-      return await answer(parts, opened, received, take)
+      return await answer(components, opened, received, store)
     } catch (error) {
       throw error instanceof AskeeError ? withSender(error, opened) : error
     }
   } catch (error) {
-    const reply = await sealErrorReply(parts.sealer, error)
+    const reply = await sealErrorReply(components.sealer, error)
     if (reply === undefined) throw error
     return reply
   }
 }
 
 async function answer(
-  parts: HandshakeComponents,
+  components: HandshakeComponents,
   opened: OpenedMessage,
   hello: Uint8Array,
-  take: (session: Session) => void,
+  store: (session: Session) => void,
 ): Promise<Uint8Array> {
-  const { identity, exchange } = parts
+  const { identity, exchange } = components
   const { sid, keys, ...theirs } = readHello(opened)
   const conv = opened.conv.slice(0, -OPEN.length)
-  if (!opened.conv.endsWith(OPEN) || parts.windowOf(conv) === undefined) {
+  if (!opened.conv.endsWith(OPEN) || components.windowOf(conv) === undefined) {
     throw new AskeeError('session/conversation', `${opened.conv} is not a conversation of this node`)
   }
   if (keys === 'ask') await exchange.fetch(opened.from)
-  const own = openingOf(parts, opened.layers, sid)
+  const own = createOwnSecrets(components, opened.layers, sid)
   const body = encodeAccept(sid, own, hello)
-  const message = { to: opened.from, conv: `${conv}${ACCEPT}`, typ: ACCEPT_TYPE, body }
-  const accept = await parts.conversations().seal(message, opened.layers)
+  const message = { to: opened.from, conv: `${conv}${ACCEPT}`, typ: ACCEPT_MESSAGE_TYPE, body }
+  const accept = await components.conversations().seal(message, opened.layers)
   const context: SessionContext = {
     sid,
     conv,
@@ -247,11 +250,15 @@ async function answer(
     handshake: handshakeOf(hello, accept),
   }
   const derived = deriveKeys(context, own.share, theirs, [theirs.secret, own.secret])
-  take(sessionOf(parts, context, 'responder', derived, theirs.secret))
+  store(buildSession(components, context, 'responder', derived, theirs.secret))
   return accept
 }
 
-function openingOf({ formOf, random }: HandshakeComponents, layers: Layers, sid: string): HandshakeSecrets {
+function createOwnSecrets(
+  { formOf, random }: HandshakeComponents,
+  layers: Layers,
+  sid: string,
+): HandshakeSecrets {
   const opening = createHandshakeSecrets(layers, random)
   return formOf === undefined ? opening : withEncodingMarker(opening, sid)
 }
@@ -260,14 +267,14 @@ function openingOf({ formOf, random }: HandshakeComponents, layers: Layers, sid:
  * Builds the session after a handshake.
  * @param secret the peer's handshake secret
  */
-function sessionOf(
-  parts: HandshakeComponents,
+function buildSession(
+  components: HandshakeComponents,
   context: SessionContext,
   role: SessionInit['role'],
   keys: SessionInit['keys'],
   secret: Uint8Array,
 ): Session {
-  const { identity, clock, keyRing, peerKeys, windowOf, ages } = parts
+  const { identity, clock, keyRing, peerKeys, windowOf, ages } = components
   const isInitiator = role === 'initiator'
   const ownKid = isInitiator ? context.initiatorKid : context.responderKid
   const peerKid = isInitiator ? context.responderKid : context.initiatorKid
@@ -278,15 +285,15 @@ function sessionOf(
   }
   const keysLast = Math.min(own.expires, peer.expires) - clock.now()
   const renewAfter = Math.min(keysLast, ages.renewAfter)
-  const lifetime = Math.min(keysLast + GRACE, ages.lifetime)
+  const lifetime = Math.min(keysLast + KEY_GRACE_PERIOD, ages.lifetime)
   const window = windowOf(context.conv) ?? 0
   const { conv, layers, sid } = context
-  const form = parts.formOf?.({
+  const form = components.formOf?.({
     peer: isInitiator ? context.responder : context.initiator,
     conv,
     role,
     layers,
-    secret: secretOf(keys),
+    secret: deriveExporterSecret(keys),
     isMutual: hasEncodingMarker(secret, sid),
   })
   const init = {

@@ -10,7 +10,7 @@ import {
 import { AskeeError, concat, encode, fromHex, type NodeId } from '@askee/core'
 import { p256Jwk } from '../p256.ts'
 import type { Layers } from '../sealing/sealer.ts'
-import type { Direction } from './frame.ts'
+import type { FrameDirection } from './frame.ts'
 
 /** An AEAD key and the IV that is XORed with the sequence number to form each nonce (RFC 8446, 5.3). */
 export interface LayerKey {
@@ -77,10 +77,10 @@ export function createEphemeralKeys(layers: Layers): EphemeralKeys {
 }
 
 export function handshakeOf(hello: Uint8Array, accept: Uint8Array): Uint8Array {
-  return hash('sha256', concat(digest(hello), digest(accept)), 'buffer')
+  return hash('sha256', concat(sha256Digest(hello), sha256Digest(accept)), 'buffer')
 }
 
-export function digest(bytes: Uint8Array): Uint8Array {
+export function sha256Digest(bytes: Uint8Array): Uint8Array {
   return hash('sha256', bytes, 'buffer')
 }
 
@@ -96,7 +96,7 @@ export function deriveKeys(
   own: EphemeralKeys,
   theirs: PeerKeyShare,
   secrets: readonly [Uint8Array, Uint8Array],
-): Readonly<Record<Direction, DirectionKeys>> {
+): Readonly<Record<FrameDirection, DirectionKeys>> {
   const agreed: { cipher: LayerKey['cipher']; dh: Uint8Array }[] = [
     { cipher: 'aes-256-gcm', dh: agree(own.privateKey, () => x25519Key(theirs.share)) },
   ]
@@ -109,7 +109,7 @@ export function deriveKeys(
     agreed.push({ cipher: 'chacha20-poly1305', dh: agree(innerPrivate, () => p256Key(innerShare)) })
   }
   const { handshake, ...names } = context
-  const keysOf = (direction: Direction): DirectionKeys =>
+  const keysOf = (direction: FrameDirection): DirectionKeys =>
     agreed.map(({ cipher, dh }) => {
       const info = encode({ domain: DOMAIN, ...names, direction, cipher })
       const ikm = concat(dh, ...secrets)
@@ -120,7 +120,7 @@ export function deriveKeys(
 }
 
 /** Derives a shared secret from the session keys for purposes other than encryption, like a TLS exporter. */
-export function secretOf(keys: Readonly<Record<Direction, DirectionKeys>>): Uint8Array {
+export function deriveExporterSecret(keys: Readonly<Record<FrameDirection, DirectionKeys>>): Uint8Array {
   const known = [...keys[0], ...keys[1]].map(({ key }) => key.export())
   return new Uint8Array(hkdfSync('sha256', concat(...known), '', SECRET_DOMAIN, KEY_BYTES))
 }

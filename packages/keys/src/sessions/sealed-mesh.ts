@@ -22,13 +22,13 @@ const DEFAULT_TIMEOUT = 10_000
 const DEFAULT_RESPONSE_BYTES = 1024 * 1024
 const MAX_REFUSAL_BYTES = 256
 /** The error code for a request that was handled but whose session ended before the response could be encrypted. */
-const ANSWER_LOST = 'session/answer-lost'
+const RESPONSE_LOST = 'session/answer-lost'
 /** Matches the error codes that mean that the peer no longer has the session. Other codes concern one message. */
 const SESSION_GONE =
   /^session\/(?:unknown|wrong-peer|ended|unreadable|unsigned|unusual|checkpoint-[a-z]+|answer-lost)$/
 
 const REQUESTS = [FRAME_KINDS.request]
-const ANSWERS = [FRAME_KINDS.answer, FRAME_KINDS.refusal]
+const RESPONSES = [FRAME_KINDS.answer, FRAME_KINDS.refusal]
 
 const refusalSchema = z.strictObject({
   /** Whether the protocol's handler rejected the request, or the session did before the handler saw it. */
@@ -126,7 +126,11 @@ async function requestSealed(
   const send = async (): Promise<Uint8Array> => {
     const session = await sessionWith(components, to, conv, deadline.signal)
     const left = Math.max(1, until - clock.monotonic())
-    return ask(components, session, protocol, body, { ...options, signal: deadline.signal, timeout: left })
+    return requestInSession(components, session, protocol, body, {
+      ...options,
+      signal: deadline.signal,
+      timeout: left,
+    })
   }
   try {
     try {
@@ -161,7 +165,7 @@ async function sessionWith(
   }
 }
 
-async function ask(
+async function requestInSession(
   { mesh, sessions }: SealedMeshComponents,
   session: Session,
   protocol: ProtocolName,
@@ -169,7 +173,7 @@ async function ask(
   options: RequestOptions,
 ): Promise<Uint8Array> {
   const maxBytes = options.maxResponseBytes ?? DEFAULT_RESPONSE_BYTES
-  const { seq, bytes } = sealedOrUnread(session, protocol, body)
+  const { seq, bytes } = encryptRequest(session, protocol, body)
   let received: Uint8Array
   try {
     received = await mesh.request(session.peer, protocol, bytes, {
@@ -180,13 +184,13 @@ async function ask(
     if (errorCode(error) !== 'mesh/refused') throw error
     const code = peerCode(error) ?? 'mesh/refused'
     if (SESSION_GONE.test(code)) sessions.forget(session, 'refused')
-    if (code === ANSWER_LOST) throw unreachable(session.peer, code, error)
+    if (code === RESPONSE_LOST) throw unreachable(session.peer, code, error)
     // Handlers respond inside the session, so a plaintext error means that the request was not processed.
     throw new UnprocessedRequest(code)
   }
-  const answer = answerOf(session, received, protocol, seq)
+  const answer = decryptResponse(session, received, protocol, seq)
   if (answer.kind === FRAME_KINDS.refusal) {
-    const { origin, code } = refusalIn(session, answer.body)
+    const { origin, code } = parseRefusal(session, answer.body)
     // The error came inside the session, so the session is still valid on both sides.
     if (origin === 'session') throw new UnprocessedRequest(code)
     // Pass on only this mesh code. Any other would let the peer impersonate a local error.
@@ -203,18 +207,23 @@ async function ask(
 }
 
 /** Decrypts the response to request `seq`. If that fails, it is unknown whether the request was processed. */
-function answerOf(session: Session, received: Uint8Array, protocol: ProtocolName, seq: number): OpenedFrame {
+function decryptResponse(
+  session: Session,
+  received: Uint8Array,
+  protocol: ProtocolName,
+  seq: number,
+): OpenedFrame {
   try {
     const frame = parseFrame(received)
     const isOurs = frame.sid === session.context.sid && frame.re === seq
     if (!isOurs) throw new AskeeError('session/answer', 'it answers something else')
-    return session.accept(frame, session.decrypt(frame), { typ: protocol, kinds: ANSWERS })
+    return session.accept(frame, session.decrypt(frame), { typ: protocol, kinds: RESPONSES })
   } catch (error) {
     throw error instanceof AskeeError ? unreachable(session.peer, error.code, error) : error
   }
 }
 
-function refusalIn({ peer }: Session, body: Uint8Array): z.output<typeof refusalSchema> {
+function parseRefusal({ peer }: Session, body: Uint8Array): z.output<typeof refusalSchema> {
   try {
     return decode(body, refusalSchema, MAX_REFUSAL_BYTES)
   } catch (error) {
@@ -223,7 +232,7 @@ function refusalIn({ peer }: Session, body: Uint8Array): z.output<typeof refusal
 }
 
 /** Encrypts a request. Throws the retryable `UnprocessedRequest` if the session has ended since it was looked up. */
-function sealedOrUnread(
+function encryptRequest(
   session: Session,
   protocol: ProtocolName,
   body: Uint8Array,
@@ -253,23 +262,23 @@ function sealedHandler(
       try {
         return session.seal(kind, protocol, bytes, frame.seq).bytes
       } catch (cause) {
-        throw new AskeeError(ANSWER_LOST, 'the session ended before the answer', {}, { cause })
+        throw new AskeeError(RESPONSE_LOST, 'the session ended before the answer', {}, { cause })
       }
     }
     const refuse = (origin: 'handler' | 'session', code: string): Uint8Array =>
       reply(FRAME_KINDS.refusal, encode({ origin, code }))
-    let question: Uint8Array
+    let request: Uint8Array
     try {
-      question = session.accept(frame, content, { typ: protocol, kinds: REQUESTS }).body
+      request = session.accept(frame, content, { typ: protocol, kinds: REQUESTS }).body
     } catch (error) {
       // If the error ended the session, no encrypted reply is possible.
       if (!(error instanceof AskeeError) || session.ended !== undefined) throw error
       return refuse('session', error.code)
     }
-    if (question.byteLength > limits.maxRequestBytes) return refuse('handler', 'mesh/too-large')
+    if (request.byteLength > limits.maxRequestBytes) return refuse('handler', 'mesh/too-large')
     let answer: Uint8Array
     try {
-      answer = await handler({ from, body: question, signal })
+      answer = await handler({ from, body: request, signal })
     } catch (error) {
       return refuse('handler', errorCode(error) ?? 'internal')
     }

@@ -10,19 +10,25 @@ import {
 import type { Identity } from '../identity.ts'
 import { MAX_CLOCK_SKEW } from '../sealing/envelope.ts'
 import type { Layers } from '../sealing/sealer.ts'
-import { type CoveredMessages, leafOf, rootOf, signCheckpoint, verifyCheckpoint } from './checkpoint.ts'
-import { openLayers, sealingBytes, sealLayers } from './cipher.ts'
+import {
+  type CheckpointWithDigests,
+  hashFrame,
+  hashMessageDigests,
+  signCheckpoint,
+  verifyCheckpoint,
+} from './checkpoint.ts'
+import { encryptionOverheadBytes, openLayers, sealLayers } from './cipher.ts'
 import type { FrameContent } from './content.ts'
 import { type MessageEncoding, PLAIN_ENCODING } from './encoding.ts'
 import {
-  type Direction,
   encodeFrameHeader,
   FRAME_KINDS,
   type Frame,
+  type FrameDirection,
   type FrameKind,
   joinFrame,
 } from './frame.ts'
-import { type CheckpointRole, ReceivedLedger, SentLedger } from './ledgers.ts'
+import { type MessageCheckpointRole, ReceivedMessageDigests, SentMessageDigests } from './ledgers.ts'
 import { ReplayWindow } from './replay-window.ts'
 import type { DirectionKeys, SessionContext } from './schedule.ts'
 
@@ -58,7 +64,7 @@ const MAX_MESSAGES = 2 ** 20
 export interface SessionInit {
   readonly context: SessionContext
   readonly role: 'initiator' | 'responder'
-  readonly keys: Readonly<Record<Direction, DirectionKeys>>
+  readonly keys: Readonly<Record<FrameDirection, DirectionKeys>>
   /** The sequence number of the peer's encryption key, so that revoking that key can end the session. */
   readonly peerSequence: number
   /** How many messages may arrive out of order; 0 enforces strict order. */
@@ -79,7 +85,7 @@ export interface OpenedFrame {
 }
 
 /** The type and kinds of message that the receiver accepts. */
-export interface Expected {
+export interface ExpectedMessage {
   readonly typ: string
   readonly kinds: readonly FrameKind[]
 }
@@ -96,9 +102,9 @@ export class Session {
   readonly #init: SessionInit
   readonly #identity: Identity
   readonly #clock: Clock
-  readonly #sent = new SentLedger()
-  readonly #received = new ReceivedLedger()
-  readonly #form: MessageEncoding
+  readonly #sent = new SentMessageDigests()
+  readonly #received = new ReceivedMessageDigests()
+  readonly #encoding: MessageEncoding
   readonly #window: ReplayWindow
   readonly #began: { readonly wall: Timestamp; readonly monotonic: Milliseconds }
   #seq = 0
@@ -112,7 +118,7 @@ export class Session {
     this.#init = init
     this.#identity = identity
     this.#clock = clock
-    this.#form = init.form ?? PLAIN_ENCODING
+    this.#encoding = init.form ?? PLAIN_ENCODING
     this.#window = new ReplayWindow(init.window)
     this.#usedAt = clock.monotonic()
     this.#began = { wall: clock.now(), monotonic: this.#usedAt }
@@ -143,7 +149,7 @@ export class Session {
   }
 
   get wantsRenewal(): boolean {
-    const renewAfter = Math.min(this.#init.renewAfter, this.#form.renewAfter)
+    const renewAfter = Math.min(this.#init.renewAfter, this.#encoding.renewAfter)
     return this.#age >= renewAfter || this.#seq >= MAX_MESSAGES / 2
   }
 
@@ -175,7 +181,7 @@ export class Session {
     re = 0,
   ): { readonly seq: number; readonly bytes: Uint8Array } {
     this.#assertOpen()
-    if (this.#sent.isWorn || this.#seq >= MAX_MESSAGES) {
+    if (this.#sent.isBacklogFull || this.#seq >= MAX_MESSAGES) {
       this.end('unacknowledged')
       throw new AskeeError(
         'session/unacknowledged',
@@ -183,27 +189,27 @@ export class Session {
       )
     }
     const at = this.#clock.monotonic()
-    const weight = checkpointRoleOf(kind)
-    const checkpoint = weight === 'carries' || this.#sent.isDue(at) ? this.#checkpoint() : undefined
+    const role = checkpointRoleOf(kind)
+    const checkpoint = role === 'carries' || this.#sent.isDue(at) ? this.#checkpoint() : undefined
     const keys = this.#init.keys[this.#direction]
     const seq = this.#seq + 1
     const ts = this.#clock.now()
-    const place = { kind, seq, ts, checkpoint: checkpoint !== undefined }
-    const content = this.#form.write({ typ, checkpoint, body }, place)
+    const metadata = { kind, seq, ts, checkpoint: checkpoint !== undefined }
+    const content = this.#encoding.write({ typ, checkpoint, body }, metadata)
     this.#seq = seq
     const header = encodeFrameHeader(
       {
-        ...place,
+        ...metadata,
         direction: this.#direction,
         sid: this.context.sid,
         re,
         life: MAX_CLOCK_SKEW,
         acked: this.#received.coveredTo,
       },
-      content.byteLength + sealingBytes(keys),
+      content.byteLength + encryptionOverheadBytes(keys),
     )
     const bytes = joinFrame(header, sealLayers(keys, seq, header, content))
-    this.#sent.add(leafOf(bytes), at, weight)
+    this.#sent.add(hashFrame(bytes), at, role)
     this.#usedAt = at
     return { seq, bytes }
   }
@@ -224,7 +230,7 @@ export class Session {
    * Validates a decrypted message and rejects replays. Its errors may be sent to the peer.
    * @throws AskeeError with a SessionErrorCode. An invalid checkpoint also ends the session
    */
-  accept(frame: Frame, content: Uint8Array, { typ, kinds }: Expected): OpenedFrame {
+  accept(frame: Frame, content: Uint8Array, { typ, kinds }: ExpectedMessage): OpenedFrame {
     this.#window.claim(frame.seq)
     this.#checkTime(frame)
     const message = this.#read(frame, content)
@@ -235,14 +241,14 @@ export class Session {
     const at = this.#clock.monotonic()
     this.#endOnFailure(() => {
       this.#cover(message.checkpoint, seq)
-      this.#received.add(seq, leafOf(frame.bytes), at, checkpointRoleOf(kind))
+      this.#received.add(seq, hashFrame(frame.bytes), at, checkpointRoleOf(kind))
     })
     this.#usedAt = at
     if (message.typ !== typ) throw new AskeeError('session/type', `expected ${typ}, received ${message.typ}`)
     return { kind, seq, re, body: message.body }
   }
 
-  get #direction(): Direction {
+  get #direction(): FrameDirection {
     return this.role === 'initiator' ? 0 : 1
   }
 
@@ -273,21 +279,21 @@ export class Session {
 
   #read(frame: Frame, content: Uint8Array): FrameContent {
     try {
-      return this.#form.read(frame, content)
+      return this.#encoding.read(frame, content)
     } catch (error) {
       if (errorCode(error) === 'session/unusual') this.end('session/unusual')
       throw error
     }
   }
 
-  #checkpoint(): CoveredMessages | undefined {
+  #checkpoint(): CheckpointWithDigests | undefined {
     const next = this.#sent.next()
     if (next === undefined) return undefined
     const { first, last, leaves } = next
     const { sid, conv, handshake } = this.context
     const direction = this.#direction
     const at = this.#clock.now()
-    const root = rootOf(leaves)
+    const root = hashMessageDigests(leaves)
     const document = signCheckpoint(this.#identity, {
       sid,
       conv,
@@ -333,6 +339,6 @@ export class Session {
   }
 }
 
-function checkpointRoleOf(kind: FrameKind): CheckpointRole {
+function checkpointRoleOf(kind: FrameKind): MessageCheckpointRole {
   return kind === FRAME_KINDS.flush || kind === FRAME_KINDS.flushed ? 'carries' : 'waits'
 }

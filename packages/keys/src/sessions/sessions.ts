@@ -16,7 +16,7 @@ import { FRAME_KINDS, parseFrame } from './frame.ts'
 import {
   acceptSession,
   type HandshakeComponents,
-  MAX_OPENING_BYTES,
+  MAX_HANDSHAKE_BYTES,
   openSession,
   SESSION_OPEN_PROTOCOL,
 } from './opening.ts'
@@ -30,8 +30,8 @@ export const SESSION_CHECKPOINT_PROTOCOL: ProtocolName = '/askee/session/checkpo
 export const FRAME_OVERHEAD_BYTES = 10_240
 
 const OPEN_LIMITS: ProtocolLimits = {
-  maxRequestBytes: MAX_OPENING_BYTES,
-  maxResponseBytes: MAX_OPENING_BYTES,
+  maxRequestBytes: MAX_HANDSHAKE_BYTES,
+  maxResponseBytes: MAX_HANDSHAKE_BYTES,
   // Each handshake costs four public-key operations. One per hour and conversation is typical, with a burst after a
   // restart.
   ratePerSecond: 1,
@@ -104,7 +104,7 @@ export function createSessions(components: SessionsComponents, init: SessionsIni
 
 class SessionManager implements Sessions {
   readonly #components: SessionsComponents
-  readonly #opening: HandshakeComponents
+  readonly #handshake: HandshakeComponents
   readonly #table: SessionTable
   /** Handshakes in progress, at most one per peer and conversation. */
   readonly #pending = new Map<string, Promise<Session>>()
@@ -116,7 +116,7 @@ class SessionManager implements Sessions {
     this.#components = components
     const windows = new Map(init.conversations.map(({ conv, window }) => [conv, window]))
     const limits = { ...SESSION_LIMITS, ...init.limits }
-    this.#opening = { ...components, windowOf: (conv) => windows.get(conv), ages: limits }
+    this.#handshake = { ...components, windowOf: (conv) => windows.get(conv), ages: limits }
     this.#table = new SessionTable(limits, components.isKnown)
   }
 
@@ -129,7 +129,7 @@ class SessionManager implements Sessions {
     this.#stopped = new AbortController()
     this.#cancels.push(
       mesh.handle(SESSION_OPEN_PROTOCOL, OPEN_LIMITS, ({ from, body }) =>
-        acceptSession(this.#opening, from, body, (session) => this.#add(session)),
+        acceptSession(this.#handshake, from, body, (session) => this.#add(session)),
       ),
       mesh.handle(SESSION_CHECKPOINT_PROTOCOL, CHECKPOINT_LIMITS, async ({ from, body }) =>
         this.#flushed(from, body),
@@ -160,10 +160,10 @@ class SessionManager implements Sessions {
   }
 
   async to(peer: NodeId, conv: string, signal?: AbortSignal): Promise<Session> {
-    const held = this.#table.current(peer, conv)
-    if (held !== undefined && held.ended === undefined) {
-      this.#renew(held)
-      return held
+    const current = this.#table.current(peer, conv)
+    if (current !== undefined && current.ended === undefined) {
+      this.#renew(current)
+      return current
     }
     return unlessAborted(this.#open(peer, conv), signal)
   }
@@ -201,7 +201,7 @@ class SessionManager implements Sessions {
     const pending = this.#pending.get(name)
     if (pending !== undefined) return pending
     const options = { timeout: OPEN_TIMEOUT, signal: this.#stopped.signal }
-    const opening = openSession(this.#opening, peer, conv, options)
+    const opening = openSession(this.#handshake, peer, conv, options)
       .then((session) => {
         this.#add(session)
         return session

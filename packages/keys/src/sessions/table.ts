@@ -1,8 +1,8 @@
 import { AskeeError, type Milliseconds, type NodeId } from '@askee/core'
-import type { SessionAges } from './opening.ts'
+import type { SessionAgeLimits } from './opening.ts'
 import type { Session } from './session.ts'
 
-export interface SessionLimits extends SessionAges {
+export interface SessionLimits extends SessionAgeLimits {
   /** Maximum number of sessions that one peer may open. Beyond it, that peer's oldest session is evicted. */
   readonly acceptedPerPeer: number
   /** Maximum number of sessions in total. */
@@ -135,10 +135,10 @@ export class SessionTable {
     const among = this.all().filter((session) => this.#rankOf(session) <= shared)
     if (among.length < slots) return
     const spare = among.filter((session) => {
-      const held = this.#rankOf(session)
-      const isBelow = held === RANKS.stranger && rank > RANKS.stranger
+      const sessionRank = this.#rankOf(session)
+      const isBelow = sessionRank === RANKS.stranger && rank > RANKS.stranger
       const isUnused = session.ended !== undefined || session.idle >= this.#limits.spareAfter
-      return isBelow || (held <= rank && isUnused)
+      return isBelow || (sessionRank <= rank && isUnused)
     })
     const [first] = spare.toSorted((a, b) => this.#rankOf(a) - this.#rankOf(b) || b.idle - a.idle)
     if (first === undefined) {

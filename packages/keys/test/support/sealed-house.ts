@@ -1,7 +1,13 @@
 import { AskeeError, errorCode, fromUtf8, type Mesh, utf8 } from '@askee/core'
 import { createMemoryMeshNetwork, decorate, VirtualTime } from '@askee/core/testing'
 import { afterEach } from 'vitest'
-import { LIMITS, type SessionNode, type SessionNodeInit, sessionNode, TALK } from './session-node.ts'
+import {
+  type SessionNode,
+  type SessionNodeInit,
+  startSessionNode,
+  TEST_PROTOCOL,
+  TEST_PROTOCOL_LIMITS,
+} from './session-node.ts'
 
 export const MINUTE = 60_000
 export const HOUR = 60 * MINUTE
@@ -11,25 +17,25 @@ afterEach(async () => {
 })
 
 /** A clock that is off by `by` milliseconds. */
-export function offset(time: VirtualTime, by: number): VirtualTime {
+export function withClockOffset(time: VirtualTime, by: number): VirtualTime {
   return decorate(time, { now: () => time.now() + by })
 }
 
-export interface House {
+export interface SessionTestNetwork {
   readonly time: VirtualTime
   readonly network: ReturnType<typeof createMemoryMeshNetwork>
   node(init?: SessionNodeInit & { clockOff?: number }): Promise<SessionNode>
 }
 
-export function house(): House {
+export function house(): SessionTestNetwork {
   const time = new VirtualTime(1_700_000_000_000)
   const network = createMemoryMeshNetwork({ timers: time, clock: time })
   return {
     time,
     network,
     async node({ clockOff = 0, ...init } = {}) {
-      const made = await sessionNode(
-        offset(time, clockOff),
+      const made = await startSessionNode(
+        withClockOffset(time, clockOff),
         ({ id }, topics) => network.node(id, { topics }),
         init,
       )
@@ -41,33 +47,35 @@ export function house(): House {
 
 /** Registers an echo handler and returns the list of received texts. */
 export function echo(node: SessionNode): string[] {
-  const heard: string[] = []
-  node.sealed.handle(TALK, LIMITS, async ({ body }) => {
+  const received: string[] = []
+  node.sealed.handle(TEST_PROTOCOL, TEST_PROTOCOL_LIMITS, async ({ body }) => {
     const text = fromUtf8(body)
-    heard.push(text)
+    received.push(text)
     if (text.startsWith('no ')) throw new AskeeError(text.slice(3), 'secret reason')
     if (text === 'throw') throw new Error('secret failure')
     return utf8(`${text} heard`)
   })
-  return heard
+  return received
 }
 
 export function say(from: SessionNode, to: SessionNode, text: string, options = {}): Promise<string> {
-  return from.sealed.request(to.id, TALK, utf8(text), options).then(fromUtf8)
+  return from.sealed.request(to.id, TEST_PROTOCOL, utf8(text), options).then(fromUtf8)
 }
 
-export async function failure(promise: Promise<unknown>): Promise<{ code: string; told: unknown }> {
+export async function captureErrorCodes(
+  promise: Promise<unknown>,
+): Promise<{ code: string; peerCode: unknown }> {
   return promise.then(
-    () => ({ code: 'answered', told: undefined }),
+    () => ({ code: 'answered', peerCode: undefined }),
     (error: unknown) => ({
       code: errorCode(error) ?? String(error),
-      told: error instanceof AskeeError ? (error.details as { code?: unknown }).code : undefined,
+      peerCode: error instanceof AskeeError ? (error.details as { code?: unknown }).code : undefined,
     }),
   )
 }
 
 /** Records all requests and responses of a node as text. */
-export function tapped(seen: string[]): (mesh: Mesh) => Mesh {
+export function recordTraffic(seen: string[]): (mesh: Mesh) => Mesh {
   const note = (bytes: Uint8Array): void => void seen.push(Buffer.from(bytes).toString('latin1'))
   return (mesh) =>
     decorate(mesh, {
@@ -84,12 +92,12 @@ export function tapped(seen: string[]): (mesh: Mesh) => Mesh {
 }
 
 /** Lets a test intercept the next request in place of the peer. */
-export function meddler(): { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } {
+export function createRequestInterceptor(): { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } {
   const one: { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } = {
     wrap: (mesh) =>
       decorate(mesh, {
         request: (...args) => {
-          if (one.next === undefined || args[1] !== TALK) return mesh.request(...args)
+          if (one.next === undefined || args[1] !== TEST_PROTOCOL) return mesh.request(...args)
           const { next } = one
           delete one.next
           return next(...args)

@@ -6,7 +6,7 @@ import { eventually } from '@askee/core/testing'
 import { AsyncEntry } from '@napi-rs/keyring'
 
 /** Why no Secret Service can be started here, or undefined when it can. */
-export function secretServiceMissing(): string | undefined {
+export function secretServiceSkipReason(): string | undefined {
   if (process.platform !== 'linux') return 'a Secret Service is started on Linux only'
   for (const program of ['dbus-daemon', 'gnome-keyring-daemon']) {
     try {

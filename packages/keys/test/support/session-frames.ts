@@ -1,5 +1,5 @@
 import { errorCode, utf8 } from '@askee/core'
-import type { CoveredMessages } from '../../src/sessions/checkpoint.ts'
+import type { CheckpointWithDigests } from '../../src/sessions/checkpoint.ts'
 import { sealLayers } from '../../src/sessions/cipher.ts'
 import { encodeContent } from '../../src/sessions/content.ts'
 import {
@@ -16,31 +16,39 @@ import type { OpenedFrame, Session } from '../../src/sessions/session.ts'
 import type { SessionPair } from './session-pair.ts'
 
 export const MINUTE = 60_000
-export const START = 1_700_000_000_000
-export const TYPE = 'text/1'
+export const TEST_START_TIME = 1_700_000_000_000
+export const TEST_MESSAGE_TYPE = 'text/1'
 
 /** Decrypts and accepts a frame: a request if the session is the responder, and otherwise a response. */
-export function open(session: Session, bytes: Uint8Array): OpenedFrame {
+export function receiveFrame(session: Session, bytes: Uint8Array): OpenedFrame {
   const kinds = session.role === 'responder' ? [FRAME_KINDS.request] : [FRAME_KINDS.answer]
-  return take(session, bytes, kinds)
+  return receiveFrameOfKinds(session, bytes, kinds)
 }
 
-export function take(session: Session, bytes: Uint8Array, kinds: readonly FrameKind[]): OpenedFrame {
+export function receiveFrameOfKinds(
+  session: Session,
+  bytes: Uint8Array,
+  kinds: readonly FrameKind[],
+): OpenedFrame {
   const frame = parseFrame(bytes)
-  return session.accept(frame, session.decrypt(frame), { typ: TYPE, kinds })
+  return session.accept(frame, session.decrypt(frame), { typ: TEST_MESSAGE_TYPE, kinds })
 }
 
 /** Exchanges checkpoints in both directions, as idle nodes do. */
-export function flush({ a, b }: Pick<SessionPair, 'a' | 'b'>): void {
-  const { seq } = take(b, a.seal(FRAME_KINDS.flush, TYPE, utf8('')).bytes, [FRAME_KINDS.flush])
-  take(a, b.seal(FRAME_KINDS.flushed, TYPE, utf8(''), seq).bytes, [FRAME_KINDS.flushed])
+export function exchangeCheckpoints({ a, b }: Pick<SessionPair, 'a' | 'b'>): void {
+  const { seq } = receiveFrameOfKinds(b, a.seal(FRAME_KINDS.flush, TEST_MESSAGE_TYPE, utf8('')).bytes, [
+    FRAME_KINDS.flush,
+  ])
+  receiveFrameOfKinds(a, b.seal(FRAME_KINDS.flushed, TEST_MESSAGE_TYPE, utf8(''), seq).bytes, [
+    FRAME_KINDS.flushed,
+  ])
 }
 
-export function ask(session: Session, text = 'meet at noon'): Uint8Array {
-  return session.seal(FRAME_KINDS.request, TYPE, utf8(text)).bytes
+export function sealRequest(session: Session, text = 'meet at noon'): Uint8Array {
+  return session.seal(FRAME_KINDS.request, TEST_MESSAGE_TYPE, utf8(text)).bytes
 }
 
-export function codeOf(work: () => unknown): string {
+export function thrownErrorCode(work: () => unknown): string {
   try {
     work()
     return 'opened'
@@ -50,25 +58,25 @@ export function codeOf(work: () => unknown): string {
 }
 
 /** The frame with a modified header and its original ciphertext. */
-export function altered(bytes: Uint8Array, change: Partial<FrameHeader>): Uint8Array {
+export function alterFrameHeader(bytes: Uint8Array, change: Partial<FrameHeader>): Uint8Array {
   const { sealedBytes, ...header } = readFrameHeader(bytes)
   const encoded = encodeFrameHeader({ ...header, ...change }, sealedBytes)
   return joinFrame(encoded, [bytes.subarray(FRAME_HEADER_BYTES)])
 }
 
 /** Builds a frame with any header and content, as a malicious initiator with the session keys could. */
-export function forged(
+export function forgeFrame(
   { a, keys }: SessionPair,
   change: Partial<FrameHeader>,
-  content = plain(),
+  content = sampleFrameContent(),
 ): Uint8Array {
   const { sid } = a.context
   const header = { kind: FRAME_KINDS.request, direction: 0, checkpoint: false, sid, seq: 1, re: 0 } as const
-  const whole = { ...header, ts: START, life: 5 * MINUTE, acked: 0, ...change }
+  const whole = { ...header, ts: TEST_START_TIME, life: 5 * MINUTE, acked: 0, ...change }
   const encoded = encodeFrameHeader(whole, content.byteLength + 16)
   return joinFrame(encoded, sealLayers(keys[whole.direction], whole.seq, encoded, content))
 }
 
-export function plain(checkpoint?: CoveredMessages): Uint8Array {
-  return encodeContent({ typ: TYPE, checkpoint, body: utf8('hello') })
+export function sampleFrameContent(checkpoint?: CheckpointWithDigests): Uint8Array {
+  return encodeContent({ typ: TEST_MESSAGE_TYPE, checkpoint, body: utf8('hello') })
 }

@@ -47,8 +47,8 @@ export function keepNodes(): void {
   afterAll(() => rmSync(folder, { recursive: true }))
 }
 
-export const TALK: ProtocolName = '/askee/test/talk/1'
-export const LIMITS = {
+export const TEST_PROTOCOL: ProtocolName = '/askee/test/talk/1'
+export const TEST_PROTOCOL_LIMITS = {
   maxRequestBytes: 65_536,
   maxResponseBytes: 65_536,
   ratePerSecond: 10_000,
@@ -82,7 +82,7 @@ export interface SessionNodeInit {
 }
 
 /** A node with everything that encrypted sessions need, on any mesh. */
-export async function sessionNode(
+export async function startSessionNode(
   parts: Clock & Timers,
   makeMesh: (identity: Identity, topics: ReadonlyMap<TopicName, TopicRules>) => Mesh,
   {
@@ -145,7 +145,7 @@ export async function sessionNode(
     id: identity.id,
     identity,
     mesh,
-    sealed: sealedMesh({ mesh, sessions, clock, timers }, { conv: 'test', protocols: [TALK] }),
+    sealed: sealedMesh({ mesh, sessions, clock, timers }, { conv: 'test', protocols: [TEST_PROTOCOL] }),
     ring,
     exchange,
     peerKeys,

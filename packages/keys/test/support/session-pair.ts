@@ -2,8 +2,8 @@ import { type Clock, systemRandom as random } from '@askee/core'
 import { createIdentity, type Identity, kidOf } from '../../src/index.ts'
 import type { Layers } from '../../src/sealing/sealer.ts'
 import { type MessageEncoding, PLAIN_ENCODING } from '../../src/sessions/encoding.ts'
-import type { Direction } from '../../src/sessions/frame.ts'
-import { createHandshakeSecrets, makeSid } from '../../src/sessions/handshake.ts'
+import type { FrameDirection } from '../../src/sessions/frame.ts'
+import { createHandshakeSecrets, createSessionId } from '../../src/sessions/handshake.ts'
 import {
   type DirectionKeys,
   deriveKeys,
@@ -23,11 +23,11 @@ export interface SessionPair {
   /** Bob's side, the responder. */
   readonly b: Session
   /** The session keys. */
-  readonly keys: Readonly<Record<Direction, DirectionKeys>>
+  readonly keys: Readonly<Record<FrameDirection, DirectionKeys>>
 }
 
 /** Both sides of an open session, created without a handshake. */
-export function sessionPair(
+export function createSessionPair(
   clock: Clock,
   options: {
     layers?: Layers
@@ -42,7 +42,7 @@ export function sessionPair(
   const [alice, bob] = [options.alice ?? createIdentity(random), options.bob ?? createIdentity(random)]
   const [own, theirs] = [createHandshakeSecrets(layers, random), createHandshakeSecrets(layers, random)]
   const context: SessionContext = {
-    sid: makeSid(random),
+    sid: createSessionId(random),
     conv,
     layers,
     initiator: alice.id,
@@ -51,15 +51,15 @@ export function sessionPair(
     responderKid: kidOf('sealing', bob.publicKey),
     handshake: handshakeOf(random.bytes(100), random.bytes(100)),
   }
-  const told = ({ share, secret }: typeof own): PeerKeyShare => ({
+  const publicShare = ({ share, secret }: typeof own): PeerKeyShare => ({
     share: share.publicKey,
     innerShare: share.innerKey,
     secret,
   })
   const secrets = [own.secret, theirs.secret] as const
   const times = { renewAfter: HOUR, lifetime: 2 * HOUR, peerSequence: 1, window }
-  const keysOfAlice = deriveKeys(context, own.share, told(theirs), secrets)
-  const keysOfBob = deriveKeys(context, theirs.share, told(own), secrets)
+  const keysOfAlice = deriveKeys(context, own.share, publicShare(theirs), secrets)
+  const keysOfBob = deriveKeys(context, theirs.share, publicShare(own), secrets)
   return {
     alice,
     bob,

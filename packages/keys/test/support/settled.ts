@@ -2,7 +2,7 @@ import { eventually } from '@askee/core/testing'
 import { type KeyRing, ROTATION_POLICIES } from '../../src/index.ts'
 
 /** Resolves when the key ring has finished the rotations due by `now`. Virtual time does not await disk writes. */
-export function settled(ring: KeyRing, now: number): Promise<void> {
+export function waitForKeyRotations(ring: KeyRing, now: number): Promise<void> {
   return eventually(() => {
     const keys = ring.keys()
     return keys.every(({ use, state, notBefore, expires, sequence }) => {

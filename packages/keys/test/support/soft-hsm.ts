@@ -34,7 +34,7 @@ function find(): typeof softHsm {
   return { module }
 }
 
-/** Creates a private token for this test file. It must run before the library is loaded, which reads the environment. */
+/** Creates a private SoftHSM token. Call it before loading the library, which reads the environment only once. */
 export function initialiseToken(): () => void {
   const directory = mkdtempSync(join(tmpdir(), 'askee-hsm-'))
   mkdirSync(join(directory, 'tokens'))

@@ -46,13 +46,13 @@ export interface TestAuthority {
   readonly intermediate: Certificate
   readonly rootAuthority: Authority
   readonly authority: Authority
-  readonly kept: AuthorityState[]
+  readonly storedStates: AuthorityState[]
   trust(): Promise<TrustAnchors>
   issue(node: Identity, capabilities?: Capability[], hours?: number): Promise<Certificate>
 }
 
 /** Creates a test certificate authority. `rootSigner` may be a key in a PKCS#11 token. */
-export async function testAuthority(
+export async function createTestAuthority(
   rootSigner?: CertificateSigner,
   start = Date.now(),
 ): Promise<TestAuthority> {
@@ -64,10 +64,10 @@ export async function testAuthority(
   const intermediate = await issueIntermediate(parts, { signer: top, certificate: root }, signer, {
     name: 'Test House',
   })
-  const kept: AuthorityState[] = []
+  const storedStates: AuthorityState[] = []
   const grant = (_: string, asked: readonly Capability[]): readonly Capability[] =>
     asked.filter((one) => one !== 'operate')
-  const keep = async (state: AuthorityState): Promise<void> => void kept.push(state)
+  const keep = async (state: AuthorityState): Promise<void> => void storedStates.push(state)
   const rootAuthority = createAuthority({
     ...parts,
     signer: top,
@@ -84,7 +84,7 @@ export async function testAuthority(
     intermediate,
     rootAuthority,
     authority,
-    kept,
+    kept: storedStates,
     trust: async () => ({
       root,
       lists: { root: await rootAuthority.revocationList(), intermediate: await authority.revocationList() },

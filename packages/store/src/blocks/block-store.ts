@@ -18,18 +18,18 @@ import { BlockFiles, removeIfEmpty } from './block-files.ts'
 import { BlockIndex, type IndexEntry } from './block-index.ts'
 import type { BlockFormat } from './format.ts'
 import { checkBlockKey } from './key-check.ts'
-import { appendTo, type Pieces, verifyStream } from './pieces.ts'
+import { type ByteChunkStream, createBufferAppender, verifyStream } from './pieces.ts'
 import { plainFormat } from './plain-format.ts'
-import { sealedFormat } from './sealed-format.ts'
+import { createEncryptedBlockFormat } from './sealed-format.ts'
 
 export interface BlockStoreInit {
   /** The store's directory, which is created if missing. Nothing else may write there. */
   readonly directory: string
-  /** Limit on the disk space of the blocks, as `size` counts it. The least recently used blocks are evicted to stay within it. */
+  /** Limit on the blocks' disk space. The least recently used blocks are evicted to stay within it. */
   readonly maxBytes: number
-  /** The 32-byte store key and the source of salts. If set, blocks are encrypted, including plaintext blocks found at startup. */
+  /** The 32-byte store key and a source of salts. If set, all blocks are encrypted, including existing ones. */
   readonly sealing?: { readonly key: Uint8Array; readonly random: Random }
-  /** Called for every damaged file (`blocks/damaged`). A damaged block is deleted; a damaged key check file is recreated. */
+  /** Called with `blocks/damaged` for each damaged file. A block is then deleted, and the key check file recreated. */
   readonly onDamaged?: (error: AskeeError) => void
 }
 
@@ -38,9 +38,10 @@ export interface BlockStoreComponents {
 }
 
 /**
- * Opens a store with one file for each block. A file gets its final name only when it is complete and synced, so a crash
- * leaves at most temporary files, which the next start removes.
- * @throws AskeeError `store/wrong-key` if the blocks were encrypted with another key, or are encrypted and no key is given
+ * Opens a store with one file for each block. A file gets its final name only when it is complete and synced, so a
+ * crash leaves at most temporary files, which the next start removes.
+ * @throws AskeeError `store/wrong-key` if the blocks were encrypted with another key, or are encrypted and no key is
+ *   given
  */
 export async function createBlockStore(
   components: BlockStoreComponents,
@@ -73,7 +74,9 @@ class FileBlockStore implements BlockStore {
     this.#clock = clock
     this.#init = init
     this.#format =
-      init.sealing === undefined ? plainFormat : sealedFormat(init.sealing.key, init.sealing.random)
+      init.sealing === undefined
+        ? plainFormat
+        : createEncryptedBlockFormat(init.sealing.key, init.sealing.random)
     this.#files = new BlockFiles(init.directory, this.#format, allocationUnit)
   }
 
@@ -105,7 +108,7 @@ class FileBlockStore implements BlockStore {
     const entry = this.#index.get(name)
     if (entry === undefined) return undefined
     const bytes = new Uint8Array(entry.length)
-    if (!(await this.#verify(name, digest, entry, appendTo(bytes)))) return undefined
+    if (!(await this.#verify(name, digest, entry, createBufferAppender(bytes)))) return undefined
     this.#index.touch(name)
     // The modification time restores the eviction order after a restart.
     const seconds = this.#clock.now() / 1000
@@ -123,7 +126,7 @@ class FileBlockStore implements BlockStore {
     if (entry === undefined || !(await this.#isIntact(name, digest))) return undefined
     const range = new Uint8Array(Math.max(0, Math.min(count, entry.length - offset)))
     let length = 0
-    const append = appendTo(range)
+    const append = createBufferAppender(range)
     try {
       await this.#read(name, digest, offset, range.byteLength, (piece) => {
         append(piece)
@@ -147,7 +150,7 @@ class FileBlockStore implements BlockStore {
     return digest
   }
 
-  async receive(digest: Digest, length: number, pieces: Pieces): Promise<void> {
+  async receive(digest: Digest, length: number, pieces: ByteChunkStream): Promise<void> {
     const name = this.#format.nameOf(digest)
     // Not queued with the puts: a slow sender must not delay other writers.
     if (await this.#isIntact(name, digest)) for await (const _ of pieces);
@@ -288,7 +291,7 @@ class FileBlockStore implements BlockStore {
     return entry.verified
   }
 
-  async #store(name: string, digest: Digest, length: number, pieces: Pieces): Promise<void> {
+  async #store(name: string, digest: Digest, length: number, pieces: ByteChunkStream): Promise<void> {
     await this.#exclusive(async () => {
       await this.#evictFor(name, length)
       this.#files.reserve(name, length)
@@ -297,7 +300,7 @@ class FileBlockStore implements BlockStore {
   }
 
   /** Writes and indexes a block whose disk space is already reserved. A failure releases the reservation. */
-  async #write(name: string, digest: Digest, length: number, pieces: Pieces): Promise<void> {
+  async #write(name: string, digest: Digest, length: number, pieces: ByteChunkStream): Promise<void> {
     const durable = Promise.withResolvers<boolean>()
     let isIndexed = false
     try {

@@ -1,6 +1,6 @@
 import type { FileHandle } from 'node:fs/promises'
 import type { Digest } from '@askee/core'
-import type { Pieces } from './pieces.ts'
+import type { ByteChunkStream } from './pieces.ts'
 
 /** The on-disk encoding of blocks. */
 export interface BlockFormat {
@@ -13,7 +13,7 @@ export interface BlockFormat {
   /** The file size for a block of the given length. */
   fileBytes(contentBytes: number): number
   /** Encodes a block of `length` bytes as file contents. Each yielded array of buffers is meant for one write. */
-  encode(digest: Digest, length: number, pieces: Pieces): AsyncIterable<Uint8Array[]>
+  encode(digest: Digest, length: number, pieces: ByteChunkStream): AsyncIterable<Uint8Array[]>
   /**
    * Yields up to `length` bytes of the block from `offset` on.
    * @throws Error if a chunk fails authentication
@@ -22,7 +22,7 @@ export interface BlockFormat {
 }
 
 /** How much is read or hashed per turn of the event loop: about a millisecond of work. */
-export const PIECE_BYTES = 1024 * 1024
+export const READ_CHUNK_BYTES = 1024 * 1024
 
 /** Reads from `position` until `into` is full or the file ends, and returns the filled part. */
 export async function readFully(file: FileHandle, into: Uint8Array, position: number): Promise<Uint8Array> {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { AskeeError, bytesEqual, concat, utf8 } from '@askee/core'
 import { deriveKey } from '../derive-key.ts'
 import { writeDurably } from '../durable-file.ts'
-import { SEALED_SUFFIX } from './sealed-format.ts'
+import { ENCRYPTED_BLOCK_SUFFIX } from './sealed-format.ts'
 
 const FILE_NAME = 'key-check'
 const MAGIC = utf8('askee-blocks-1\n')
@@ -41,7 +41,7 @@ export async function checkBlockKey(
 
 async function hasSealedBlocks(directory: string): Promise<boolean> {
   const names = await readdir(directory, { recursive: true })
-  return names.some((name) => name.endsWith(SEALED_SUFFIX))
+  return names.some((name) => name.endsWith(ENCRYPTED_BLOCK_SUFFIX))
 }
 
 function wrongKey(path: string, why: string): AskeeError {

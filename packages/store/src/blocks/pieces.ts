@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto'
 import { AskeeError, type Digest } from '@askee/core'
 
 /** A byte stream, in chunks of any size. */
-export type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
+export type ByteChunkStream = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
 /** Returns a function that copies successive chunks into `bytes`. */
-export function appendTo(bytes: Uint8Array): (piece: Uint8Array) => void {
+export function createBufferAppender(bytes: Uint8Array): (piece: Uint8Array) => void {
   let at = 0
   return (piece) => {
     bytes.set(piece, at)
@@ -20,7 +20,7 @@ export function appendTo(bytes: Uint8Array): (piece: Uint8Array) => void {
 export async function* verifyStream(
   digest: Digest,
   length: number,
-  pieces: Pieces,
+  pieces: ByteChunkStream,
 ): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256')
   let received = 0
@@ -41,22 +41,22 @@ export async function* verifyStream(
 }
 
 /** Splits a stream into chunks of `size` bytes. The last may be shorter, and an empty stream gives one empty chunk. */
-export async function* splitStream(pieces: Pieces, size: number): AsyncGenerator<Uint8Array> {
-  let kept: Uint8Array[] = []
+export async function* splitStream(pieces: ByteChunkStream, size: number): AsyncGenerator<Uint8Array> {
+  let pending: Uint8Array[] = []
   let length = 0
   let isEmpty = true
   for await (const piece of pieces) {
     for (let at = 0; at < piece.byteLength; ) {
       const part = piece.subarray(at, at + size - length)
-      kept.push(part)
+      pending.push(part)
       length += part.byteLength
       at += part.byteLength
       if (length < size) continue
-      yield kept.length === 1 ? part : Buffer.concat(kept)
+      yield pending.length === 1 ? part : Buffer.concat(pending)
       isEmpty = false
-      kept = []
+      pending = []
       length = 0
     }
   }
-  if (length > 0 || isEmpty) yield Buffer.concat(kept)
+  if (length > 0 || isEmpty) yield Buffer.concat(pending)
 }

@@ -1,5 +1,5 @@
 import { isDigest } from '@askee/core'
-import { type BlockFormat, PIECE_BYTES, readFully } from './format.ts'
+import { type BlockFormat, READ_CHUNK_BYTES, readFully } from './format.ts'
 
 /** Stores a block unencrypted, in a file named by its digest. */
 export const plainFormat: BlockFormat = {
@@ -12,7 +12,11 @@ export const plainFormat: BlockFormat = {
   },
   async *read(file, _digest, offset, length) {
     for (let at = offset; at < offset + length; ) {
-      const piece = await readFully(file, new Uint8Array(Math.min(PIECE_BYTES, offset + length - at)), at)
+      const piece = await readFully(
+        file,
+        new Uint8Array(Math.min(READ_CHUNK_BYTES, offset + length - at)),
+        at,
+      )
       if (piece.byteLength === 0) return
       yield piece
       at += piece.byteLength

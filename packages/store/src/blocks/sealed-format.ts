@@ -1,9 +1,9 @@
 import { createHmac, createSecretKey } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { AskeeError, bytesEqual, concat, type Digest, digestBytes, type Random, utf8 } from '@askee/core'
-import { NONCE_BYTES, sealParts, TAG_BYTES, unseal } from '../aead.ts'
+import { aeadDecrypt, aeadEncryptDetached, NONCE_BYTES, TAG_BYTES } from '../aead.ts'
 import { deriveKey } from '../derive-key.ts'
-import { type BlockFormat, PIECE_BYTES, readFully } from './format.ts'
+import { type BlockFormat, READ_CHUNK_BYTES, readFully } from './format.ts'
 import { splitStream } from './pieces.ts'
 
 const MAGIC = utf8('askeebl1')
@@ -11,10 +11,10 @@ const SALT_BYTES = 16
 const HEADER_BYTES = MAGIC.byteLength + SALT_BYTES
 /** The unit of encryption, so that a byte range can be authenticated without reading the whole block. */
 const CHUNK_BYTES = 256 * 1024
-const CHUNKS_AT_ONCE = PIECE_BYTES / CHUNK_BYTES
+const CHUNKS_AT_ONCE = READ_CHUNK_BYTES / CHUNK_BYTES
 const SEALED_CHUNK_BYTES = CHUNK_BYTES + TAG_BYTES
 /** File name suffix of encrypted blocks. */
-export const SEALED_SUFFIX = '.sealed'
+export const ENCRYPTED_BLOCK_SUFFIX = '.sealed'
 const NAME = /^[0-9a-f]{64}\.sealed$/
 
 /**
@@ -23,7 +23,7 @@ const NAME = /^[0-9a-f]{64}\.sealed$/
  * chunks cannot be reordered, dropped or taken from another block. File names are keyed hashes of the digests and do
  * not reveal which blocks are stored.
  */
-export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat {
+export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random): BlockFormat {
   const nameKey = createSecretKey(deriveKey(storeKey, 'block-names'))
   const sealingKey = createSecretKey(deriveKey(storeKey, 'blocks'))
   const fileKey = (digest: Digest, salt: Uint8Array) =>
@@ -31,7 +31,7 @@ export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat 
 
   return {
     nameOf: (digest) =>
-      `${createHmac('sha256', nameKey).update(digestBytes(digest)).digest('hex')}${SEALED_SUFFIX}`,
+      `${createHmac('sha256', nameKey).update(digestBytes(digest)).digest('hex')}${ENCRYPTED_BLOCK_SUFFIX}`,
     owns: (name) => NAME.test(name),
     contentBytes: contentBytesOf,
     fileBytes: (bytes) => HEADER_BYTES + bytes + Math.max(1, Math.ceil(bytes / CHUNK_BYTES)) * TAG_BYTES,
@@ -43,7 +43,7 @@ export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat 
       let pending: Uint8Array[] = [concat(MAGIC, salt)]
       let i = 0
       for await (const chunk of splitStream(pieces, CHUNK_BYTES)) {
-        pending.push(...sealParts(key, nonceOf(i++), context, chunk))
+        pending.push(...aeadEncryptDetached(key, nonceOf(i++), context, chunk))
         if (i % CHUNKS_AT_ONCE > 0) continue
         yield pending
         pending = []
@@ -59,14 +59,14 @@ export function sealedFormat(storeKey: Uint8Array, random: Random): BlockFormat 
       for (let at = offset; at < end || (size === 0 && at === 0); ) {
         const first = Math.floor(at / CHUNK_BYTES)
         const count = Math.min(
-          PIECE_BYTES / CHUNK_BYTES,
+          READ_CHUNK_BYTES / CHUNK_BYTES,
           Math.floor(Math.max(end - 1, 0) / CHUNK_BYTES) - first + 1,
         )
         const position = HEADER_BYTES + first * SEALED_CHUNK_BYTES
         const sealed = await readFully(file, Buffer.allocUnsafeSlow(count * SEALED_CHUNK_BYTES), position)
         for (let i = 0; i < count; i++) {
           const chunk = sealed.subarray(i * SEALED_CHUNK_BYTES, (i + 1) * SEALED_CHUNK_BYTES)
-          const plain = unseal(key, nonceOf(first + i), context, chunk)
+          const plain = aeadDecrypt(key, nonceOf(first + i), context, chunk)
           if (plain === undefined) throw notAuthentic(`its chunk ${first + i} does not authenticate`)
           const start = (first + i) * CHUNK_BYTES
           yield plain.subarray(Math.max(at - start, 0), Math.min(end - start, plain.byteLength))

@@ -17,7 +17,7 @@ export interface DatabaseKey {
 }
 
 /** Derives a database's key from its name, so that swapped files do not open. */
-export function databaseKey(storeKey: Uint8Array, name: string): DatabaseKey {
+export function deriveDatabaseKey(storeKey: Uint8Array, name: string): DatabaseKey {
   return {
     key: deriveKey(storeKey, `database/${name}`),
     check: deriveKey(storeKey, `database-check/${name}`).subarray(0, SALT_BYTES),
@@ -25,13 +25,13 @@ export function databaseKey(storeKey: Uint8Array, name: string): DatabaseKey {
 }
 
 /** Sets the key of a connection. It must be called before any other use. */
-export function unlock(database: SQLite, key: DatabaseKey): void {
+export function setConnectionKey(database: SQLite, key: DatabaseKey): void {
   configure(database)
   withMaterial(key, (material) => database.key(material))
 }
 
 /** Encrypts every page of an open plaintext database in one transaction. */
-export function encryptAll(database: SQLite, key: DatabaseKey): void {
+export function encryptAllPages(database: SQLite, key: DatabaseKey): void {
   configure(database)
   withMaterial(key, (material) => database.rekey(material))
 }

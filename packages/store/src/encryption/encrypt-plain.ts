@@ -13,7 +13,7 @@ import { dirname } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { syncDirectory } from '../durable-file.ts'
-import { type DatabaseKey, encryptAll, unlock } from './cipher.ts'
+import { type DatabaseKey, encryptAllPages, setConnectionKey } from './cipher.ts'
 import { PAGE_BYTES } from './file-header.ts'
 import { checkIntegrity } from './integrity.ts'
 
@@ -25,9 +25,9 @@ const ZEROS = new Uint8Array(1024 * 1024)
  * file system or drive may retain copies.
  * @throws AskeeError `store/damaged`
  */
-export function encryptPlain(path: string, key: DatabaseKey): void {
+export function encryptPlaintextDatabase(path: string, key: DatabaseKey): void {
   const copy = `${path}.encrypting`
-  discardCopy(path)
+  discardPartialEncryptedCopy(path)
   const before = inspect(path, (plain) => {
     // Remove the write-ahead log, which the encrypted file would otherwise inherit.
     plain.pragma('journal_mode = DELETE')
@@ -42,15 +42,15 @@ export function encryptPlain(path: string, key: DatabaseKey): void {
       database.pragma(`page_size = ${PAGE_BYTES}`)
       database.exec('VACUUM')
     }
-    encryptAll(database, key)
+    encryptAllPages(database, key)
   })
   const after = inspect(copy, (database) => {
-    unlock(database, key)
+    setConnectionKey(database, key)
     checkIntegrity(database, copy)
     return contents(database)
   })
   if (before !== after) {
-    discardCopy(path)
+    discardPartialEncryptedCopy(path)
     throw new AskeeError(
       'store/damaged',
       `the encrypted copy of ${path} differs from the original: nothing was changed`,
@@ -63,7 +63,7 @@ export function encryptPlain(path: string, key: DatabaseKey): void {
 }
 
 /** Deletes the leftovers of an interrupted encryption. */
-export function discardCopy(path: string): void {
+export function discardPartialEncryptedCopy(path: string): void {
   for (const end of ['', '-journal', '-wal', '-shm']) rmSync(`${path}.encrypting${end}`, { force: true })
 }
 

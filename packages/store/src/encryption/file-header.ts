@@ -1,7 +1,7 @@
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { AskeeError, bytesEqual, concat } from '@askee/core'
-import { type DatabaseKey, databaseKey } from './cipher.ts'
+import { type DatabaseKey, deriveDatabaseKey } from './cipher.ts'
 
 export const PAGE_BYTES = 4096
 const HEADER_BYTES = 24
@@ -23,7 +23,7 @@ const MIN_MATCHING_BYTES = 8
 /** Whether a database file is missing, empty, plaintext SQLite or something else, such as an encrypted database. */
 export type FileKind = 'missing' | 'empty' | 'plain' | 'other'
 
-export function kindOf(path: string): FileKind {
+export function detectFileKind(path: string): FileKind {
   if (!existsSync(path)) return 'missing'
   const { header, size } = readHeader(path)
   if (size === 0) return 'empty'
@@ -61,7 +61,7 @@ export function checkHeader(path: string, key: DatabaseKey, storeKey: Uint8Array
 function rejectForeignFile(path: string, header: Uint8Array, storeKey: Uint8Array): never {
   for (const name of readdirSync(dirname(path))) {
     if (name === basename(path) || !existsSync(join(dirname(path), name))) continue
-    if (!bytesEqual(databaseKey(storeKey, name).check, header.subarray(0, 16))) continue
+    if (!bytesEqual(deriveDatabaseKey(storeKey, name).check, header.subarray(0, 16))) continue
     throw new AskeeError(
       'store/swapped',
       `${path} holds the database ${name}. Put the files back in place.`,

@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 import type SQLite from 'better-sqlite3-multiple-ciphers'
-import { driverError } from '../driver-errors.ts'
+import { diagnoseSqliteIoError } from '../driver-errors.ts'
 
 /**
  * Reads, and thereby authenticates, every page in use, and checks tables against their indexes.
@@ -8,11 +8,11 @@ import { driverError } from '../driver-errors.ts'
  */
 export function checkIntegrity(database: SQLite, path: string): void {
   const found = database.pragma('integrity_check(1)', { simple: true })
-  if (found !== 'ok') throw damaged(path, `its contents are inconsistent: ${found}`)
+  if (found !== 'ok') throw damagedFileError(path, `its contents are inconsistent: ${found}`)
 }
 
 /** Creates a `store/damaged` error. */
-export function damaged(path: string, why: string, cause?: unknown): AskeeError {
+export function damagedFileError(path: string, why: string, cause?: unknown): AskeeError {
   return new AskeeError(
     'store/damaged',
     `${path} is damaged: ${why}. Restore it from a backup.`,
@@ -26,7 +26,7 @@ export function asStoreError(path: string, error: unknown): unknown {
   if (error instanceof AskeeError) return error
   const code = (error as { code?: string }).code ?? ''
   if (code === 'SQLITE_NOTADB' || code.startsWith('SQLITE_CORRUPT') || code === 'SQLITE_IOERR_SHORT_READ') {
-    return damaged(path, 'it is not a database, or its pages do not authenticate', error)
+    return damagedFileError(path, 'it is not a database, or its pages do not authenticate', error)
   }
-  return driverError(path, error) ?? error
+  return diagnoseSqliteIoError(path, error) ?? error
 }

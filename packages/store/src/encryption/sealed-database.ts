@@ -14,11 +14,11 @@ import {
   recordedWriteCount,
 } from '../generations/fingerprint.ts'
 import type { Generations, RecordedGeneration } from '../generations/generations.ts'
-import { type DatabaseKey, databaseKey, unlock } from './cipher.ts'
-import { discardCopy, encryptPlain } from './encrypt-plain.ts'
+import { type DatabaseKey, deriveDatabaseKey, setConnectionKey } from './cipher.ts'
+import { discardPartialEncryptedCopy, encryptPlaintextDatabase } from './encrypt-plain.ts'
 import { digestOfFile, type FileDigest } from './file-digest.ts'
-import { checkHeader, kindOf } from './file-header.ts'
-import { asStoreError, checkIntegrity, damaged } from './integrity.ts'
+import { checkHeader, detectFileKind } from './file-header.ts'
+import { asStoreError, checkIntegrity, damagedFileError } from './integrity.ts'
 import { committedFrames, hasJournal } from './wal.ts'
 
 export interface Sealing {
@@ -60,19 +60,20 @@ export class SealedDatabase extends SQLite {
    */
   static openFile(path: string, sealing: Sealing): SealedDatabase {
     const { generations, name = basename(path) } = sealing
-    const key = databaseKey(sealing.key, name)
-    const seen = generations?.get(name)
-    const inspection = inspectFile(path, key, sealing, seen)
+    const key = deriveDatabaseKey(sealing.key, name)
+    const recorded = generations?.get(name)
+    const inspection = inspectFile(path, key, sealing, recorded)
     // The file may change from here on, so clear its recorded digest. A file that already differs, or is unknown, is
     // opened only to diagnose it.
-    const refused = inspection.digest === 'differs' || (inspection.kind === 'sealed' && seen === undefined)
-    if (generations !== undefined && !refused && seen?.file !== null) {
-      generations.record(name, { ...(seen ?? { epoch: '', generation: 0 }), file: null })
+    const refused =
+      inspection.digest === 'differs' || (inspection.kind === 'sealed' && recorded === undefined)
+    if (generations !== undefined && !refused && recorded?.file !== null) {
+      generations.record(name, { ...(recorded ?? { epoch: '', generation: 0 }), file: null })
     }
-    if (inspection.kind === 'plain') encryptPlain(path, key)
+    if (inspection.kind === 'plain') encryptPlaintextDatabase(path, key)
     const database = new SealedDatabase(path, name, generations)
     try {
-      database.#prepare(key, inspection, seen)
+      database.#prepare(key, inspection, recorded)
       return database
     } catch (error) {
       database.#abandon()
@@ -118,35 +119,40 @@ export class SealedDatabase extends SQLite {
     return this
   }
 
-  #prepare(key: DatabaseKey, inspection: FileInspection, seen: RecordedGeneration | undefined): void {
-    unlock(this, key)
+  #prepare(key: DatabaseKey, inspection: FileInspection, recorded: RecordedGeneration | undefined): void {
+    setConnectionKey(this, key)
     // Sorting must not spill plaintext rows into temporary files.
     this.pragma('temp_store = MEMORY')
     makeDurable(this)
     const frames = (this.pragma('wal_checkpoint(PASSIVE)') as { log: number }[])[0]?.log ?? 0
     if (inspection.frames > 0 && frames < inspection.frames) {
-      throw damaged(`${this.#path}-wal`, `${inspection.frames} frames were committed, ${frames} can be read`)
+      throw damagedFileError(
+        `${this.#path}-wal`,
+        `${inspection.frames} frames were committed, ${frames} can be read`,
+      )
     }
     if (inspection.digest === 'unknown') checkIntegrity(this, this.#path)
-    if (hasGenerations(this)) this.#compare(seen)
-    else if (seen !== undefined && seen.epoch !== '') throw rolledBack(this.#path, 'has lost its generations')
-    if (inspection.digest === 'differs') throw damaged(this.#path, 'it has changed since it was closed')
+    if (hasGenerations(this)) this.#compare(recorded)
+    else if (recorded !== undefined && recorded.epoch !== '')
+      throw rolledBack(this.#path, 'has lost its generations')
+    if (inspection.digest === 'differs')
+      throw damagedFileError(this.#path, 'it has changed since it was closed')
     prepareGenerations(this, this.#name)
     this.advance()
   }
 
-  #compare(seen: RecordedGeneration | undefined): void {
-    if (this.#generations === undefined || seen?.epoch === '') return
-    if (seen === undefined) {
+  #compare(recorded: RecordedGeneration | undefined): void {
+    if (this.#generations === undefined || recorded?.epoch === '') return
+    if (recorded === undefined) {
       throw rolledBack(
         this.#path,
         'is not in the generations file, which is missing or older than the database',
       )
     }
     const found = readFingerprint(this)
-    if (found.epoch !== seen.epoch) throw rolledBack(this.#path, 'was recreated since it was last seen')
-    if (found.generation < seen.generation) {
-      throw rolledBack(this.#path, `is at generation ${found.generation}, older than ${seen.generation}`)
+    if (found.epoch !== recorded.epoch) throw rolledBack(this.#path, 'was recreated since it was last seen')
+    if (found.generation < recorded.generation) {
+      throw rolledBack(this.#path, `is at generation ${found.generation}, older than ${recorded.generation}`)
     }
     const counted = recordedWriteCount(this)
     if (counted > this.#generations.count()) {
@@ -196,13 +202,13 @@ function inspectFile(
   path: string,
   key: DatabaseKey,
   { key: storeKey, plain = 'refuse', late = false }: Sealing,
-  seen: RecordedGeneration | undefined,
+  recorded: RecordedGeneration | undefined,
 ): FileInspection {
-  discardCopy(path)
-  const kind = kindOf(path)
-  const known = seen !== undefined && seen.epoch !== ''
+  discardPartialEncryptedCopy(path)
+  const kind = detectFileKind(path)
+  const known = recorded !== undefined && recorded.epoch !== ''
   if (kind === 'missing' || kind === 'empty') {
-    if (known) throw rolledBack(path, `is ${kind}, though generation ${seen.generation} was seen`)
+    if (known) throw rolledBack(path, `is ${kind}, though generation ${recorded.generation} was seen`)
     return { kind: 'new', frames: 0, digest: 'same' }
   }
   if (kind === 'plain') {
@@ -211,14 +217,14 @@ function inspectFile(
     return { kind: 'plain', frames: 0, digest: 'same' }
   }
   // Power failed while the file was being created; SQLite rolls it back to empty.
-  if (seen?.epoch === '' && hasJournal(path)) return { kind: 'sealed', frames: 0, digest: 'unknown' }
+  if (recorded?.epoch === '' && hasJournal(path)) return { kind: 'sealed', frames: 0, digest: 'unknown' }
   checkHeader(path, key, storeKey)
-  if (seen === undefined || seen.file === null) {
+  if (recorded === undefined || recorded.file === null) {
     return { kind: 'sealed', frames: committedFrames(path, late), digest: 'unknown' }
   }
-  if (hasJournal(path)) throw damaged(path, 'it was closed cleanly, but it has a journal file')
+  if (hasJournal(path)) throw damagedFileError(path, 'it was closed cleanly, but it has a journal file')
   const { bytes, sha256 } = digestOfFile(path)
-  const same = bytes === seen.file.bytes && sha256 === seen.file.sha256
+  const same = bytes === recorded.file.bytes && sha256 === recorded.file.sha256
   return { kind: 'sealed', frames: 0, digest: same ? 'same' : 'differs' }
 }
 

@@ -11,11 +11,11 @@ const STATE = z
   .nullable()
 /** For each file, the SHA-256 digests of its acceptable contents, newest last; null means that it may be absent. */
 const FILES = z.record(z.string().max(255), z.array(STATE).min(1).max(MAX_STATES))
-export const FOLDER = z.strictObject({ epoch: z.string().max(64), files: FILES })
+export const folderStatesSchema = z.strictObject({ epoch: z.string().max(64), files: FILES })
 
 type State = z.output<typeof STATE>
 type FileStates = z.output<typeof FILES>
-export type FolderStates = z.output<typeof FOLDER>
+export type FolderFileDigests = z.output<typeof folderStatesSchema>
 
 /**
  * Rollback detection for a folder. It records each file's digest and detects files that were rolled back, removed, or
@@ -54,14 +54,19 @@ export interface FolderRecord {
  * Creates the rollback record of a folder.
  * @param path the folder, for error messages
  * @param epoch the folder's random ID, which changes if the folder is recreated
- * @param kept storage for the record: `get` and `set` work in memory, and `persist` writes it to disk or throws
+ * @param storage storage for the record: `get` and `set` work in memory, and `persist` writes it to disk or throws
  */
-export function folderRecord(
+export function createFolderRollbackRecord(
   path: string,
   epoch: string,
-  kept: { get(): FolderStates | undefined; set(states: FolderStates | undefined): void; persist(): void },
+  storage: {
+    get(): FolderFileDigests | undefined
+    set(states: FolderFileDigests | undefined): void
+    persist(): void
+  },
 ): FolderRecord {
-  const known = (): FileStates | undefined => (kept.get()?.epoch === epoch ? kept.get()?.files : undefined)
+  const known = (): FileStates | undefined =>
+    storage.get()?.epoch === epoch ? storage.get()?.files : undefined
 
   /** For each file, the digests that its unfinished writes will produce. */
   const pending = new Map<string, State[]>()
@@ -72,11 +77,11 @@ export function folderRecord(
     const { [file]: _, ...others } = known() ?? {}
     const states = [...new Set(statesOf(file))].slice(-MAX_STATES)
     const isGone = states.length === 1 && states[0] === null
-    kept.set({ epoch, files: isGone ? others : { ...others, [file]: states } })
+    storage.set({ epoch, files: isGone ? others : { ...others, [file]: states } })
   }
   const persistOr = (undo: () => void): void => {
     try {
-      kept.persist()
+      storage.persist()
     } catch (error) {
       undo()
       throw error
@@ -94,7 +99,7 @@ export function folderRecord(
   }
 
   return {
-    known: () => (kept.get() === undefined ? 'none' : known() === undefined ? 'another' : 'this'),
+    known: () => (storage.get() === undefined ? 'none' : known() === undefined ? 'another' : 'this'),
     changing(file, next) {
       const state = digest(next ?? undefined)
       // A new change supersedes a removal that could not be recorded.
@@ -115,27 +120,27 @@ export function folderRecord(
         settled.set(file, digest(now ?? undefined))
         note(file)
         // A new file's completion can wait for the next write of the record. The first start creates dozens of keys.
-        if (!isFirst) kept.persist()
+        if (!isFirst) storage.persist()
       }
     },
     check(found) {
       const [first] = differing(found)
       if (first !== undefined) throw rolledBack(`${path}/${first}`, found.has(first))
-      const [before, states] = [kept.get(), known()]
+      const [before, states] = [storage.get(), known()]
       const removed = [...found.keys()].filter((file) => states?.[file]?.at(-1) === null)
       for (const [file, bytes] of found) if (!removed.includes(file)) settled.set(file, digest(bytes))
       const now = Object.fromEntries([...settled].map(([file, state]) => [file, [state]]))
       if (JSON.stringify(states) !== JSON.stringify(now)) {
-        kept.set({ epoch, files: now })
-        persistOr(() => kept.set(before))
+        storage.set({ epoch, files: now })
+        persistOr(() => storage.set(before))
       }
       return removed
     },
     differing,
     forget() {
-      const states = kept.get()
-      kept.set(undefined)
-      persistOr(() => kept.set(states))
+      const states = storage.get()
+      storage.set(undefined)
+      persistOr(() => storage.set(states))
     },
   }
 }

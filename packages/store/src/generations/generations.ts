@@ -4,7 +4,7 @@ import { AskeeError, decode, encode, errorCode, type Random } from '@askee/core'
 import { z } from 'zod'
 import { writeDurably } from '../durable-file.ts'
 import { type FileSealing, fileSealing } from '../file-sealing.ts'
-import { FOLDER, type FolderRecord, folderRecord } from './folder-record.ts'
+import { createFolderRollbackRecord, type FolderRecord, folderStatesSchema } from './folder-record.ts'
 
 /** The `fileSealing` kind with which the generations file is encrypted. */
 const KIND = 'generations'
@@ -26,7 +26,7 @@ const CONTENT = z.strictObject({
   /** This file's write counter. Each database stores the latest value, which exposes a rollback of this file. */
   count: z.int().min(0),
   databases: DATABASES,
-  folders: z.record(z.string().max(255), FOLDER),
+  folders: z.record(z.string().max(255), folderStatesSchema),
 })
 /** Parses the generations file in the current format, or in version 1, which listed only databases. */
 const SCHEMA = z.union([
@@ -97,7 +97,7 @@ export function openGenerations(
     path,
     count: () => count,
     folder: (name, epoch) =>
-      folderRecord(join(dirname(path), name), epoch, {
+      createFolderRollbackRecord(join(dirname(path), name), epoch, {
         get: () => folders.get(name),
         set(states) {
           if (states === undefined) folders.delete(name)

@@ -23,7 +23,7 @@ export interface DamagedKey {
 }
 
 /** The table of quarantined keys. */
-export class DamagedKeys {
+export class DamagedKeyTable {
   readonly #database: Database
 
   constructor(database: Database) {
@@ -31,7 +31,7 @@ export class DamagedKeys {
     this.#database = database
   }
 
-  setAside(kid: Uint8Array, at: Timestamp): void {
+  quarantine(kid: Uint8Array, at: Timestamp): void {
     this.#database
       .prepare(
         `INSERT OR REPLACE INTO vault_damaged (kid, subject, epoch, wrapped, at)
@@ -42,13 +42,13 @@ export class DamagedKeys {
   }
 
   /** The oldest quarantined keys that have not been reported yet. */
-  untold(limit: number): DamagedKey[] {
+  unreported(limit: number): DamagedKey[] {
     return this.#database
       .prepare('SELECT kid, subject, at FROM vault_damaged WHERE told = 0 ORDER BY at, kid LIMIT ?')
       .all(limit) as DamagedKey[]
   }
 
-  told(kid: Uint8Array): void {
+  markReported(kid: Uint8Array): void {
     this.#database.prepare('UPDATE vault_damaged SET told = 1 WHERE kid = ?').run(kid)
   }
 

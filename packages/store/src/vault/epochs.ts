@@ -1,5 +1,5 @@
 import { AskeeError, type Clock, concat, encode, type Random, toHex } from '@askee/core'
-import { NONCE_BYTES, seal, unseal } from '../aead.ts'
+import { aeadDecrypt, aeadEncrypt, NONCE_BYTES } from '../aead.ts'
 import type { Database } from '../database.ts'
 import { KEY_BYTES } from '../derive-key.ts'
 
@@ -10,7 +10,7 @@ export interface KeyWrapping {
 }
 
 /** An epoch key in plaintext: the vault's rotating master key, which wraps all data keys. */
-export interface Epoch {
+export interface EpochKey {
   readonly id: string
   readonly sequence: number
   readonly key: Uint8Array
@@ -19,13 +19,13 @@ export interface Epoch {
 const contextOf = (id: string): string => `askee/store/epoch/${id}`
 
 /** Unwraps all stored master (epoch) keys of a vault, the newest last. There are several only during a rotation. */
-export async function loadEpochs(database: Database, device: KeyWrapping): Promise<Epoch[]> {
+export async function loadEpochKeys(database: Database, device: KeyWrapping): Promise<EpochKey[]> {
   const rows = database.prepare('SELECT id, sequence, wrapped FROM vault_epochs ORDER BY sequence').all() as {
     id: string
     sequence: number
     wrapped: Uint8Array
   }[]
-  const epochs: Epoch[] = []
+  const epochs: EpochKey[] = []
   for (const { id, sequence, wrapped } of rows) {
     epochs.push({ id, sequence, key: await device.unwrap(Uint8Array.from(wrapped), contextOf(id)) })
   }
@@ -33,11 +33,11 @@ export async function loadEpochs(database: Database, device: KeyWrapping): Promi
 }
 
 /** Creates and durably stores a new master (epoch) key for a vault. */
-export async function createEpoch(
+export async function createEpochKey(
   database: Database,
   device: KeyWrapping,
   { clock, random }: { clock: Clock; random: Random },
-): Promise<Epoch> {
+): Promise<EpochKey> {
   const id = toHex(random.bytes(16))
   const key = random.bytes(KEY_BYTES)
   const wrapped = await device.wrap(key, contextOf(id))
@@ -53,13 +53,13 @@ export async function createEpoch(
 
 /** Wraps a data key as nonce ‖ ciphertext, bound to its subject, key ID and epoch. */
 export function wrapDataKey(
-  epoch: Epoch,
+  epoch: EpochKey,
   row: { subject: string; kid: Uint8Array },
   dataKey: Uint8Array,
   random: Random,
 ): Uint8Array {
   const nonce = random.bytes(NONCE_BYTES)
-  return concat(nonce, seal(epoch.key, nonce, rowContext(epoch, row), dataKey))
+  return concat(nonce, aeadEncrypt(epoch.key, nonce, rowContext(epoch, row), dataKey))
 }
 
 /**
@@ -67,11 +67,11 @@ export function wrapDataKey(
  * @throws AskeeError `store/vault-damaged`
  */
 export function unwrapDataKey(
-  epoch: Epoch,
+  epoch: EpochKey,
   row: { subject: string; kid: Uint8Array; wrapped: Uint8Array },
 ): Uint8Array {
   const nonce = row.wrapped.subarray(0, NONCE_BYTES)
-  const key = unseal(epoch.key, nonce, rowContext(epoch, row), row.wrapped.subarray(NONCE_BYTES))
+  const key = aeadDecrypt(epoch.key, nonce, rowContext(epoch, row), row.wrapped.subarray(NONCE_BYTES))
   if (key !== undefined) return key
   throw new AskeeError(
     'store/vault-damaged',
@@ -79,6 +79,6 @@ export function unwrapDataKey(
   )
 }
 
-function rowContext(epoch: Epoch, { subject, kid }: { subject: string; kid: Uint8Array }): Uint8Array {
+function rowContext(epoch: EpochKey, { subject, kid }: { subject: string; kid: Uint8Array }): Uint8Array {
   return encode({ use: 'askee/store/data-key/1', subject, kid: Uint8Array.from(kid), epoch: epoch.id })
 }

@@ -1,6 +1,6 @@
 import { createSecretKey, hkdfSync } from 'node:crypto'
 import { AskeeError, concat, encode } from '@askee/core'
-import { NONCE_BYTES, seal, TAG_BYTES, unseal } from '../aead.ts'
+import { aeadDecrypt, aeadEncrypt, NONCE_BYTES, TAG_BYTES } from '../aead.ts'
 import { KEY_BYTES } from '../derive-key.ts'
 
 /** Where an encrypted field is stored. It is authenticated, so a field that is moved cannot be decrypted. */
@@ -14,12 +14,12 @@ export interface FieldLocation {
 }
 
 /** Length of the data key ID that prefixes every encrypted field. */
-export const KID_BYTES = 16
+export const DATA_KEY_ID_BYTES = 16
 /** Maximum plaintext size of a field. */
 export const MAX_FIELD_BYTES = 1024 * 1024
 const MAX_TEXT = 255
 const FORMAT = 1
-const HEADER_BYTES = 1 + KID_BYTES + NONCE_BYTES
+const HEADER_BYTES = 1 + DATA_KEY_ID_BYTES + NONCE_BYTES
 
 /**
  * Encrypts a field as format(1) ‖ kid(16) ‖ nonce(12) ‖ AES-256-GCM ciphertext. The key is derived from the field's
@@ -30,7 +30,7 @@ export function sealField(
   dataKey: Uint8Array,
   kid: Uint8Array,
   nonce: Uint8Array,
-  place: FieldLocation,
+  location: FieldLocation,
   plain: Uint8Array,
 ): Uint8Array {
   if (plain.byteLength > MAX_FIELD_BYTES) {
@@ -39,7 +39,7 @@ export function sealField(
       `a field holds at most ${MAX_FIELD_BYTES} bytes, received ${plain.byteLength}`,
     )
   }
-  const body = seal(fieldKey(dataKey, place.path), nonce, contextOf(kid, place), plain)
+  const body = aeadEncrypt(fieldKey(dataKey, location.path), nonce, contextOf(kid, location), plain)
   return concat(Uint8Array.of(FORMAT), kid, nonce, body)
 }
 
@@ -47,7 +47,7 @@ export function sealField(
  * The data key ID of an encrypted field.
  * @throws AskeeError `store/field-format`
  */
-export function kidOf(sealed: Uint8Array): Uint8Array {
+export function readFieldKeyId(sealed: Uint8Array): Uint8Array {
   const { byteLength } = sealed
   if (
     sealed[0] !== FORMAT ||
@@ -59,18 +59,23 @@ export function kidOf(sealed: Uint8Array): Uint8Array {
       `expected a sealed field of format ${FORMAT}, received ${byteLength} bytes of something else`,
     )
   }
-  return sealed.subarray(1, 1 + KID_BYTES)
+  return sealed.subarray(1, 1 + DATA_KEY_ID_BYTES)
 }
 
 /** Decrypts a field, or returns undefined if it was modified or encrypted for another location or key. */
 export function openField(
   dataKey: Uint8Array,
-  place: FieldLocation,
+  location: FieldLocation,
   sealed: Uint8Array,
 ): Uint8Array | undefined {
-  const kid = kidOf(sealed)
-  const nonce = sealed.subarray(1 + KID_BYTES, HEADER_BYTES)
-  return unseal(fieldKey(dataKey, place.path), nonce, contextOf(kid, place), sealed.subarray(HEADER_BYTES))
+  const kid = readFieldKeyId(sealed)
+  const nonce = sealed.subarray(1 + DATA_KEY_ID_BYTES, HEADER_BYTES)
+  return aeadDecrypt(
+    fieldKey(dataKey, location.path),
+    nonce,
+    contextOf(kid, location),
+    sealed.subarray(HEADER_BYTES),
+  )
 }
 
 function fieldKey(dataKey: Uint8Array, path: string): Uint8Array {

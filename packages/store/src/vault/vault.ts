@@ -2,16 +2,16 @@ import { AskeeError, bytesEqual, type Clock, errorCode, type Random, type Timers
 import { NONCE_BYTES } from '../aead.ts'
 import type { Database } from '../database.ts'
 import { KEY_BYTES } from '../derive-key.ts'
-import { type DamagedKey, DamagedKeys } from './damaged.ts'
+import { type DamagedKey, DamagedKeyTable } from './damaged.ts'
 import {
-  createEpoch,
-  type Epoch,
+  createEpochKey,
+  type EpochKey,
   type KeyWrapping,
-  loadEpochs,
+  loadEpochKeys,
   unwrapDataKey,
   wrapDataKey,
 } from './epochs.ts'
-import { type FieldLocation, KID_BYTES, kidOf, openField, sealField } from './field.ts'
+import { DATA_KEY_ID_BYTES, type FieldLocation, openField, readFieldKeyId, sealField } from './field.ts'
 
 /** Size of the cache of unwrapped data keys. A miss costs a few microseconds. */
 const CACHED_KEYS = 1_000
@@ -35,14 +35,14 @@ export interface VaultComponents {
  */
 export interface Vault {
   /** Encrypts a field, creating the subject's data key if needed. */
-  seal(subject: string, place: FieldLocation, plain: Uint8Array): Uint8Array
+  seal(subject: string, location: FieldLocation, plain: Uint8Array): Uint8Array
   /**
    * Decrypts a field.
    * @throws AskeeError `store/erased` when the key was destroyed, `store/unknown-key`, `store/field-refused` when
    * the field was changed or sealed for another subject, record, path or version, `store/field-format`,
    * `store/vault-damaged`
    */
-  open(subject: string, place: FieldLocation, sealed: Uint8Array): Uint8Array
+  open(subject: string, location: FieldLocation, sealed: Uint8Array): Uint8Array
   /**
    * Destroys a subject's data key, including old pages in the database files. Must not be called in a transaction.
    * @returns false if there was no key
@@ -80,8 +80,8 @@ export interface Vault {
 export async function createVault(components: VaultComponents): Promise<Vault> {
   const { database, deviceKey } = components
   database.pragma('secure_delete = ON')
-  const epochs = await loadEpochs(database, deviceKey)
-  if (epochs.length === 0) epochs.push(await createEpoch(database, deviceKey, components))
+  const epochs = await loadEpochKeys(database, deviceKey)
+  if (epochs.length === 0) epochs.push(await createEpochKey(database, deviceKey, components))
   const vault = new DatabaseVault(components, epochs)
   if (epochs.length > 1) await vault.finishRotation()
   return vault
@@ -101,39 +101,39 @@ interface KeyRow {
 
 class DatabaseVault implements Vault {
   readonly #components: VaultComponents
-  readonly #epochs: Map<string, Epoch>
+  readonly #epochs: Map<string, EpochKey>
   /** Cached data keys by subject, least recently used first. */
   readonly #keys = new Map<string, DataKey>()
-  readonly #damaged: DamagedKeys
+  readonly #damaged: DamagedKeyTable
   readonly #selectKey: ReturnType<Database['prepare']>
-  #current: Epoch
+  #current: EpochKey
   #rotation: Promise<unknown> = Promise.resolve()
 
-  constructor(components: VaultComponents, epochs: readonly Epoch[]) {
+  constructor(components: VaultComponents, epochs: readonly EpochKey[]) {
     this.#components = components
-    this.#damaged = new DamagedKeys(components.database)
+    this.#damaged = new DamagedKeyTable(components.database)
     this.#selectKey = components.database.prepare(
       'SELECT kid, subject, epoch, wrapped FROM vault_keys WHERE subject = ?',
     )
     this.#epochs = new Map(epochs.map((epoch) => [epoch.id, epoch]))
-    this.#current = epochs.at(-1) as Epoch
+    this.#current = epochs.at(-1) as EpochKey
   }
 
-  seal(subject: string, place: FieldLocation, plain: Uint8Array): Uint8Array {
+  seal(subject: string, location: FieldLocation, plain: Uint8Array): Uint8Array {
     const { key, kid } = this.#find(subject) ?? this.#create(subject)
-    return sealField(key, kid, this.#components.random.bytes(NONCE_BYTES), place, plain)
+    return sealField(key, kid, this.#components.random.bytes(NONCE_BYTES), location, plain)
   }
 
-  open(subject: string, place: FieldLocation, sealed: Uint8Array): Uint8Array {
-    const kid = kidOf(sealed)
-    const held = this.#find(subject)
-    if (held === undefined || !bytesEqual(held.kid, kid)) throw this.#explainMissing(kid)
-    const plain = openField(held.key, place, sealed)
+  open(subject: string, location: FieldLocation, sealed: Uint8Array): Uint8Array {
+    const kid = readFieldKeyId(sealed)
+    const dataKey = this.#find(subject)
+    if (dataKey === undefined || !bytesEqual(dataKey.kid, kid)) throw this.#explainMissing(kid)
+    const plain = openField(dataKey.key, location, sealed)
     if (plain !== undefined) return plain
     throw new AskeeError(
       'store/field-refused',
-      `the field ${place.path} of ${place.record}, version ${place.version}, was changed or sealed for another place`,
-      { ...place },
+      `the field ${location.path} of ${location.record}, version ${location.version}, was changed or sealed for another place`,
+      { ...location },
     )
   }
 
@@ -145,16 +145,16 @@ class DatabaseVault implements Vault {
     this.#evict(subject)
     const row = this.#row(subject)
     if (row === undefined || this.#tryUnwrap(row) !== undefined) return false
-    this.#damaged.setAside(row.kid, this.#components.clock.now())
+    this.#damaged.quarantine(row.kid, this.#components.clock.now())
     return true
   }
 
   damaged(limit: number): readonly DamagedKey[] {
-    return this.#damaged.untold(limit)
+    return this.#damaged.unreported(limit)
   }
 
   told(kid: Uint8Array): void {
-    this.#damaged.told(kid)
+    this.#damaged.markReported(kid)
   }
 
   reread(): void {
@@ -184,7 +184,11 @@ class DatabaseVault implements Vault {
 
   rotate(): Promise<{ rewrapped: number }> {
     const rotation = this.#rotation.then(async () => {
-      const epoch = await createEpoch(this.#components.database, this.#components.deviceKey, this.#components)
+      const epoch = await createEpochKey(
+        this.#components.database,
+        this.#components.deviceKey,
+        this.#components,
+      )
       this.#epochs.set(epoch.id, epoch)
       this.#current = epoch
       return { rewrapped: await this.finishRotation() }
@@ -244,7 +248,7 @@ class DatabaseVault implements Vault {
       )
     }
     const { database, random } = this.#components
-    const made = { kid: random.bytes(KID_BYTES), key: random.bytes(KEY_BYTES) }
+    const made = { kid: random.bytes(DATA_KEY_ID_BYTES), key: random.bytes(KEY_BYTES) }
     const wrapped = wrapDataKey(this.#current, { subject, kid: made.kid }, made.key, random)
     database
       .prepare('INSERT INTO vault_keys (kid, subject, epoch, wrapped) VALUES (?, ?, ?, ?)')
@@ -291,7 +295,7 @@ class DatabaseVault implements Vault {
         const key = this.#tryUnwrap(row)
         if (key === undefined) {
           // A damaged key must not keep the old epoch key alive.
-          this.#damaged.setAside(row.kid, clock.now())
+          this.#damaged.quarantine(row.kid, clock.now())
           continue
         }
         update.run(this.#current.id, wrapDataKey(this.#current, row, key, random), row.kid)

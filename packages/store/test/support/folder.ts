@@ -12,7 +12,7 @@ export function temporaryFolder(): string {
 }
 
 /** Runs `body` and returns its Askee error code, a description of any other error, or undefined if it succeeds. */
-export function codeOf(body: () => unknown): string | undefined {
+export function thrownErrorCode(body: () => unknown): string | undefined {
   try {
     body()
     return undefined
@@ -22,7 +22,7 @@ export function codeOf(body: () => unknown): string | undefined {
 }
 
 /** The concatenated contents of all files under a folder. */
-export function allBytes(path: string): Buffer {
+export function readAllFileBytes(path: string): Buffer {
   if (!existsSync(path)) return Buffer.alloc(0)
   const names = readdirSync(path, { recursive: true, withFileTypes: true })
   return Buffer.concat(

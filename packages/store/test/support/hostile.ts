@@ -1,7 +1,13 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AskeeError, type Digest } from '@askee/core'
-import { contentsOf, filesOf, fill, openWholeStore, snapshot } from './whole-store.ts'
+import {
+  contentsOf,
+  copyStoreFiles,
+  fillWithSampleData,
+  listFilesRecursively,
+  openWholeStore,
+} from './whole-store.ts'
 
 /** A snapshot of a store on disk, with its expected contents. */
 export interface StoreSnapshot {
@@ -22,17 +28,17 @@ export async function makeSnapshots(
   mkdirSync(live)
 
   let store = await openWholeStore(live, device)
-  const digests = await fill(store, rows)
+  const digests = await fillWithSampleData(store, rows)
   const old = await contentsOf(store, digests)
   store.close()
-  snapshot(live, at('older'))
+  copyStoreFiles(live, at('older'))
 
   store = await openWholeStore(live, device)
   for (let x = rows; x < rows + 8; x++) store.rows.prepare('INSERT INTO n VALUES (?, ?)').run(x, `row ${x}`)
   const contents = await contentsOf(store, digests)
-  snapshot(live, at('crashed'))
+  copyStoreFiles(live, at('crashed'))
   store.close()
-  snapshot(live, at('closed'))
+  copyStoreFiles(live, at('closed'))
 
   const stored = (name: string, what: unknown) => ({ directory: at(name), device, digests, contents: what })
   return {
@@ -42,7 +48,7 @@ export async function makeSnapshots(
   }
 }
 
-export type Outcome =
+export type CorruptionOutcome =
   /** An Askee error that names the file was thrown or reported. */
   | { readonly kind: 'named'; readonly code: string; readonly text: string }
   /** All data is present and correct. */
@@ -53,11 +59,11 @@ export type Outcome =
   | { readonly kind: 'failed'; readonly text: string }
 
 /** Applies `change` to a copy of the snapshot, opens it and classifies the outcome. */
-export async function judge(
+export async function classifyCorruption(
   stored: StoreSnapshot,
   work: string,
   change: (directory: string) => void,
-): Promise<Outcome> {
+): Promise<CorruptionOutcome> {
   rmSync(work, { recursive: true, force: true })
   cpSync(stored.directory, work, { recursive: true })
   change(work)
@@ -68,7 +74,7 @@ export async function judge(
   return second.kind === 'whole' ? first : { kind: 'failed', text: `at the second opening: ${second.kind}` }
 }
 
-async function read(stored: StoreSnapshot, directory: string): Promise<Outcome> {
+async function read(stored: StoreSnapshot, directory: string): Promise<CorruptionOutcome> {
   try {
     const store = await openWholeStore(directory, stored.device)
     try {
@@ -82,7 +88,7 @@ async function read(stored: StoreSnapshot, directory: string): Promise<Outcome> 
   }
 }
 
-function compare(expected: unknown, found: unknown, reports: readonly AskeeError[]): Outcome {
+function compare(expected: unknown, found: unknown, reports: readonly AskeeError[]): CorruptionOutcome {
   const [a, b] = [expected, found] as { blocks: (string | null)[] }[]
   if (JSON.stringify({ ...a, blocks: 0 }) !== JSON.stringify({ ...b, blocks: 0 })) {
     return { kind: 'failed', text: `other rows or fields: ${JSON.stringify(b).slice(0, 300)}` }
@@ -94,7 +100,7 @@ function compare(expected: unknown, found: unknown, reports: readonly AskeeError
   return lost.length === 0 ? { kind: 'whole' } : { kind: 'lost' }
 }
 
-export function flip(file: string, at: number): (directory: string) => void {
+export function flipBitInFile(file: string, at: number): (directory: string) => void {
   return (directory) => {
     const path = join(directory, file)
     const bytes = readFileSync(path)
@@ -103,7 +109,7 @@ export function flip(file: string, at: number): (directory: string) => void {
   }
 }
 
-export function cut(file: string, length: number): (directory: string) => void {
+export function truncateFile(file: string, length: number): (directory: string) => void {
   return (directory) => {
     const path = join(directory, file)
     writeFileSync(path, readFileSync(path).subarray(0, length))
@@ -111,31 +117,31 @@ export function cut(file: string, length: number): (directory: string) => void {
 }
 
 /** The non-empty files of a snapshot, with their sizes. */
-export function sizesOf({ directory }: StoreSnapshot): [file: string, size: number][] {
-  return filesOf(directory)
+export function listFileSizes({ directory }: StoreSnapshot): [file: string, size: number][] {
+  return listFilesRecursively(directory)
     .map((file): [string, number] => [file, statSync(join(directory, file)).size])
     .filter(([, size]) => size > 0)
 }
 
 /** The file name that error messages use: a write-ahead log or its index is reported under its database's name. */
-export function stemOf(file: string): string {
+export function reportedFileName(file: string): string {
   return file.replace(/-(wal|shm)$/, '')
 }
 
 /** About `count` byte positions in a file: its beginning, its end, and seeded positions in between. */
 export function samplePositions(size: number, count: number, seed: number): number[] {
-  const places = new Set<number>([0, size - 1])
+  const positions = new Set<number>([0, size - 1])
   const head = Math.min(size, Math.floor(count / 3))
-  for (let i = 0; i < head; i++) places.add(i)
+  for (let i = 0; i < head; i++) positions.add(i)
   const step = size / Math.max(1, count - head)
   for (let at = (seed % 97) / 97; at < count - head; at++)
-    places.add(Math.min(size - 1, Math.floor(at * step)))
-  return [...places].sort((a, b) => a - b)
+    positions.add(Math.min(size - 1, Math.floor(at * step)))
+  return [...positions].sort((a, b) => a - b)
 }
 
 /**
  * Whether corrupting this file may be harmless: a WAL index is rebuilt, and after a crash the log may replace pages.
  */
-export function mayPass(state: 'closed' | 'crashed', file: string): boolean {
+export function isCorruptionPossiblyHarmless(state: 'closed' | 'crashed', file: string): boolean {
   return /-shm$/.test(file) || (state === 'crashed' && file.endsWith('.db'))
 }

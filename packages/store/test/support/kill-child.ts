@@ -5,27 +5,27 @@
 import { writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { advanceGeneration, openDatabase } from '../../src/index.ts'
-import { addField, addRow, openWholeStore, PLAIN_SCHEMA } from './whole-store.ts'
+import { addField, addRow, openWholeStore, ROWS_TABLE_MIGRATIONS } from './whole-store.ts'
 
 const [directory, device, first, mode] = process.argv.slice(2) as [string, string, string, string]
-const say = (text: string): void => void writeSync(1, `${text}\n`)
+const print = (text: string): void => void writeSync(1, `${text}\n`)
 
-say('start')
+print('start')
 if (mode === 'encrypt') {
-  openDatabase(join(directory, 'plain.db'), PLAIN_SCHEMA, {
+  openDatabase(join(directory, 'plain.db'), ROWS_TABLE_MIGRATIONS, {
     key: new Uint8Array(32).fill(7),
     plain: 'encrypt',
   })
-  say('done')
+  print('done')
 } else {
   const store = await openWholeStore(directory, device)
-  say('open')
+  print('open')
   for (let i = Number(first); ; i++) {
     addRow(store, i)
-    say(`row ${i}`)
+    print(`row ${i}`)
     if (i % 3 === 0) {
       addField(store, `${i}`)
-      say(`field ${i}`)
+      print(`field ${i}`)
     }
     if (i % 7 === 0) advanceGeneration(store.rows)
     if (i % 11 === 0) await store.vault.rotate()

@@ -3,10 +3,10 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bundlePrograms } from '../../../../scripts/bundling.ts'
 import { openDatabase } from '../../src/index.ts'
-import { contentsOf, openWholeStore, PLAIN_SCHEMA } from './whole-store.ts'
+import { contentsOf, openWholeStore, ROWS_TABLE_MIGRATIONS } from './whole-store.ts'
 
 /** The path of the program that the crash tests run and kill. */
-export const CHILD = 'packages/store/test/support/kill-child.ts'
+export const KILL_CHILD_PATH = 'packages/store/test/support/kill-child.ts'
 
 /** Bundles a program into `folder`. The bundle starts three times faster, which matters for hundreds of starts. */
 export async function programIn(folder: string, source: string): Promise<string> {
@@ -42,7 +42,7 @@ export function killedAfter(
   })
 }
 
-export interface KillCount {
+export interface KillTestResult {
   rounds: number
   /** Acknowledged rows and fields over all rounds. */
   acknowledged: number
@@ -56,16 +56,16 @@ export interface KillCount {
  * Kills a writing process `rounds` times, and checks each time that every acknowledged write is present.
  * @param program the bundled kill-child.ts
  */
-export async function killWriters(
+export async function runWriterKillRounds(
   folder: string,
   program: string,
   rounds: number,
   random: () => number,
-): Promise<KillCount> {
+): Promise<KillTestResult> {
   const directory = join(folder, 'killed')
   const device = join(folder, 'device')
   mkdirSync(directory, { recursive: true })
-  const count: KillCount = { rounds, acknowledged: 0, interrupted: 0, lost: [] }
+  const count: KillTestResult = { rounds, acknowledged: 0, interrupted: 0, lost: [] }
   const acknowledged = new Set<string>()
   let next = 1
   for (let round = 0; round < rounds; round++) {
@@ -97,20 +97,20 @@ export async function killWriters(
  * Kills a process `rounds` times while it encrypts a plaintext database, and checks that all rows survive.
  * @param program the bundled kill-child.ts
  */
-export async function killEncrypters(
+export async function runEncryptionKillRounds(
   folder: string,
   program: string,
   rounds: number,
   random: () => number,
-): Promise<KillCount> {
-  const count: KillCount = { rounds, acknowledged: 0, interrupted: 0, lost: [] }
+): Promise<KillTestResult> {
+  const count: KillTestResult = { rounds, acknowledged: 0, interrupted: 0, lost: [] }
   const ROWS = 3_000
   for (let round = 0; round < rounds; round++) {
     const directory = join(folder, 'encrypting')
     rmSync(directory, { recursive: true, force: true })
     mkdirSync(directory)
     const path = join(directory, 'plain.db')
-    const plain = openDatabase(path, PLAIN_SCHEMA)
+    const plain = openDatabase(path, ROWS_TABLE_MIGRATIONS)
     const insert = plain.prepare('INSERT INTO n VALUES (?, ?)')
     plain.transaction(() => {
       for (let i = 0; i < ROWS; i++) insert.run(i, `a row in clear ${i} `.repeat(10))
@@ -118,7 +118,10 @@ export async function killEncrypters(
     plain.close()
     const lines = await killedAfter(program, [directory, '', '', 'encrypt'], 1, random() * 120)
     if (!lines.includes('done')) count.interrupted++
-    const database = openDatabase(path, PLAIN_SCHEMA, { key: new Uint8Array(32).fill(7), plain: 'encrypt' })
+    const database = openDatabase(path, ROWS_TABLE_MIGRATIONS, {
+      key: new Uint8Array(32).fill(7),
+      plain: 'encrypt',
+    })
     const rows = database.prepare('SELECT count(*) FROM n').pluck().get() as number
     database.close()
     count.acknowledged += ROWS

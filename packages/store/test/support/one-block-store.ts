@@ -3,18 +3,21 @@ import { join } from 'node:path'
 import { AskeeError, systemClock, systemRandom } from '@askee/core'
 import { openSoftwareDeviceKey } from '@askee/keys'
 import { createBlockStore, openStoreKey } from '../../src/index.ts'
-import type { Outcome, StoreSnapshot } from './hostile.ts'
+import type { CorruptionOutcome, StoreSnapshot } from './hostile.ts'
 
 /** Corrupts a block file and classifies the outcome. For speed, it opens only the block store. */
-export interface OneBlockStore {
+export interface BlockCorruptionTester {
   /**
    * Flips one bit and classifies the outcome.
    * @param file relative to the snapshot's directory
    */
-  judge(file: string, at: number): Promise<Outcome>
+  judge(file: string, at: number): Promise<CorruptionOutcome>
 }
 
-export async function oneBlockStore(stored: StoreSnapshot, work: string): Promise<OneBlockStore> {
+export async function createBlockCorruptionTester(
+  stored: StoreSnapshot,
+  work: string,
+): Promise<BlockCorruptionTester> {
   const random = systemRandom
   const deviceKey = await openSoftwareDeviceKey({ path: stored.device, random })
   const key = await openStoreKey({ deviceKey, random }, { path: join(stored.directory, 'store-key') })
@@ -42,8 +45,8 @@ export async function oneBlockStore(stored: StoreSnapshot, work: string): Promis
           },
         )
         for (const [i, digest] of stored.digests.entries()) {
-          const held = await blocks.get(digest)
-          if (held !== undefined && Buffer.from(held).toString('base64') !== expected[i]) {
+          const block = await blocks.get(digest)
+          if (block !== undefined && Buffer.from(block).toString('base64') !== expected[i]) {
             return { kind: 'failed', text: 'a wrong block' }
           }
         }

@@ -3,16 +3,20 @@ import { join } from 'node:path'
 import { AskeeError, systemRandom } from '@askee/core'
 import { openSoftwareDeviceKey } from '@askee/keys'
 import { type Database, openDatabase, openGenerations, openStoreKey } from '../../src/index.ts'
-import type { Outcome, StoreSnapshot } from './hostile.ts'
+import type { CorruptionOutcome, StoreSnapshot } from './hostile.ts'
 
 const ENDS = ['', '-wal', '-shm']
 
 /** Corrupts a database file and classifies the outcome. For speed, it opens only that database. */
-export interface OneDatabase {
-  judge(end: string, at: number, before: number): Outcome
+export interface DatabaseCorruptionTester {
+  judge(end: string, at: number, before: number): CorruptionOutcome
 }
 
-export async function oneDatabase(stored: StoreSnapshot, name: string, work: string): Promise<OneDatabase> {
+export async function createDatabaseCorruptionTester(
+  stored: StoreSnapshot,
+  name: string,
+  work: string,
+): Promise<DatabaseCorruptionTester> {
   const random = systemRandom
   const deviceKey = await openSoftwareDeviceKey({ path: stored.device, random })
   const key = await openStoreKey({ deviceKey, random }, { path: join(stored.directory, 'store-key') })

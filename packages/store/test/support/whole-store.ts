@@ -14,18 +14,18 @@ import {
   type Vault,
 } from '../../src/index.ts'
 
-export const PLAIN_SCHEMA = [
+export const ROWS_TABLE_MIGRATIONS = [
   { version: 1, sql: 'CREATE TABLE n (x INTEGER PRIMARY KEY, text TEXT) STRICT; CREATE INDEX t ON n (text)' },
 ]
 const FIELDS = [
   ...VAULT_MIGRATIONS,
   { version: 2, sql: 'CREATE TABLE fields (subject TEXT PRIMARY KEY, name BLOB NOT NULL) STRICT' },
 ]
-const PLACE = { record: 'fields', path: 'name', version: 0 }
+const LOCATION = { record: 'fields', path: 'name', version: 0 }
 const BLOCKS = [new Uint8Array(700).fill(1), new Uint8Array(300_000).fill(2)]
 
 /** All parts of this package, wired together as in an agent. */
-export interface WholeStore {
+export interface TestStore {
   readonly rows: Database
   readonly fields: Database
   readonly vault: Vault
@@ -41,12 +41,12 @@ export interface WholeStore {
  * Opens all parts of a store.
  * @param device the device key's file, which is outside the store
  */
-export async function openWholeStore(directory: string, device: string): Promise<WholeStore> {
+export async function openWholeStore(directory: string, device: string): Promise<TestStore> {
   const random = systemRandom
   const deviceKey = await openSoftwareDeviceKey({ path: device, random })
   const key = await openStoreKey({ deviceKey, random }, { path: join(directory, 'store-key') })
   const generations = openGenerations({ random }, { path: join(directory, 'generations'), key })
-  const rows = openDatabase(join(directory, 'rows.db'), PLAIN_SCHEMA, { key, generations })
+  const rows = openDatabase(join(directory, 'rows.db'), ROWS_TABLE_MIGRATIONS, { key, generations })
   let fields: Database | undefined
   try {
     fields = openDatabase(join(directory, 'fields.db'), FIELDS, { key, generations })
@@ -81,16 +81,16 @@ export async function openWholeStore(directory: string, device: string): Promise
   }
 }
 
-export function addRow(store: WholeStore, x: number): void {
+export function addRow(store: TestStore, x: number): void {
   store.rows.prepare('INSERT INTO n VALUES (?, ?)').run(x, `text of row ${x}`)
 }
 
-export function addField(store: WholeStore, subject: string): void {
-  const sealed = store.vault.seal(subject, PLACE, utf8(`name of ${subject}`))
+export function addField(store: TestStore, subject: string): void {
+  const sealed = store.vault.seal(subject, LOCATION, utf8(`name of ${subject}`))
   store.fields.prepare('INSERT INTO fields VALUES (?, ?)').run(subject, sealed)
 }
 
-export async function fill(store: WholeStore, count: number): Promise<Digest[]> {
+export async function fillWithSampleData(store: TestStore, count: number): Promise<Digest[]> {
   store.rows.transaction(() => {
     for (let i = 0; i < count; i++) addRow(store, i)
   })()
@@ -99,7 +99,7 @@ export async function fill(store: WholeStore, count: number): Promise<Digest[]> 
 }
 
 /** Reads everything in the store. Missing blocks are null. */
-export async function contentsOf(store: WholeStore, digests: readonly Digest[]): Promise<unknown> {
+export async function contentsOf(store: TestStore, digests: readonly Digest[]): Promise<unknown> {
   const rows = store.rows.prepare('SELECT x, text FROM n ORDER BY x').all()
   const texts = store.rows.prepare('SELECT text FROM n INDEXED BY t ORDER BY text').pluck().all()
   const sealed = store.fields.prepare('SELECT subject, name FROM fields ORDER BY subject').all() as {
@@ -108,7 +108,7 @@ export async function contentsOf(store: WholeStore, digests: readonly Digest[]):
   }[]
   const fields = sealed.map(({ subject, name }) => [
     subject,
-    Buffer.from(store.vault.open(subject, PLACE, name)).toString(),
+    Buffer.from(store.vault.open(subject, LOCATION, name)).toString(),
   ])
   const blocks = await Promise.all(
     digests.map(async (digest) => {
@@ -120,7 +120,7 @@ export async function contentsOf(store: WholeStore, digests: readonly Digest[]):
 }
 
 /** The relative paths of all files under a folder. */
-export function filesOf(directory: string): string[] {
+export function listFilesRecursively(directory: string): string[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((one) => one.isFile())
     .map((one) =>
@@ -132,6 +132,6 @@ export function filesOf(directory: string): string[] {
 }
 
 /** Copies a store's files. If the store is open, the copy is what a crash would leave. */
-export function snapshot(directory: string, to: string): void {
+export function copyStoreFiles(directory: string, to: string): void {
   cpSync(directory, to, { recursive: true })
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Random } from '@askee/core'
 import type { DeviceKey } from '../device-key.ts'
-import { KEY_ID_BYTES, wrappingDeviceKey } from '../wrapping.ts'
+import { deviceKeyFromCipher, KEY_ID_BYTES } from '../wrapping.ts'
 import { openToken, type TokenInit } from './token.ts'
 
 /** Length of the CKA_ID of keys that Askee creates. */
@@ -34,7 +34,7 @@ export async function openPkcs11DeviceKey(init: Pkcs11DeviceKeyInit): Promise<De
         token.call({ op: 'decrypt', label, nonce, associated, data }),
       close: () => token.close(),
     }
-    return wrappingDeviceKey('pkcs11', cipher, random)
+    return deviceKeyFromCipher('pkcs11', cipher, random)
   } catch (error) {
     await token.close()
     throw error

@@ -25,6 +25,6 @@ export interface TokenRequest {
   readonly call: TokenCall
 }
 
-export type TokenAnswer =
+export type TokenResponse =
   | { readonly id: number; readonly value: Uint8Array }
   | { readonly id: number; readonly code: string; readonly text: string }

@@ -39,7 +39,7 @@ export class TokenSession {
       this.#lib.C_Login(this.#session, pkcs11js.CKU_USER, init.pin)
     } catch (error) {
       // A login applies to the whole process, so a second session is already logged in.
-      if (nameOf(error) !== 'CKR_USER_ALREADY_LOGGED_IN') {
+      if (pkcs11ErrorName(error) !== 'CKR_USER_ALREADY_LOGGED_IN') {
         this.#lib.C_CloseSession(this.#session)
         throw error
       }
@@ -54,7 +54,7 @@ export class TokenSession {
       { type: pkcs11js.CKA_KEY_TYPE, value: pkcs11js.CKK_AES },
       { type: pkcs11js.CKA_VALUE_LEN, value: 32 },
       ...named(label, newId),
-      ...hidden,
+      ...nonExtractable,
       { type: pkcs11js.CKA_ENCRYPT, value: true },
       { type: pkcs11js.CKA_DECRYPT, value: true },
     ])
@@ -72,19 +72,22 @@ export class TokenSession {
       tagBits: TAG_BITS,
     }
     const mechanism = { mechanism: pkcs11js.CKM_AES_GCM, parameter }
-    const room = Buffer.alloc(data.byteLength + SLACK_BYTES)
-    const key = this.#held(pkcs11js.CKO_SECRET_KEY, label)
+    const output = Buffer.alloc(data.byteLength + SLACK_BYTES)
+    const key = this.#requireKey(pkcs11js.CKO_SECRET_KEY, label)
     if (op === 'encrypt') {
       this.#lib.C_EncryptInit(this.#session, mechanism, key)
-      return new Uint8Array(this.#lib.C_Encrypt(this.#session, Buffer.from(data), room))
+      return new Uint8Array(this.#lib.C_Encrypt(this.#session, Buffer.from(data), output))
     }
     this.#lib.C_DecryptInit(this.#session, mechanism, key)
     try {
-      return new Uint8Array(this.#lib.C_Decrypt(this.#session, Buffer.from(data), room))
+      return new Uint8Array(this.#lib.C_Decrypt(this.#session, Buffer.from(data), output))
     } catch (error) {
-      throw new TokenError('keys/unwrap-refused', `the token refused the ciphertext: ${nameOf(error)}`)
+      throw new TokenError(
+        'keys/unwrap-refused',
+        `the token refused the ciphertext: ${pkcs11ErrorName(error)}`,
+      )
     } finally {
-      room.fill(0)
+      output.fill(0)
     }
   }
 
@@ -106,12 +109,12 @@ export class TokenSession {
           { type: pkcs11js.CKA_EC_PARAMS, value: P256 },
           { type: pkcs11js.CKA_VERIFY, value: true },
         ],
-        [...named(label, newId), ...hidden, { type: pkcs11js.CKA_SIGN, value: true }],
+        [...named(label, newId), ...nonExtractable, { type: pkcs11js.CKA_SIGN, value: true }],
       )
       privateKey = pair.privateKey
     }
     this.#refuseExtractable(privateKey, label)
-    const publicKey = this.#held(pkcs11js.CKO_PUBLIC_KEY, label)
+    const publicKey = this.#requireKey(pkcs11js.CKO_PUBLIC_KEY, label)
     const [point] = this.#lib.C_GetAttributeValue(this.#session, publicKey, [{ type: pkcs11js.CKA_EC_POINT }])
     const value = point?.value as Buffer
     if (value.byteLength !== 67 || !value.subarray(0, 2).equals(POINT_PREFIX)) {
@@ -122,7 +125,7 @@ export class TokenSession {
 
   /** Signs a precomputed digest with ECDSA, because SoftHSM lacks the combined mechanism CKM_ECDSA_SHA256. */
   sign({ label, digest }: Call<'sign'>): Uint8Array {
-    const key = this.#held(pkcs11js.CKO_PRIVATE_KEY, label)
+    const key = this.#requireKey(pkcs11js.CKO_PRIVATE_KEY, label)
     this.#lib.C_SignInit(this.#session, { mechanism: pkcs11js.CKM_ECDSA }, key)
     return new Uint8Array(this.#lib.C_Sign(this.#session, Buffer.from(digest), Buffer.alloc(SIGNATURE_BYTES)))
   }
@@ -155,7 +158,7 @@ export class TokenSession {
     )
   }
 
-  #held(kind: number, label: string): Handle {
+  #requireKey(kind: number, label: string): Handle {
     const name = `${kind}/${label}`
     const key = this.#keys.get(name) ?? this.#find(kind, label)
     if (key === undefined) throw new TokenError('keys/pkcs11', `the token has no key "${label}"`)
@@ -188,7 +191,7 @@ export class TokenSession {
 }
 
 /** Attributes that keep a key from leaving the token, even in wrapped form. */
-const hidden = [
+const nonExtractable = [
   { type: pkcs11js.CKA_PRIVATE, value: true },
   { type: pkcs11js.CKA_SENSITIVE, value: true },
   { type: pkcs11js.CKA_EXTRACTABLE, value: false },
@@ -212,12 +215,12 @@ function loadLibrary(module: string): PKCS11 {
   try {
     lib.C_Initialize({ flags: pkcs11js.CKF_OS_LOCKING_OK })
   } catch (error) {
-    if (nameOf(error) !== 'CKR_CRYPTOKI_ALREADY_INITIALIZED') throw error
+    if (pkcs11ErrorName(error) !== 'CKR_CRYPTOKI_ALREADY_INITIALIZED') throw error
   }
   return lib
 }
 
 /** The `CKR_…` name of a failed call. */
-export function nameOf(error: unknown): string {
+export function pkcs11ErrorName(error: unknown): string {
   return error instanceof Error ? (/CKR_\w+/.exec(error.message)?.[0] ?? error.message) : String(error)
 }

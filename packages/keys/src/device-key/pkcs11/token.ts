@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import { AskeeError } from '@askee/core'
-import type { TokenAnswer, TokenCall } from './protocol.ts'
+import type { TokenCall, TokenResponse } from './protocol.ts'
 
 export interface TokenInit {
   /** Path of the PKCS#11 library, e.g. `/usr/lib/softhsm/libsofthsm2.so`. */
@@ -50,12 +50,12 @@ function startThread(): Token {
     for (const { reject } of waiting.values()) reject(ended)
     waiting.clear()
   }
-  worker.on('message', (answer: TokenAnswer) => {
-    const question = waiting.get(answer.id)
-    waiting.delete(answer.id)
+  worker.on('message', (response: TokenResponse) => {
+    const pending = waiting.get(response.id)
+    waiting.delete(response.id)
     if (waiting.size === 0) worker.unref()
-    if ('value' in answer) question?.resolve(answer.value)
-    else question?.reject(new AskeeError(answer.code, answer.text))
+    if ('value' in response) pending?.resolve(response.value)
+    else pending?.reject(new AskeeError(response.code, response.text))
   })
   worker.on('error', (cause) => {
     end(

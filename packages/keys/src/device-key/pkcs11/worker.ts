@@ -1,7 +1,7 @@
 /** The worker thread of a token. PKCS#11 calls block, some for seconds, so they must not run on the main thread. */
 import { parentPort } from 'node:worker_threads'
-import type { TokenAnswer, TokenCall, TokenRequest } from './protocol.ts'
-import { nameOf, TokenError, TokenSession } from './session.ts'
+import type { TokenCall, TokenRequest, TokenResponse } from './protocol.ts'
+import { pkcs11ErrorName, TokenError, TokenSession } from './session.ts'
 
 const NOTHING = new Uint8Array(0)
 let session: TokenSession | undefined
@@ -34,7 +34,7 @@ function answer(call: TokenCall): Uint8Array {
 
 function refusal(error: unknown): { code: string; text: string } {
   if (error instanceof TokenError) return { code: error.code, text: error.message }
-  const name = nameOf(error)
+  const name = pkcs11ErrorName(error)
   if (name === 'CKR_PIN_INCORRECT' || name === 'CKR_PIN_LEN_RANGE' || name === 'CKR_PIN_INVALID') {
     return { code: 'keys/wrong-pin', text: 'the token refused the PIN. Too many wrong ones lock it.' }
   }
@@ -45,7 +45,7 @@ function refusal(error: unknown): { code: string; text: string } {
 }
 
 parentPort?.on('message', ({ id, call }: TokenRequest) => {
-  let reply: TokenAnswer
+  let reply: TokenResponse
   try {
     reply = { id, value: answer(call) }
   } catch (error) {

@@ -13,7 +13,7 @@ export const SIGNING_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SH
 export const webCrypto = webcrypto as webcrypto.Crypto
 
 /** A WebCrypto facade that signs with `signer`, so that the X.509 library can use keys in a PKCS#11 token. */
-export function cryptoOf(signer: CertificateSigner): webcrypto.Crypto {
+export function webCryptoForSigner(signer: CertificateSigner): webcrypto.Crypto {
   const subtle = {
     sign: async (_algorithm: unknown, _key: unknown, data: ArrayBuffer) =>
       Uint8Array.from(await signer.sign(new Uint8Array(data))).buffer,
@@ -25,10 +25,13 @@ export function cryptoOf(signer: CertificateSigner): webcrypto.Crypto {
 }
 
 /** A dummy key for the X.509 library, which requires one although the WebCrypto facade does the signing. */
-export const SIGNING_KEY = { algorithm: SIGNING_ALGORITHM, type: 'private' } as unknown as webcrypto.CryptoKey
+export const PLACEHOLDER_SIGNING_KEY = {
+  algorithm: SIGNING_ALGORITHM,
+  type: 'private',
+} as unknown as webcrypto.CryptoKey
 
 /** SubjectPublicKeyInfo of a P-256 point. */
-export function spkiOf(point: Uint8Array): Buffer {
+export function encodeP256Spki(point: Uint8Array): Buffer {
   return createPublicKey({ key: p256Jwk(point), format: 'jwk' }).export({ format: 'der', type: 'spki' })
 }
 

@@ -1,10 +1,19 @@
 import { verify as verifyWith, X509Certificate } from 'node:crypto'
 import { AskeeError, bytesEqual, fromHex, type Timestamp, toHex } from '@askee/core'
-import { DerReader, der, derTime, derUnsigned, type Element, TAG, timeOf, unsignedOf } from './der.ts'
+import { MAX_REVOCATION_LIST_BYTES } from './constants.ts'
+import {
+  DER_TAGS,
+  type DerElement,
+  DerReader,
+  decodeDerTime,
+  decodeDerUnsigned,
+  encodeDer,
+  encodeDerTime,
+  encodeDerUnsigned,
+} from './der.ts'
 import type { Certificate } from './issue.ts'
-import { x509 } from './library.ts'
-import { MAX_LIST_BYTES } from './names.ts'
 import type { CertificateSigner } from './signer.ts'
+import { x509 } from './x509.ts'
 
 export type CertificateRevocationReason = 'compromised' | 'superseded' | 'ended' | 'withdrawn'
 
@@ -33,10 +42,10 @@ export interface RevocationList {
   readonly revoked: readonly RevokedCertificate[]
 }
 
-const VERSION_2 = derUnsigned(Buffer.of(1))
-const ECDSA_SHA256 = der(TAG.sequence, der(TAG.oid, fromHex('2a8648ce3d040302')))
-const REASON_CODE = der(TAG.oid, fromHex('551d15'))
-const CRL_NUMBER = der(TAG.oid, fromHex('551d14'))
+const VERSION_2 = encodeDerUnsigned(Buffer.of(1))
+const ECDSA_SHA256 = encodeDer(DER_TAGS.sequence, encodeDer(DER_TAGS.oid, fromHex('2a8648ce3d040302')))
+const REASON_CODE = encodeDer(DER_TAGS.oid, fromHex('551d15'))
+const CRL_NUMBER = encodeDer(DER_TAGS.oid, fromHex('551d14'))
 const MAX_NUMBER_BYTES = 6
 
 /** Encodes and signs a revocation list. */
@@ -48,31 +57,39 @@ export async function makeRevocationList(
   const number = Buffer.alloc(MAX_NUMBER_BYTES)
   number.writeUIntBE(list.number, 0, MAX_NUMBER_BYTES)
   const entries = list.revoked.map(derEntry)
-  const signed = der(
-    TAG.sequence,
+  const signed = encodeDer(
+    DER_TAGS.sequence,
     VERSION_2,
     ECDSA_SHA256,
     nameOf(issuer),
-    derTime(list.from),
-    derTime(list.until),
+    encodeDerTime(list.from),
+    encodeDerTime(list.until),
     // RFC 5280, 5.1.2.6: the sequence is omitted if no certificate is revoked.
-    ...(entries.length === 0 ? [] : [der(TAG.sequence, ...entries)]),
-    der(TAG.extensions, der(TAG.sequence, extension(CRL_NUMBER, derUnsigned(number)))),
+    ...(entries.length === 0 ? [] : [encodeDer(DER_TAGS.sequence, ...entries)]),
+    encodeDer(
+      DER_TAGS.extensions,
+      encodeDer(DER_TAGS.sequence, extension(CRL_NUMBER, encodeDerUnsigned(number))),
+    ),
   )
   const signature = await signer.sign(signed)
   const half = signature.byteLength / 2
-  const pair = [signature.subarray(0, half), signature.subarray(half)].map((part) => derUnsigned(part))
-  const bits = der(TAG.bitString, Buffer.of(0), der(TAG.sequence, ...pair))
-  return new Uint8Array(der(TAG.sequence, signed, ECDSA_SHA256, bits))
+  const pair = [signature.subarray(0, half), signature.subarray(half)].map((part) => encodeDerUnsigned(part))
+  const bits = encodeDer(DER_TAGS.bitString, Buffer.of(0), encodeDer(DER_TAGS.sequence, ...pair))
+  return new Uint8Array(encodeDer(DER_TAGS.sequence, signed, ECDSA_SHA256, bits))
 }
 
 function derEntry({ serial, at, reason }: RevokedCertificate): Buffer {
-  const why = extension(REASON_CODE, der(TAG.enumerated, Buffer.of(REASONS[reason])))
-  return der(TAG.sequence, derUnsigned(fromHex(serial)), derTime(at), der(TAG.sequence, why))
+  const why = extension(REASON_CODE, encodeDer(DER_TAGS.enumerated, Buffer.of(REASONS[reason])))
+  return encodeDer(
+    DER_TAGS.sequence,
+    encodeDerUnsigned(fromHex(serial)),
+    encodeDerTime(at),
+    encodeDer(DER_TAGS.sequence, why),
+  )
 }
 
 function extension(oid: Uint8Array, value: Uint8Array): Buffer {
-  return der(TAG.sequence, oid, der(TAG.octetString, value))
+  return encodeDer(DER_TAGS.sequence, oid, encodeDer(DER_TAGS.octetString, value))
 }
 
 /** The issuer's DER-encoded subject name. */
@@ -86,10 +103,10 @@ function nameOf(issuer: Certificate): Uint8Array {
  * @throws AskeeError `certificate/malformed`, `certificate/too-large`, `certificate/list-signature`
  */
 export function readRevocationList(bytes: Uint8Array, issuer: Certificate): RevocationList {
-  if (bytes.byteLength > MAX_LIST_BYTES) {
+  if (bytes.byteLength > MAX_REVOCATION_LIST_BYTES) {
     throw new AskeeError(
       'certificate/too-large',
-      `the list of revoked certificates has ${bytes.byteLength} bytes, at most ${MAX_LIST_BYTES}`,
+      `the list of revoked certificates has ${bytes.byteLength} bytes, at most ${MAX_REVOCATION_LIST_BYTES}`,
     )
   }
   let parsed: ParsedList
@@ -125,38 +142,38 @@ interface ParsedList {
  */
 function parse(bytes: Uint8Array): ParsedList {
   const outside = new DerReader(bytes)
-  const whole = new DerReader(outside.next(TAG.sequence).content)
+  const whole = new DerReader(outside.next(DER_TAGS.sequence).content)
   outside.end()
-  const signed = whole.next(TAG.sequence)
-  assertIs(whole.next(TAG.sequence), ECDSA_SHA256)
-  const { content: bits } = whole.next(TAG.bitString)
+  const signed = whole.next(DER_TAGS.sequence)
+  assertIs(whole.next(DER_TAGS.sequence), ECDSA_SHA256)
+  const { content: bits } = whole.next(DER_TAGS.bitString)
   whole.end()
   if (bits[0] !== 0) throw new RangeError('half a byte')
 
   const inside = new DerReader(signed.content)
-  assertIs(inside.next(TAG.integer), VERSION_2)
-  assertIs(inside.next(TAG.sequence), ECDSA_SHA256)
-  const name = inside.next(TAG.sequence).whole
-  const from = timeOf(inside.next())
-  const until = timeOf(inside.next())
-  const revoked = inside.peek() === TAG.sequence ? entriesOf(inside.next()) : []
-  const extensions = new DerReader(inside.next(TAG.extensions).content)
+  assertIs(inside.next(DER_TAGS.integer), VERSION_2)
+  assertIs(inside.next(DER_TAGS.sequence), ECDSA_SHA256)
+  const name = inside.next(DER_TAGS.sequence).whole
+  const from = decodeDerTime(inside.next())
+  const until = decodeDerTime(inside.next())
+  const revoked = inside.peek() === DER_TAGS.sequence ? entriesOf(inside.next()) : []
+  const extensions = new DerReader(inside.next(DER_TAGS.extensions).content)
   inside.end()
-  const number = numberOf(extensions.next(TAG.sequence))
+  const number = numberOf(extensions.next(DER_TAGS.sequence))
   extensions.end()
   return { signed: signed.whole, signature: bits.subarray(1), name, list: { number, from, until, revoked } }
 }
 
-function entriesOf({ content }: Element): RevokedCertificate[] {
+function entriesOf({ content }: DerElement): RevokedCertificate[] {
   const reader = new DerReader(content)
   const entries: RevokedCertificate[] = []
   while (!reader.isAtEnd()) {
-    const entry = new DerReader(reader.next(TAG.sequence).content)
-    const serial = toHex(unsignedOf(entry.next(TAG.integer)))
-    const at = timeOf(entry.next())
-    const value = extensionValue(entry.next(TAG.sequence), REASON_CODE)
+    const entry = new DerReader(reader.next(DER_TAGS.sequence).content)
+    const serial = toHex(decodeDerUnsigned(entry.next(DER_TAGS.integer)))
+    const at = decodeDerTime(entry.next())
+    const value = extensionValue(entry.next(DER_TAGS.sequence), REASON_CODE)
     entry.end()
-    const number = new DerReader(value).next(TAG.enumerated).content[0]
+    const number = new DerReader(value).next(DER_TAGS.enumerated).content[0]
     const reason = Object.entries(REASONS).find(([, code]) => code === number)?.[0]
     if (reason === undefined) throw new RangeError('no reason')
     entries.push({ serial, at, reason: reason as CertificateRevocationReason })
@@ -164,25 +181,27 @@ function entriesOf({ content }: Element): RevokedCertificate[] {
   return entries
 }
 
-function numberOf(extensions: Element): number {
-  const digits = unsignedOf(new DerReader(extensionValue(extensions, CRL_NUMBER)).next(TAG.integer))
+function numberOf(extensions: DerElement): number {
+  const digits = decodeDerUnsigned(
+    new DerReader(extensionValue(extensions, CRL_NUMBER)).next(DER_TAGS.integer),
+  )
   if (digits.byteLength > MAX_NUMBER_BYTES) throw new RangeError('a number of more than 48 bits')
   return Buffer.from(digits).readUIntBE(0, digits.byteLength)
 }
 
 /** Returns the value of the extension `oid`. Throws if any other extension is present, since it may be critical. */
-function extensionValue(extensions: Element, oid: Uint8Array): Uint8Array {
+function extensionValue(extensions: DerElement, oid: Uint8Array): Uint8Array {
   const all = new DerReader(extensions.content)
-  const one = new DerReader(all.next(TAG.sequence).content)
+  const one = new DerReader(all.next(DER_TAGS.sequence).content)
   all.end()
-  assertIs(one.next(TAG.oid), oid)
+  assertIs(one.next(DER_TAGS.oid), oid)
   // Some encoders write the `critical` flag even when it has the default value.
-  if (one.peek() === TAG.boolean) one.next()
-  const { content } = one.next(TAG.octetString)
+  if (one.peek() === DER_TAGS.boolean) one.next()
+  const { content } = one.next(DER_TAGS.octetString)
   one.end()
   return content
 }
 
-function assertIs({ whole }: Element, expected: Uint8Array): void {
+function assertIs({ whole }: DerElement, expected: Uint8Array): void {
   if (!bytesEqual(whole, expected)) throw new RangeError('unexpected element')
 }
