@@ -12,6 +12,7 @@ import {
   errorText,
   isDigest,
   type Random,
+  SerialQueue,
 } from '@askee/core'
 import { measureAllocationUnit } from '../disk-usage.ts'
 import { BlockFiles, removeIfEmpty } from './block-files.ts'
@@ -68,7 +69,8 @@ class FileBlockStore implements BlockStore {
    */
   readonly #lastPuts = new Map<string, Promise<unknown>>()
   #lastRemoval: Promise<unknown> = Promise.resolve()
-  #lastExclusive: Promise<unknown> = Promise.resolve()
+  /** Serializes evictions, renames and removals, so that no deletion hits a file that was just renamed into place. */
+  readonly #exclusive = new SerialQueue()
 
   constructor(clock: Clock, init: BlockStoreInit, allocationUnit: number) {
     this.#clock = clock
@@ -195,17 +197,10 @@ class FileBlockStore implements BlockStore {
     return this.#files.diskBytes(bytes)
   }
 
-  /** Serializes evictions, renames and removals, so that no deletion hits a file that was just renamed into place. */
-  #exclusive<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#lastExclusive.then(change)
-    this.#lastExclusive = settled(result)
-    return result
-  }
-
   /** Runs a removal after all earlier `put` calls, which could restore the block, and before all later ones. */
   #afterPuts<T>(removal: () => Promise<T>): Promise<T> {
     const earlier = Promise.all([this.#lastRemoval, ...this.#lastPuts.values()])
-    const result = earlier.then(() => this.#exclusive(removal))
+    const result = earlier.then(() => this.#exclusive.run(removal))
     this.#lastPuts.clear()
     this.#lastRemoval = settled(result)
     return result
@@ -269,7 +264,7 @@ class FileBlockStore implements BlockStore {
       if (hash.digest('hex') !== digest) throw new AskeeError('blocks/damaged', 'it holds other bytes')
       return true
     } catch (error) {
-      await this.#exclusive(async () => {
+      await this.#exclusive.run(async () => {
         if (this.#index.get(name) !== entry) return
         this.#index.delete(name)
         // A file that is missing or unreadable for now is only forgotten: the next start finds it again.
@@ -292,7 +287,7 @@ class FileBlockStore implements BlockStore {
   }
 
   async #store(name: string, digest: Digest, length: number, pieces: ByteChunkStream): Promise<void> {
-    await this.#exclusive(async () => {
+    await this.#exclusive.run(async () => {
       await this.#evictFor(name, length)
       this.#files.reserve(name, length)
     })
@@ -305,7 +300,7 @@ class FileBlockStore implements BlockStore {
     let isIndexed = false
     try {
       const temporary = await this.#files.writeTemporary(name, this.#format.encode(digest, length, pieces))
-      const { synced } = await this.#exclusive(async () => {
+      const { synced } = await this.#exclusive.run(async () => {
         renameSync(temporary, this.#files.path(name))
         // Another writer may have stored the same block meanwhile.
         isIndexed = this.#index.get(name) === undefined

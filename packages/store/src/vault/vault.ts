@@ -1,4 +1,13 @@
-import { AskeeError, bytesEqual, type Clock, errorCode, type Random, type Timers, toHex } from '@askee/core'
+import {
+  AskeeError,
+  bytesEqual,
+  type Clock,
+  errorCode,
+  type Random,
+  SerialQueue,
+  type Timers,
+  toHex,
+} from '@askee/core'
 import { NONCE_BYTES } from '../aead.ts'
 import type { Database } from '../database.ts'
 import { KEY_BYTES } from '../derive-key.ts'
@@ -107,7 +116,7 @@ class DatabaseVault implements Vault {
   readonly #damaged: DamagedKeyTable
   readonly #selectKey: ReturnType<Database['prepare']>
   #current: EpochKey
-  #rotation: Promise<unknown> = Promise.resolve()
+  readonly #rotations = new SerialQueue()
 
   constructor(components: VaultComponents, epochs: readonly EpochKey[]) {
     this.#components = components
@@ -183,7 +192,7 @@ class DatabaseVault implements Vault {
   }
 
   rotate(): Promise<{ rewrapped: number }> {
-    const rotation = this.#rotation.then(async () => {
+    return this.#rotations.run(async () => {
       const epoch = await createEpochKey(
         this.#components.database,
         this.#components.deviceKey,
@@ -193,8 +202,6 @@ class DatabaseVault implements Vault {
       this.#current = epoch
       return { rewrapped: await this.finishRotation() }
     })
-    this.#rotation = rotation.catch(() => undefined)
-    return rotation
   }
 
   /** Rewraps all data keys with the current master key, in batches, then destroys the older master keys. */
