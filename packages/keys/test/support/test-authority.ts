@@ -84,7 +84,7 @@ export async function createTestAuthority(
     intermediate,
     rootAuthority,
     authority,
-    kept: storedStates,
+    storedStates,
     trust: async () => ({
       root,
       lists: { root: await rootAuthority.revocationList(), intermediate: await authority.revocationList() },
