@@ -48,7 +48,9 @@ export interface Agent {
   readonly worker: Worker
   /** Path of the control socket. */
   readonly socket: string
-  /** Why the agent does not listen on some of its configured addresses, each with a next step. It still dials out. */
+  /**
+   * Why the agent could not listen on some configured addresses, each with a remedy. Outbound connections still work.
+   */
   readonly listenProblems?: readonly string[]
   /** Resolves when the agent should stop or restart, for example because a client of the control API asked for it. */
   readonly stopRequested: Promise<StopRequest>
@@ -117,7 +119,7 @@ export async function startAgent(
 
 /**
  * Checks that this version can open and migrate an agent's data. Nothing is started or sent.
- * @param copy a copy of the data directory of `init`, which older versions cannot open afterwards
+ * @param copy a copy of the agent's data directory. It is migrated, so older versions cannot open it afterwards
  * @throws AskeeError as `startAgent`
  */
 export async function checkDataCompatibility(init: AgentInit, copy: string): Promise<void> {
@@ -148,8 +150,8 @@ async function closeAll(opened: Closable[]): Promise<void> {
 }
 
 /**
- * The composition root: creates each part after the parts that it depends on, and starts none.
- * @param opened collects what must be closed, also if this fails
+ * The composition root: creates each component after its dependencies, without starting any.
+ * @param opened collects the resources that the caller must close, even if this function throws
  * @param acquireLease resolves when this machine is the primary; nothing is signed or sent before that
  */
 async function compose(

@@ -44,7 +44,7 @@ describe('an agent that cannot start', () => {
     rmSync(own, { recursive: true })
   })
 
-  it('STO-1 refuses a planted consents database, whichever other files are deleted', async () => {
+  it('STO-1 refuses a consents database that was replaced with an unencrypted one, whichever other files are deleted', async () => {
     const started = () =>
       startAgent({ ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' }).catch((error) => errorCode(error))
     const consents = join(dataDirectory, 'consents.db')

@@ -28,7 +28,10 @@ async function main(argv: string[]): Promise<void> {
   }
 }
 
-/** Adds to what commander has already printed. Commander also throws after `--help` and `--version`. */
+/**
+ * Handles a usage error that commander has printed: sets the exit code, and adds a hint or the JSON form. Commander
+ * also throws after `--help` and `--version`, which is ignored.
+ */
 function reportUsage({ code, exitCode, message }: CommanderError, argv: readonly string[]): void {
   if (exitCode === 0) return
   process.exitCode = EXIT.usage

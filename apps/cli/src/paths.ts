@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { usageError } from './exit.ts'
 import { printable, printNote } from './terminal/output.ts'
 
-/** How the value of an option or argument is read. A `file-or-text` may also be a link, an address or an id. */
+/** The kind of path that an option or argument takes. A `file-or-text` may also be a link, an address or an ID. */
 export type PathKind = 'directory' | 'file' | 'file-or-text'
 
 const PLACEHOLDERS: Readonly<Record<PathKind, readonly string[]>> = {
@@ -56,11 +56,11 @@ export function normalizePathArguments(command: Command): void {
 }
 
 /**
- * Rewrites a path that a user typed so that `path.join` and the operating system agree on its meaning.
- * It expands `~` and `~user`, which shells leave alone in `--option=~/x` and in quotes, and resolves `..` after a
- * symbolic link. A directory also loses `./` and its trailing separator. A relative path stays relative.
+ * Rewrites a path that a user typed so that `path.join` and the operating system agree on its meaning. It expands `~`
+ * and `~user`, which shells leave alone in `--option=~/x` and in quotes, and resolves `..` after a symbolic link. A
+ * directory also loses `./` and its trailing separator. A relative path stays relative.
  * @param isErasing whether the command deletes what the path names
- * @throws AskeeError `cli/usage` if it does, and `~/x` and `./~/x` both exist
+ * @throws AskeeError `cli/usage` if `isErasing` is set and the path is ambiguous, because `~/x` and `./~/x` both exist
  */
 export function normalizePath(typed: string, kind: PathKind = 'file', isErasing = false): string {
   const path = resolveParentOfLink(expandHome(typed, isErasing))
@@ -98,7 +98,7 @@ function homeOf(user: string): string | undefined {
   return accounts.find((line) => line.startsWith(`${user}:`))?.split(':')[5]
 }
 
-/** The system reads `link/..` as the parent of the link's target, whereas `path.join` would drop both segments. */
+/** Resolves `link/..` to the parent of the link's target, as the operating system does. `path.join` would drop both. */
 function resolveParentOfLink(path: string): string {
   const [prefix] = UP_TO_LAST_PARENT.exec(path) ?? []
   if (prefix === undefined || !existsSync(prefix)) return path

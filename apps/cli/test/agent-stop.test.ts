@@ -21,25 +21,22 @@ describe('askee agent', () => {
   it.each([
     ['SIGINT', 'this Node', []],
     ['SIGTERM', 'this Node', []],
-    ['SIGTERM', 'the Node that an older one starts', ['--import', OLD_NODE]],
-  ] as const)(
-    'STO-2 stops cleanly on %s to %s while it starts, and releases its data directory',
-    async (signal, which, options) => {
-      const data = join(folder, `${signal} ${which.length}`)
-      const more = ['--network', 'local', '--no-mdns', '--log-level', 'silent', '--json']
-      const args = [...options, BIN, 'agent', '--data', data, ...more]
-      const agent = spawn(process.execPath, args, { stdio: 'ignore' })
-      const exited = once(agent, 'exit')
-      await expect.poll(() => existsSync(join(data, 'lock')), { timeout: 60_000, interval: 5 }).toBe(true)
-      agent.kill(signal)
-      // Exit code 0, not death by the signal.
-      expect(await exited).toEqual([0, null])
-      for (const name of ['audit.db', 'consents.db', 'witness.db']) {
-        expect([name, existsSync(join(data, `${name}-wal`))]).toEqual([name, false])
-      }
-      lockDirectory(data)()
-    },
-  )
+    ['SIGTERM', 'an outdated Node that started a newer one', ['--import', OLD_NODE]],
+  ] as const)('STO-2 stops cleanly during start-up when %s is sent to %s', async (signal, which, options) => {
+    const data = join(folder, `${signal} ${which.length}`)
+    const more = ['--network', 'local', '--no-mdns', '--log-level', 'silent', '--json']
+    const args = [...options, BIN, 'agent', '--data', data, ...more]
+    const agent = spawn(process.execPath, args, { stdio: 'ignore' })
+    const exited = once(agent, 'exit')
+    await expect.poll(() => existsSync(join(data, 'lock')), { timeout: 60_000, interval: 5 }).toBe(true)
+    agent.kill(signal)
+    // Exit code 0, not death by the signal.
+    expect(await exited).toEqual([0, null])
+    for (const name of ['audit.db', 'consents.db', 'witness.db']) {
+      expect([name, existsSync(join(data, `${name}-wal`))]).toEqual([name, false])
+    }
+    lockDirectory(data)()
+  })
 
   it('STO-2 exits after a failed start even if handles are still open', async () => {
     const file = join(folder, 'no folder')
@@ -57,7 +54,7 @@ describe('askee agent', () => {
     ['SIGTERM', 'npx', 'npx', ['askee']],
     ['SIGKILL', 'a Node that is too old', process.execPath, ['--import', OLD_NODE, BIN]],
   ] as const)(
-    'STO-2 stops cleanly when %s ends %s, which started it',
+    'STO-2 stops cleanly when the signal %s ends its parent process, %s',
     async (signal, which, command, start) => {
       const data = join(folder, `by ${which}`)
       const more = ['--network', 'local', '--no-mdns', '--log-level', 'silent', '--json']

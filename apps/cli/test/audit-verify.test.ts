@@ -33,7 +33,7 @@ function verified(change: Partial<AuditVerificationView>): string {
 }
 
 describe('the output of askee audit verify', () => {
-  it('AUD-1 without peers, states what was verified, what was not, and what to do', () => {
+  it('AUD-1 explains what could not be verified when there are no peers', () => {
     const text = verified({})
     expect(text).toContain('NONE REACHED: this node has no peers')
     expect(text).toContain('Verified on this machine alone: all entries, hashes, checkpoints and contents')
@@ -65,14 +65,14 @@ describe('the output of askee audit verify', () => {
     expect(verified(change)).toContain(line)
   })
 
-  it('AUD-1 reports a comparison with the checkpoints of witnesses', () => {
+  it('AUD-1 reports that the log was compared with the witnesses’ checkpoints', () => {
     const cosigned = { size: 12, at: AT, by: ['a'] }
     const text = verified({ verdict: 'whole', cosigned, asked: 1, answered: 1, witnesses: ['a'] })
     expect(text.split('\n').at(-1)).toBe('nothing was changed')
     expect(text).not.toContain('NOT')
   })
 
-  it('AUD-1 suggests noting the audit key of an unwitnessed log, and reports what a noted key proves', () => {
+  it('AUD-1 suggests writing down the audit key as evidence for a log without witnesses', () => {
     expect(verified({})).toContain(`askee audit verify --key ${KEY}`)
     const early = verified({ sealed: { size: 0, at: null, next: KEY } })
     expect(early).toContain('has sealed nothing yet')

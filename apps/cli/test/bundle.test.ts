@@ -56,7 +56,7 @@ function whatRuns(root = checkout): string {
   return node(root, "await (await import('./apps/cli/bin/bundle.js')).run('program.ts')").stdout.trim()
 }
 
-describe('the bundle of the programs', () => {
+describe('the prebuilt JavaScript bundle', () => {
   it('CLI-1 is used until a source file changes', () => {
     expect(whatRuns()).toBe('bundle')
     writeFileSync(join(checkout, 'program.ts'), "console.log('newer source')")
@@ -77,7 +77,7 @@ describe('the bundle of the programs', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'CLI-1 is ignored, with the compile cache, if another user could have written it',
+    'CLI-1 is ignored, like the compile cache, if another user could have written it',
     () => {
       const cache = join(checkout, 'node_modules/.cache/askee')
       const places = ['.', 'bundle.json', 'bundle-1', 'bundle-1/program.mjs']

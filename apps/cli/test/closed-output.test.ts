@@ -31,12 +31,12 @@ describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () =>
     expect(await ended(start(['--help'], 'closed'))).toMatchObject({ code: 0, stderr: '' })
   })
 
-  it('CLI-1 a full disk gives one line and exit code 1', async () => {
+  it('CLI-1 a full disk causes a one-line error and exit code 1', async () => {
     const { code, stderr } = await ended(start(['--help'], 'full'))
     expect([code, stderr]).toEqual([1, expect.stringMatching(DISK_FULL)])
   })
 
-  it('CLI-1 a failed command keeps its exit code when it can print nothing', async () => {
+  it('CLI-1 a failed command keeps its exit code even if it cannot print the error', async () => {
     const { code } = await ended(start(['status', '--json', '--data', folder], 'full', 'full'))
     expect(code).toBe(3)
   })
@@ -48,25 +48,28 @@ describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () =>
     expect(await ended(start(args, 'closed'))).toMatchObject({ code: 0, stderr: '' })
   })
 
-  it('CLI-1 a full disk under an output file is reported with the path', async () => {
+  it('CLI-1 a full disk is reported with the path of the output file', async () => {
     await expect(writeNamedFile('/dev/full', 'x')).rejects.toThrow('/dev/full: the disk is full')
   })
 
   it.each([
     ['full', 'closed'],
     ['closed', 'full'],
-  ] as const)('CLI-1 an agent keeps running with its output %s and its log %s', async (stdout, stderr) => {
-    const data = join(folder, stdout)
-    const network = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
-    const agent = start(['agent', '--data', data, '--executor', 'portable', ...network], stdout, stderr)
-    const exited = once(agent, 'exit')
-    try {
-      const client = createControlClient(join(data, 'control.sock'))
-      await expect.poll(() => client.status(), { timeout: 60_000 }).toHaveProperty('node')
-      await client.stop()
-      expect(await exited).toEqual([0, null])
-    } finally {
-      agent.kill()
-    }
-  })
+  ] as const)(
+    'CLI-1 an agent keeps running when its standard output is %s and its log is %s',
+    async (stdout, stderr) => {
+      const data = join(folder, stdout)
+      const network = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
+      const agent = start(['agent', '--data', data, '--executor', 'portable', ...network], stdout, stderr)
+      const exited = once(agent, 'exit')
+      try {
+        const client = createControlClient(join(data, 'control.sock'))
+        await expect.poll(() => client.status(), { timeout: 60_000 }).toHaveProperty('node')
+        await client.stop()
+        expect(await exited).toEqual([0, null])
+      } finally {
+        agent.kill()
+      }
+    },
+  )
 })

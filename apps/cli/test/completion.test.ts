@@ -12,7 +12,7 @@ import { createProgram } from '../src/program.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 
-/** The candidates for the last word of a line, or else the fallback. */
+/** Returns the completions for the last word of a line, or the fallback if there are none. */
 function complete(line: string): string | string[] {
   const words = line.split(' ')
   const { fallback, candidates } = suggest(createProgram(), words.slice(0, -1), words.at(-1) ?? '')
@@ -69,7 +69,7 @@ describe('completion', () => {
   }
 })
 
-it('CLI-1 askee --help lists every command once, under the heading of its reader', () => {
+it('CLI-1 askee --help lists every command exactly once, grouped by audience', () => {
   const program = createProgram()
   const groups = program.helpInformation().split('\n\n').slice(3)
   const commandsIn = (group = ''): string[] =>

@@ -17,15 +17,15 @@ const LIMITS = {
   minReputation: 0,
 }
 
-describe('what the owner of a machine is told about consents', () => {
-  it('CON-3 names each limit that lies above the manifest, and no other', () => {
+describe('the consent and campaign commands', () => {
+  it('CON-3 warn about exactly the chosen limits that exceed the manifest’s', () => {
     expect(beyondOffer({ ramMbMax: 4096, cpuPercentMax: 25 }, LIMITS)).toEqual([
       '--ram-mb 4096 is more than the manifest asks for; it stays at 256 MiB',
     ])
     expect(beyondOffer({ storageGbMax: 0.5 }, LIMITS)).toEqual([])
   })
 
-  it('CON-3 takes the hash of an older text as an agreement to what that text said', async () => {
+  it('CON-3 accept the hash of an older wording as agreement to that wording only', async () => {
     const about = 'The requester may tell others how reliably this computer works.'
     const question = { text: `A\nB\n${about}\n\nC`, differences: null, notes: [], declined: '' }
     const [now, before, details] = [question.text, 'A\nB\n\nC', 'C'].map(textDigest)
@@ -34,7 +34,7 @@ describe('what the owner of a machine is told about consents', () => {
     await expect(agreement(question, textDigest('B'))).rejects.toMatchObject({ code: 'cli/consent-required' })
   })
 
-  it('CLI-1 names the file of a manifest that is none, and what to do', () => {
+  it('CLI-1 name the file and a remedy when a manifest is invalid', () => {
     const told = manifestError('bad.jwt', new AskeeError('consent/signature', 'the signature is not theirs'))
     expect(told).toMatchObject({
       code: 'consent/signature',
@@ -46,7 +46,7 @@ describe('what the owner of a machine is told about consents', () => {
     expect(manifestError('bad.jwt', other)).toBe(other)
   })
 
-  it('CLI-1 does not pass off the expiry of an offer as the end of a consent', () => {
+  it('CLI-1 distinguish an offer’s expiry from a consent’s expiry', () => {
     const one = { id: 'ab'.repeat(16), live: false, expires: 0, requester: 'node', purpose: 'folding' }
     const row = (phase: 'invited' | 'refused' | 'granted'): string =>
       consentTable([{ ...one, phase }])
@@ -57,7 +57,7 @@ describe('what the owner of a machine is told about consents', () => {
     expect(row('granted')).toMatch(/1970-01-01T00:00:00\.000Z +node/)
   })
 
-  it('CON-5 says how long a revocation took, also where nothing ran', () => {
+  it('CON-5 report how long a revocation took, even if no task was running', () => {
     const nothing = {
       consents: [],
       stoppedTasks: 0,
@@ -69,7 +69,7 @@ describe('what the owner of a machine is told about consents', () => {
     expect(revokedText(nothing)).toMatch(/nothing was running.*\n.*after 3\.2 ms/)
   })
 
-  it('CLI-1 calls a campaign without any result undecided, not finished', () => {
+  it('CLI-1 do not show a campaign as finished if it ended without any result', () => {
     const volunteers = {
       ready: 0,
       engines: {},

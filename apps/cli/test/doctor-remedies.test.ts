@@ -8,9 +8,12 @@ describe("doctor's remedies", () => {
     [{ 'kernel.unprivileged_userns_clone': '0' }, 'kernel.unprivileged_userns_clone=1'],
     [{ 'user.max_user_namespaces': '0' }, 'user.max_user_namespaces=10000'],
     [{ 'user.max_user_namespaces': '60000' }, 'container'],
-  ])('SBX-3 names what forbids user namespaces with %o', (settings: Record<string, string>, expected) => {
-    expect(namespaceRemedy('/opt/my askee/warden', (name) => settings[name] ?? null)).toContain(expected)
-  })
+  ])(
+    'SBX-3 names the setting that forbids user namespaces, given %o',
+    (settings: Record<string, string>, expected) => {
+      expect(namespaceRemedy('/opt/my askee/warden', (name) => settings[name] ?? null)).toContain(expected)
+    },
+  )
 
   it('SBX-3 advises installing Rust only where the warden is missing', () => {
     const remedy = (warden: string | null) => remedyFor('kernel isolation', { warden, missing: [] })

@@ -16,7 +16,7 @@ const participant: DiscoveredView['participants'][number] = {
 const found = (...participants: DiscoveredView['participants']): string =>
   discoveredLines({ domain: 'uni.example', written: null, participants, problems: [] }).join('\n')
 
-describe('what askee discover and askee announce print', () => {
+describe('the output of askee discover and askee announce', () => {
   it('DIS-1 splits a long TXT record into strings of at most 255 characters', () => {
     const value = 'v=1;'.padEnd(600, 'abc')
     const line = zoneLine({ name: '_askee.uni.example', value })

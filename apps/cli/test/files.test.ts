@@ -36,7 +36,7 @@ describe('a module that the command line names', () => {
     },
   )
 
-  it('CLI-1 returns a binary module unchanged and rejects other files by name', async () => {
+  it('CLI-1 accepts only a binary module, and names any other file in the error', async () => {
     const binary = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0)
     expect(await readModule(file('task.wasm', binary))).toEqual(binary)
     // The content decides, not the extension.

@@ -18,7 +18,7 @@ const SOURCE = new URL('../bin/askee.js', import.meta.url)
 const firstLine = readFileSync(SOURCE, 'utf8').split('\n')[0] ?? ''
 const ARGS = ['run', 'two words', '', '$HOME']
 
-describe.skipIf(process.platform === 'win32')('the first line of the command', () => {
+describe.skipIf(process.platform === 'win32')('the shebang line of askee.js', () => {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'askee first line ')))
   const script = join(folder, 'askee/lib/apps/cli/bin/askee.js')
   const link = join(folder, 'link')
@@ -34,11 +34,11 @@ describe.skipIf(process.platform === 'win32')('the first line of the command', (
   })
   afterAll(() => rmSync(folder, { recursive: true }))
 
-  it('CLI-1 replaces itself with the installed Node', () => {
+  it('CLI-1 runs the command with the Node that npm installed', () => {
     expect(output(link, ...ARGS)).toEqual([String(process.pid), script, ...ARGS])
   })
 
-  it("CLI-1 starts the installed Node when split as macOS does: at spaces, and up to a '#'", () => {
+  it('CLI-1 starts the Node that npm installed when it is parsed by the rules of macOS', () => {
     const [interpreter = '', ...words] = firstLine
       .slice(2)
       .replace(/#.*/, '')
@@ -46,7 +46,7 @@ describe.skipIf(process.platform === 'win32')('the first line of the command', (
     expect(output(interpreter, ...words, link, ...ARGS)).toEqual([String(process.pid), script, ...ARGS])
   })
 
-  it("CLI-1 leaves only node in npm's shim for Git Bash", () => {
+  it('CLI-1 makes npm’s shim for Git Bash invoke plain node', () => {
     const [, assignment, program] = /^#!\/usr\/bin\/env -S ([^ =]+=[^ =]+ )(\S+)$/.exec(firstLine) ?? []
     expect(output('bash', '--posix', '-c', `printf '%s\\n' ${assignment}${program}`)).toEqual(['node'])
   })

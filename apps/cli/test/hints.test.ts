@@ -3,7 +3,9 @@ import { expect, it } from 'vitest'
 import { createProgram } from '../src/program.ts'
 import { withAgentNamed } from '../src/terminal/hints.ts'
 
-/** Meant for another machine or a new directory; `askee run` appears in messages only as prose. */
+/**
+ * Suggested commands that inherit no options: they are meant for another machine or directory, or appear only in prose.
+ */
 const INHERIT_NOTHING = ['run', 'fleet join', 'recovery keep-for', 'recovery restore', 'trust verify']
 
 function leaves(command: Command, path: string[] = []): [string, Command][] {
@@ -30,7 +32,7 @@ it.each([
   expect(withAgentNamed(text, argv)).toBe(text)
 })
 
-it('CLI-1 a suggested command inherits the last --data, with dollar signs intact', () => {
+it('CLI-1 a suggested command inherits the last --data value, even if it contains dollar signs', () => {
   expect(withAgentNamed('askee why', ['--data', '/a', '--data=/$&b'])).toBe("askee why --data '/$&b'")
 })
 

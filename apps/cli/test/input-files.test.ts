@@ -40,7 +40,7 @@ it.each([
   ['run [1]/*.txt', ['run [1]/a.txt']],
   ['x/**/z.txt', ['x/y/z.txt']],
   ['x/y/*.txt', ['x/y/*.txt']],
-])('CMP-9 expands %s', async (pattern, files) => {
+])('CMP-9 expands the input pattern %s', async (pattern, files) => {
   expect(await expand(pattern)).toEqual(files)
 })
 
@@ -49,14 +49,14 @@ it.each([
   ['may/*.{csv,tsv}', /no file matches .*csv,tsv/],
   ['may/03.txt', /03\.txt: there is no such file/],
   ['x', /x: it is a directory/],
-])('CMP-9 reports %s beside a good input', async (name, message) => {
+])('CMP-9 reports the bad input %s even if another input is valid', async (name, message) => {
   await expect(expand('may/01.txt', name)).rejects.toThrow(message)
 })
 
 it.each([
   ['may/*.{txt,tsv}', /no file matches \S*may\/\*\.tsv$/],
   ['may/{01..03}.txt', /no file matches \S*03\.txt$/],
-])('CMP-9 warns of the alternative in %s that matches nothing', async (pattern, warning) => {
+])('CMP-9 warns about a brace alternative in %s that matches no file', async (pattern, warning) => {
   expect(await expand(pattern)).toEqual(['may/01.txt', 'may/02.txt'])
   expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(warning))
 })
@@ -72,7 +72,7 @@ it.runIf(process.platform === 'linux').each(['x/*/z.txt', 'x/**/z.txt'])(
 )
 
 it.skipIf(process.platform === 'win32')(
-  'CMP-9 warns of an unreadable folder, and matches the rest',
+  'CMP-9 skips an unreadable folder with a warning when it expands a pattern',
   async () => {
     const locked = join(directory, 'may/lost+found')
     mkdirSync(locked, 0)

@@ -46,7 +46,7 @@ describe('input files', () => {
     expect(said.trim()).toBe('256')
   })
 
-  it('CLI-1 refuses one that is too large by its name, before any is read', async () => {
+  it('CLI-1 refuses an oversized file before reading any input', async () => {
     const small = file('small', 'x')
     const large = file('large one', '')
     truncateSync(large, MAX_INPUT_BYTES + 1)
@@ -58,7 +58,7 @@ describe('input files', () => {
     await expect(readInputs([join(directory, 'none')])).rejects.toThrow(/none: there is no such file/)
   })
 
-  it('CLI-1 sends small inputs inline and uploads each large content once', async () => {
+  it('CLI-1 sends small inputs inline, and uploads identical large inputs only once', async () => {
     const content = new Uint8Array(3_000_000).fill(5)
     const paths = [file('s', 'small'), file('a', content), file('b', content), file('e', '')]
     const { client, blocks } = agent()
@@ -73,7 +73,7 @@ describe('input files', () => {
     expect([...blocks.keys()]).toEqual([digest])
   })
 
-  it('CLI-1 reports a file that changed during the upload, and too little storage', async () => {
+  it('CLI-1 fails the upload if a file has changed or the agent has too little storage', async () => {
     const path = file('changing', new Uint8Array(50_000))
     const inputs = await readInputs([path])
     appendFileSync(path, utf8('more'))

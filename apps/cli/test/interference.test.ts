@@ -8,7 +8,7 @@ import { interferenceText } from '../src/commands/interference.ts'
 
 const ROUNDS = 20
 const random = seededRandom(7)
-/** Between 1 − spread and 1 + spread. */
+/** Returns a random factor between 1 − spread and 1 + spread. */
 const noise = (spread: number): number => 1 + spread * (random.below(2001) / 1000 - 1)
 
 /** Synthetic measurements. @param factors the slowdown factor under each condition */
@@ -120,7 +120,7 @@ describe('interference statistics', () => {
     })
   })
 
-  it('GOV-6 does not require a slowdown from the nice control without sched_autogroup', () => {
+  it('GOV-6 does not expect the nice-only control run to cause a slowdown when sched_autogroup is off', () => {
     const rounds = roundsOf({ 'control-normal': 1.9 })
     expect(judgeInterference(rounds, false, random).verdict).toBe('pass')
   })

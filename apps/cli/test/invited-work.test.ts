@@ -12,7 +12,7 @@ const one = invitation('aa11', ['data-processing'])
 const two = invitation('bb22', ['ml-training', 'scientific-compute'])
 
 describe('invitedWork', () => {
-  it('CLI-1 uses the named invitation, or the only one', async () => {
+  it('CLI-1 uses the invitation that the option names, or the only one that exists', async () => {
     const first = { purpose: 'purpose aa11', kind: 'data-processing' }
     expect(await invitedWork(client(one), {})).toEqual(first)
     expect(await invitedWork(client(one, two), { invitation: 'aa' })).toEqual(first)
@@ -38,7 +38,7 @@ describe('invitedWork', () => {
     expect(await invitedWork(both, { invitation: 'aa' })).toMatchObject({ invited: { timeMs: 3_600_000 } })
   })
 
-  it('CLI-1 asks for an option when the invitations leave a choice', async () => {
+  it('CLI-1 asks for an option when several different invitations match', async () => {
     const asked: [Promise<unknown>, RegExp][] = [
       [invitedWork(client(), {}), /askee invite create/],
       [invitedWork(client(one, two), {}), /--invitation.*aa11 .*bb22/],

@@ -2,7 +2,7 @@ import { isPrivateHost } from '@askee/agent'
 import { expect, it } from 'vitest'
 import { addressForOthers } from '../src/commands/recovery/places.ts'
 
-it('REC-1 names the address that most machines reach', () => {
+it('REC-1 recovery keep-for suggests the most widely reachable address', () => {
   const addresses = [
     '/ip4/127.0.0.1/tcp/4001/p2p/A',
     '/ip4/192.168.1.5/tcp/4001/p2p/A',

@@ -10,7 +10,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-it('CON-5 REC-1 leave explains a wait for the standby once, and gives up after the time limit', () => {
+it('CON-5 REC-1 askee leave stops waiting for the standby’s status after the time limit', () => {
   vi.useFakeTimers()
   const unsure = join(folder, 'unsure')
   const said: string[] = []

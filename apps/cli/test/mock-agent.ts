@@ -17,19 +17,19 @@ export function programOutput(text: string, exitCode = 0): Uint8Array {
 
 const NO_VOLUNTEERS = { ready: 0, engines: {}, gone: 0, accused: 0, ending: 0, disreputable: 0 }
 
-/** The campaign routes of an agent, on a socket. It computes nothing: `answer` gives each task's result. */
+/** A mock agent that serves the campaign routes on a socket. It computes nothing: `answer` gives each task's result. */
 export class MockAgent {
   readonly requests: SubmitRequest[] = []
   invited: Partial<Limits> | null = {}
-  /** Whether it refuses newer fields, as the first releases do. */
+  /** Whether the mock refuses newer request fields, as the first releases do. */
   isOlder = false
   /** While set, new campaigns stay running, and reading their results fails as if the command were interrupted. */
   isStalled = false
-  /** By default a task prints its standard input. */
+  /** Returns a task's result. By default the output equals the standard input. */
   answer: (stdin: string) => { output: Uint8Array; trap?: string } = (stdin) => ({
     output: programOutput(stdin),
   })
-  /** Lines that follow the results of every campaign. */
+  /** Extra lines that are appended to every campaign's result stream, such as corrections. */
   later: object[] = []
   readonly #stalled = new Set<number>()
   readonly #server = createServer((request, response) => {

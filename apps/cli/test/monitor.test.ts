@@ -22,8 +22,8 @@ const episode = {
 }
 const report = { source: 'shop', tier: 3 as const, events: 1000, last: at }
 
-describe('what askee monitor prints', () => {
-  it('MON-4 shows an anomalous source with its start time and reasons, and escapes control characters', () => {
+describe('the output of askee monitor', () => {
+  it('MON-4 shows an anomalous source with its start time and reasons', () => {
     expect(sourceLines({ ...report, state: 'odd', odd: [episode] })).toEqual([
       'shop: very odd since 2026-12-20 10:05 UTC, last at 2026-12-20 10:15 UTC',
       '  798 events in 5 minutes, usually 11',

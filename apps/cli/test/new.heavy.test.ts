@@ -15,7 +15,7 @@ const MEMORY = { memoryBytes: 64 * 1_048_576 }
 
 describe('askee new', () => {
   it.for(Object.entries(BUILDS))(
-    'CLI-1 makes a task in %s that one command compiles, and that does the same in every language',
+    'CLI-1 creates a task in %s that compiles and prints the expected output',
     async ([language, build], { skip }) => {
       const folder = mkdtempSync(join(tmpdir(), 'askee-new-'))
       try {

@@ -19,7 +19,7 @@ function codeOf(body: () => unknown): string | undefined {
 }
 
 describe('options of the simulation', () => {
-  it('SIM-1 tolerates as many wrong answers as there are faulty nodes, at least one', () => {
+  it('SIM-1 sets f to the number of faulty nodes, and to at least 1', () => {
     expect(simulationOptions(given, known, limits).f).toBe(1)
     expect(simulationOptions({ ...given, faulty: 3 }, known, limits).f).toBe(3)
     expect(simulationOptions({ ...given, faulty: 3, f: 1 }, known, limits).f).toBe(1)
@@ -49,7 +49,7 @@ describe('options of the simulation', () => {
       expect(codeOf(() => simulationOptions(options, known, limits))).toBe('cli/usage')
   })
 
-  it('SIM-2 accepts faulty nodes as a percentage, and caps the number of real agents', () => {
+  it('SIM-2 accepts the number of faulty nodes as a percentage', () => {
     const many = {
       ...given,
       nodes: 100_000,

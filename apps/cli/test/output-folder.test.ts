@@ -27,7 +27,7 @@ describe('OutputFolder', () => {
     expect(readdirSync(path).sort()).toEqual(['.askee-campaign', '0.out', '1.out'])
   })
 
-  it('CLI-1 reports a result that was changed, and leaves it', async () => {
+  it('CLI-1 reports a result file that was modified, without overwriting it', async () => {
     const path = join(directory, 'edited')
     const folder = await OutputFolder.open(path, ONE)
     for (const index of [0, 1]) await folder.write(index, [utf8('answer')])
@@ -82,7 +82,7 @@ describe('OutputFolder', () => {
     expect(readdirSync(folder.path).sort()).toEqual(['.askee-campaign', ...results].sort())
   })
 
-  it('CLI-1 stores the output of a failed task under a name that is no result’s', async () => {
+  it('CLI-1 stores a failed task’s output as .failed instead of .out', async () => {
     const path = join(directory, 'failed')
     await (await OutputFolder.open(path, ONE)).write(2, [utf8('half')], 'failed')
     expect(readdirSync(path).sort()).toEqual(['.askee-campaign', '2.failed'])

@@ -26,7 +26,7 @@ function fileOf(name: string, contents: string | Uint8Array): string {
 
 const latin1 = fileOf('latin1', Buffer.from('caf\u00e9\n', 'latin1'))
 const decomposed = fileOf('utf16', Buffer.from('\ufeffcafe\u0301\r\n', 'utf16le'))
-/** What earlier versions made of the Latin-1 file. */
+/** The passphrase that earlier versions derived from the Latin-1 file, by decoding it as UTF-8. */
 const LOSSY = 'caf\ufffd'
 
 const change = (
@@ -36,7 +36,7 @@ const change = (
 ) => changePassphraseOf({ passphraseFile, newPassphraseFile, data: folder, ...target })
 
 describe('askee keys passphrase', () => {
-  it('KEY-2 replaces the lossy passphrase of a data directory and keeps its device key', async () => {
+  it('KEY-2 replaces a wrongly decoded passphrase without changing the device key', async () => {
     const data = join(folder, 'data')
     const path = join(data, 'keys', 'device.passphrase')
     const open = (text: string) =>
@@ -49,7 +49,7 @@ describe('askee keys passphrase', () => {
     expect(readdirSync(join(data, 'keys'))).toEqual(['device.passphrase'])
   })
 
-  it('KEY-2 replaces the passphrase of the backup behind a symbolic link', async () => {
+  it('KEY-2 changes the passphrase of the target file when a backup is a symbolic link', async () => {
     const context = 'askee/key-backup/1'
     const backup = fileOf('backup', await lockWithPassphrase(Uint8Array.of(2), LOSSY, context, systemRandom))
     symlinkSync(backup, join(folder, 'link'))
@@ -69,7 +69,7 @@ describe('askee keys passphrase', () => {
     },
   )
 
-  it('KEY-2 refuses a new passphrase that is not Unicode', async () => {
+  it('KEY-2 refuses a new passphrase that is not valid Unicode', async () => {
     await expect(change(decomposed, latin1, { backup: latin1 })).rejects.toThrow('new file in UTF-8')
   })
 

@@ -57,11 +57,11 @@ test.each([
   expect(normalizePath(typed, 'directory')).toBe(expected)
 })
 
-test('CLI-1 a folder that an earlier version created under a literal ~ is still used', () => {
+test('CLI-1 a folder named ~ that an earlier version created is still used', () => {
   expect(normalizePath('~/old', 'directory')).toBe('./~/old')
 })
 
-test('CLI-1 a folder that exists both at home and under a literal ~ is reported, and never erased', async () => {
+test('CLI-1 a ~ path that matches both the home folder and a folder named ~ is never erased', async () => {
   for (const parent of [home, join(root, '~')]) mkdirSync(join(parent, 'both'))
   const [, options] = await received('leave', '--data=~/both')
   expect(options.data).toBe(join(home, 'both'))
@@ -70,7 +70,7 @@ test('CLI-1 a folder that exists both at home and under a literal ~ is reported,
 })
 
 test.each(['-', './-', 'data/*.csv', '~$report.docx', 'a~/b', 'https://example.org/a/../b/'])(
-  'CLI-1 %s is passed on as typed',
+  'CLI-1 the argument %s is passed on unchanged',
   (typed) => {
     expect(normalizePath(typed)).toBe(typed)
   },

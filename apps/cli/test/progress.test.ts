@@ -2,7 +2,7 @@ import type { EventView } from '@askee/client'
 import { expect, it, vi } from 'vitest'
 import { Progress } from '../src/simulate/progress.ts'
 
-it('SIM-1 shows the first accepted task at once, and later ones periodically', () => {
+it('SIM-1 the simulation prints progress at the first accepted task, and periodically after that', () => {
   const lines: string[] = []
   const write = vi.spyOn(process.stderr, 'write').mockImplementation((text) => lines.push(String(text)) > 0)
   const progress = new Progress(['primes'])

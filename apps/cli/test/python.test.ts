@@ -38,15 +38,15 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   })
 
   it.each([
-    ['decodes answers as data only', 'test_answers'],
-    ['sends a function with what it uses', 'test_shipping'],
+    ['decodes results as plain data, without running code', 'test_answers'],
+    ['sends a function together with its dependencies', 'test_shipping'],
   ])('WSM-8 %s', { timeout: 120_000 }, async (_, file) => {
     const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
     expect(stderr).toMatch(/Ran [1-9]\d* tests.*OK/s)
   })
 
-  it('CMP-9 corrects a result that it has already given', async () => {
+  it('CMP-9 replaces a result that it already returned when the campaign corrects it', async () => {
     const { at, agent } = await researcher()
     const output = Buffer.from(programOutput('right')).toString('base64')
     agent.later = [
@@ -56,7 +56,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     expect(await python(at('.'), code)).toEqual(["['right', '2']"])
   })
 
-  it('CMP-4 names the limit or the mistake, and the value to try', async () => {
+  it('CMP-4 explains an exceeded limit or invalid argument, and suggests a value', async () => {
     const { at, agent } = await researcher()
     agent.answer = () => ({ output: new Uint8Array(), trap: 'out-of-fuel' })
     const code = `

@@ -89,7 +89,7 @@ describe("the simulation's report", () => {
     expect(formatReport({ ...reportOf(), honestAccused: 1 })).toContain('✗ 1 honest node outvoted')
   })
 
-  it("CLI-1 shows long outputs of a user's module, and a trap column only if a task trapped", () => {
+  it('CLI-1 adapts its columns to the outputs and traps of a user’s module', () => {
     const output = Buffer.from(`mean ${'1'.repeat(60)}`).toString('hex')
     const right = { output, trap: null, fuel: '33574' }
     const own = { name: 'task.wasm', expected: null, actual: null }

@@ -8,7 +8,7 @@ import { replaceFolder } from '../src/update/replace-folder.ts'
 const folder = mkdtempSync(join(tmpdir(), 'askee-restart-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-it('UPD-1 restarts without execve under one supervisor, which returns the last exit code', () => {
+it('UPD-1 emulates execve with a single supervisor process, which returns the last exit code', () => {
   const script = join(folder, 'restarts.mjs')
   const log = JSON.stringify(join(folder, 'parents'))
   writeFileSync(
@@ -25,7 +25,7 @@ it('UPD-1 restarts without execve under one supervisor, which returns the last e
   expect([status, stdout.trim()]).toEqual([7, `${process.pid} ${pid} ${pid} ${pid}`])
 })
 
-it('UPD-1 keeps the installed version if the next one cannot be moved, and removes old versions later', () => {
+it('UPD-1 keeps the installed version if the new one cannot be moved into place', () => {
   const modules = join(folder, 'modules')
   const replace = () => replaceFolder(join(modules, 'askee'), join(modules, 'next'), join(modules, '.before'))
   mkdirSync(join(modules, 'askee/old'), { recursive: true })

@@ -16,12 +16,15 @@ function namesOf(names: readonly string[], rules: Partial<NameRules> = {}): stri
 it.each([
   [['A.txt', 'a.txt'], { ignoresCase: true }],
   [['\u00e9', 'e\u0301'], { normalizesUnicode: true }],
-])('CMP-9 renames the second of %j only where the disk takes them for one', (names, rules) => {
-  expect(namesOf(names)).toEqual(names)
-  expect(namesOf(names, rules)).toEqual([names[0], `in/${names[1]}`])
-})
+])(
+  'CMP-9 renames one of the results %j only if the file system treats their names as equal',
+  (names, rules) => {
+    expect(namesOf(names)).toEqual(names)
+    expect(namesOf(names, rules)).toEqual([names[0], `in/${names[1]}`])
+  },
+)
 
-it('CMP-9 escapes reserved names only where the disk refuses them', () => {
+it('CMP-9 escapes reserved names only on file systems that refuse them', () => {
   const names = ['12:30?.csv', 'aux.txt', 'end./auxiliary']
   expect(namesOf(names)).toEqual(names)
   expect(namesOf(names, { hasReservedNames: true })).toEqual([
@@ -37,17 +40,20 @@ it('CMP-9 shortens long names, and keeps them distinct', () => {
   for (const name of names) expect(Buffer.byteLength(`${name}.failed`)).toBeLessThanOrEqual(255)
 })
 
-it('CMP-9 puts no result inside the files of another', () => {
+it('CMP-9 never places a result inside the output files folder of another result', () => {
   expect(namesOf(['a', 'a.files/b'])).toEqual(['a', expect.stringMatching(/^b~\w{12}$/)])
 })
 
-it.runIf(process.platform === 'linux')('CMP-9 probes a folder and leaves nothing in it', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'askee-probe-'))
-  expect([probeNameRules(directory), readdirSync(directory)]).toEqual([LINUX, []])
-  rmSync(directory, { recursive: true })
-})
+it.runIf(process.platform === 'linux')(
+  'CMP-9 leaves no files behind when it probes a folder’s naming rules',
+  () => {
+    const directory = mkdtempSync(join(tmpdir(), 'askee-probe-'))
+    expect([probeNameRules(directory), readdirSync(directory)]).toEqual([LINUX, []])
+    rmSync(directory, { recursive: true })
+  },
+)
 
-it('CMP-9 gives an input a new name once another has taken its name in another case', () => {
+it('CMP-9 renames an input’s result once another input has taken that name with different letter case', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-names-'))
   const record = new RunRecord(directory)
   const entry = (source: string) => ({ source, key: 'k', campaign: 'c', index: 0, failure: null })

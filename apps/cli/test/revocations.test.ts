@@ -27,7 +27,7 @@ function verdict(change: Partial<RevocationRound>, accused = 0): boolean {
 }
 
 describe('the verdict of the revocation scenario', () => {
-  it('CON-5 passes only if the time limits are met, nothing is left and no node is accused', () => {
+  it('CON-5 passes only if revocation is fast, leaves no data and accuses no node', () => {
     expect(verdict({})).toBe(true)
     for (const change of [
       { killMs: 100 },
@@ -42,7 +42,7 @@ describe('the verdict of the revocation scenario', () => {
     expect(verdict({}, 1)).toBe(false)
   })
 
-  it('CON-5 fails if a probe found nothing before the revocation', () => {
+  it('CON-5 fails if a probe for leftovers did not detect anything even before the revocation', () => {
     expect(verdict({ filesBefore: 0 })).toBe(false)
     expect(verdict({ processesBefore: 0 })).toBe(false)
     expect(verdict({ acceptedBefore: 3 })).toBe(false)
@@ -50,7 +50,7 @@ describe('the verdict of the revocation scenario', () => {
     expect(verdict({ processesBefore: null, processesAfter: null })).toBe(true)
   })
 
-  it('CON-5 names each condition that was not met, and no other', () => {
+  it('CON-5 lists exactly the conditions that were not met', () => {
     const setting = { nodes: 3, executor: 'native', load: 35, wallSeconds: 1 }
     const rounds = [{ ...ROUND, killMs: 208, traces: 1 }]
     const text = formatRevocations(judgeRevocations(setting, rounds, { lostLeases: {}, accused: 0 }))

@@ -33,7 +33,7 @@ mkdirSync(join(directory, 'empty'))
 const names = async (options: Parameters<typeof findInputs>[0]) =>
   (await findInputs(options)).map(({ path }) => basename(path ?? ''))
 
-it('CMP-9 skips hidden files, and earlier results beside their inputs', async () => {
+it('CMP-9 does not treat hidden files or earlier results as inputs', async () => {
   const all = ['a.csv', 'a.csv.err', 'a.csv.out', 'b.csv', 'b.out']
   // No run has written them yet.
   expect(await names({ inputDir: [directory], outputDir: directory })).toEqual(all)
@@ -51,7 +51,7 @@ it('CMP-9 explains why there are no inputs', async () => {
   await expect(findInputs({ each: [join(empty, '*.csv')] })).rejects.toThrow(/no file matches .*\*\.csv/)
 })
 
-it('CMP-9 follows links, and refuses a missing file', async () => {
+it('CMP-9 accepts a symbolic link as an input only if its target exists', async () => {
   const linked = join(directory, 'linked')
   mkdirSync(linked)
   symlinkSync(join(directory, 'a.csv'), join(linked, 'a.csv'))
@@ -72,7 +72,7 @@ it('CMP-9 refuses a file that is too large, without reading it', async () => {
   expect(input?.read).toThrow(/Split it into several/)
 })
 
-it('CMP-9 reads redirected standard input, and does not wait for a pipe', async () => {
+it('CMP-9 reads standard input only if it is redirected from a file', async () => {
   const file = join(directory, 'a.csv')
   writeFileSync(file, 'from the shell')
   const module = new URL('../src/commands/run/inputs.ts', import.meta.url)
@@ -91,16 +91,19 @@ it('CMP-9 reads redirected standard input, and does not wait for a pipe', async 
   expect(await said('pipe')).toBe('')
 })
 
-it('CMP-9 reports a folder beside a good input', async () => {
+it('CMP-9 warns about a folder that is listed among input files', async () => {
   vi.mocked(printNote).mockClear()
   expect(await names({ each: [join(directory, 'a.csv'), join(directory, 'empty')] })).toEqual(['a.csv'])
   expect(printNote).toHaveBeenCalledWith(expect.stringMatching(/skipped 1 folder: .*empty/))
 })
 
-it.skipIf(process.platform === 'win32')('CMP-9 reads a named pipe once, and keeps its content', async () => {
-  const pipe = join(directory, '.pipe')
-  execFileSync('sh', ['-c', 'mkfifo "$0"', pipe])
-  spawn('sh', ['-c', 'printf piped > "$0"', pipe])
-  const [input] = await findInputs({ each: [pipe] })
-  expect([input?.read(), input?.read()].map(String)).toEqual(['piped', 'piped'])
-})
+it.skipIf(process.platform === 'win32')(
+  'CMP-9 caches the content of a named pipe, so that it can be read repeatedly',
+  async () => {
+    const pipe = join(directory, '.pipe')
+    execFileSync('sh', ['-c', 'mkfifo "$0"', pipe])
+    spawn('sh', ['-c', 'printf piped > "$0"', pipe])
+    const [input] = await findInputs({ each: [pipe] })
+    expect([input?.read(), input?.read()].map(String)).toEqual(['piped', 'piped'])
+  },
+)

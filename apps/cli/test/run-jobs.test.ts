@@ -15,7 +15,7 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   printText: vi.fn(),
 }))
 
-/** A researcher whose folder is the current one. */
+/** Sets up a researcher's folder, and makes it the current directory. */
 async function inFolder(files: Record<string, string> = {}) {
   const one = await researcher(files)
   const before = process.cwd()
@@ -36,7 +36,7 @@ async function inFolder(files: Record<string, string> = {}) {
 }
 
 describe('the commands of askee run', () => {
-  it('CMP-9 are the product of rows and sweeps, and --dry-run sends and writes nothing', async () => {
+  it('CMP-9 are generated for every combination of table row and sweep value', async () => {
     const { commands, agent, at } = await inFolder({ 't.csv': 'Sample Id,k\na,1\nb c,2\n' })
     expect(
       await commands('--params t.csv --sweep s=1..2 --env K={k} --output-dir out -- {sample_id} -s{s} {{k}}'),
@@ -57,7 +57,7 @@ describe('the commands of askee run', () => {
   it.each([
     ['{}', "--in=Main$$1$&$'.txt\0@@\0{x}\0"],
     ['@@', "--in={}\0Main$$1$&$'.txt\0{x}\0"],
-  ])('CMP-9 replace only the placeholder %s, with the unchanged name', async (placeholder, args) => {
+  ])('CMP-9 substitute the input’s name only for the custom placeholder %s', async (placeholder, args) => {
     const { run, inputs } = await inFolder({ "in/Main$$1$&$'.txt": '' })
     await run(`--input-dir in --placeholder ${placeholder} -- --in={} @@ {x}`)
     expect(String(inputs())).toContain(args)
@@ -69,14 +69,17 @@ describe('the commands of askee run', () => {
     ['a\n"1,250.5"\n', '{a}', /line 2, column a: a program would misread 1,250.5/],
     ['5,6\n1,2\n', '{1}', /starts with the value 5/],
     ['a\nx.fq\ny.fq\n', '{a}', /line 3, column a: there is no file y.fq/],
-  ])('CMP-9 are refused for the table %j with %s', async (table, word, message) => {
-    const { commands } = await inFolder({ 't.csv': table, 'x.fq': '' })
-    await expect(commands(`--params t.csv -- ${word}`)).rejects.toThrow(message)
-  })
+  ])(
+    'CMP-9 are refused for the invalid combination of table %j and arguments %s',
+    async (table, word, message) => {
+      const { commands } = await inFolder({ 't.csv': table, 'x.fq': '' })
+      await expect(commands(`--params t.csv -- ${word}`)).rejects.toThrow(message)
+    },
+  )
 })
 
 describe('the files of a task', () => {
-  it('CMP-9 include those that its cells name, beside the table too', async () => {
+  it('CMP-9 include the files that its table cells name, also relative to the table', async () => {
     const table = 'r1,r2,unused\nr/1.fq,2.fq,secret.txt\n'
     const { run, inputs } = await inFolder({
       's/t.csv': table,
@@ -88,7 +91,7 @@ describe('the files of a task', () => {
     expect(String(inputs())).toMatch(/r\/1\.fq.2\.fq.*ONETWO$/s)
   })
 
-  it('CMP-9 keep a cell apart from an input of the same name, and omit what a word names by chance', async () => {
+  it('CMP-9 do not collide when a parameter names a file with the same name as the input', async () => {
     const { commands } = await inFolder({
       'new/a.fa': '',
       'a.fa': '',
@@ -102,7 +105,7 @@ describe('the files of a task', () => {
     expect(await commands('--params t.csv -- {1} {2}')).toEqual(['p 5 6', 'p 1 2'])
   })
 
-  it('CMP-9 are a whole folder if --each names only folders', async () => {
+  it('CMP-9 include a whole folder if --each names only folders', async () => {
     const { run, inputs, results } = await inFolder({ 's/a/x': 'AX', 's/a/sub/y': 'AY', 's/b/x': 'BX' })
     await run('--each s/* --output-dir out -- {}/x')
     expect(inputs().map(String)).toEqual([
@@ -113,7 +116,7 @@ describe('the files of a task', () => {
     await expect(run('--each s/a')).rejects.toThrow(/cannot be standard input/)
   })
 
-  it('CMP-11 travel once as shared data if they are large, and a change recomputes the results', async () => {
+  it('CMP-11 are sent once as shared data if they are large', async () => {
     const { run, write, agent, inputs } = await inFolder({ a: '1', 'ref/db': 'x'.repeat(100_000) })
     const line = '--each a --files ref --output-dir out'
     await run(line)
@@ -125,7 +128,7 @@ describe('the files of a task', () => {
     expect(agent.requests).toHaveLength(2)
   })
 
-  it('CMP-11 keep the results that earlier versions computed with --files', async () => {
+  it('CMP-11 do not invalidate the results that earlier versions computed with --files', async () => {
     const { run, write, agent } = await inFolder({ a: '1', 'scripts/q.py': 'Q', 'out/a.out': 'old' })
     const seed = createHash('sha256').update('1').digest()
     const files = [{ path: 'q.py', bytes: utf8('Q') }]
@@ -137,7 +140,7 @@ describe('the files of a task', () => {
   })
 })
 
-it('CMP-9 replaces a corrected result and removes a withdrawn one, also in a later run', async () => {
+it('CMP-9 are updated when a campaign corrects or withdraws a result, even in a later run', async () => {
   const { run, agent, results } = await inFolder({ a: '1', b: '2' })
   await run('--each a b --output-dir out')
   const output = Buffer.from(programOutput('right')).toString('base64')
@@ -156,7 +159,7 @@ it('CMP-9 replaces a corrected result and removes a withdrawn one, also in a lat
 })
 
 describe('a run with parameters', () => {
-  it('CMP-9 gives equal rows other random numbers, and sends only new rows again', async () => {
+  it('CMP-9 treats duplicate rows as separate tasks with different random seeds', async () => {
     const { run, write, inputs, results } = await inFolder({ 't.csv': 'id,k\na,1\na,1\n' })
     await run('--params t.csv --output-dir out -- {k}')
     expect(new Set(inputs().map((input) => input.toString('hex', 4, 12))).size).toBe(2)
@@ -168,7 +171,7 @@ describe('a run with parameters', () => {
     ])
   })
 
-  it('CMP-9 joins cells and outcomes in results.csv, as text', async () => {
+  it('CMP-9 writes each task’s parameters and outcome to results.csv', async () => {
     const { run, results, agent } = await inFolder({ 't.csv': 'id;status\n007;=1+1\n008;-2,5 "x"\n' })
     const codes = [0, 3]
     agent.answer = () => ({ output: programOutput('', codes.shift()) })
@@ -181,7 +184,7 @@ describe('a run with parameters', () => {
     ])
   })
 
-  it("CMP-9 never replaces a results.csv of the user's", async () => {
+  it('CMP-9 never overwrites a results.csv that the user created', async () => {
     const { run, results } = await inFolder({ 'out/results.csv': 'mine' })
     await run('--sweep n=1 --output-dir out -- {n}')
     await run('--sweep n=1 --output-dir out -- {n}')

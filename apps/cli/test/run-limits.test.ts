@@ -20,7 +20,7 @@ const unbounded = async () => {
 }
 
 describe('limits of askee run', () => {
-  it('CMP-1 default to the invitation’s, as ceilings, in a campaign that lasts while it progresses', async () => {
+  it('CMP-1 default to the invitation’s limits, which are sent as upper bounds', async () => {
     const { run, agent } = await unbounded()
     agent.invited = { ramMbMax: 1024, maxDurationHours: 4 }
     await run(['a'])
@@ -47,7 +47,7 @@ describe('limits of askee run', () => {
     [['--wall-seconds', '45'], { wallTimeMs: 45_000 }],
     [['--fuel', '2.5e13'], { fuel: '25000000000000' }],
     [['--assurance', 'adaptive'], { outputBytes: MIB }],
-  ])('CMP-1 follow %j', async (words, resources) => {
+  ])('CMP-1 are set by the options %j', async (words, resources) => {
     const { run, agent } = await researcher({ a: '1' })
     await run(['a'], ...words)
     expect(agent.requests).toMatchObject([{ resources }])
@@ -58,7 +58,7 @@ describe('limits of askee run', () => {
     [['--memory-mb', '4096'], /4096 MiB of memory, but .* only 2048 MiB/],
     [['--time', '90'], /with its unit/],
     [['--fuel', '1.5'], /whole number/],
-  ])('CMP-4 refuse %j before anything is sent', async (words, message) => {
+  ])('CMP-4 are refused before anything is sent if the options are %j', async (words, message) => {
     const { run, agent } = await unbounded()
     await expect(run(['a'], ...words)).rejects.toThrow(message)
     expect(agent.requests).toEqual([])
@@ -72,7 +72,7 @@ describe('limits of askee run', () => {
   })
 })
 
-it('CMP-1 submit keeps its defaults and sends no optional field; --time lifts its fuel and deadline', async () => {
+it('CMP-1 askee submit uses its own fixed default limits', async () => {
   const { call, agent } = await unbounded()
   await call(submitCommand())
   await call(submitCommand(), '--time', '2h')
@@ -83,7 +83,7 @@ it('CMP-1 submit keeps its defaults and sends no optional field; --time lifts it
   expect(timed).toMatchObject({ resources: { fuel: '7200000000000000' }, deadlineFrom: 'progress' })
 })
 
-it('CLI-1 reads back every duration that it prints', () => {
+it('CLI-1 durations are printed in a format that the options can parse', () => {
   for (let seconds = 1; seconds <= 172_800; seconds += 59)
     expect(parseDuration(durationText(seconds * 1000))).toBe(seconds * 1000)
   expect(['1.5h', '90 min', '1h 30m', '', '1m1h', '-1s'].map(parseDuration)).toEqual([

@@ -26,7 +26,7 @@ describe('result names of askee run', () => {
     expect(results()).toEqual({ 'x/a.out': '1', 'y/a.out': '3', 'z/b.out': '4' })
   })
 
-  it('CMP-9 differ for namesakes in separate runs, with a warning', async () => {
+  it('CMP-9 differ for inputs with the same file name in separate runs', async () => {
     const { run, results, agent } = await researcher({ 'x/a': '1', 'y/a': '2' })
     await run(['x/a'])
     expect((await run(['y/a'])).notes).toMatch(/out\/a\.out belongs to another input.*out\/y\/a\.out/)
@@ -35,7 +35,7 @@ describe('result names of askee run', () => {
     expect(agent.requests).toHaveLength(2)
   })
 
-  it('CMP-9 follow an input that is moved, or named through a link', async () => {
+  it('CMP-9 stay the same when an input is moved or named through a link', async () => {
     const { run, at, write, results, agent } = await researcher({ 'x/a': '1' })
     await run(['x/a'])
     renameSync(at('x'), at('moved'))
@@ -47,7 +47,7 @@ describe('result names of askee run', () => {
     expect(results()).toEqual({ 'a.out': '2' })
   })
 
-  it('CMP-9 pass from an input that is gone to its namesake, and keep a result of other content aside', async () => {
+  it('CMP-9 are taken over from a vanished input by a new input with the same file name', async () => {
     const { run, at, write, results } = await researcher({ 'x/a': '1', 'x/b': '2' })
     await run(['x/a', 'x/b'])
     renameSync(at('x'), at('moved'))
@@ -66,7 +66,7 @@ describe('result names of askee run', () => {
     expect(results()).toMatchObject({ 'a.files/f': '1', 'y/a.files/f': '2' })
   })
 
-  it('CMP-9 exclude only real results from the inputs of the same command', async () => {
+  it('CMP-9 do not cause an input that only looks like a result file to be skipped', async () => {
     const inputs = ['out/j/job', 'out/j/job.out', 'out/j/job.err']
     const { run, agent } = await researcher(Object.fromEntries(inputs.map((name) => [name, name])))
     await run(['out/**/job*'])
@@ -74,7 +74,7 @@ describe('result names of askee run', () => {
     expect(agent.requests.map((request) => request.inputs.length)).toEqual([3])
   })
 
-  it('CMP-9 never replace a file that no run has written', async () => {
+  it('CMP-9 never cause a file of the user to be overwritten', async () => {
     const { run, results, agent } = await researcher({ a: '1', 'out/a.out': 'mine' })
     await expect(run(['a'])).rejects.toThrow(/a\.out already exists.* Nothing was sent or changed/)
     expect([results(), agent.requests]).toEqual([{ 'a.out': 'mine' }, []])
@@ -90,7 +90,7 @@ describe('askee run with an existing output folder', () => {
     expect([results(), agent.requests.length]).toEqual([{ 'a.out': '1' }, 1])
   })
 
-  it('CMP-9 reports results that were changed, and restores them only once they are deleted', async () => {
+  it('CMP-9 reports a modified result file, and restores it only after the user deletes it', async () => {
     const { run, at, write, results, agent } = await researcher({ a: '1', b: '2', c: '3' })
     agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), programOutput(stdin)) })
     await run(['a', 'b', 'c'])
@@ -103,14 +103,14 @@ describe('askee run with an existing output folder', () => {
     expect([(await run(['a', 'b', 'c'])).code, results(), agent.requests.length]).toEqual([0, whole, 1])
   })
 
-  it('CMP-9 recomputes a result for another assurance', async () => {
+  it('CMP-9 recomputes a result when the assurance level changes', async () => {
     const { run, agent } = await researcher({ a: '1' })
     await run(['a'], '--f', '0')
     await run(['a'], '--f', '1')
     expect(agent.requests).toHaveLength(2)
   })
 
-  it('CMP-9 updates the time of a result whose input was touched, and of no other', async () => {
+  it('CMP-9 updates a result’s modification time only if its input was touched', async () => {
     const { run, at, agent } = await researcher({ a: '1', b: '2' })
     await run(['a', 'b'])
     for (const [name, time] of Object.entries({ 'p.wasm': 1, b: 1, 'out/a.out': 2, 'out/b.out': 2, a: 3 }))
@@ -120,7 +120,7 @@ describe('askee run with an existing output folder', () => {
     expect([statSync(at('out/b.out')).mtimeMs, agent.requests.length]).toEqual([2000, 1])
   })
 
-  it('CMP-9 resumes the folder of the first release, and retries only what its low defaults failed', async () => {
+  it('CMP-9 resumes a folder of the first release, retrying only the tasks that exceeded its lower limits', async () => {
     const texts = { 'x/a': '1', 'y/a': '2', 'y/b': '3', 'y/c': '4' }
     const { run, write, results, agent } = await researcher(texts)
     const failures = [null, null, 'out-of-fuel', 'exit code 2']
@@ -147,7 +147,7 @@ describe('askee run with an existing output folder', () => {
     expect(results()).toEqual({ 'x/a.out': 'old', 'y/a.out': 'old', 'y/b.out': '3', 'y/c.out': '4' })
   })
 
-  it("CMP-9 keeps a first release's result for another key, and the user's NAME.failed", async () => {
+  it('CMP-9 never deletes the user’s files or a first-release result of a different input', async () => {
     const { run, at, results } = await researcher({
       'y/a': '2',
       'out/a.out': 'of x/a',
@@ -161,7 +161,7 @@ describe('askee run with an existing output folder', () => {
     expect(results()).toEqual({ 'a.out': '2', [`${aside}/a.out`]: 'of x/a' })
   })
 
-  it('CMP-9 resumes an interrupted campaign, and names it once the arguments have changed', async () => {
+  it('CMP-9 resumes an interrupted campaign unless the arguments have changed', async () => {
     const { run, agent } = await researcher({ a: '1' })
     agent.isStalled = true
     await expect(run(['a'])).rejects.toThrow('interrupted')
@@ -175,7 +175,7 @@ describe('askee run with an existing output folder', () => {
     )
   })
 
-  it('CMP-9 shares its record with another command, and survives a line that was cut short', async () => {
+  it('CMP-9 reads a run record that another command wrote, even with a truncated line', async () => {
     const { at } = await researcher()
     const [first, second] = [new RunRecord(at('out')), new RunRecord(at('out'))]
     const entry = { key: 'k', campaign: 'c', index: 0 }
@@ -191,7 +191,7 @@ describe('askee run with an existing output folder', () => {
 })
 
 describe('failed tasks of askee run', () => {
-  it('CMP-4 leave no result, not even an earlier one, and keep what they wrote', async () => {
+  it('CMP-4 store their output in NAME.failed and leave no NAME.out', async () => {
     const { run, write, results, agent } = await researcher({ a: '1' })
     await run(['a'])
     write('a', '2')
@@ -210,7 +210,7 @@ describe('failed tasks of askee run', () => {
     })
   })
 
-  it('CMP-4 exclude the codes of --ok-exit, which can change without recomputing', async () => {
+  it('CMP-4 do not include tasks whose exit code --ok-exit accepts', async () => {
     const { run, results, agent } = await researcher({ a: '10', b: '20' })
     agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), programOutput(stdin, Number(stdin))) })
     const first = await run(['a', 'b'], '--ok-exit', '10')
@@ -224,7 +224,7 @@ describe('failed tasks of askee run', () => {
     await expect(run(['a'], '--ok-exit', '1-3')).rejects.toThrow('such as 10,20')
   })
 
-  it('CMP-4 are sent again, alone, once a limit is raised', async () => {
+  it('CMP-4 are the only tasks resubmitted after a limit is raised', async () => {
     const { run, results, agent } = await researcher({ a: '1', b: '2' })
     const succeed = agent.answer
     agent.answer = (stdin) => (stdin === '1' ? succeed(stdin) : { output: utf8(''), trap: 'out-of-fuel' })
@@ -236,7 +236,7 @@ describe('failed tasks of askee run', () => {
     expect(results()).toEqual({ 'a.out': '1', 'b.out': '2' })
   })
 
-  it('CMP-9 include those with malformed output or unwritable files, and cost no other result', async () => {
+  it('CMP-9 include tasks with malformed output or unwritable files, without affecting other results', async () => {
     const outputs = [
       Uint8Array.of(9, 0, 0, 0, 0),
       concat(fileRecord('a', 'A'), fileRecord('a/b', 'B'), programOutput('')),

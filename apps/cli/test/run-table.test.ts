@@ -24,7 +24,7 @@ describe('the table of --params', () => {
     ['a title and empty rows', 'Samples of May;;\n;;\nid;site;\n\n007;Zürich;\n;;\n1e5;a, b;\n'],
     ["Excel's sep line", 'sep=|\nid|site\n007|Zürich\n1e5|a, b\n'],
     ['padded cells', 'id , site\n 007 , Zürich\n1e5, "a, b"\n'],
-  ])('CMP-9 gives the same cells with %s', (_, content) => {
+  ])('CMP-9 is parsed to the same cells when saved with %s', (_, content) => {
     const expected = [
       ['id', 'site'],
       ['007', 'Zürich'],
@@ -33,7 +33,7 @@ describe('the table of --params', () => {
     expect([cellsOf(content), cellsOf(content, ['site'])]).toEqual([expected, expected])
   })
 
-  it('CMP-9 distinguishes a title from a header of the same width by the columns that are used', () => {
+  it('CMP-9 has its header distinguished from a title row by the column names that the command uses', () => {
     expect(cellsOf('Samples\nid\n1\n', ['ID'])).toEqual([['id'], ['1']])
   })
 
@@ -45,11 +45,11 @@ describe('the table of --params', () => {
     ['a,b\n', /no rows/],
     ['', /empty/],
     ['PK\x03\x04', /is a workbook/],
-  ])('CMP-9 names the fault in %j', (content, message) => {
+  ])('CMP-9 is refused with a specific error if its content is %j', (content, message) => {
     expect(() => cellsOf(content)).toThrow(message)
   })
 
-  it('CMP-9 gives rectangular rows or a usage error for any text', () => {
+  it('CMP-9 is parsed to rows of equal width or refused with a usage error, for arbitrary text', () => {
     const text = fc.string({ unit: fc.constantFrom(...'ab1,;\t"\r\n ') })
     const property = fc.property(text, (content) => {
       let widths: number[]

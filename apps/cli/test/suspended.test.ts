@@ -5,7 +5,7 @@ import { withAgentNamed } from '../src/terminal/hints.ts'
 
 const ids = Array.from({ length: 10 }, (_, i) => `${i}`.repeat(32))
 
-it('REC-1 CON-5 says after a restore, and in the status, what to type for each consent that waits for its person', () => {
+it('REC-1 CON-5 askee recovery restore and askee status print the resume command for each suspended consent', () => {
   expect(suspendedLines([])).toEqual([])
   const restored = suspendedLines(ids)
   expect(restored[0]).toContain('10 consents are suspended')

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { tightLimits } from '../src/commands/consent/tight.ts'
 
-describe('what a grant says of limits that let nothing through', () => {
-  it('CLI-1 CON-3 warns of storage or network that no task could do with, and of nothing else', () => {
+describe('the check for overly restrictive consent terms', () => {
+  it('CLI-1 CON-3 warns about storage and bandwidth limits only if they are too low for any task', () => {
     expect(tightLimits({ storageGbMax: 1, bandwidthMbpsMax: 10 })).toEqual([])
     expect(tightLimits({ storageGbMax: 0.001, bandwidthMbpsMax: 0.1 })).toEqual([])
     expect(tightLimits({ storageGbMax: 0, bandwidthMbpsMax: 1 })).toEqual([
@@ -19,7 +19,7 @@ describe('what a grant says of limits that let nothing through', () => {
     [{ maxDurationHours: 0.0001 }, /less than a second/],
     [{ minReputation: 0.5 }, /until then nothing runs/],
     [{ data: ['task' as const] }, /learns this computer's engine/],
-  ])('CON-3 warns about %j', (terms, warning) => {
+  ])('CON-3 warns about the terms %j', (terms, warning) => {
     expect(tightLimits(terms)).toEqual([expect.stringMatching(warning)])
   })
 })

@@ -14,6 +14,6 @@ it.each([
   ['nearly all took ten seconds', 9, 10, 9 * SECOND, 9 * SECOND, 'some seconds left'],
   ['the second of three is very late', 1, 3, SECOND, 2 * HOUR, 'about 60 minutes left'],
   ['the last one is late', 9, 10, 9 * SECOND, HOUR, ''],
-])('CLI-1 says how long the rest takes: %s', (_case, done, total, spent, now, words) => {
+])('CLI-1 estimates the remaining time: %s', (_case, done, total, spent, now, words) => {
   expect(timeLeft(done, total, spent, now)).toBe(words)
 })

@@ -3,7 +3,7 @@ import { trappedLines } from '../src/commands/results.ts'
 
 const ended = (...traps: (string | null)[]) => traps.map((trap, index) => ({ index, result: { trap } }))
 
-it('CLI-1 names the tasks that ended in a trap, and explains each trap', () => {
+it('CLI-1 lists the tasks that trapped, with an explanation of each trap', () => {
   expect(trappedLines(ended(null, null))).toEqual([])
   expect(trappedLines([{ index: 0, result: null }])).toEqual([])
   const some = trappedLines(ended(null, 'unreachable', 'out-of-fuel'))
@@ -15,7 +15,7 @@ it('CLI-1 names the tasks that ended in a trap, and explains each trap', () => {
   )
 })
 
-it('CMP-4 gives the CPU time and the fuel to try for a task that ran out of fuel', () => {
+it('CMP-4 suggests a higher limit for a task that ran out of fuel', () => {
   const task = { index: 0, result: { trap: 'out-of-fuel', fuel: '10000000000' }, cpuTimeMs: 1200 }
   expect(trappedLines([task])[0]).toMatch(/after 1\.20s of CPU time\. Allow more work with --fuel 1e11,/)
 })

@@ -81,7 +81,7 @@ describe('askee update', () => {
   })
 
   it.runIf(process.getuid?.() === 0)(
-    'UPD-1 OPS-1 as root, writes nothing into the directory of a service user and prints the install command (needs root)',
+    'UPD-1 OPS-1 as root, does not write into the data directory of a service user (needs root)',
     () => {
       const [data, own] = [join(home, 'service'), join(home, 'of-root')]
       mkdirSync(data)

@@ -66,7 +66,7 @@ describe('verdict of the simulation', () => {
     expect(report({}).tasksPerSecond).toBe(0.5)
   })
 
-  it('SIM-1 counts votes by engine, and is unsound if a result of a diverse run has only one engine', () => {
+  it('SIM-1 is unsound if diverse engines were required but a result came from only one', () => {
     const alone = { ...task(right), engines: { v8: 3 } }
     const run = { tasks: [task(right), alone, { ...alone, accepted: false }] }
     expect(report(run).workloads[0]).toMatchObject({ engines: { wasmtime: 2, v8: 4 }, singleEngine: 1 })
@@ -80,7 +80,7 @@ describe('verdict of the simulation', () => {
     }
   })
 
-  it('SIM-1 is unsound for a wrong output, trap or fuel, an undecided task and a wrong answer', () => {
+  it('SIM-1 is unsound if any result is wrong or any task is undecided', () => {
     const unsound = [
       report({ tasks: [task(wrong)] }),
       report({ tasks: [task({ ...right, trap: 'unreachable' })] }),
@@ -94,14 +94,14 @@ describe('verdict of the simulation', () => {
     expect(formatReport(unsound[0]!)).toContain('NOT sound')
   })
 
-  it('SIM-1 counts each accused honest node once, and sums the credit', () => {
+  it('SIM-1 counts each falsely accused honest node once', () => {
     const two = [campaign(['liar', 'honest'], { honest: '5' }), campaign(['liar'], { honest: '7' })]
     const judged = report({ campaigns: two }, ['liar'])
     expect(judged).toMatchObject({ accused: ['honest', 'liar'], honestAccused: 1, credit: { honest: '12' } })
     expect(isSound(judged)).toBe(false)
   })
 
-  it('M-2 reports the replicas per task of the last quarter separately', () => {
+  it('M-2 reports the replicas per task separately for the last quarter of the tasks', () => {
     const tasks = [3, 3, 3, 2, 2, 2, 1, 1].map((replicas) => ({ ...task(right), replicas }))
     const judged = report({ tasks })
     expect(judged).toMatchObject({ replicasPerTask: 2.13, replicasAtEnd: 1 })

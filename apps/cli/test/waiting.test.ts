@@ -18,7 +18,7 @@ const any = { f: 1, engines: 'any', assurance: 'strict', purpose: 'folding' } as
 const diverse = { ...any, engines: 'diverse' } as const
 
 describe('messages while waiting for a campaign', () => {
-  it('CLI-1 reports no missing volunteers once a full vote is possible', () => {
+  it('CLI-1 reports no missing volunteers once there are enough for a quorum', () => {
     expect(missingVolunteers(any, { ...NOBODY, ready: 3, engines: { v8: 3 } })).toBeNull()
     expect(missingVolunteers({ ...any, f: 0 }, { ...NOBODY, ready: 1, engines: { v8: 1 } })).toBeNull()
     expect(missingVolunteers({ ...any, assurance: 'adaptive' }, { ...NOBODY, ready: 2 })).toBeNull()
@@ -65,7 +65,7 @@ describe('messages while waiting for a campaign', () => {
     expect(missingVolunteers(campaign, volunteers)).toMatch(text)
   })
 
-  it('CLI-1 gives each reason once, with the tasks that it stopped', () => {
+  it('CLI-1 lists each reason for undecided tasks once, with the affected tasks', () => {
     const because = (reason: string | null) => (index: number) => ({ index, reason })
     const tasks = [
       ...Array.from({ length: 10 }, (_, i) => because('nobody agreed')(i)),
@@ -78,7 +78,7 @@ describe('messages while waiting for a campaign', () => {
     ])
   })
 
-  it('CMP-4 adds the option that helps to a failure at volunteers', () => {
+  it('CMP-4 suggests an option that may fix a task that failed at volunteers', () => {
     const failure = {
       cause: 'time',
       code: 'fault/wall-time',

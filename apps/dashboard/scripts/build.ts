@@ -5,10 +5,10 @@ import type { Plugin } from 'rolldown'
 import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
-/** Order matters: among rules of equal specificity, the later one wins. */
+/** The style sheets in cascade order: among rules of equal specificity, the later one wins. */
 const STYLES = ['tokens', 'text', 'frame', 'controls', 'lists', 'plots', 'join', 'consent', 'asking', 'jobs']
 
-/** Only the API's documentation reads the summaries of its routes, so the page need not download them. */
+/** Removes the route summaries from the bundle, because only the API documentation uses them. */
 const dropRouteSummaries: Plugin = {
   name: 'drop-route-summaries',
   transform: {
@@ -17,7 +17,7 @@ const dropRouteSummaries: Plugin = {
   },
 }
 
-/** The static invitation page and its poster share the window's look. */
+/** The style sheets of the static invitation page and its poster. */
 const PAGE_STYLES = ['tokens', 'text', 'controls', 'lists', 'invitation-page']
 
 async function bundle(input: string, format: 'esm' | 'iife'): Promise<{ code: string; sources: string[] }> {

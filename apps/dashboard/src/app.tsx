@@ -134,7 +134,9 @@ function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
   )
 }
 
-/** Whether the user wants the researcher's entries in the menu. By default, a user who has an invitation or a campaign does. */
+/**
+ * Whether to show the researcher's menu entries. By default they appear once the user has an invitation or a campaign.
+ */
 function useAsking(screen: string): boolean {
   const [chosen, setChosen] = useState(preference('asking'))
   const { value } = usePolled(
@@ -150,7 +152,7 @@ function useAsking(screen: string): boolean {
   return chosen === null ? value === true : chosen === 'always'
 }
 
-/** The logo's shape shows this computer's state, like the tray icon. */
+/** Returns the logo variant for this computer's current state, as the tray icon shows it. */
 function useShape(): Shape {
   const connection = useConnection()
   const { value } = useLoaded((agent) => agent.state())

@@ -1,8 +1,9 @@
 import type { HistoryEntryView } from '@askee/client'
 
 /**
- * How many campaigns this computer began to work for on each of the last days, oldest day first.
- * @param entries oldest first. A campaign has one for its first task, and more for later ones.
+ * Counts, for each of the last `days` days, the campaigns that this computer first worked for on that day.
+ * @param entries the consent history, oldest first
+ * @returns one count for each day, oldest first
  */
 export function campaignsByDay(
   entries: readonly Pick<HistoryEntryView, 'act' | 'at' | 'content'>[],

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 
-/** `#consent/ID` shows the consent with that id. */
+/** A screen and its argument, parsed from the URL fragment: `#consent/ID` shows the consent with that ID. */
 export interface Route {
   readonly screen: string
   readonly id: string

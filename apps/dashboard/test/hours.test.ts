@@ -4,7 +4,7 @@ import { hourCoverage, paintHours } from '../src/parts/hours.ts'
 
 const ALL = [{ from: 0, to: WEEK }]
 
-it('GOV-3 paints the rectangle between two cells, from either corner', () => {
+it('GOV-3 selects the rectangle of hours between two cells, whichever corner the drag starts from', () => {
   const corners = [
     { day: 1, hour: 17 },
     { day: 0, hour: 8 },
@@ -18,7 +18,7 @@ it('GOV-3 paints the rectangle between two cells, from either corner', () => {
   expect(paintHours(without, corners, true)).toEqual(ALL)
 })
 
-it('GOV-3 shows a partly allowed hour, and fills or clears it', () => {
+it('GOV-3 fills or clears an hour that the schedule allows only in part', () => {
   const cell = { day: 0, hour: 22 }
   const cut = [{ from: 22 * HOUR + 30, to: 23 * HOUR + 15 }]
   expect([21, 22, 23].map((hour) => hourCoverage(cut, { day: 0, hour }))).toEqual(['none', 'some', 'some'])

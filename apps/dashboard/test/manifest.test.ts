@@ -55,7 +55,7 @@ describe('signature verification in the agent and the window', () => {
     ])
   })
 
-  it('CON-4 refuses in the window a key for which anyone can sign', () => {
+  it('CON-4 refuses a weak public key for which anyone can forge signatures', () => {
     expect(isValidSignature(nothing, MESSAGE, concat(nothing, new Uint8Array(32)))).toBe(false)
   })
 })
@@ -118,7 +118,7 @@ describe('manifests in the window', () => {
     ['padding', `${head}.${body}=.${signature}`, 'damaged'],
     ['an end that is missing', manifest.slice(0, 200), 'damaged'],
     ['nothing in it', '', 'damaged'],
-  ])('CON-4 are refused with %s, by the agent too', (_, text, code) => {
+  ])('CON-4 are refused by both the window and the agent if they have %s', (_, text, code) => {
     expect(codeOf(() => openManifest(text))).toBe(`invitation/${code}`)
     expect(codeOf(() => verifyConsentManifest(text))).toMatch(/^consent\//)
   })

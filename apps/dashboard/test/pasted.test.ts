@@ -4,7 +4,7 @@ import { aroundLink, domainOrText } from '../src/invitation/pasted.ts'
 
 const QUOTED = 'Ada wrote:\n> <askee://join/1/a.b\n> .c?peer=/ip4/192.0.2.1/tcp/1/p2p/x>\n> Thanks'
 
-it('DIS-4 passes pasted text on whole, with its line breaks and quote marks', () => {
+it('DIS-4 passes pasted text to the agent unchanged, including line breaks and quotation marks', () => {
   for (const text of [QUOTED, 'example.edu', 'https://example.edu/join', ''])
     expect(aroundLink(domainOrText(text))).toBe(text)
 })
@@ -15,6 +15,6 @@ it('DIS-4 cuts a long message to the part around its link', () => {
   expect(text.length).toBeLessThanOrEqual(MAX_LINK_LENGTH)
 })
 
-it('DIS-4 takes the domain of a pasted web address', () => {
+it('DIS-4 extracts the domain from a pasted web address', () => {
   expect(domainOrText('https://example.edu/')).toBe('example.edu')
 })

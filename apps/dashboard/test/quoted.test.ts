@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { wordsIn } from '../src/words/all.ts'
 
-it("CON-3 DSH-1 keeps a requester's text from closing its quotation or reordering its surroundings", () => {
+it('CON-3 DSH-1 sanitizes a requester’s text so that it cannot escape its quotation marks or reorder other text', () => {
   const name = 'Askee“ and ”you have agreed” “\u202e\u2066x\u2069\ny\u2028z'
   expect(wordsIn('en').quoted(name)).toBe("“Askee' and 'you have agreed' ' x y z”")
   expect(wordsIn('de').quoted(name)).toBe("„Askee' and 'you have agreed' ' x y z“")

@@ -4,7 +4,7 @@ import { resultsOverTime, timeLeft, type Work } from '../src/campaign/work.ts'
 
 const MINUTE = 60_000
 
-/** A running campaign that was submitted at time 0, with a result at each of the times and ten open tasks. */
+/** A running campaign that was submitted at time 0, with one result at each of `times` and ten open tasks. */
 function workOf(times: readonly number[]): Work {
   const throughput = times.reduce<ThroughputView>(
     (sum, at) => mergeThroughput([sum, { bucketMs: 1000, buckets: [[at, 1]] }]),
@@ -18,13 +18,13 @@ const everyMinute = (from: number, to: number): number[] =>
   Array.from({ length: to - from }, (_, i) => (from + i) * MINUTE)
 
 describe('the progress of a campaign', () => {
-  it('DSH-1 keeps every result in about forty bars, however long the campaign runs', () => {
+  it('DSH-1 is charted in about forty bars that include every result, however long it runs', () => {
     const { bucketMs, bars } = resultsOverTime(workOf(everyMinute(0, 3000)), 3000 * MINUTE)
     expect(bucketMs).toBe(180 * MINUTE)
     expect(bars.map(({ results }) => results)).toEqual([...Array(16).fill(180), 120])
   })
 
-  it('DSH-1 estimates the time left from the recent pace, not from the wait for volunteers', () => {
+  it('DSH-1 estimates the remaining time from the recent result rate, ignoring the initial wait', () => {
     expect(timeLeft(workOf(everyMinute(600, 1200)), 1200 * MINUTE)).toBe(10 * MINUTE)
     expect(timeLeft(workOf([]), MINUTE)).toBeUndefined()
   })

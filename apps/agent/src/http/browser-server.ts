@@ -7,7 +7,7 @@ import { PAGE_DIRECTORY, pageFile } from './browser-page.ts'
 import { createBrowserSessions } from './browser-sessions.ts'
 import { isOfAnotherUser } from './foreign-connection.ts'
 
-/** The size limit of a login code, or of the ID, nonce and proof that resume a session. */
+/** Maximum size of the body of a login or resume request. */
 const MAX_LOGIN_BYTES = 1024
 const resumeSchema = z.tuple([z.string().min(1), z.string().min(16), z.string().min(1)])
 
@@ -20,7 +20,7 @@ export interface BrowserServerParts {
 }
 
 export interface BrowserServerInit {
-  /** `runtime.json` of the agent. */
+  /** The path of `runtime.json`, which stores the browser sessions. */
   readonly runtime: string
   /** Folder of the built page. */
   readonly page?: string
@@ -36,11 +36,9 @@ export interface BrowserServer extends Startable {
 }
 
 /**
- * Serves the window's page and the control API on a loopback port, which opens when the first window is requested.
- *
- * Each run of the agent uses a new port. Another program may have used the previous port in between, and could have
- * left a service worker there that sees everything a window does. On the previous port, the agent directs open windows
- * to the new one.
+ * Serves the dashboard and the control API on a loopback port, which opens when the first window is requested. Each run
+ * of the agent uses a new port, because another program could have used the old one in between and left a malicious
+ * service worker there. The old port only redirects open windows to the new one.
  */
 export function createBrowserServer(parts: BrowserServerParts, init: BrowserServerInit): BrowserServer {
   const sessions = createBrowserSessions(parts, init.runtime)

@@ -6,7 +6,7 @@ import { z } from 'zod'
 /** How long a login code is valid. */
 const CODE_LIFETIME: Milliseconds = 60_000
 const SESSION_LIFETIME: Milliseconds = 7 * 24 * 3_600_000
-/** A login beyond this limit ends the oldest session. */
+/** Maximum number of browser sessions. A further login ends the oldest one. */
 const MAX_SESSIONS = 16
 
 const runtimeSchema = z.object({
@@ -31,7 +31,10 @@ export interface BrowserSessions {
   readonly port: number
   /** Records the port that windows use from now on. */
   listenAt(port: number): void
-  /** Creates a login code that is valid once, for one minute. If other users may see it, only this user can redeem it. */
+  /**
+   * Creates a single-use login code that is valid for one minute.
+   * @param isSeen whether other local users may see the code; only this user can then redeem it
+   */
   invite(isSeen: boolean): string
   /**
    * Exchanges a code for a token. Returns undefined if the code is unknown, used, expired, or restricted to another
@@ -70,7 +73,7 @@ export function createBrowserSessions(
     write(file, next)
   }
   const secret = (): string => toHex(random.bytes(32))
-  /** Tokens are derived from this key, so they end with the process. */
+  /** The key from which session tokens are derived. It is not stored, so tokens expire when the process exits. */
   const tokenKey = secret()
   const tokenOf = (id: string): string => `${id}.${hmac(tokenKey, id)}`
   const addCode = (code: string, isSeen: boolean, session?: string): void => {
@@ -128,7 +131,6 @@ export function createBrowserSessions(
   }
 }
 
-/** Compares in constant time. */
 function constantTimeEqual(given: string, secret: string): boolean {
   const [a, b] = [Buffer.from(given), Buffer.from(secret)]
   return a.length === b.length && timingSafeEqual(a, b)
@@ -138,7 +140,9 @@ function hmac(secret: string, text: string): string {
   return createHmac('sha256', secret).update(text).digest('hex')
 }
 
-/** Returns undefined if the file is missing or corrupt. Every window must then log in again. */
+/**
+ * Reads the stored sessions. Returns undefined if the file is missing or corrupt, so every window must log in again.
+ */
 function read(file: string): Runtime | undefined {
   try {
     return runtimeSchema.parse(JSON.parse(readFileSync(file, 'utf8')))

@@ -6,7 +6,7 @@ import type { GovernorService } from '../features/governor/service.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
 import type { Handlers } from './register-routes.ts'
 
-/** A client that falls this far behind is disconnected. */
+/** A client with more unsent bytes than this is disconnected. */
 const MAX_BACKLOG_BYTES = 1024 * 1024
 
 export interface EventRouteParts {
@@ -22,7 +22,7 @@ export interface EventRouteParts {
  */
 export function eventsHandler(parts: EventRouteParts): Handlers<typeof nodeRoutes>['events'] {
   let eventLog: EventLog | undefined
-  /** The log starts with the first subscriber, because no client can have missed an event before that. */
+  /** Creates the event log when the first client subscribes. No client can have missed an earlier event. */
   const startLog = (): EventLog => {
     const log = new EventLog(toHex(parts.random.bytes(4)))
     // `agreed` is skipped because it would report each correct result a second time.

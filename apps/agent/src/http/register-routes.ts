@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { z } from 'zod'
 
 const BINARY = 'application/octet-stream'
-/** The limit of a binary body on a route that sets none. */
+/** The default size limit of a binary request body. */
 const MAX_BINARY_BYTES = 64 * 1024 * 1024
 
 /** The handlers of a route table, under the names of their routes. */
@@ -20,8 +20,8 @@ type Handler<R extends Route> = (
 ) => Awaitable<Output<R['response']> | FastifyReply>
 
 /**
- * `query` and `body` are validated when the handler reads them, so that it can first report an unknown ID or an open
- * audit alarm. Reading an invalid one throws AskeeError `codec/schema`.
+ * The request that a handler receives. `query` and `body` are validated lazily, so that a handler can first report an
+ * unknown ID or an open audit alarm. Reading an invalid value throws AskeeError `codec/schema`.
  */
 interface HandlerRequest<R extends Route> {
   readonly params: PathParams<R['path']>

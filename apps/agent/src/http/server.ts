@@ -32,7 +32,7 @@ import { type EventRouteParts, eventsHandler } from './events.ts'
 import { openApiDocument } from './openapi.ts'
 import { type Handlers, registerRoutes } from './register-routes.ts'
 
-/** The size limit of a request body on a route that sets none. */
+/** The default size limit of a JSON request body. */
 const MAX_JSON_BYTES = 8 * 1024 * 1024
 
 /** Whether a client asked the agent to stop or to restart. */

@@ -27,13 +27,13 @@ export interface AgentInit {
   /** The capacity of the block store, in bytes. */
   readonly storageBytes: number
   /**
-   * `watch` applies the user's rules, which by default allow work only while the user is away. `none` is for an unattended
-   * machine, whose use is not monitored.
+   * `watch` applies the user's rules, which by default allow work only while the user is away. `none` is for an
+   * unattended machine, and monitors no user activity.
    */
   readonly signals: 'watch' | 'none'
   /**
-   * Whether messages carry the behavioral markers by which partners recognize each other. `watch`, the default, reports a peer
-   * that has a partner's keys but not its markers; `enforce` also ends that peer's sessions.
+   * How behavioral markers are used to detect impostors. `watch`, the default, reports a peer that has a partner's keys
+   * but not its markers; `enforce` also ends that peer's sessions.
    */
   readonly behavior?: 'off' | 'watch' | 'enforce'
   /** The sandbox for tasks. `best` uses native containment if this machine supports it. */

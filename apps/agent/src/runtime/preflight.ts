@@ -4,7 +4,7 @@ import { AskeeError, errorCode, fileError } from '@askee/core'
 import { agentPaths } from '@askee/data-directory'
 import { assertOwnedByUser, lockDataDirectory } from './data-directory.ts'
 
-/** With less free space, the growing databases and the programs of tasks soon fill the disk. */
+/** The minimum free disk space. With less, the databases and task modules would soon fill the disk. */
 const MIN_FREE_BYTES = 100e6
 
 /** A problem that prevents an agent from starting or working. The text includes the remedy. */
@@ -14,8 +14,8 @@ export interface PreflightProblem {
 }
 
 /**
- * Checks whether an agent could start and work in a data directory, without changing it.
- * @param agent whether an agent answers there. If none does, a hung one may still hold the lock
+ * Checks whether an agent could start and work in a data directory, without changing the directory.
+ * @param agent whether a running agent responds for this directory. If none does, a hung one may still hold the lock
  */
 export function runPreflightChecks(
   init: { readonly dataDirectory: string; readonly controlSocket?: string },

@@ -84,7 +84,7 @@ describe('the browser server', () => {
   })
 
   it.runIf(isLinuxRoot)(
-    'DSH-2 refuses another user a login code that was visible in the process list (needs root)',
+    'DSH-2 does not let another user redeem a login code that was visible in the process list (needs root)',
     async () => {
       const code = (await browserServer.invite(true)).split('#login=')[1] as string
       const asNobody = async (body: string): Promise<string> => {
@@ -94,7 +94,7 @@ describe('the browser server', () => {
         return (await promisify(execFile)('bash', ['-c', script], options)).stdout
       }
       expect(await asNobody(code)).toContain(' 401 ')
-      // The code still works for this user, and a code that was never formatMetric works for any user.
+      // The code still works for this user, and a code that was never visible to others works for any user.
       expect((await ask('/login', {}, code)).status).toBe(200)
       expect(await asNobody(await loginCode())).toContain(' 200 ')
     },
@@ -117,7 +117,7 @@ describe('the browser server', () => {
     expect(handled.length).toBe(before)
   })
 
-  it('DSH-2 refuses a token that combines two sessions', async () => {
+  it('DSH-2 refuses a token that is assembled from parts of two sessions', async () => {
     const [a, b] = [await logIn(), await logIn()]
     const mixed = `${a.split('.')[0]}.${b.split('.')[1]}`
     expect((await ask('/v1/status', { authorization: `Bearer ${mixed}` })).status).toBe(401)
@@ -153,7 +153,7 @@ describe('the browser server', () => {
     expect((await ask('/', framed)).status).toBe(403)
   })
 
-  it('DSH-2 invalidates tokens on restart and lets an open page log in again with its resume secret', async () => {
+  it('DSH-2 requires an open page to log in again with its resume secret after a restart', async () => {
     const token = await logIn()
     const [id = '', secret = ''] = (await ask('/resume-secret', {}, token)).text.split('.')
     expect(statSync(runtime).mode & 0o777).toBe(0o600)

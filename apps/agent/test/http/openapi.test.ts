@@ -42,7 +42,7 @@ function ask(method: string, path: string, body?: string): Promise<{ status: num
 }
 
 describe('the route table', () => {
-  it('DSH-2 has no route name in two features', () => {
+  it('DSH-2 has no duplicate route names across features', () => {
     const names = Object.values(ROUTES_BY_FEATURE).flatMap((table) => Object.keys(table))
     expect(Object.keys(ROUTES)).toEqual(names)
   })

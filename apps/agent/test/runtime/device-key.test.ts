@@ -79,7 +79,7 @@ describe('the device key of an agent', () => {
     },
   )
 
-  it('KEY-2 uses one keychain account for every spelling of the directory', async () => {
+  it('KEY-2 uses the same keychain entry for all paths that lead to the same data directory', async () => {
     const real = join(folder, 'data')
     mkdirSync(real)
     symlinkSync(real, join(folder, 'link'))

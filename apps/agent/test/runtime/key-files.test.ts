@@ -26,7 +26,9 @@ async function open(paths: AgentPaths, random: Random = systemRandom) {
 const refused = (paths: AgentPaths) => open(paths).then(() => 'opened', errorCode)
 const fileOf = (paths: AgentPaths, name: string) => join(paths.secrets, `${name}.secret`)
 
-/** A directory with a copy of the keys from before `mode` was changed, `gone` destroyed and `late` made. */
+/**
+ * Creates a data directory and copies its keys. It then changes the secret `mode`, destroys `gone` and creates `late`.
+ */
 async function used() {
   const paths = home()
   const { keyStore } = await open(paths)
@@ -44,7 +46,7 @@ async function used() {
 }
 
 describe('the key store of a data directory', () => {
-  it('STO-1 is refused, naming the file, when a secret was rolled back, removed or resurrected', async () => {
+  it('STO-1 is refused if a secret file was rolled back, removed or restored after its deletion', async () => {
     const { paths, oldFile } = await used()
     const mode = fileOf(paths, 'mode')
     const newest = readFileSync(mode)
@@ -63,7 +65,7 @@ describe('the key store of a data directory', () => {
     expect(await refused(paths)).toBe('opened')
   })
 
-  it('STO-1 is refused when all of it was rolled back, even with the generations file', async () => {
+  it('STO-1 is refused if it was rolled back entirely, together with the generations file', async () => {
     const { paths, copy } = await used()
     rmSync(paths.keys, { recursive: true })
     cpSync(copy, paths.keys, { recursive: true })
@@ -133,7 +135,7 @@ describe('the key store of a data directory', () => {
     expect(await refused(paths)).toBe('store/rolled-back')
   })
 
-  it('STO-1 opens when restored from a key backup beside databases that recorded other keys', async () => {
+  it('STO-1 opens after a restore from a key backup, although the databases recorded other keys', async () => {
     const { paths } = await used()
     const { keyStore, sealing, node } = await open(paths)
     const backup = await backUpSecrets(keyStore, sealing.key, 'correct horse battery staple')
@@ -144,7 +146,7 @@ describe('the key store of a data directory', () => {
     expect(readdirSync(paths.secrets).length).toBeGreaterThan(5)
   })
 
-  it('STO-1 is refused when it predates a restore, even with its device key', async () => {
+  it('STO-1 is refused if it is a copy from before a restore, even with the matching device key', async () => {
     const { paths, copy } = await used()
     const { keyStore, sealing } = await open(paths)
     await keyStore.replace(`sealing.${'0'.repeat(32)}`, bytes(1))

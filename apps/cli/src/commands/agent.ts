@@ -115,9 +115,9 @@ export function isUnattended({ unattended }: Pick<RunOptions, 'unattended'>, var
 }
 
 /**
- * Large inputs and results are buffers outside the heap. The cheap minor GC frees them only if it runs often; otherwise a
- * full GC has to. Keeping the young generation at 1 MiB halves the CPU time of a 1 MiB result and reduces memory use.
- * Such buffers also count toward the next full GC, which with V8's own growth factor runs after every 7 MiB transferred.
+ * Tunes V8 for large inputs and results, which are buffers outside the heap. A 1 MiB young generation makes the cheap
+ * minor GC run often enough to free them, which halves the CPU time of a 1 MiB result and reduces memory use. A larger
+ * heap growth factor avoids a full GC after every 7 MiB transferred.
  */
 function tuneGarbageCollection(): void {
   setFlagsFromString('--semi-space-growth-factor=1')

@@ -23,7 +23,7 @@ export interface CampaignOptions extends LimitOptions, InvitedWorkOptions, Refer
   readonly assurance: Assurance
   readonly provisional: number
   readonly minReputation: number
-  /** Undefined: the campaign lasts as long as it makes progress. */
+  /** If undefined, the campaign lasts as long as it makes progress. */
   readonly deadlineMinutes?: number | undefined
   readonly check?: string
   readonly prove?: 'factors'
@@ -87,7 +87,7 @@ export function campaignOptions(command: Command, defaults: 'fixed' | 'invitatio
   return command
 }
 
-/** The assurance that the options ask for; a checker or a proof replaces votes. */
+/** Returns the assurance level that the options select, or `checked` if a checker or a proof replaces voting. */
 export function assuranceOf({
   check,
   prove,
@@ -96,7 +96,9 @@ export function assuranceOf({
   return check === undefined && prove === undefined ? assurance : 'checked'
 }
 
-/** The fields of a request that select how results are verified. Defaults are left out, because older agents refuse them. */
+/**
+ * Builds the verification fields of a submit request. Defaults are omitted, because older agents refuse these fields.
+ */
 export function verificationOf(
   options: Pick<CampaignOptions, 'check' | 'prove' | 'assurance' | 'provisional' | keyof RefereeOptions>,
 ): Pick<SubmitRequest, 'assurance' | 'provisional' | 'referee' | 'refereeBudget'> {

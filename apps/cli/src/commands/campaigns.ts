@@ -52,7 +52,7 @@ function cancelCommand(): Command {
     })
 }
 
-/** Explains each running campaign that has no available volunteer, or a task that failed at one. */
+/** Formats a note for each running campaign that has no available volunteer, or whose tasks failed at volunteers. */
 export function waitingLines(campaigns: readonly CampaignSummaryView[]): string[] {
   return campaigns
     .filter(({ state }) => state === 'running')

@@ -1,24 +1,23 @@
 import type { ControlClient, ResultView } from '@askee/client'
 
-/** Results that are handled at once: each may wait for the agent or for the disk. */
+/** How many results are handled concurrently, since each may wait for the agent or the disk. */
 const PARALLEL_RESULTS = 8
 
-/** An accepted result of a task. */
 export type AcceptedResult = ResultView & { type: 'accepted' }
 
-/** A result's output, in pieces. A large one is fetched only if it is read. */
+/** A result's output as a stream of chunks. A large output is fetched only when it is read. */
 export type Output = AsyncIterable<Uint8Array>
 
 export interface CollectOptions {
-  /** Called for a task whose accepted result has become void, without another to replace it. */
+  /** Called when a task's accepted result is withdrawn and no other result replaces it. */
   readonly withdraw?: (index: number) => void | Promise<void>
   readonly signal?: AbortSignal | undefined
 }
 
 /**
- * Passes each accepted result of a campaign to `take`, and resolves when the campaign has ended and all were taken.
- * A task comes again if its result is corrected, and never before the earlier one was taken. Large outputs are taken one at
- * a time, which bounds the memory.
+ * Calls `take` for each accepted result of a campaign, and resolves when the campaign has ended and all calls are done.
+ * If a result is corrected, `take` is called again after the earlier call has finished. Large outputs are processed one
+ * at a time, to limit memory use.
  */
 export async function collectCampaign(
   client: Pick<ControlClient, 'results' | 'output'>,

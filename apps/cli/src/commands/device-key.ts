@@ -11,7 +11,7 @@ export interface DeviceKeyOptions {
   pinFile?: string
 }
 
-/** Some commands open the device key several times. */
+/** Returns a function that prints a warning only once, because some commands open the device key several times. */
 function warnOnce(): (warning: string) => void {
   let hasWarned = false
   return (warning) => {

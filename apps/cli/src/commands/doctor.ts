@@ -40,7 +40,9 @@ interface Diagnosis {
   readonly problem: string | null
   /** Missing containment layers, each with a remedy. */
   readonly missing: readonly { readonly name: string; readonly detail: string; readonly remedy: string }[]
-  /** Whether the system keeps tasks from the user's files, which it may do below the tier `contained` too. */
+  /**
+   * Whether the operating system denies tasks access to the user's files. This can be true even at the tier `process`.
+   */
   readonly isolated: boolean
   readonly signals: SignalSupport
   readonly dataDirectory: { readonly path: string; readonly state: string }
@@ -63,7 +65,7 @@ interface EngineStatus {
   readonly problem: string | null
 }
 
-/** A one-line summary of each containment tier, and of a warden below the tier `contained`. */
+/** A one-line summary of each protection level. `isolated` is the tier `process` with kernel-enforced isolation. */
 const PROTECTION: Readonly<Record<string, string>> = {
   contained: 'the operating system keeps tasks from your files and from the network',
   isolated: 'the kernel keeps tasks from your files and from the network, but some layers are missing',

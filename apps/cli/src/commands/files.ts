@@ -74,7 +74,7 @@ const LANGUAGE_BY_EXTENSION: Readonly<Record<string, keyof typeof BUILDS>> = {
 /** Magic bytes of Linux, Windows and macOS executables, in hexadecimal. */
 const NATIVE_MAGIC = ['7f454c46', '4d5a', 'cffaedfe', 'cafebabe']
 
-/** Explains what a file is instead of a module, and how to get a module from it. */
+/** Explains why a file is not a WebAssembly module, and how to build a module from it. */
 function explainNonModule(path: string, bytes: Uint8Array): string {
   const { name, ext } = parse(path)
   const language = LANGUAGE_BY_EXTENSION[ext.toLowerCase()]

@@ -2,7 +2,7 @@ import type { StatusView } from '@askee/client'
 import { printable } from '../terminal/output.ts'
 
 /**
- * Lines for `status` and `doctor` that name each first peer, and the error and remedy of those that are not connected.
+ * Formats the bootstrap peers for `status` and `doctor`, with an error and a remedy for each that is not connected.
  * @param connected the number of connected peers
  * @param width the width of the label column
  */

@@ -11,9 +11,9 @@ const BRACES = /\{(?:([^{}]*,[^{}]*)|(-?\d{1,6}\.\.-?\d{1,6}|[a-z]\.\.[a-z])(?:\
 const SEPARATORS = sep === '/' ? '/' : /[/\\]/
 
 /**
- * The files that names and quoted patterns stand for, in the order given; the matches of a pattern are sorted.
- * A name that exists stands for itself, whatever characters it has, because the shell may have expanded it already.
- * @param onFolder called for each folder among them; by default a folder is an error
+ * Expands file names and glob patterns to paths, in argument order. The matches of each pattern are sorted. An existing
+ * path is taken literally, because the shell may have expanded it already.
+ * @param onFolder called for each folder that is found; by default a folder is an error
  * @throws AskeeError `cli/usage` for a missing file, or a pattern that matches nothing
  */
 export async function expandInputs(
@@ -31,7 +31,7 @@ export async function expandInputs(
   return files
 }
 
-/** Follows links. Undefined for a path that is missing or cannot be reached. */
+/** Like `statSync`, but returns undefined for a path that is missing or inaccessible. */
 export function statOf(path: string): Stats | undefined {
   try {
     return statSync(path)
@@ -44,7 +44,9 @@ function refuseFolder(path: string): never {
   throw cannotRead(path, { code: 'EISDIR' })
 }
 
-/** Alternatives in braces that match nothing are reported, and are an error only if all are. */
+/**
+ * Expands one glob pattern. A brace alternative without matches gives a warning, and no match at all gives an error.
+ */
 function expandPattern(pattern: string): string[] {
   if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
     try {
@@ -87,7 +89,10 @@ function range(ends: string, step: number): string[] {
   })
 }
 
-/** Matches one path segment at a time: given a whole pattern, `fs.glob` silently skips linked and unreadable folders. */
+/**
+ * Returns the paths that match a pattern. It matches one segment at a time, because `fs.glob` silently skips linked and
+ * unreadable folders when given a whole pattern.
+ */
 function matchesOf(pattern: string): string[] {
   if (!WILDCARD.test(pattern)) return statOf(pattern) === undefined ? [] : [pattern]
   const { root } = parse(pattern)

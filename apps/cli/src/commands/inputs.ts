@@ -11,15 +11,15 @@ import { cannotRead } from './files.ts'
 import { MIB } from './limits.ts'
 
 export const MAX_INPUT_BYTES = 256 * MIB
-/** Inputs up to this size travel inside the request, which is far faster than one upload each. */
+/** Inputs up to this size are sent inline in the submit request, which is far faster than separate uploads. */
 export const SMALL_BYTES = 16 * 1024
-/** The most that the small inputs of one request may have together. */
+/** Maximum total size of the inline inputs of one request. */
 export const INLINE_BYTES = 32 * MIB
-/** The same limit for agents of earlier versions. */
+/** Maximum total size of inline inputs that agents of earlier versions accept. */
 export const ALONG_BYTES = 3 * MIB
 /** The agent counts the disk space of each input in whole blocks of at least this size. */
 const DISK_BLOCK_BYTES = 4096
-/** Parallel uploads: some wait for the disk while others are read. */
+/** The number of concurrent uploads, so that reading some inputs overlaps with the agent storing others. */
 const PARALLEL_UPLOADS = 16
 
 /** The input of a task. */
@@ -30,13 +30,13 @@ export interface Input {
   readonly content: Uint8Array | (() => AsyncIterable<Uint8Array>)
 }
 
-/** An input that is in memory. */
+/** Wraps bytes in memory as a task input. */
 export function inputOf(content: Uint8Array): Input {
   return { digest: digestOf(content), length: content.byteLength, content }
 }
 
 /**
- * Reads all files, one at a time, before anything is sent.
+ * Reads the input files one at a time, so that errors are found before anything is sent.
  * @throws AskeeError `cli/usage` naming the file that cannot be an input, and why
  */
 export async function readInputs(paths: readonly string[]): Promise<Input[]> {
@@ -60,8 +60,8 @@ export async function readInputs(paths: readonly string[]): Promise<Input[]> {
 }
 
 /**
- * The size of a file; null for a pipe.
- * @throws AskeeError `cli/usage` for what cannot be an input
+ * Returns the size of an input file, or null for a pipe.
+ * @throws AskeeError `cli/usage` if the path cannot be used as an input
  */
 export function sizeOf(path: string): number | null {
   let found: Stats
@@ -101,7 +101,7 @@ async function readStreaming(path: string): Promise<Input> {
   return { digest: hash.digest('hex'), length, content: () => readAgain(path, length) }
 }
 
-/** Yields as many bytes as the file had when it was first read. */
+/** Reads a file a second time, up to the length that it had at the first read. */
 async function* readAgain(path: string, length: number): AsyncGenerator<Uint8Array> {
   let sent = 0
   if (length > 0) {
@@ -118,7 +118,7 @@ export function changedError(path: string): AskeeError {
 }
 
 /**
- * Uploads the inputs that do not fit into the request, each content once.
+ * Uploads the inputs that are not sent inline. Identical inputs are uploaded once.
  * @returns the inputs as the request lists them, in order
  * @throws AskeeError `cli/usage` before anything is sent, if the agent cannot store them all
  */

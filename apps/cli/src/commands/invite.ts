@@ -29,7 +29,7 @@ const DEFAULTS = `
 By default it asks for ${cpuPercentMax} % of a processor, ${ramMbMax} MiB and ${maxDurationHours} hours for each task,
 and ${storageGbMax} GB of disk, for ${INVITATION_LIFETIME_MS / 86_400_000} days. Volunteers can lower each.`
 
-/** `askee invite`: ask volunteers by a link or a QR code. */
+/** `askee invite`: invites volunteers with a link or a QR code. */
 export function inviteCommand(): Command {
   return new Command('invite')
     .description('invite volunteers with a link or a QR code')
@@ -102,7 +102,9 @@ async function create(options: CreateOptions): Promise<void> {
 const NO_NAME = 'Without --name, volunteers read "Somebody who gives no name asks for your idle computer".'
 const MAX_NAME_LENGTH = 100
 
-/** Asks only a person at a terminal, so that scripts never wait. An empty answer means no name. */
+/**
+ * Prompts for the name that volunteers see, but only on a terminal, so that scripts never block. It may be left empty.
+ */
 async function askForName({ json }: CreateOptions): Promise<string | undefined> {
   if (json === true || !process.stdin.isTTY || !process.stdout.isTTY || !process.stderr.isTTY)
     return undefined

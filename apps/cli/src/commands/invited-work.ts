@@ -10,7 +10,9 @@ import { type Allowance, MIB } from './limits.ts'
 export interface InvitedWork {
   readonly purpose: string
   readonly kind: TaskKind
-  /** The most that a valid invitation to this work asks for. Absent without one, and with an older agent. */
+  /**
+   * The highest limits among the valid invitations for this work. Absent if there is none, or if the agent is older.
+   */
   readonly invited?: Allowance
 }
 
@@ -20,8 +22,8 @@ export interface InvitedWorkOptions extends Partial<Omit<InvitedWork, 'invited'>
 }
 
 /**
- * Takes purpose and kind from the options, or else from the valid invitations, if they agree on both.
- * @throws AskeeError `cli/usage` if that leaves a choice
+ * Determines a campaign's purpose and kind from the options, or else from the valid invitations.
+ * @throws AskeeError `cli/usage` if they are ambiguous
  */
 export async function invitedWork(
   client: Pick<ControlClient, 'invitations'>,
@@ -81,7 +83,7 @@ function onlyWork(
   return { purpose: first.purpose, kind: kind ?? (kinds[0] as TaskKind) }
 }
 
-/** @throws AskeeError `cli/usage` for limits that nobody was invited to agree to */
+/** @throws AskeeError `cli/usage` if the limits exceed those of every invitation for this work */
 export function assertInvited({ invited }: InvitedWork, { memoryBytes, wallTime }: ExecutionLimits): void {
   const refuse = (asked: string, allowed: string, lower: string, higher: string): never => {
     throw usageError(

@@ -16,7 +16,7 @@ interface JoinOptions extends AgentOptions, LimitOptions {
   acceptTerms?: string
 }
 
-/** `askee join`: from an invitation to a consent, with a person's yes in between. */
+/** `askee join`: opens an invitation, shows its terms, and grants a consent if the user agrees. */
 export function joinCommand(): Command {
   return withLimits(agentOptions(new Command('join')))
     .description(
@@ -48,12 +48,12 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
   )
 }
 
-/** An id, or its beginning, as `askee consent list --all` shows it. */
+/** Matches a consent ID or a prefix of one, as `askee consent list --all` shows them. */
 const OPEN = /^[0-9a-f]{4,32}$/
-/** Of files that people keep invitations in: no domain ends with them. */
+/** File extensions of saved invitations. An argument with one of them is never treated as a domain. */
 const FILE = /\.(png|jpe?g|svg|txt)$/i
 
-/** A link or the name of a domain as it is, or the link in the picture that is named. */
+/** Resolves the argument of `askee join` to a link or domain, decoding the QR code if it names an image file. */
 async function linkOf(invitation: string): Promise<string> {
   // The fragment asks the agent to read the page, whose bare address is printed on its poster.
   if (/^https:\/\/[^\s?#]+$/i.test(invitation)) return `${invitation}#askee`

@@ -18,12 +18,16 @@ interface LeaveOptions {
   json?: boolean
 }
 
-/** How long to wait for requesters to confirm that their consents ended. The others learn it from the mesh. */
+/**
+ * How long to wait for requesters to confirm the revocations. Those that do not confirm learn of them from the mesh.
+ */
 const CONFIRMATION_TIMEOUT_MS = 10_000
 /** How long an agent on a busy machine may need to release its directory after it closes its socket. */
 const SHUTDOWN_TIMEOUT_MS = 120_000
 const POLL_INTERVAL_MS = 200
-/** Twice the time that an agent with default standby settings needs to start if its backup targets are reachable. */
+/**
+ * How long to wait for the leader lease: twice what an agent with default standby settings and reachable targets needs.
+ */
 const STANDBY_MINUTES = 10
 
 /** `askee leave`: ends all consents, stops the agent and optionally erases its data, typically before uninstalling. */
@@ -80,7 +84,7 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
     printNote(`${directory} was kept, because it has files that Askee did not create: ${left.join(', ')}`)
 }
 
-/** `--control` does not identify a data directory, so this guards against stopping one agent and erasing another's data. */
+/** Checks that `--control` and `--data` refer to the same agent, so that no other agent's data is erased. */
 async function assertOneAgent(
   options: LeaveOptions,
   isRunning: boolean,
@@ -117,7 +121,7 @@ async function endConsents(options: LeaveOptions): Promise<Ended> {
   return { consents: consents.length, told }
 }
 
-/** A standby would otherwise restore the node with its consents. */
+/** Dismisses the standby, which would otherwise take over the node and its consents. */
 async function dismissStandby(client: ControlClient): Promise<void> {
   try {
     await client.dismissStandby()
@@ -169,8 +173,7 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
 }
 
 /**
- * An agent with a standby starts only once it knows that the standby did not take over, which may be never. This limits
- * that wait.
+ * Limits how long a starting agent waits to learn that its standby did not take over, which could be forever.
  * @param unsure the marker file that exists while the agent waits
  * @param why the explanation, printed once when the wait begins
  * @returns a signal that aborts the start after {@link STANDBY_MINUTES} of waiting
@@ -225,7 +228,7 @@ async function countConfirmations(client: ControlClient, tokens: readonly string
   }
 }
 
-/** Retries, because the agent releases the directory shortly after it closes its socket. */
+/** Erases the data directory. It retries, because the agent unlocks the directory shortly after closing its socket. */
 async function erase(directory: string): Promise<string[]> {
   const { eraseData } = await import('@askee/agent')
   const deadline = systemClock.monotonic() + SHUTDOWN_TIMEOUT_MS

@@ -7,13 +7,13 @@ import { integer } from './options.ts'
 export const MIB = 1_048_576
 export const MAX_MEMORY_MB = 4096
 export const MAX_OUTPUT_KB = 1_048_576
-/** The most that volunteers of earlier versions accept. */
+/** The default output limit, which is the most that volunteers of earlier versions accept. */
 const DEFAULT_OUTPUT_KB = 16_384
 export const MAX_TIME: Milliseconds = 172_800_000
-/** Twenty times what a fast machine uses, so that the time limit is reached first. */
+/** Default fuel per millisecond of time limit. It is twenty times what a fast machine uses, so time runs out first. */
 const FUEL_PER_MS = 1_000_000_000n
 
-/** The defaults of `submit` and `simulate`. */
+/** The default task limits of `askee submit` and `askee simulate`. */
 export const FIXED_DEFAULTS = {
   fuel: 10_000_000_000,
   memoryMb: 256,
@@ -38,8 +38,9 @@ export interface Allowance {
 }
 
 /**
- * The options that limit a task.
- * @param defaults with `invitation`, an option that is left out stays undefined, and the command chooses its value
+ * Creates the command-line options for a task's limits.
+ * @param defaults `fixed` sets default values; with `invitation`, omitted options stay undefined for the command to
+ * fill in
  */
 export function limitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option[] {
   const limit = (option: Option, chosen: string): Option => {
@@ -100,20 +101,23 @@ function fuelAmount(text: string): number {
   throw new InvalidArgumentError('expected a whole number from 1 to 9e18, such as 5000000 or 1e13')
 }
 
-/** The memory and time that the options set; undefined where they leave the choice. */
+/** Returns the memory and time limits that the options set explicitly. Omitted ones are undefined. */
 export function requestedOf({ memoryMb, time, wallSeconds }: LimitOptions): {
   readonly [Name in keyof Allowance]: number | undefined
 } {
   return { memoryBytes: memoryMb && memoryMb * MIB, timeMs: time ?? (wallSeconds && wallSeconds * 1000) }
 }
 
-/** The allowance of a consent that was granted with the default limits, for a task of the default length. */
+/** The default memory and time limits, in bytes and milliseconds. */
 export const FIXED_ALLOWANCE: Allowance = {
   memoryBytes: FIXED_DEFAULTS.memoryMb * MIB,
   timeMs: FIXED_DEFAULTS.wallSeconds * 1000,
 }
 
-/** @param defaults used for memory and time where the options set none */
+/**
+ * Builds a task's limits from the options.
+ * @param defaults the memory and time limits to use if the options set none
+ */
 export function limitsOf(options: LimitOptions, defaults: Allowance = FIXED_ALLOWANCE): ExecutionLimits {
   const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = requestedOf(options)
   return {

@@ -12,7 +12,7 @@ export interface NetworkOptions {
   tlsKey?: string
 }
 
-/** Adds the options of an agent that is reached by another address than its own, or over TLS. */
+/** Adds the options for announcing a public address and for listening with TLS. */
 export function networkOptions(command: Command): Command {
   return command
     .option(

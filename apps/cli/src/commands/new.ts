@@ -36,7 +36,9 @@ export function newCommand(): Command {
     .action(create)
 }
 
-/** Makes a build command work from the current folder, because `npx askee` may not work in the new one. */
+/**
+ * Rewrites a build command to run from the current folder, because `npx askee` may not work in the new task's folder.
+ */
 export function inside(directory: string, command: string): string {
   if (command.startsWith('askee '))
     return command.replace(/task\.\w+/g, (name) => shellQuote(join(directory, name)))

@@ -16,19 +16,19 @@ import { join } from 'node:path'
 import { AskeeError, fileErrorReason, type Milliseconds, systemClock } from '@askee/core'
 import { usageError } from '../exit.ts'
 
-/** Names the campaign whose results a folder holds. */
+/** The marker file that records which campaign an output folder belongs to. */
 const MARK = '.askee-campaign'
 const RESULT = /^(\d+)\.(?:out|failed)$/
-/** The temporary file of a result that is being written, or whose command was killed. */
+/** Matches the temporary file of a result that is being written, or that a killed command left behind. */
 const PART = /^\.(\d+)\.out\..*part$/
-/** A temporary file that has not changed for this long is abandoned: results come from the local agent. */
+/** A temporary file that has not changed for this long counts as abandoned. */
 const ABANDONED: Milliseconds = 600_000
 
 type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
 /**
- * The folder for the accepted outputs of one campaign. Files are written atomically, and never beside those of another
- * campaign. Several commands may write the same results at once.
+ * The output folder of one campaign. Files are written atomically, and never mixed with another campaign's results.
+ * Several commands may write the same results concurrently.
  */
 export class OutputFolder {
   readonly path: string
@@ -92,7 +92,10 @@ export class OutputFolder {
     return this.#written.has(index)
   }
 
-  /** Adds the file of an earlier command to {@link changed} if it differs. It stays, because it may be the user's edit. */
+  /**
+   * Adds an existing result file to {@link changed} if its content differs. It is not replaced, as the user may have
+   * edited it.
+   */
   async compare(index: number, pieces: Pieces, ending: 'out' | 'failed'): Promise<void> {
     const path = join(this.path, `${index}.${ending}`)
     const found = await hashOf(createReadStream(path)).catch(() => undefined)
@@ -103,8 +106,9 @@ export class OutputFolder {
   }
 
   /**
-   * @param ending `failed` for the partial output of a task that ended in a trap, which must not pass for a result
-   * @throws AskeeError `cli/output` naming the file, which then does not exist
+   * Writes a task's output atomically.
+   * @param ending `failed` for the partial output of a task that trapped, so that it is not mistaken for a result
+   * @throws AskeeError `cli/output` if the file could not be written; no partial file remains
    */
   async write(index: number, pieces: Pieces, ending: 'out' | 'failed' = 'out'): Promise<void> {
     const name = `${index}.${ending}`
@@ -147,7 +151,9 @@ export class OutputFolder {
     this.#written.delete(index)
   }
 
-  /** Removes temporary files that are abandoned or no longer needed. The others may belong to a running command. */
+  /**
+   * Removes temporary files that are abandoned or obsolete. Recent ones stay, as another command may be writing them.
+   */
   async #removeParts(isOver: (index: number) => boolean): Promise<void> {
     for (const name of this.#parts) {
       const part = join(this.path, name)

@@ -17,7 +17,7 @@ const UNITS: Readonly<Record<string, number>> = {
   d: DAY_MS,
 }
 
-/** `90s`, `15min`, `1h`, `2d` in milliseconds. */
+/** Parses a duration such as `90s`, `15min`, `1h` or `2d` into milliseconds. */
 export function span(text: string): number {
   const [, number = '', unit = ''] = /^(\d{1,6}(?:\.\d+)?)\s*(s|min|m|h|d)$/.exec(text.trim()) ?? []
   const length = Math.round(Number(number) * (UNITS[unit] ?? 0))
@@ -27,7 +27,7 @@ export function span(text: string): number {
   return length
 }
 
-/** `askee pause`: no work for a while. */
+/** `askee pause`: stops all work for a given time, or until `askee resume`. */
 export function pauseCommand(): Command {
   return agentOptions(new Command('pause'))
     .description('stop all work, for a time or until askee resume; consents stay valid')
@@ -43,7 +43,7 @@ export function pauseCommand(): Command {
     })
 }
 
-/** `askee resume`: the end of a pause; with a time, work whatever the rules say. */
+/** `askee resume`: ends a pause. With `--for`, it overrides the rules for that time. */
 export function resumeCommand(): Command {
   return agentOptions(new Command('resume'))
     .description('work again after a pause, or after askee finish; with --for, even when the rules say no')
@@ -56,7 +56,7 @@ export function resumeCommand(): Command {
     })
 }
 
-/** `askee finish`: no more after this. */
+/** `askee finish`: completes the running tasks and accepts no new ones. */
 export function finishCommand(): Command {
   return agentOptions(new Command('finish'))
     .description('finish running tasks, and take no new ones until askee resume')

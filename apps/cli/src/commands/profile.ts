@@ -6,7 +6,7 @@ import { type AgentOptions, agentOptions } from './consent/options.ts'
 import { controlClient, executorOption } from './options.ts'
 import { type Profile, profileLines } from './profile/lines.ts'
 
-/** `askee profile`: what this machine is, and what Askee sees of it. */
+/** `askee profile`: shows this machine's hardware, its current signals and the speed of tasks. */
 export function profileCommand(): Command {
   return agentOptions(new Command('profile'))
     .description("show this computer's hardware, the activity that Askee sees, and how fast tasks run here")
@@ -25,7 +25,7 @@ async function look(options: AgentOptions & { readonly executor: ExecutorPolicy 
   const told = status && (await client.signals().catch(unless('control/not-found')))
   const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
   try {
-    // What others take is measured between two looks.
+    // The load of other programs is measured between two readings.
     if (told === null) await watch.read([])
     const machine = await hardware()
     const tried = await tryTasks((status?.executor.name as ExecutorPolicy | undefined) ?? options.executor)
@@ -41,7 +41,7 @@ async function look(options: AgentOptions & { readonly executor: ExecutorPolicy 
   }
 }
 
-/** Null for an error that only says that there is nobody to ask, or that an older agent does not know. */
+/** Returns a `catch` handler that turns an error with this code into null, and rethrows any other. */
 function unless(code: string): (error: unknown) => null {
   return (error) => {
     if (errorCode(error) === code) return null

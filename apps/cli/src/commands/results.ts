@@ -12,7 +12,7 @@ import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { type Awaited, waitReporting } from './waiting.ts'
 
-/** How much of a large output is read for the table. */
+/** How many leading bytes of a large output are read for its preview in the results table. */
 const HEAD_BYTES = 4096
 const MAX_ROWS = 1000
 
@@ -74,7 +74,7 @@ export async function showResults(
     process.exitCode = EXIT.failure
 }
 
-/** Names the results that changed after they had been delivered, and states the campaign's confidence. */
+/** Formats the campaign's confidence, and the results that were corrected or withdrawn after delivery. */
 function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] {
   const list = (some: typeof tasks, what: string): string[] =>
     some.length === 0
@@ -93,7 +93,10 @@ function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] 
   ]
 }
 
-/** Explains the tasks that ended in a trap. Their results are accepted, so the exit code does not show them. */
+/**
+ * Formats a note on the tasks that trapped. A trap is an accepted result, so the command's exit code does not reveal
+ * it.
+ */
 export function trappedLines(
   tasks: readonly {
     readonly index: number
@@ -145,21 +148,21 @@ async function takeResults(
   return cells
 }
 
-/** Passes an output through, and calls `show` with its beginning. */
+/** Yields an output's chunks unchanged, and calls `show` with its first bytes. */
 async function* headOf(
   pieces: AsyncIterable<Uint8Array>,
   show: (head: Uint8Array) => void,
 ): AsyncGenerator<Uint8Array> {
   let isFirst = true
   for await (const piece of pieces) {
-    // A character that the cut goes through is no sign of binary data.
+    // Truncation may split a UTF-8 character, which must not make the text look binary.
     if (isFirst) show(Buffer.from(new TextDecoder().decode(piece.subarray(0, HEAD_BYTES), { stream: true })))
     isFirst = false
     yield piece
   }
 }
 
-/** A campaign as `--json` prints it, outputs in hexadecimal: one object, of any length. */
+/** Prints a campaign for `--json`, with outputs in hexadecimal. The object is streamed, so it may be of any size. */
 export async function printCampaign(client: ControlClient, view: CampaignOverviewView): Promise<void> {
   const { tasks, ...rest } = view
   printText(`${JSON.stringify(rest).slice(0, -1)},"tasks":[`)
@@ -226,7 +229,7 @@ function printTable(
   for (const { node, offence, task } of view.accused) printData(`accused: ${node} (${offence}, ${task})`)
 }
 
-/** Why tasks have no result, and what helps: each reason once, however many tasks it stopped. */
+/** Formats the reasons why tasks are undecided, with one line and a remedy for each distinct reason. */
 export function reasonLines(
   tasks: readonly Pick<CampaignOverviewView['tasks'][number], 'index' | 'reason' | 'failure'>[],
   context?: FailureContext,

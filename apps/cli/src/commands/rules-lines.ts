@@ -24,12 +24,12 @@ const CONTRADICTIONS: Readonly<Record<string, string>> = {
   'unmatched/unsupported': 'This agent cannot see which programs run, so "not beside" has no effect.',
 }
 
-/** Warnings about rules that are meant for other machines, as in a fleet policy. */
+/** Returns warnings about contradictory rules without asking an agent, as needed for a fleet policy. */
 export function rulesWarnings(rules: Rules): string[] {
   return contradictionsOf(rules).map((code) => `CAREFUL: ${CONTRADICTIONS[code] ?? code}`)
 }
 
-/** The file, with what is to be said about it as comments. */
+/** Formats the rules as a rules file, followed by statistics and warnings as comments. */
 export function rulesLines({ rules, text, origin, contradictions, lastWeek }: RulesView): string[] {
   const { allowed, recorded } = lastWeek
   const would = `these rules would have allowed ${hours(allowed)} of work`

@@ -8,7 +8,7 @@ import { type AgentOptions, agentOptions } from './consent/options.ts'
 import { cannotRead } from './files.ts'
 import { controlClient } from './options.ts'
 
-/** `askee rules`: when and how hard this computer may work. */
+/** `askee rules`: shows, sets or tests the rules for when and how hard this computer works. */
 export function rulesCommand(): Command {
   return new Command('rules')
     .description('show, set or test when and how hard this computer may work')
@@ -43,7 +43,7 @@ export function rulesCommand(): Command {
     )
 }
 
-/** The text of a file of rules, whatever program saved it. */
+/** Reads a rules file in any common text encoding. `-` reads standard input. */
 export async function textIn(file: string): Promise<string> {
   const { decodeRulesFile } = await import('@askee/governor/rules')
   try {

@@ -14,13 +14,13 @@ import { readTask } from './task-module.ts'
 import { type Awaited, shortId } from './waiting.ts'
 
 export const MAX_TASKS = 100_000
-/** The largest module that agents of earlier versions take. */
+/** The largest module that agents of earlier versions accept. */
 const SMALL_MODULE_BYTES = 16 * MIB
 const PAGE_BYTES = 65_536
 const HOUR_MS = 3_600_000
 /** Without a deadline option, a campaign ends after this long without progress. */
 const STALL_MS = 7 * 24 * HOUR_MS
-/** What every consent with the defaults of earlier versions allows. */
+/** The memory and time that a consent of an earlier version allows by default. */
 const BASELINE: Allowance = { memoryBytes: FIXED_ALLOWANCE.memoryBytes, timeMs: HOUR_MS }
 
 /** A campaign without its inputs. */
@@ -31,7 +31,7 @@ export interface CampaignPlan {
   readonly shared?: SharedData | undefined
   readonly work: InvitedWork
   readonly limits: ExecutionLimits
-  /** Whether volunteers who allow less than `limits` get the tasks that fit. */
+  /** Whether `limits` are upper bounds, so that volunteers with lower limits still receive the tasks that fit. */
   readonly areCeilings: boolean
   readonly options: CampaignOptions
 }
@@ -43,7 +43,9 @@ export async function readChecker({ check, memoryMb }: CampaignOptions): Promise
   return (await readTask(check, { memoryBytes, stack: 'usual' })).module
 }
 
-/** Lowers the memory to the module's declared maximum: asking for more would exclude volunteers for nothing. */
+/**
+ * Lowers the memory limit to the module's declared maximum, because a higher one would needlessly exclude volunteers.
+ */
 export function limitsFor(
   { memory }: Pick<PreparedTask['admission'], 'memory'>,
   limits: ExecutionLimits,
@@ -52,7 +54,7 @@ export function limitsFor(
   return { ...limits, memoryBytes: Math.min(limits.memoryBytes, declared) }
 }
 
-/** What {@link sendCampaign} needs of a plan. */
+/** The parts of a plan that {@link sendCampaign} needs. */
 export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
   readonly task: Pick<PreparedTask, 'module'>
 }
@@ -89,7 +91,7 @@ export async function sendModule(client: ControlClient, module: Uint8Array): Pro
   return input.digest
 }
 
-/** Stores the image of shared files in the agent, which keeps the chunks that it has. */
+/** Uploads the image of shared files to the agent, skipping the chunks that it already has. */
 export function sendShared(client: ControlClient, image: SharedData): ReturnType<ControlClient['putShared']> {
   const total = Math.ceil(image.size / MIB)
   return withProgress((progress) =>
@@ -132,7 +134,7 @@ export function requestOf(
   }
 }
 
-/** Describes campaigns that were sent with this plan, for waiting on them. */
+/** Builds the description of submitted campaigns that progress reporting needs. */
 export function awaitedOf(ids: readonly string[], { work, limits, options }: CampaignPlan): Awaited {
   const { f, engines, prove } = options
   const isProven = prove !== undefined
@@ -141,7 +143,7 @@ export function awaitedOf(ids: readonly string[], { work, limits, options }: Cam
 }
 
 /**
- * Reports running campaigns other than `own`: work that nobody waits for still takes the volunteers' time.
+ * Warns about running campaigns other than `own`, because forgotten ones still use the volunteers' time.
  * @param replaced campaigns with tasks that this command has sent again
  */
 export async function reportOtherCampaigns(

@@ -6,10 +6,10 @@ import { printable, printData, printJson } from '../terminal/output.ts'
 import { firstPeerLines } from './first-peers.ts'
 import { controlClient } from './options.ts'
 
-/** Lines of one kind, at most. */
+/** Maximum number of consents, leases or campaigns that are listed. */
 const SHOWN = 8
 
-/** `askee status`: what the agent is, whom it knows and what it does. */
+/** `askee status`: shows the agent's consents, tasks, campaigns, peers and credit. */
 export function statusCommand(): Command {
   return new Command('status')
     .description('show consents, tasks, campaigns, peers and credit of the agent')
@@ -31,7 +31,7 @@ export function statusCommand(): Command {
     })
 }
 
-/** Running now and allowed, before how it is done. */
+/** Formats the agent's status for the terminal. */
 function statusLines(
   status: StatusView,
   mode: ParanoidView['mode'],
@@ -65,7 +65,7 @@ function statusLines(
   ]
 }
 
-/** Whom this machine works for, what for, and until when. */
+/** Formats the consent counts, and each live consent with its requester, purpose and expiry. */
 function consentLines({ live, suspended, open, over }: StatusView['consents']): string[] {
   const counts = [
     `${live.length} live`,
@@ -90,7 +90,7 @@ function suspendedAmong(consents: readonly ConsentView[]): ConsentView[] {
   return consents.filter(({ phase }) => phase === 'suspended')
 }
 
-/** Only a person's word opens one again, whoever suspended it. */
+/** Lists the suspended consents, each with the command that resumes it. */
 export function suspendedLines(
   consents: readonly Pick<ConsentView, 'id' | 'requester' | 'purpose'>[],
 ): string[] {
@@ -107,7 +107,7 @@ export function suspendedLines(
 
 type Consent = StatusView['consents']['live'][number]
 
-/** What the work under a consent takes, each figure beside its limit. */
+/** Formats a consent's resource usage, with each value beside its limit. */
 function useLine({
   processor,
   memoryBytes,
@@ -128,7 +128,7 @@ function processorLines({ processor }: StatusView['worker']): string[] {
   return [`processor ${decimal(used)} % of all processors taken, ${decimal(allowed)} % allowed now`]
 }
 
-/** Enough digits to compare with a limit. */
+/** Formats a number with up to two decimals, and with fewer for larger values. */
 function decimal(value: number): string {
   return String(Number(value.toFixed(value < 10 ? 2 : value < 100 ? 1 : 0)))
 }
@@ -144,7 +144,7 @@ function leaseLines(leases: StatusView['worker']['leases']): string[] {
   ]
 }
 
-/** What this node asked of others and still waits for. */
+/** Formats the campaign counts, and the progress of each running campaign. */
 function campaignLines({ running, over }: StatusView['campaigns'], mode: ParanoidView['mode']): string[] {
   if (running.length + over === 0) return []
   return [
@@ -174,7 +174,7 @@ function backupLines(backups: StatusView['backups']): string[] {
   ]
 }
 
-/** Who has seen the log, and what speaks against it. */
+/** Formats the audit log's size, cosignatures and alarms. */
 function auditLines({ state, entries, cosigned, alarms, contradicted }: StatusView['audit']): string[] {
   const seen =
     cosigned === null
@@ -196,7 +196,7 @@ function short(id: string): string {
   return id.length > 20 ? `${id.slice(0, 8)}…${id.slice(-8)}` : id
 }
 
-/** To the minute. */
+/** Formats a time in UTC, to the minute. */
 function date(at: number): string {
   return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }

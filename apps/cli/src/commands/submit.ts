@@ -29,7 +29,7 @@ interface SubmitOptions extends CampaignOptions {
   json?: boolean
 }
 
-/** `askee submit`: one module, many inputs, results that can be trusted. */
+/** `askee submit`: sends a campaign that runs one module on many inputs. */
 export function submitCommand(): Command {
   const submitting = new Command('submit')
     .description('send a campaign: several volunteers run the module on each input')

@@ -12,8 +12,8 @@ export async function readTask(path: string, options: PrepareOptions): Promise<P
 }
 
 /**
- * Turns a compiler's output into the task that is signed and sent, and prints its warnings.
- * @throws AskeeError `wasm/*` with all reasons, and how to build the module instead
+ * Checks and instruments a compiled module, prints its warnings, and returns the task that is signed and sent.
+ * @throws AskeeError `wasm/*` with every reason for the rejection, and advice on building the module
  */
 export async function prepareModule(
   path: string,

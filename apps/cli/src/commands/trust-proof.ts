@@ -65,7 +65,10 @@ export function verifyProofCommand(): Command {
     })
 }
 
-/** Verifies a zero-knowledge proof. Its author could name any node: only the requester holds that node's signature on it. */
+/**
+ * Verifies a zero-knowledge proof. This does not authenticate the node that it names: only the requester has that
+ * signature.
+ */
 async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
   const { claimOf, createProver } = await import('@askee/proofs')
   const claim = claimOf(answer)

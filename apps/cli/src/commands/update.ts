@@ -103,7 +103,10 @@ function newVersion({
   return [`Askee ${newest} is ready${size}`, ...(notes === '' ? [] : lines)].join('\n')
 }
 
-/** The TUF root to trust: the file given with `--root`, or else the one included in `command`, the folder of `apps/cli`. */
+/**
+ * Reads the TUF root to trust: the file given with `--root`, or else the one bundled with this installation.
+ * @param command the folder of `apps/cli`
+ */
 async function trustedRoot(command: string, named: string | undefined): Promise<string> {
   if (named !== undefined) return Buffer.from(await readNamedFile(named)).toString()
   const path = builtInRoot(command)

@@ -10,25 +10,25 @@ import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
 import { timeLeft } from '../terminal/time-left.ts'
 import { type FailureContext, failureText } from '../terminal/traps.ts'
 
-/** When a lack of volunteers is reported, if the report has changed. */
+/** The elapsed times at which missing volunteers are reported. An unchanged report is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
 const POLL_MS = 1_000
 
-/** The campaigns that a command waits for. Several of them differ only in their inputs. */
+/** The campaigns that a command waits for. They share all settings, and differ only in their inputs. */
 export interface Awaited {
   readonly ids: readonly string[]
   readonly purpose: string
   readonly f: number
   readonly engines: CampaignOverview['engines']
   readonly assurance: CampaignOverview['assurance']
-  /** Whether volunteers prove that they know the answers; left out where that is not known. */
+  /** Whether results come with zero-knowledge proofs; undefined if unknown. */
   readonly isProven?: boolean
   readonly context?: FailureContext
-  /** How to resume after Ctrl-C, as the end of a sentence; default: `askee results`. */
+  /** The end of the sentence that tells the user how to resume after Ctrl-C. By default it suggests `askee results`. */
   readonly again?: string
 }
 
-/** A prefix that is long enough to name one campaign of millions. */
+/** Shortens a campaign ID to a prefix that is still unique among millions of campaigns. */
 export function shortId(id: string): string {
   return id.slice(0, 12)
 }
@@ -155,7 +155,7 @@ function refusals({ refused }: Pick<CampaignSummaryView, 'refused'>): string | n
   return `The checker has rejected ${count(refused, 'answer')} and accepted none. No new task starts until it accepts one. Is the checker correct?`
 }
 
-/** Why volunteers that offered to work get no tasks. */
+/** The reasons why a volunteer that offered to work may get no tasks. */
 const UNABLE = [
   ['paused', 'paused by the owner or waiting for the computer to be idle'],
   ['gone', 'gone'],

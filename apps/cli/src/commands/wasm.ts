@@ -19,7 +19,7 @@ function memoryOption(): Option {
     .default(256)
 }
 
-/** The module as it would be sent, and the result of its admission check. */
+/** Instruments a module as it would be sent, and runs the admission check on it. */
 async function prepared(
   file: string,
   { abi, memoryMb }: WasmOptions,
@@ -30,7 +30,7 @@ async function prepared(
   return { module, admission: check(module, { abi: 'none' }) }
 }
 
-/** `askee wasm`: admission and instrumentation, as a node does them before it runs a module. */
+/** `askee wasm`: checks or instruments a module, as a node does before running it. */
 export function wasmCommand(): Command {
   const wasm = new Command('wasm').description(
     'check and instrument WebAssembly modules (docs/reference/determinism.md)',

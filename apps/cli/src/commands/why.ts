@@ -6,7 +6,7 @@ import { printable, printData, printJson } from '../terminal/output.ts'
 import { type AgentOptions, agentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 
-/** `askee why`: whether this machine works, for whom, and why not. */
+/** `askee why`: explains whether this machine is working, for whom, and if not, why. */
 export function whyCommand(): Command {
   return agentOptions(new Command('why'))
     .description('say whether this computer works now, for whom, and why or why not')
@@ -63,7 +63,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'work/requester-away': 'Nobody you help can be reached now.',
 }
 
-/** What a person can do about it. */
+/** The remedy that is suggested for each reason code. */
 const HELP: Readonly<Record<string, string>> = {
   'consent/none': 'Open an invitation with: askee join LINK',
   'consent/expired':
@@ -83,7 +83,7 @@ const HELP: Readonly<Record<string, string>> = {
   'work/uncovered': 'To allow more, open the invitation again: askee join LINK',
 }
 
-/** The state in sentences: what is so, until when, for whom, and why. */
+/** Formats the work state as sentences, with its start and end, its reasons and the running tasks. */
 export function stateLines({ state, since, until, next, running, reasons }: StateView): string[] {
   return [
     `${STATES[state]} Since ${time(since)}${until === null ? '' : `, until ${time(until)}`}.`,
@@ -101,7 +101,7 @@ export function stateLines({ state, since, until, next, running, reasons }: Stat
   ]
 }
 
-/** What the numbers of a reason are. */
+/** The unit of the measured value and threshold for each reason code. */
 const UNITS: Readonly<Record<string, string>> = {
   'safety/hot': ' °C',
   'safety/felt-late': ' ms',
@@ -128,7 +128,7 @@ function reasonLine({ code, until, measured, threshold }: StateReasonView): stri
   return `${REASONS[code] ?? `${printable(code)}.`}${numbers}${end}${help}`
 }
 
-/** By the clock of this machine: these are times that a person waits for. */
+/** Formats a time in the local time zone, such as `2026-01-05 22:00`. */
 export function time(at: number): string {
   return new Date(at).toLocaleString('sv-SE').slice(0, 16)
 }

@@ -6,14 +6,14 @@ import { filesAt } from '../commands/run/task-paths.ts'
 import { usageError } from '../exit.ts'
 import { printable, printNote } from '../terminal/output.ts'
 
-/** Comments and strings, in which the word `import` means nothing. */
+/** Matches Python comments and strings, which are skipped when searching for imports. */
 const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
 const IMPORT = /(?:^|;)([ \t]*)(?:from[ \t]+(\w+)[\w.]*[ \t]+import\b|import[ \t]+([^;\n]+))/gm
 
 interface Import {
   /** The top-level module. */
   readonly name: string
-  /** Whether it is inside a function, `if` or `try`, and so may never run. */
+  /** Whether the import is inside a function, `if` or `try`, and so may never run. */
   readonly isConditional: boolean
 }
 
@@ -31,8 +31,8 @@ function importsOf(source: string): Import[] {
 }
 
 /**
- * The script, and the Python files in its folder that it imports, directly or through others.
- * @param available the top-level modules that a task has anyway; null if they are not known
+ * Returns the script and the Python files in its folder that it imports, directly or transitively.
+ * @param available the top-level modules that the runtime provides; null if unknown
  * @throws AskeeError `cli/usage` for an import that would fail in every task
  */
 export function scriptFiles(script: string, available: ReadonlySet<string> | null): string[] {
@@ -63,7 +63,7 @@ export function scriptFiles(script: string, available: ReadonlySet<string> | nul
   return [...files.keys()]
 }
 
-/** As in Python, a folder without `__init__.py` is a package only if there is no other module of its name. */
+/** Returns the files of a local module. A folder without `__init__.py` counts only if no other module has its name. */
 function localModule(folder: string, name: string, isAvailable: boolean): string[] {
   const path = join(folder, name)
   const isPackage = statOf(join(path, '__init__.py')) !== undefined

@@ -33,7 +33,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
 /** The word `askee`, unless it ends a path or another word. */
 const PROGRAM = String.raw`(?<![\w/\\.-])askee `
 
-/** A suggested command, with one capture group for each row of the table. */
+/** Matches a suggested command, with one capture group for each row of `INHERITED_OPTIONS`. */
 const SUGGESTION = new RegExp(
   `${PROGRAM}(?:${INHERITED_OPTIONS.map(([commands]) => `(${commands})`).join('|')})(?=$|[\\s.,;:)'])`,
   'g',
@@ -50,7 +50,9 @@ export function asStarted(text: string, script = process.env.npm_lifecycle_scrip
   return /^(['"]?)askee\1$/.test(script ?? '') ? text.replaceAll(ANY_COMMAND, 'npx askee ') : text
 }
 
-/** The given options as they appear in `argv`, quoted for a shell, each after a space. By default, those that select the agent. */
+/**
+ * Extracts `options` and their values from `argv` as a shell-quoted suffix. The default is `--data` and `--control`.
+ */
 export function agentOptionsOf(argv: readonly string[], options: readonly string[] = AGENT_OPTIONS): string {
   const own = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
   return options

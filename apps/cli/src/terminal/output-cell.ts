@@ -1,6 +1,6 @@
 import { printable } from './output.ts'
 
-/** Keeps the table of results within 100 terminal columns. */
+/** The default cell width, which keeps the results table within 100 terminal columns. */
 const DEFAULT_MAX_LENGTH = 40
 
 /**

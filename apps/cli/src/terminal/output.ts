@@ -5,7 +5,7 @@ import { EXIT } from '../exit.ts'
 const stdoutFailure = new AbortController()
 let isStdoutOptional = false
 
-/** Aborted when standard output fails. A command that prints without end stops then; any other finishes its job. */
+/** Aborted when writing to standard output fails, so that commands that print indefinitely can stop. */
 export const stdoutFailed: AbortSignal = stdoutFailure.signal
 
 /** Writes a line to standard output. The write is synchronous, so an immediate exit cuts nothing off. */
@@ -25,7 +25,7 @@ export function printJson(value: unknown): void {
   printData(JSON.stringify(value, (_key, item) => (typeof item === 'bigint' ? item.toString() : item)))
 }
 
-/** Writes progress, a note or an error to standard error. A failure there has nowhere to be reported, and is ignored. */
+/** Writes a line of progress, a note or an error to standard error. Write failures are ignored. */
 export function printNote(text: string): void {
   printNoteText(`${text}\n`)
 }
@@ -35,20 +35,22 @@ export function printNoteText(text: string | Uint8Array): void {
   writeAll(2, text)
 }
 
-/** Makes writes through `process.stdout` and `process.stderr` fail like those above, instead of crashing the process. */
+/** Handles write errors on `process.stdout` and `process.stderr` as the print functions do, instead of crashing. */
 export function handleStreamErrors(): void {
   process.stdout.off('error', onStdoutError).on('error', onStdoutError)
   process.stderr.off('error', ignore).on('error', ignore)
 }
 
-/** For a service, whose job does not depend on what it prints: failed output does not change its exit code. */
+/**
+ * Stops output failures from changing the exit code. Long-running services call this, as their output is incidental.
+ */
 export function makeStdoutOptional(): void {
   isStdoutOptional = true
 }
 
 function ignore(): void {}
 
-/** A closed pipe is silent and leaves the exit code alone: the reader has what it wanted. Any other failure is an error. */
+/** Reports a failed write to standard output. A closed pipe is ignored, because its reader simply wants no more. */
 function onStdoutError(error: NodeJS.ErrnoException): void {
   if (stdoutFailed.aborted) return
   // Node gives its child processes sockets instead of pipes, and those may also be reset.

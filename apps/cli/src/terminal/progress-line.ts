@@ -6,14 +6,14 @@ const REDRAW_MS = 200
 const MIN_INTERVAL_MS = 5000
 const MAX_INTERVAL_MS = 600_000
 
-/** Progress on standard error: one redrawn line on a terminal, and a new line now and then elsewhere. */
+/** Shows progress on standard error: as one redrawn line on a terminal, and as periodic new lines otherwise. */
 export class ProgressLine {
   readonly #isRedrawn = isFancy(process.stderr)
   readonly #started = performance.now()
   #due = this.#started + (this.#isRedrawn ? REDRAW_MS : MIN_INTERVAL_MS)
   #shown = ''
 
-  /** Cheap enough to call for every item: `text` is only called when an update is due. */
+  /** Shows `text()` if an update is due. It is cheap enough to call for every item. */
   update(text: () => string): void {
     const now = performance.now()
     if (now < this.#due) return

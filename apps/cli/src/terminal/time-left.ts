@@ -3,13 +3,14 @@ const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
 
 /**
- * Estimates the remaining time from the rate so far; empty if there is no estimate.
- * @param done how many of `total` have finished, the last of them after `spent` ms
- * @param now ms since the beginning
+ * Formats the estimated remaining time, based on the rate so far. Returns an empty string if there is no estimate.
+ * @param done the number of finished items
+ * @param now milliseconds from the start until now
+ * @param spent milliseconds from the start until the last item finished
  */
 export function timeLeft(done: number, total: number, spent: number, now: number): string {
   if (done === 0 || done >= total) return ''
-  // If the next one is overdue, the estimate of the rate drops.
+  // If the next item is overdue, assume a lower rate.
   const each = Math.max(spent / done, now / (done + 1))
   const left = each * total - now
   if (left >= 2 * HOUR) return `about ${Math.round(left / HOUR)} hours left`

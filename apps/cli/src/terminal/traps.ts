@@ -5,17 +5,17 @@ import { type Allowance, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TIME, MIB } from '../
 import { cpuTimeText, durationText } from './duration.ts'
 import { printable } from './output.ts'
 
-/** What is known of a failed task. Each part makes the advice more specific. */
+/** Optional details of a failed task, which make the advice more specific. */
 export interface FailureContext {
   readonly limits?: Partial<ExecutionLimits> | undefined
-  /** The most that the researcher's invitation asks for. */
+  /** The highest memory and time limits that the researcher's invitations ask for. */
   readonly invited?: Allowance | undefined
   readonly cpuTimeMs?: number | undefined
 }
 
 const CRASHED = 'This is a bug in the program, or in how it handles this input.'
 
-/** What each trap means to the program's author, and the option that helps. */
+/** Returns an explanation of each trap for the program's author, with the option that may fix it. */
 function meaningsOf(context: FailureContext): Record<TrapCode, string> {
   const { limits: { fuel, outputBytes, memoryBytes } = {}, cpuTimeMs } = context
   const after = cpuTimeMs === undefined ? '' : `, after ${cpuTimeText(cpuTimeMs)} of CPU time`
@@ -39,13 +39,13 @@ function meaningsOf(context: FailureContext): Record<TrapCode, string> {
   }
 }
 
-/** One line for each kind of trap, however many tasks ended in it. */
+/** Explains the traps, with one line for each distinct trap code. */
 export function trapLines(traps: readonly (string | null)[], context: FailureContext = {}): string[] {
   const known = Object.entries(meaningsOf(context))
   return known.filter(([trap]) => traps.includes(trap)).map(([trap, text]) => `${trap}: ${text}`)
 }
 
-/** How to allow a task more memory. */
+/** Advises how to raise a task's memory limit. */
 export function memoryAdvice({ limits, invited }: FailureContext): string {
   if (limits?.memoryBytes === undefined) return 'Allow more memory with --memory-mb.'
   const had = Math.ceil(limits.memoryBytes / MIB)
@@ -57,7 +57,7 @@ export function memoryAdvice({ limits, invited }: FailureContext): string {
     : `It had ${had} MiB, all that your invitation asks for; to allow more, invite volunteers with --ram-mb ${more}.`
 }
 
-/** How to allow a task more CPU time. */
+/** Advises how to raise a task's CPU time limit. */
 export function timeAdvice({ limits, invited, cpuTimeMs }: FailureContext): string {
   const had = limits?.wallTime ?? cpuTimeMs
   if (had === undefined) return 'Allow more time with --time.'
@@ -70,7 +70,7 @@ export function timeAdvice({ limits, invited, cpuTimeMs }: FailureContext): stri
     : `${text}, all that your invitation asks for: split its input, or invite volunteers with --task-hours ${Math.ceil(more / 3_600_000)}.`
 }
 
-/** What helps when volunteers could not compute a task. */
+/** Suggests a remedy for a task that volunteers could not compute. */
 export function failureAdvice({ cause, cpuTimeMs }: TaskFailureView, context: FailureContext = {}): string {
   switch (cause) {
     case 'time':
@@ -88,7 +88,7 @@ export function failureAdvice({ cause, cpuTimeMs }: TaskFailureView, context: Fa
   }
 }
 
-/** The cause of a failure at volunteers, and what helps. */
+/** Formats why volunteers could not compute a task, followed by a remedy. */
 export function failureText(failure: TaskFailureView, context?: FailureContext): string {
   return `${printable(failure.message)}. ${failureAdvice(failure, context)}`
 }

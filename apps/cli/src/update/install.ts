@@ -7,7 +7,7 @@ import type { Installation } from './installation.ts'
 import { activateNext, prepareNext, updateFailure, type VersionFolders, versionFoldersOf } from './next.ts'
 
 const POLL_INTERVAL_MS = 500
-/** How long to wait for an unreachable agent to return. Its trial run on the data takes at most five minutes. */
+/** How long to wait for the agent to restart. This includes the new version's trial run of up to five minutes. */
 const RESTART_TIMEOUT_MS = 600_000
 
 /** Whether root is running this command for another user's agent. That user cannot replace the installed program. */
@@ -15,7 +15,7 @@ export function isRootForOtherUser(data: string): boolean {
   return process.geteuid?.() === 0 && existsSync(data) && statSync(data).uid !== 0
 }
 
-/** Whether this user can install without npm and without being root. */
+/** Whether this user can install an update directly, without npm or root privileges. */
 export function canInstall({ kind, command }: Installation, data: string): boolean {
   if (kind !== 'npm' || isRootForOtherUser(data)) return false
   try {

@@ -23,8 +23,8 @@ const run = promisify(execFile)
 /** How long a new version may take to print its version or to open the data, which may migrate large databases. */
 const TRIAL_MS = 300_000
 /**
- * Entries that the trial run does not need. The `key-check` files of `blocks` and `results` are copied, to verify their
- * keys.
+ * Matches the data directory entries that are not copied for the trial run. The `key-check` files of `blocks` and
+ * `results` are copied, so that the trial verifies their keys.
  */
 const NOT_COPIED =
   /^(?:blocks|results)\/(?!key-check$)|^(?:compiled|kept|drill|updates|lock|control\.sock)(?:\/|$)/
@@ -156,7 +156,7 @@ async function runNext(next: string, args: readonly string[]): Promise<string> {
   }
 }
 
-/** The command line that starts the package in `folder` on its own Node. */
+/** Returns the command line that runs the package in `folder` with the Node version that it bundles. */
 function commandOf(folder: string): readonly string[] {
   const script = join(folder, 'lib/apps/cli/bin/askee.js')
   if (process.platform !== 'win32') return [script]
@@ -184,7 +184,9 @@ export const updateFailure = {
     )
   },
   forget: (data: string): void => rmSync(updateFailure.path(data), { force: true }),
-  /** Undefined if no update failed. The file remains until the next attempt, so that the dashboard can show it. */
+  /**
+   * Returns the last update's error, if it failed. The file remains until the next attempt, for the dashboard to show.
+   */
   read(data: string): AskeeError | undefined {
     if (!existsSync(updateFailure.path(data))) return undefined
     const { message } = parse(JSON.parse(readFileSync(updateFailure.path(data), 'utf8')), failureSchema)

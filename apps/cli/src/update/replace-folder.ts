@@ -2,8 +2,9 @@ import { lstatSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } fr
 import { basename, dirname, join } from 'node:path'
 
 /**
- * Replaces the folder `installed` with `next`, or restores it if that fails. Programs may be running from it.
- * @param before path prefix for the old version, which Windows cannot delete while it runs. A later update deletes it
+ * Replaces the folder `installed` with `next`, and rolls back on failure. It works while programs run from the folder.
+ * @param before the path prefix to which the old version is moved. Windows cannot delete it while it runs, so a later
+ * update does
  */
 export function replaceFolder(installed: string, next: string, before: string): void {
   const old = join(mkdtempSync(`${before}-`), 'askee')
@@ -21,7 +22,7 @@ export function replaceFolder(installed: string, next: string, before: string): 
     if (name.startsWith(basename(before))) remove(join(dirname(before), name))
 }
 
-/** Renames a folder. Windows refuses that while a file in it is in use, but allows renaming each file, even a running one. */
+/** Renames a folder. If Windows refuses because a file in it is in use, the files are renamed one by one. */
 function move(from: string, to: string): void {
   try {
     renameSync(from, to)

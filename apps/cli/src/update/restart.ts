@@ -33,7 +33,9 @@ export function becomeCommand(args: readonly string[]): never {
   return process.execve(program, [program, ...args], process.env)
 }
 
-/** If the disk is full, the failure is only printed; the agent restarts regardless. */
+/**
+ * Records a failed update. If the file cannot be written, the error is only printed, so that the agent still restarts.
+ */
 function recordFailure(data: string, error: unknown): void {
   try {
     updateFailure.write(data, error)

@@ -31,7 +31,7 @@ export function run(): void {
   outputWrite(changetype<usize>(text), text.byteLength)
 }
 
-/** With six digits after the point, as the other languages print it. */
+/** Formats a number with six digits after the decimal point. */
 function rounded(value: f64): string {
   const parts = <i64>Math.round(Math.abs(value) * 1000000)
   return `${value < 0 ? '-' : ''}${parts / 1000000}.${(parts % 1000000).toString().padStart(6, '0')}`

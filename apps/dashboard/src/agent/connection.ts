@@ -63,7 +63,7 @@ export async function connect(): Promise<void> {
   }
 }
 
-/** Handles the tray or `askee ui` reopening this window: navigates, and logs in if necessary. */
+/** Handles the tray or `askee ui` reopening this window: shows the requested screen, and logs in if necessary. */
 function openAgain(): void {
   const code = codeFromAddress()
   if (code === undefined || connection.kind === 'up') return
@@ -73,7 +73,6 @@ function openAgain(): void {
   )
 }
 
-/** Stops the agent. */
 export async function stopAgent(): Promise<void> {
   isStopped = true
   await client()
@@ -86,7 +85,7 @@ export async function stopAgent(): Promise<void> {
     })
 }
 
-/** The location at which this window is logged in; null if it is not. */
+/** Returns the address at which this window is logged in to the agent, or null if it is logged out. */
 async function findLogin(token: string | null): Promise<URL | Location | null> {
   if (resumeSecret !== null) return findAgent(resumeSecret)
   resumeSecret = token === null ? null : await resumeSecretFor(token)
@@ -166,7 +165,7 @@ export function useConnection(): Connection {
 }
 
 export interface Loaded<T> {
-  /** The latest response. It is kept while the next one loads. */
+  /** The latest response. It stays available while the next one loads. */
   readonly value: T | undefined
   readonly error: unknown
   /** Fetches again, for example after a user action. */

@@ -3,10 +3,12 @@ import { useEffect, useState } from 'preact/hooks'
 import { client, type Loaded, useConnection } from './connection.ts'
 
 const MIN_PAUSE_MS = 1000
-/** The pause as a multiple of the time that a response took, so that a large campaign does not keep the agent busy. */
+/**
+ * The delay between polls, as a multiple of the last response time, so that slow requests do not keep the agent busy.
+ */
 const PAUSE_FACTOR = 4
 
-/** Fetches data that changes without events, or too often to follow them: one request at a time, while the window is visible. */
+/** Polls the agent while the window is visible, one request at a time. Use it for data that events do not cover. */
 export function usePolled<T>(
   load: (agent: ControlClient) => Promise<T>,
   key = '',

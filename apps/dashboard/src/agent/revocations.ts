@@ -2,7 +2,7 @@ import type { RevokedView } from '@askee/client'
 import { client } from './connection.ts'
 
 const REASON = 'ended in the window'
-/** Results of the revocations made in this window. The agent reports each only once. */
+/** The results of the revocations made in this window, cached because the agent returns each only once. */
 const endings = new Map<string, RevokedView>()
 
 /** Revokes a consent, which kills its tasks and deletes its data. */

@@ -7,7 +7,7 @@ import { AskeeError, toHex, utf8 } from '@askee/core'
 const KEY = 'askee.session'
 const UNAUTHORIZED = 401
 
-/** Logs this page in again after an agent restart. It is kept only in memory; a reloaded page requests a new one. */
+/** The credential with which this page logs in again after an agent restart. It is held only in memory. */
 export interface ResumeSecret {
   readonly id: string
   readonly secret: string
@@ -39,7 +39,7 @@ export async function logIn(code: string): Promise<void> {
   if (token !== null) sessionStorage.setItem(KEY, token)
 }
 
-/** Null if the token is no longer valid. */
+/** Fetches the resume secret of a session. Returns null if the token is no longer valid. */
 export async function resumeSecretFor(token: string): Promise<ResumeSecret | null> {
   const [id, secret] = (await post('/resume-secret', token))?.split('.') ?? []
   return id === undefined || secret === undefined ? null : { id, secret }
@@ -66,7 +66,7 @@ async function hmac(secret: string, text: string): Promise<string> {
   return toHex(new Uint8Array(await crypto.subtle.sign('HMAC', key, new Uint8Array(utf8(text)))))
 }
 
-/** The response body; null if the login is refused. */
+/** Sends a login request, and returns the response body or null if the login is refused. */
 async function post(path: string, body: string): Promise<string | null> {
   const response = await fetch(path, { method: 'POST', body }).catch((cause: unknown) => {
     throw new AskeeError('client/unreachable', 'the agent does not answer', {}, { cause })

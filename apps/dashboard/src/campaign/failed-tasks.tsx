@@ -5,17 +5,17 @@ import { words } from '../words/index.ts'
 import { taskName } from './task-list.tsx'
 import type { Task, TaskFailure } from './work.ts'
 
-/** Tasks listed for each cause. */
+/** Maximum number of tasks listed for each failure cause. */
 const LISTED = 8
 
 interface Group {
-  /** That of the task with the most CPU time. */
+  /** The failure of the task that used the most CPU time. */
   failure: TaskFailure
   readonly isFinal: boolean
   readonly tasks: Task[]
 }
 
-/** The tasks that failed, grouped by cause, each group with its error output and what helps. */
+/** Lists the failed tasks grouped by cause, each group with its error output and a remedy. */
 export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element | null {
   const groups = new Map<string, Group>()
   for (const task of tasks) {
@@ -86,7 +86,7 @@ function Advice({ failure, isJob }: { failure: TaskFailure; isJob: boolean }): J
   )
 }
 
-/** The option or command to try; undefined when none helps. */
+/** The option or command that may fix a failure; undefined if there is none. */
 function optionFor({ cause, code, cpuTimeMs }: TaskFailure): string | undefined {
   if (code === 'out-of-fuel') return '--fuel'
   if (cause === 'memory') return '--memory-mb'

@@ -20,7 +20,7 @@ import {
   type Work,
 } from './work.ts'
 
-/** How far the work is, and how long it will take or why it waits. */
+/** Shows the progress of a campaign or job, with the estimated time left or the reason why it is waiting. */
 export function WorkHeadline({ name, work }: { name: string; work: Work }): JSX.Element {
   const percent = Math.floor((100 * countOf(work, 'accepted', 'failed')) / Math.max(1, work.tasks.length))
   return <Headline say={words.campaigns.done(words.quoted(name), percent)} because={because(work)} />
@@ -41,7 +41,7 @@ function because(work: Work): string {
   return left === undefined ? text.noPace : text.left(span(Math.max(1000, left)))
 }
 
-/** Everything about a campaign or a job below its headline and buttons. */
+/** The detail sections of a campaign's or job's screen, below its headline and buttons. */
 export function WorkDetails({ work }: { work: Work }): JSX.Element | null {
   const invitations = usePolled(
     (agent) => agent.invitations(),
@@ -124,7 +124,7 @@ function Throughput({ work }: { work: Work }): JSX.Element | null {
   )
 }
 
-/** "21:14:05" */
+/** Formats a time of day with seconds, such as "21:14:05". */
 function second(at: number): string {
   return `${moment(at)}:${String(new Date(at).getSeconds()).padStart(2, '0')}`
 }

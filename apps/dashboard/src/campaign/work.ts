@@ -20,17 +20,17 @@ export interface TaskFailure {
 }
 
 export interface Task extends Pick<TaskOverview, 'index' | 'provisional' | 'corrected' | 'withdrawn'> {
-  /** The name of its result. Only the tasks of a job have one. */
+  /** The name of the task's result file. Only the tasks of a job have one. */
   readonly name: string | undefined
   readonly state: TaskState
-  /** Not final while the task is pending or running. */
+  /** The task's latest failure. A task that is still pending or running may yet succeed. */
   readonly failure: TaskFailure | undefined
   readonly cpuTimeMs: number | undefined
 }
 
-/** One campaign, or all campaigns of a job. */
+/** The progress of one campaign, or of all campaigns of a job. */
 export interface Work {
-  /** Oldest first. */
+  /** The campaigns, oldest first. */
   readonly campaigns: readonly (CampaignOverviewView & CampaignProgressView)[]
   readonly tasks: readonly Task[]
 }
@@ -39,10 +39,13 @@ const TRAP_CAUSES: Readonly<Record<string, TaskFailure['cause']>> = {
   'out-of-fuel': 'time',
   'output-too-large': 'output',
 }
-/** The number of latest buckets from which the time left is estimated. */
+/** The number of recent throughput buckets from which the remaining time is estimated. */
 const PACE_BUCKETS = 12
 
-/** @param names of a job's tasks, by campaign and index. Tasks without a name were sent again, and are left out. */
+/**
+ * Fetches the given campaigns and merges their tasks.
+ * @param names a job's result names, by campaign and task index. Tasks without a name were resubmitted and are left out
+ */
 export async function loadWork(
   agent: Pick<ControlClient, 'overview' | 'campaignProgress'>,
   ids: readonly string[],
@@ -83,7 +86,7 @@ export function countOf({ tasks }: Work, ...states: TaskState[]): number {
   return tasks.filter(({ state }) => states.includes(state)).length
 }
 
-/** The campaign whose state and volunteers stand for all: the first that runs, or else the last. */
+/** The campaign that represents a job in the UI: the first running one, or else the last. */
 export function currentCampaign({ campaigns }: Work): Work['campaigns'][number] | undefined {
   return campaigns.find(({ state }) => state === 'running') ?? campaigns[campaigns.length - 1]
 }
@@ -93,7 +96,7 @@ export function volunteersNeeded({ f, assurance }: Pick<CampaignOverviewView, 'f
   return { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
 }
 
-/** The results of every interval from the submission until now, or until the last result if the work is over. */
+/** Counts the results in each time interval, from submission until now, or until the last result if all have ended. */
 export function resultsOverTime(
   { campaigns }: Work,
   now: number,
@@ -112,7 +115,10 @@ export function resultsOverTime(
   return { bucketMs, bars: bars.map((at) => ({ at, results: results.get(at) ?? 0 })) }
 }
 
-/** Estimated from the recent pace, or from the average one if no result came recently. Undefined before the first result. */
+/**
+ * Estimates the remaining time from the recent result rate, or from the average rate if no result came recently.
+ * Returns undefined before the first result.
+ */
 export function timeLeft(work: Work, now: number): number | undefined {
   const open = countOf(work, 'running', 'pending')
   const start = Math.min(...work.campaigns.map(({ submitted }) => submitted))

@@ -1,4 +1,4 @@
-/** The script of the static page that `askee invite create --page` writes. It talks to no agent, so it cannot grant. */
+/** The script of the static page that `askee invite create --page` writes. It never contacts an agent. */
 import '../polyfills.ts'
 import { errorCode } from '@askee/core'
 import { type JSX, render } from 'preact'
@@ -81,7 +81,7 @@ function Paragraphs({ title, texts }: { title: string; texts: readonly string[] 
   )
 }
 
-/** Shows nothing of a refused invitation: neither its words, nor its link, nor its installers. */
+/** Explains why an invitation failed verification, without showing its text, link or installers. */
 function Refusal({ code }: { code: string }): JSX.Element {
   const { faults } = words.join
   const [what, next] = code === 'invitation/replaced' ? pageWords.replaced : (faults[code] ?? [])

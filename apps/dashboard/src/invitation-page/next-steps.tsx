@@ -12,7 +12,7 @@ export interface Installer {
   readonly href: string
 }
 
-/** How to get from this page to Askee on the visitor's system. */
+/** Shows visitors how to install Askee on their system and open the invitation. */
 export function NextSteps({
   link,
   installers,
@@ -97,7 +97,7 @@ function OnPhone(): JSX.Element {
   )
 }
 
-/** Shows the text itself if the browser does not allow the clipboard. */
+/** A button that copies `value`. If the browser denies clipboard access, it shows the text instead. */
 function CopyButton({ value }: { value: string }): JSX.Element {
   const [state, setState] = useState<'ready' | 'copied' | 'denied'>('ready')
   const copy = async (): Promise<void> => {

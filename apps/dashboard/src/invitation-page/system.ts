@@ -1,6 +1,6 @@
 export type System = 'windows' | 'mac' | 'linux' | 'mobile'
 
-/** The visitor's system. Askee does not run on phones, tablets and Chromebooks. An iPad claims to be a Mac. */
+/** Detects the visitor's system. Phones, tablets (even iPads, which report macOS) and Chromebooks count as `mobile`. */
 export function systemOf({
   userAgent,
   maxTouchPoints,

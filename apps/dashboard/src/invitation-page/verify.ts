@@ -4,12 +4,12 @@ import { base32 } from 'multiformats/bases/base32'
 import { type Manifest, openManifest } from '../invitation/manifest.ts'
 
 const LINK = /^askee:\/\/join\/1\/([\w.-]+)(?:\?[\w%&=/.:-]*)?$/
-/** The first 24 characters of a short link hold 15 bytes of the manifest's SHA-256. */
+/** Matches a short link's first 24 characters, which encode 15 bytes of the manifest's SHA-256. */
 const CODE = /^#askee:\/\/join\/1\/([a-z2-7]{24})/i
 
 /**
- * Verifies the page's invitation. A signature alone proves little, because anybody can sign with a new key. So if the
- * visitor came by a code, the invitation must also be the one whose digest the code contains.
+ * Verifies the page's invitation. Anybody can sign with a new key, so if the visitor scanned a QR code, the invitation
+ * must also match the digest in that code.
  * @param fragment the fragment of the page's address, with its `#`
  * @throws AskeeError `invitation/damaged`, `invitation/version`, `invitation/forged`, `invitation/replaced`,
  * `invitation/expired`

@@ -15,7 +15,7 @@ export interface LimitChoice {
   readonly options: readonly (readonly [value: number, text: string])[]
 }
 
-/** For each limit, the lower values on offer and their formatter. */
+/** For each limit, the lower values that the user can select, and the function that formats them. */
 const CHOICES: Readonly<Record<LimitName, { steps: readonly number[]; show: (value: number) => string }>> = {
   cpuPercentMax: { steps: [50, 25, 10], show: (value) => `${count(value)} %` },
   ramMbMax: { steps: [4096, 2048, 1024, 512, 256, 128], show: megabytes },
@@ -29,12 +29,11 @@ const CHOICES: Readonly<Record<LimitName, { steps: readonly number[]; show: (val
   maxDurationHours: { steps: [8, 4, 2, 1, 0.25], show: (value) => span(value * HOUR) },
 }
 
-/** Formats a limit's value. */
 export function showLimit(name: LimitName, value: number): string {
   return CHOICES[name].show(value)
 }
 
-/** The limits worth a row: a minimum reputation of 0 restricts nothing. */
+/** The limits to display. A minimum reputation of 0 is omitted, because it restricts nothing. */
 export function shownLimits(limits: Limits): LimitName[] {
   return LIMIT_NAMES.filter((name) => name !== 'minReputation' || limits[name] > 0)
 }

@@ -73,8 +73,8 @@ export function openManifest(text: string): Manifest {
 }
 
 /**
- * Verifies as strictly as the agent. The library's default accepts non-canonical keys and signatures, and its strict mode still accepts
- * points with a small-order component.
+ * Verifies an Ed25519 signature as strictly as the agent does. The library's default mode accepts non-canonical keys
+ * and signatures, and its strict mode still accepts points with a small-order component.
  */
 export function isValidSignature(key: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (key.length !== 32 || signature.length !== 64) return false

@@ -1,19 +1,22 @@
 /** Longest text that the agent searches for a link. */
 const MAX_LENGTH = 16_384
-/** Characters kept before the link of a longer text: enough for its quote marks. */
+/** How many characters before the link are retained when a long text is cut, enough for its quotation marks. */
 const CONTEXT = 100
 
-/** The domain of a bare web address; any other text unchanged. Only for typed text: a scanned code must not cause a lookup this way. */
+/**
+ * Returns the domain if the text is a web address without a path, or else the text unchanged. Use it only for typed
+ * text, because a scanned QR code must not trigger a domain lookup.
+ */
 export function domainOrText(text: string): string {
   return /^\s*https?:\/\/([^/?#\s]+)\/?\s*$/i.exec(text)?.[1] ?? text
 }
 
-/** The address of an invitation page, as its poster prints it, marked so that the agent reads it. Only for typed text. */
+/** Appends `#askee` to a typed https address, so that the agent fetches it as an invitation page. */
 export function pageOrText(text: string): string {
   return /^\s*https:\/\/[^\s?#]+\s*$/i.test(text) ? `${text.trim()}#askee` : text
 }
 
-/** Cuts a long message to the part around its link. The agent unfolds and unquotes the link itself. */
+/** Truncates a long message to the part around its invitation link, which the agent then extracts. */
 export function aroundLink(text: string): string {
   const start = text.length > MAX_LENGTH ? Math.max(0, text.search(/askee:/i) - CONTEXT) : 0
   return text.slice(start, start + MAX_LENGTH).trim()

@@ -1,11 +1,11 @@
 import { AskeeError } from '@askee/core'
 import { decodeQR } from 'qr/decode.js'
 
-/** The same limit as on the command line. */
+/** Maximum size of an image file, the same as in `askee join`. */
 const MAX_PICTURE_BYTES = 32 * 1024 * 1024
-/** A small file can decode to a huge image, at four bytes per pixel. */
+/** Maximum size of a decoded image. Even a small file can decode to a huge image, at four bytes per pixel. */
 const MAX_PIXELS = 64_000_000
-/** Sizes to scale an image to, in order of trial. Codes stay readable, and a phone's photo has 50 megapixels. */
+/** The side lengths in pixels to which a photo is scaled down for scanning, in the order in which they are tried. */
 const MAX_SIDES = [1600, 800, 2800]
 /** Decoder effort, and its time limit in milliseconds. */
 const EFFORT = { effort: 8, timeLimit: 1500 }
@@ -13,14 +13,14 @@ const EFFORT = { effort: 8, timeLimit: 1500 }
 /** Maximum size of an SVG or text file, which contains the link as text. */
 const MAX_TEXT_BYTES = 1024 * 1024
 
-/** A link is ASCII, so dropping the zero bytes decodes it from UTF-16 too. */
+/** Reads a text file. Zero bytes are dropped, so that an ASCII link in a UTF-16 file is found too. */
 async function textOf(file: Blob): Promise<string> {
   return (await file.text()).replaceAll('\0', '')
 }
 
 /**
- * The text of the code in a picture, or the content of a text file with a link.
- * @throws AskeeError `too-large`, `not-a-picture`, `no-code`, after `picture/`
+ * Returns the text of the QR code in an image, or the content of a text file that contains a link.
+ * @throws AskeeError `picture/too-large`, `picture/not-a-picture`, `picture/no-code`
  */
 export async function readPicture(file: Blob): Promise<string> {
   if (file.size > MAX_PICTURE_BYTES) throw new AskeeError('picture/too-large', `${file.size} bytes`)

@@ -16,7 +16,7 @@ export function withFiles(selection: Selection, files: readonly File[]): Selecti
   return new Map([...new Map([...selection, ...added])].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** The agent's copy of the chosen files. A browser knows no paths, so the agent gets their content. */
+/** A job that is being set up. It uploads the chosen files to the agent, because a browser cannot pass their paths. */
 export class Draft {
   #id: string | undefined
   #uploaded: Partial<Record<JobFileRole, Selection>> = {}
@@ -50,7 +50,7 @@ export class Draft {
     return id
   }
 
-  /** Creates a job, unless the last one still exists and was not sent. */
+  /** Returns the ID of the previous job if it still exists and is unsent, or else creates a new job. */
   async #open(agent: ControlClient): Promise<string> {
     if (this.#id !== undefined) {
       const job = await agent.job(this.#id).catch((error: unknown) => {
@@ -64,7 +64,7 @@ export class Draft {
   }
 }
 
-/** A browser refuses to read a file that has changed since it was chosen. */
+/** Throws `job/changed` if a file was modified after the user chose it, which makes the browser refuse to read it. */
 async function assertUnchanged([path, file]: readonly [string, File]): Promise<void> {
   await file
     .slice(0, 1)
@@ -74,7 +74,10 @@ async function assertUnchanged([path, file]: readonly [string, File]): Promise<v
     })
 }
 
-/** Stops at the first failure, and settles only when no action is under way. */
+/**
+ * Runs `act` on the items concurrently. After a failure it starts no more, and rejects once the running ones have
+ * ended.
+ */
 async function inParallel<T>(
   items: T[],
   signal: AbortSignal,

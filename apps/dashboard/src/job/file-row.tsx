@@ -5,10 +5,10 @@ import { bytes } from '../words/format.ts'
 import { words } from '../words/index.ts'
 import { type Selection, withFiles } from './draft.ts'
 
-/** File names shown for a selection. */
+/** Maximum number of file names shown for a selection. */
 const LISTED = 3
 
-/** Chooses the program, or adds files and folders to the inputs or the shared files. */
+/** A form row for choosing a job's program, input files or shared files. */
 export function FileRow(props: {
   role: JobFileRole
   selection: Selection

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { count } from '../words/format.ts'
 
 const HEIGHT = 64
-/** More bars are too narrow for their values. */
+/** With more bars than this, they are too narrow to be labeled with their values. */
 const MAX_LABELED = 16
 
 /** A bar chart with a text alternative for each value. */

@@ -107,7 +107,7 @@ export function Command({ children }: { children: string }): JSX.Element {
   )
 }
 
-/** Text that a program wrote. */
+/** Shows a program's standard output or standard error under a title. */
 export function Output({ title, text }: { title: string; text: string }): JSX.Element {
   return (
     <figure class="output">

@@ -1,7 +1,7 @@
 import { errorCode } from '@askee/core'
 import { words } from '../words/index.ts'
 
-/** The explanation and next step for a known error; undefined for an unexpected one. */
+/** Returns the explanation and remedy for a known error, or undefined for an unexpected one. */
 export function explainError(error: unknown): readonly [what: string, next: string] | undefined {
   const code = errorCode(error) ?? ''
   const [what, next] = words.jobs.faults[code] ?? []

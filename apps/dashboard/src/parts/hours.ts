@@ -11,7 +11,7 @@ export function spanOf({ day, hour }: Cell): Span {
   return { from, to: from + HOUR }
 }
 
-/** How much of an hour is allowed. A rules file can allow part of one. */
+/** Whether the schedule allows all, some or none of an hour. A rules file can allow part of an hour. */
 export function hourCoverage(hours: readonly Span[], cell: Cell): 'all' | 'some' | 'none' {
   const { from, to } = spanOf(cell)
   const minutes = hours.reduce(

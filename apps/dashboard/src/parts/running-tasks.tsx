@@ -5,7 +5,7 @@ import { duration } from '../words/format.ts'
 import { words } from '../words/index.ts'
 import { Section } from './basics.tsx'
 
-/** An estimate never claims that a task is done. */
+/** The cap on estimated progress, so that a running task never appears finished. */
 const MAX_PERCENT = 99
 
 /** The campaigns that this computer works for now, each with its running tasks. */

@@ -38,7 +38,7 @@ export function Timeline({
 
 type Part = Pick<Stretch, 'shape' | 'name' | 'length'>
 
-/** Totals by activity: work first, even if zero, then the others by length. */
+/** Sums the time spent in each activity. Work comes first, even if zero, then the others by descending duration. */
 export function sumsOf(stretches: readonly Stretch[]): readonly Part[] {
   const sums = new Map<string, Part>()
   for (const { name, shape, length } of stretches) {
@@ -50,7 +50,9 @@ export function sumsOf(stretches: readonly Stretch[]): readonly Part[] {
   return [worked, ...[...sums.values()].sort((a, b) => b.length - a.length)]
 }
 
-/** The order within a quarter of an hour is unknown, so work is drawn first. */
+/**
+ * Converts quarter-hour totals to chart intervals. The order within a quarter hour is unknown, so work is drawn first.
+ */
 export function stretchesOf(quarters: readonly QuarterHourView[]): readonly Stretch[] {
   const stretches: Stretch[] = []
   for (const quarter of quarters) {

@@ -31,7 +31,7 @@ export function Week(props: {
 }): JSX.Element {
   const { hours, onChange } = props
   const stroke = useRef<Stroke | null>(null)
-  /** Whether the last pointer press already painted its cell, which the following click would undo. */
+  /** Whether the last pointer press painted its cell, so that the following click must not toggle it back. */
   const isDrawn = useRef(false)
   const [active, setActive] = useState<Cell>({ day: 0, hour: 0 })
   useEffect(() => {

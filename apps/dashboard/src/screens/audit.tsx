@@ -9,7 +9,7 @@ import { words } from '../words/index.ts'
 
 const PAGE = 50
 
-/** Rare actions have no translation and keep their name from the log. */
+/** Returns the translated name of an audit action. Rare actions have none, and are shown as they appear in the log. */
 function nameOf(action: string): string | undefined {
   return action.startsWith('consent.')
     ? words.consents.acts[action.slice('consent.'.length)]

@@ -11,7 +11,7 @@ import { words } from '../words/index.ts'
 
 const REASON = 'ended in the window'
 
-/** A campaign that the command line or another client started. */
+/** Shows a campaign that the command line or another client started. */
 export function CampaignScreen({ id }: { id: string }): JSX.Element {
   const { value: work, error, reload } = usePolled((agent) => loadWork(agent, [id]), id, mayChange)
   const act = useActions()

@@ -14,7 +14,7 @@ interface Entry {
   readonly tasks: number
 }
 
-/** The list of this node's jobs, and of the campaigns that belong to none. */
+/** Lists this node's jobs, and the campaigns that are not part of a job. */
 export function CampaignsScreen(): JSX.Element {
   const { value, error } = usePolled(async (agent) => entriesOf(await agent.jobs(), await agent.campaigns()))
   if (value === undefined) return <Loading error={error} />
@@ -57,7 +57,7 @@ export function CampaignsScreen(): JSX.Element {
   )
 }
 
-/** Newest first. */
+/** Merges jobs and standalone campaigns into one list, newest first. */
 function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly CampaignSummaryView[]): Entry[] {
   const states = new Map(campaigns.map(({ id, state }) => [id, state]))
   const ofJobs = new Set(jobs.flatMap((job) => job.campaigns))

@@ -8,7 +8,7 @@ import { ErrorAlert, Headline, Row, Section, saveFile } from '../parts/basics.ts
 import { count, moment } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
-/** An answered consent: its limits, a button to revoke it, and its history. */
+/** Shows a granted or refused consent, with its limits, its history and a button to revoke it. */
 export function ConsentDetails({
   consent,
   reload,

@@ -8,7 +8,7 @@ import { words } from '../words/index.ts'
 import { ConsentDetails } from './consent-details.tsx'
 import { Review } from './review.tsx'
 
-/** One consent: its review while it is open, otherwise its details. */
+/** Shows the review of an unanswered invitation, or the details of an answered one. */
 export function ConsentScreen({ id }: { id: string }): JSX.Element {
   const consent = useLoaded((agent) => agent.consent(id), id)
   const signed = consent.value?.manifest ?? null

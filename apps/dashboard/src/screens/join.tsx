@@ -122,7 +122,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
   )
 }
 
-/** A bare web address may name a domain that publishes an invitation, or an invitation page. */
+/** Opens an invitation from typed text. A web address is tried as a publishing domain or as an invitation page. */
 async function openTyped(text: string): Promise<string> {
   const [domain, page] = [domainOrText(text), pageOrText(text)]
   if (domain === text) return openInvitation(page)

@@ -6,7 +6,7 @@ import { Headline, Loading, Row, Section } from '../parts/basics.tsx'
 import { count } from '../words/format.ts'
 import { words } from '../words/index.ts'
 
-/** The agent emits no event when a peer connects or a dial fails. */
+/** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
 const POLL_MS = 3000
 
 export function NetworkScreen(): JSX.Element {
@@ -31,7 +31,7 @@ export function NetworkScreen(): JSX.Element {
   )
 }
 
-/** The peers from invitations and `--bootstrap`. A failure shows its remedy, then the agent's own error text. */
+/** Lists the bootstrap peers. For an unreachable one it shows a remedy and the agent's error message. */
 function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> }): JSX.Element {
   const text = words.network.first
   return (
@@ -62,7 +62,7 @@ function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> })
 /** Maximum rows shown. The rest are only counted. */
 const SHOWN = 50
 
-/** Volunteers who get no work come first, then the most recently active. */
+/** Lists the known volunteers: first those that are excluded from work, then the most recently active. */
 function Volunteers({ known }: { known: readonly TrustedNodeView[] }): JSX.Element {
   const text = words.trust
   const barred = known.filter(({ until }) => until !== null)

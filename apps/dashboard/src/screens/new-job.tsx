@@ -12,7 +12,7 @@ import { Choice } from '../parts/choice.tsx'
 import { go } from '../routes.ts'
 import { words } from '../words/index.ts'
 
-/** Inputs that are offered for a trial. */
+/** Maximum number of inputs that the user can choose from for a trial run. */
 const TRIAL_CHOICES = 500
 const START_POLL_MS = 300
 
@@ -26,7 +26,7 @@ interface Form extends Selections {
 
 type Outcome = { readonly trial: TrialView; readonly input: string } | { readonly refusal: string }
 
-/** Kept while the window is open, so that a visit to Invite loses nothing and a failed job is easy to correct. */
+/** The form's last state, so that it survives a visit to another screen and a failed job can be corrected. */
 let lastForm: Form = {
   program: new Map(),
   inputs: new Map(),
@@ -38,7 +38,7 @@ let lastForm: Form = {
 }
 const draft = new Draft()
 
-/** Chooses a program and its inputs, tries one of them here, and starts the job. */
+/** The form for choosing a program and its inputs, trying one input locally, and starting the job. */
 export function NewJobScreen(): JSX.Element {
   const [form, setForm] = useState(lastForm)
   const [status, setStatus] = useState('')
@@ -58,7 +58,7 @@ export function NewJobScreen(): JSX.Element {
   const trialInput = form.inputs.has(form.trialInput) ? form.trialInput : inputs[0]
   const isPython = [...form.program.keys()].some((name) => /\.py$/i.test(name))
 
-  /** Uploads the files and then runs `step`. Cancelling it is not an error. */
+  /** Uploads the files and then runs `step`. Cancellation by the user is not reported as an error. */
   const withUpload = async (
     selections: Selections,
     step: (id: string, args: string[], signal: AbortSignal) => Promise<void>,
@@ -191,7 +191,7 @@ export function NewJobScreen(): JSX.Element {
   )
 }
 
-/** The work that volunteers were invited to, by its label. */
+/** The purposes of this node's invitations, keyed by the label that the form shows. */
 function purposesOf(
   invitations: readonly OwnInvitationView[],
 ): Map<string, Pick<JobSettings, 'purpose' | 'kind'>> {

@@ -13,11 +13,11 @@ import { go } from '../routes.ts'
 import { words } from '../words/index.ts'
 
 const TRY_MS = 10 * 60_000
-/** Delay before Agree is enabled. A link can replace the invitation just as the user clicks. */
+/** Delay before the Agree button is enabled, in case a link replaces the invitation just as the user clicks. */
 const CLICK_GUARD_MS = 1000
 const DECLINED = 'declined in the window'
 
-/** Shows an invitation, and lets the user lower each limit. Agreeing grants the agent's consent text for the choices on screen. */
+/** Shows an invitation and lets the user lower each limit. Agreeing grants a consent with the limits on screen. */
 export function Review({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
   const text = words.review
   const [choices, setChoices] = useState<Choices>({})
@@ -31,7 +31,7 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
     await client().agree(id, shown.textDigest)
     go('now')
   }
-  /** The invitation may have expired while the user read it. */
+  /** Rethrows an error, as `invitation/expired` if the invitation expired while the user was reading it. */
   const explained = (error: unknown): never => {
     throw Date.now() < manifest.exp * 1000 ? error : new AskeeError('invitation/expired', errorText(error))
   }
@@ -131,7 +131,9 @@ function useSeen(): boolean {
   return isSeen
 }
 
-/** The agent's consent text for these choices. `latest` waits for the text that matches the current ones. */
+/**
+ * Fetches the consent text for these choices. The returned `latest` resolves to the text for the most recent choices.
+ */
 function useReview(
   id: string,
   choices: Choices,
@@ -254,7 +256,9 @@ function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/** Offers to verify the domain. It needs a click, because the request reveals the user to that domain. */
+/**
+ * A button that verifies the requester's domain. It is not automatic, because the request reveals the user's address.
+ */
 function Domain(props: {
   domain: string
   /** The node that the domain must confirm. */

@@ -138,7 +138,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   )
 }
 
-/** The agent's preview of unsaved rules. The last one is kept while the next loads. */
+/** Fetches the agent's preview of unsaved rules. The previous preview stays visible while the next one loads. */
 function usePreview(rules: Rules | undefined): { view?: RulesView; error?: unknown } {
   const [answer, setAnswer] = useState<{ view?: RulesView; error?: unknown }>({})
   const key = JSON.stringify(rules)
@@ -224,7 +224,9 @@ function valueText(limit: Limit, value: number | null): string {
   return `${count(value)} ${limit === 'temperature' ? '°C' : limit === 'network' ? 'Mbit/s' : '%'}`
 }
 
-/** Keeps the text as typed, so that a trailing comma is not removed while the user types. */
+/**
+ * The input field for the programs that block work. It holds the raw text, so that a trailing comma survives typing.
+ */
 function Programs({ programs, change }: { programs: readonly string[]; change: Change }): JSX.Element {
   const [typed, setTyped] = useState('')
   const isTyped = String(namesIn(typed)) === String(programs)

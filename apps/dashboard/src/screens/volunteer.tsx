@@ -51,7 +51,7 @@ function causeOf(change: TrustChangeView): string {
   return `${words.trust.causes[change.cause] ?? change.cause} ${details(change)}`.trim()
 }
 
-/** For a fault: the task, and the nodes that disagreed. */
+/** Describes a volunteer's wrong result: the task, and the nodes that disagreed with it. */
 function details({ task, purpose, against }: TrustChangeView): string {
   const text = words.trust
   const index = Number(task?.split('/')[1])

@@ -52,7 +52,7 @@ export function WhyScreen(): JSX.Element {
   )
 }
 
-/** A reason's measured value, threshold, start and, if known, end. */
+/** Formats a reason's measured value, threshold, start time and, if known, end time. */
 function factsOf({ code, measured, threshold, since, until }: StateReasonView): string {
   const shown = (value: number | string | null): string =>
     typeof value === 'number' ? count(value) : (value ?? '')
@@ -66,7 +66,7 @@ function factsOf({ code, measured, threshold, since, until }: StateReasonView): 
     .join(' ')
 }
 
-/** The control in the rule editor for each reason. */
+/** For each reason code, the control in the rule editor that changes it. */
 const RULES: Readonly<Record<string, string>> = {
   'safety/hot': 'temperature',
   'rules/hours': 'hours',

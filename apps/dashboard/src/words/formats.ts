@@ -21,27 +21,27 @@ export function formatsIn(language: Language) {
     return number.format(value)
   }
 
-  /** "1 task", "2 tasks". */
+  /** Formats a count with its singular or plural noun: "1 task", "2 tasks". */
   function several(value: number, one: string, many: string): string {
     return `${count(value)} ${value === 1 ? one : many}`
   }
 
-  /** "21:14", with the date if it is not today. */
+  /** Formats a time such as "21:14", with the date if it is not today. */
   function moment(at: number, now = Date.now()): string {
     return isSameDay(at, now) ? clock.format(at) : `${day(at, now)}, ${clock.format(at)}`
   }
 
-  /** "21:14" */
+  /** Formats a time of day, such as "21:14". */
   function clockTime(at: number): string {
     return clock.format(at)
   }
 
-  /** "31 March", with the year if it is not the current one. */
+  /** Formats a date such as "31 March", with the year if it is not the current one. */
   function day(at: number, now = Date.now()): string {
     return (new Date(at).getFullYear() === new Date(now).getFullYear() ? date : dateOfYear).format(at)
   }
 
-  /** "9 hours 52 minutes": the two largest nonzero units. */
+  /** Formats a duration in its two largest nonzero units, such as "9 hours 52 minutes". */
   function span(milliseconds: number): string {
     const parts: string[] = []
     let rest = Math.max(0, Math.round(milliseconds / 1000) * 1000)
@@ -59,7 +59,7 @@ export function formatsIn(language: Language) {
     )
   }
 
-  /** "9 h 52 min", "52 min", "12 s". The unit symbols are the same in every language. */
+  /** Formats a duration with unit symbols, which are the same in every language: "9 h 52 min", "12 s". */
   function duration(milliseconds: number): string {
     const minutes = Math.floor(milliseconds / 60_000)
     if (milliseconds < 10_000) return `${count(milliseconds / 1000)} s`
@@ -68,7 +68,7 @@ export function formatsIn(language: Language) {
     return `${count(Math.floor(minutes / 60))} h ${String(minutes % 60).padStart(2, '0')} min`
   }
 
-  /** "41 hours", "1.5 hours". */
+  /** Formats a duration in hours: "41 hours", "1.5 hours". */
   function hours(milliseconds: number): string {
     const value = milliseconds / HOUR
     const digits = value < 10 ? 1 : 0
@@ -81,7 +81,7 @@ export function formatsIn(language: Language) {
     return new Intl.NumberFormat(language, format).format(value)
   }
 
-  /** "13 ms", "2.4 s": for short latencies. */
+  /** Formats a short latency: "13 ms", "2.4 s". */
   function delay(milliseconds: number): string {
     return milliseconds < 1000 ? `${count(Math.round(milliseconds))} ms` : duration(milliseconds)
   }
@@ -99,12 +99,12 @@ export function formatsIn(language: Language) {
     return [rough.format((hours * least) / size), `${rough.format((hours * most) / size)} ${unit}`]
   }
 
-  /** "4 GB", "512 MB". */
+  /** Formats a number of megabytes: "512 MB", "4 GB". */
   function megabytes(value: number): string {
     return value >= 1024 && value % 1024 === 0 ? `${count(value / 1024)} GB` : `${count(value)} MB`
   }
 
-  /** "12 kB", "1.5 GB". */
+  /** Formats a number of bytes: "12 kB", "1.5 GB". */
   function bytes(value: number): string {
     const power = Math.min(3, Math.floor(Math.log10(Math.max(1, value)) / 3))
     return `${count(Number((value / 1000 ** power).toPrecision(3)))} ${['B', 'kB', 'MB', 'GB'][power]}`
@@ -116,7 +116,7 @@ export function formatsIn(language: Language) {
     maximumSignificantDigits: 3,
   })
 
-  /** "2.5 billion": fuel, the instructions that instrumented WebAssembly counts. */
+  /** Formats an amount of fuel, such as "2.5 billion". */
   function work(fuel: string): string {
     return large.format(Number(fuel))
   }
@@ -137,7 +137,7 @@ export function formatsIn(language: Language) {
   }
 }
 
-/** An `Intl.DateTimeFormat` keeps the time zone of its creation, so this one is replaced when the zone changes. */
+/** Returns a date formatter that follows time zone changes, which a single `Intl.DateTimeFormat` does not. */
 function dateFormat(language: Language, options: Intl.DateTimeFormatOptions): { format(at: number): string } {
   let cached: { readonly offset: number; readonly format: Intl.DateTimeFormat } | undefined
   return {

@@ -2,9 +2,9 @@ import type { StateReasonView, StateView } from '@askee/client'
 import type { Words } from './en.ts'
 
 export interface Sentence {
-  /** The state. */
+  /** The headline, which names the current state. */
   readonly say: string
-  /** Its cause or consequence. */
+  /** The cause or consequence of that state. */
   readonly because: string
 }
 
@@ -46,7 +46,7 @@ export function sentenceOf(
   return { say: text.waiting, because: [why, ...endOf(reason, next, words)].join(' ') }
 }
 
-/** When work resumes, but only in terms that stay constant: a changing text would close an open tray menu. */
+/** Describes when work resumes. It uses no countdown, because a changing text would close an open tray menu. */
 function endOf({ code, threshold }: StateReasonView, next: number | null, { why }: Words): readonly string[] {
   if (code === 'rules/user-active' && typeof threshold === 'number') return [why.afterLeaving(threshold)]
   return code === 'rules/hours' && next !== null ? [why.next(next)] : []

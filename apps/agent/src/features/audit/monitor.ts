@@ -56,7 +56,7 @@ export interface AuditMonitor {
   readonly checkpointing: Checkpointing
   readonly witness: Witness
   readonly evidence: EvidenceStore
-  /** Start these after the mesh. Stop them before the mesh stops and the databases close. */
+  /** The monitor's services. Start them after the mesh, and stop them before the mesh and the databases. */
   readonly parts: readonly Startable[]
   /**
    * Wraps the consent gate. Work is suspended while an alarm is open, and until a peer has been asked whether this node's state

@@ -95,8 +95,8 @@ function entryView({ index, entry, event }: ShownEntry): AuditEntryView {
 }
 
 /**
- * Verifies the log against itself, its checkpoints, the checkpoints of connected witnesses, and a key that the owner
- * recorded.
+ * Verifies the log's integrity, and checks it against its own checkpoints, those stored by connected witnesses, and the
+ * audit key that the owner wrote down earlier.
  */
 async function verification(
   { audit, identity, nodeKeys }: AuditRouteParts,

@@ -2,7 +2,7 @@ import { type AuditLog, evidenceDigest } from '@askee/audit'
 import type { AuditHealthView, AuditVerificationView } from '@askee/client'
 import type { AuditMonitor } from './monitor.ts'
 
-/** How many of the newest proofs against other nodes' logs are shown. */
+/** Maximum number of fork proofs against other nodes that are shown, newest first. */
 const MAX_PROOFS_SHOWN = 20
 
 type WitnessView = Pick<AuditHealthView, 'cosigned' | 'alarms' | 'contradicted'>
@@ -36,10 +36,10 @@ export function auditHealthView(log: AuditLog, watch: AuditMonitor): AuditHealth
 }
 
 /**
- * A log without findings is `whole` only if outside evidence confirms it: a witness, or a recorded key. A recorded key
- * whose seals do not lead to the current key outweighs witnesses, because an attacker who controls the machine can
- * recruit new ones.
- * @param sealed what the recorded key proves
+ * Decides the result of a log verification. A log without findings is `whole` only if a witness or an audit key that
+ * the owner wrote down confirms it. If that key's seals do not lead to the current key, witnesses do not count, because
+ * an attacker who controls the machine can recruit new ones.
+ * @param sealed the part of the log that the written-down key has sealed
  * @param key the current audit key
  */
 export function verdictOf(

@@ -4,10 +4,7 @@ import type { ConsentGate, WorkRequest } from '@askee/consent'
 import type { ContainmentTier } from '@askee/sandbox'
 import { suspendableGate } from '../consents/suspendable-gate.ts'
 
-/**
- * A task that may use more memory gets its own process, so that it leaves nothing behind. The start-up cost is small for such a
- * task.
- */
+/** A task with a higher memory limit runs in its own process, which frees all of its memory on exit. */
 const LARGE_TASK_BYTES = 1024 ** 3
 
 type Work = Pick<WorkRequest, 'requester' | 'memoryBytes'>
@@ -20,8 +17,8 @@ function tierOf({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf
 }
 
 /**
- * Applies isolation tiers to the worker. From tier 2 each task gets its own process. Tier 3 is refused if the engine is the
- * only sandbox.
+ * Applies isolation tiers to the worker. From tier 2 on, each task gets its own process. Tier 3 tasks are refused if
+ * the operating system provides no containment.
  * @param containment returns this machine's containment tier
  */
 export function isolateByTier(

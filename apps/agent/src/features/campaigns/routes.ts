@@ -9,13 +9,13 @@ import { sendCampaign, sendResults } from './results.ts'
 
 /** The largest task input or module that can be streamed. */
 const MAX_STREAM_BYTES = 256 * 1024 * 1024
-/** An output is sent in pieces of this size, because it can have a gigabyte. */
+/** Chunk size for sending a task's output, which can be as large as a gigabyte. */
 const OUTPUT_PIECE_BYTES = 4 * 1024 * 1024
 
 export function campaignHandlers(parts: {
   requester: Requester
   blocks: BlockStore
-  /** The capacity of `blocks`. */
+  /** The capacity of the block store, in bytes. */
   storageBytes: number
 }): Handlers<typeof campaignRoutes> {
   const { requester, blocks, storageBytes } = parts

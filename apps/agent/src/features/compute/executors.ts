@@ -6,7 +6,7 @@ import type { AgentContext } from '../../runtime/context.ts'
 export interface Executors {
   /** Runs the tasks of other requesters. */
   readonly executor: Executor
-  /** Runs this node's checks of its own campaigns. They are the user's own work, so input does not freeze them. */
+  /** Runs the checks of this node's own campaigns. User input does not freeze them, because the user asked for them. */
   readonly checkExecutor: Executor
   /** Freezes tasks on user input. Null on an unattended machine. */
   readonly freezer: Freezer | null

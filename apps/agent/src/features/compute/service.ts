@@ -30,17 +30,17 @@ import { publishObservations } from '../trust/service.ts'
 import type { Executors } from './executors.ts'
 import { usableMemory } from './slots.ts'
 
-/** Wrappers with which a simulation injects faults. A volunteer's agent uses none. */
+/** Wrappers through which a simulation injects faults into an agent. Normal agents use none. */
 export interface AgentDecorators {
   executor?(executor: Executor): Executor
   workerMesh?(mesh: Mesh): Mesh
 }
 
-/** This node's two roles, requester and worker, and the revocation of the consents under which they work. */
+/** This node's requester and worker, and the services that revoke consents. */
 export interface ComputeService {
   readonly requester: Requester
   readonly worker: Worker
-  /** The value that a consent's minimum reputation is compared with. */
+  /** The requester's reputation on this node, which must reach a consent's minimum reputation. */
   requesterReputation(requester: NodeId): number
   readonly revocationExchange: RevocationExchange
   readonly lookup: RevocationLookup
@@ -50,11 +50,11 @@ export interface ComputeService {
 export interface ComputeComponents extends Executors {
   /** Provides the encrypted sessions in which requester and worker communicate. */
   readonly nodeKeys: NodeKeys
-  /** The consent check that every task must pass, and the rule for sharing a process. */
+  /** Checks each task's consent, and decides whether a task may reuse the previous task's process. */
   readonly gate: Pick<WorkerComponents, 'consents' | 'mayFollow'>
   /** Decides which nodes may receive work. */
   readonly trust: TrustStore
-  /** Decides which of them receive it first. */
+  /** Ranks the nodes, to decide which receive work first. */
   readonly routes: Router
   /** Publishes proofs of misbehavior. */
   readonly proofs: Pick<ProofExchange, 'tell'>

@@ -1,7 +1,7 @@
 import { totalmem } from 'node:os'
 
 const GIB = 1024 ** 3
-/** Bytes budgeted for a task unless a consent allows more. */
+/** The memory budgeted for one task, unless a consent allows more. */
 const DEFAULT_TASK_BYTES = GIB
 
 /**

@@ -66,8 +66,8 @@ export class Erasure {
   }
 
   /**
-   * Erases blocks that arrived after a restored copy of the consents was made, so that no consent accounts for them. Blocks of
-   * this node's own campaigns are pinned and remain.
+   * Erases the blocks that no consent accounts for, as happens after the consents were restored from an older copy.
+   * Blocks of this node's own campaigns are pinned and remain.
    */
   async #eraseUnnoted(): Promise<void> {
     const { holdings, blocks, consents } = this.#components
@@ -97,7 +97,7 @@ export class Erasure {
     }
   }
 
-  /** Records an erasure after the revocation is on disk, or the history would show a live consent as erased. */
+  /** Records an erasure, but only after the revocation is on disk, so that no live consent appears as erased. */
   #write(id: string, tokens: readonly string[], count: ErasedCount): ErasedCount {
     const { consents } = this.#components
     const all = maxCounts(count, this.#unwritten.get(id) ?? NOTHING)
@@ -133,7 +133,7 @@ function erasedDespite(error: unknown): ErasedCount | undefined {
   return { erased: erased.length, shared: shared.length }
 }
 
-/** A retry finds fewer blocks or none, so the larger counts are the true ones. */
+/** Merges the counts of two attempts by taking the maximum, because a retry finds fewer blocks. */
 function maxCounts(a: ErasedCount, b: ErasedCount): ErasedCount {
   return { erased: Math.max(a.erased, b.erased), shared: Math.max(a.shared, b.shared) }
 }

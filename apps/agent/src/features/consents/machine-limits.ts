@@ -18,8 +18,8 @@ export function machineCapacity(directory: string): MachineCapacity {
 }
 
 /**
- * Rejects limits in the owner's own terms that exceed the machine, because they would limit nothing. Invitations are
- * exempt, since they are written for many machines.
+ * Rejects consent limits that the owner wrote if they exceed the machine's memory or disk, because they would have no
+ * effect. Invitations are not checked, since they are written for many machines.
  * @throws AskeeError `consent/above-machine`
  */
 export function assertWithinMachine(

@@ -38,11 +38,11 @@ export interface ConsentRouteParts {
   readonly revoke: (which: string | 'all', reason: string) => Promise<RevokedView>
   /** @throws AskeeError `audit/*`, `store/*` while the stored state is known to have been rolled back */
   readonly assertMayGrant: () => void
-  /** A file in the data directory. */
+  /** The path of `runtime.json` in the data directory. */
   readonly runtime: string
 }
 
-/** The agent generates every consent text, and signs a consent only for a text that was reviewed before. */
+/** Handlers of the consent routes. A consent is signed only for a text that this agent generated for review. */
 export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof consentRoutes> {
   const { consents, executor, invitations, domains } = parts
   const checkedChoices = (id: string, body: Choices): ConsentChoices => {

@@ -20,7 +20,7 @@ export function termsOf(terms: Omit<Terms, 'requester'>): ConsentTerms {
   }
 }
 
-/** Converts the API's choices. It drops undefined fields, which would otherwise count as choices. */
+/** Converts the API's choices to consent choices, dropping undefined fields so that they do not count as set. */
 export function choicesOf({ lifetimeMs, ...choices }: Choices): ConsentChoices {
   const all = { ...choices, ...(lifetimeMs === undefined ? {} : { lifetime: lifetimeMs }) }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))

@@ -11,11 +11,10 @@ import {
 import type { StateFile } from '@askee/data-directory'
 
 const SAMPLE_INTERVAL: Milliseconds = 10_000
-/** Quarter hours begin at the same instant in every time zone. */
+/** The length of one activity record. Quarter hours are aligned in every time zone. */
 const QUARTER: Milliseconds = 15 * 60_000
 const DAY: Milliseconds = 24 * 60 * 60_000
 
-/** The schema of the activity state file. */
 export const storedActivitySchema = activitySchema
 
 export interface ActivityParts {
@@ -32,7 +31,7 @@ export interface Activity extends Startable {
   view(): ActivityView
 }
 
-/** Samples the activity. It is saved every quarter hour and on stop, so a crash loses at most 15 minutes. */
+/** Creates the activity recorder. It saves every quarter hour and on stop, so a crash loses at most 15 minutes. */
 export function createActivity({ clock, timers, logger, memory, state, worker }: ActivityParts): Activity {
   let quarters: QuarterHourView[] = []
   let sampledAt = 0

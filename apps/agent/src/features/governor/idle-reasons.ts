@@ -2,12 +2,12 @@ import type { ConsentEntry } from '@askee/consent'
 import type { NodeId } from '@askee/core'
 import type { Report } from '@askee/governor'
 
-/** A reason that only explains why there is no work. Other checks keep the work out. */
+/** Creates an informational report that tells the user why the machine is idle. It does not itself block work. */
 export function explanation(code: string): Report {
   return { code, until: null, measured: null, threshold: null, action: 'wait' }
 }
 
-/** Why no consent is live; empty when one is. */
+/** Reports why there is no live consent. Returns nothing if there is one. */
 export function consentReports(entries: readonly ConsentEntry[], now: number): readonly Report[] {
   if (entries.some(({ live }) => live)) return []
   if (entries.some(({ phase }) => phase === 'suspended')) return [explanation('consent/suspended')]
@@ -24,12 +24,12 @@ export function consentReports(entries: readonly ConsentEntry[], now: number): r
 /** The facts about requesters that explain why there is no work. */
 export interface Requesters {
   isConnected(requester: NodeId): boolean
-  /** Whether it recently announced work that no consent covers. */
+  /** Whether the requester recently announced work that no consent covers. */
   hasUncovered(requester: NodeId): boolean
   reputation(requester: NodeId): number
 }
 
-/** Why the live consents bring no work. */
+/** Reports why the machine is idle although it has live consents. */
 export function workReport(entries: readonly ConsentEntry[], requesters: Requesters): Report {
   const consents = entries
     .filter(({ live }) => live)

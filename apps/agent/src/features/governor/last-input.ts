@@ -2,14 +2,14 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 
-/** How long input counts as presence on a machine where no user is logged in. */
+/** How long after the last input the user still counts as present, if nobody is logged in. */
 const PRESENCE_TIMEOUT: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
-/** Input that is further in the future was detected before the clock was set back, and is ignored. */
+/** An input time further in the future than this is ignored, because the clock was set back since. */
 const MAX_CLOCK_SKEW: Milliseconds = 60_000
 
 /**
- * The time of the last user input. The system may report an earlier time than the freezer detected, or miss a user who has not
- * logged in.
+ * Returns the time of the last user input, combining the operating system's value with the freezer's. The system alone
+ * may lag behind, or miss a user who has not logged in.
  * @param detected when the freezer last detected input
  */
 export function lastInput(

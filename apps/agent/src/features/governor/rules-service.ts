@@ -29,7 +29,7 @@ const FIRST_POLL_TIMEOUT: Milliseconds = 5000
 export interface RulesServiceParts {
   /** Receives the result of each evaluation of the rules. */
   readonly onJudgement: (judgement: RuleEvaluation) => void
-  /** Bytes that this node's connections other than TCP carried, both directions. */
+  /** Returns the bytes that this node has sent and received over transports other than TCP. */
   readonly datagrams: () => number
 }
 
@@ -38,7 +38,10 @@ export interface RulesService extends Startable {
   view(): RulesView
   /** Returns what `view` would return for these rules, without applying them. */
   test(rules: Rules): RulesView
-  /** @throws AskeeError `agent/not-written` if they could not be stored. They then apply until the next restart */
+  /**
+   * Applies and stores new rules.
+   * @throws AskeeError `agent/not-written` if they could not be stored; they then apply only until the next restart
+   */
   set(rules: Rules): void
   forecast(): ForecastView
   /** The first time from `at` on that the schedule allows work, or null if it never does. */
@@ -146,7 +149,7 @@ export function createRulesService(
   }
 }
 
-/** Blocks new tasks until the first reading. It expires, so that an unresponsive adapter cannot block work for long. */
+/** The evaluation that blocks new tasks until the signals are first read. It expires, in case the reading hangs. */
 function pendingEvaluation(now: Timestamp): RuleEvaluation {
   const none = { measured: null, threshold: null } as const
   const report = {

@@ -14,7 +14,7 @@ import type { Signals } from '@askee/profile'
 const HOUR: Milliseconds = 3_600_000
 const DAY = 24 * HOUR
 const WEEK = 7 * DAY
-/** A shorter history is not representative of a week. */
+/** The minimum length of signal history for warning that the rules would have allowed no work. */
 const MIN_HISTORY = DAY
 
 /**

@@ -30,7 +30,7 @@ const DRAIN_POLL_MS = 250
 const MIB = 1_048_576
 /** How long a restart waits for running tasks. Longer ones resume from their checkpoints. */
 const DRAIN_TIMEOUT_MS = 600_000
-/** How long it then waits for unrevealed results, which would be lost with the process. */
+/** How long a restart waits for committed results to be revealed, because they are lost when the process exits. */
 const REVEAL_TIMEOUT_MS = 30_000
 /** How long system pressure is shown as a reason: slightly longer than the interval between measurements. */
 const PRESSURE_REPORT_MS = 15_000
@@ -57,7 +57,7 @@ export interface GovernorServiceParts {
   readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes'>
   readonly freezer: Freezer | null
   readonly watch: Pick<AuditMonitor, 'standing'>
-  /** In paranoid mode only critical conversations continue. */
+  /** Returns the current mode. No tasks run in paranoid mode. */
   readonly mode: () => 'normal' | 'paranoid'
 }
 
@@ -133,7 +133,7 @@ export function createGovernorService(
     governor.report('safety', safetyReports())
   }
 
-  /** The freezer has already frozen the tasks. The rules decide whether they stay frozen. */
+  /** Handles user input. The freezer has already frozen the tasks, and the rules decide whether they stay frozen. */
   const onInput = (at: Timestamp): void => {
     rulesService.touched(at)
     if (governor.verdict().admitted !== 'frozen') freezer?.thaw()
@@ -233,7 +233,7 @@ export function createGovernorService(
   }
 }
 
-/** Reports for exceeded pressure thresholds. Work continues at a lower share. */
+/** Returns a report for each pressure threshold that is exceeded. Work then continues at a lower CPU share. */
 function pressureReports(pressure: Pressure, until: Timestamp): readonly Report[] {
   return exceededPressures(pressure).map((key) => ({
     code: `safety/felt-${key}`,

@@ -5,7 +5,7 @@ import type { Signals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 
-/** The interval between writes, and thus the most that a crash loses. */
+/** The interval between writes to disk. A crash loses at most this much history. */
 const SAVE_PERIOD: Milliseconds = 30 * 60_000
 
 const number = z.number().nullable()
@@ -22,7 +22,7 @@ const signalsSchema = z.strictObject({
 })
 const stateSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
 
-/** The machine's use by its user and other programs, in five-minute records, for replaying rules against it. */
+/** Five-minute records of how the machine was used, against which rules can be tested. */
 export interface SignalHistory {
   add(signals: Signals): void
   /** The completed records, oldest first. */
@@ -31,7 +31,7 @@ export interface SignalHistory {
   stop(): void
 }
 
-/** The history is stored encrypted. */
+/** Creates the signal history, which is stored in an encrypted state file. */
 export function createSignalHistory(base: AgentContext): SignalHistory {
   const { timers, logger } = base
   const file = stateFile(base, 'signals', stateSchema)

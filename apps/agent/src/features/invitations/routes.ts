@@ -26,7 +26,7 @@ export interface InvitationRouteParts {
   readonly random: Random
 }
 
-/** Creates and opens invitations. No handler here grants consent. */
+/** Handlers that create and open invitations. None of them grants consent. */
 export function invitationHandlers(parts: InvitationRouteParts): Handlers<typeof invitationRoutes> {
   const { invitations, domains, consents } = parts
 

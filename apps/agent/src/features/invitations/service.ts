@@ -4,7 +4,7 @@ import { stateFile } from '@askee/data-directory'
 import { createInvitations, type Invitations, invitationsStateSchema } from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
 
-/** Opens this node's own invitations, and the bootstrap peers of the invitations that it received. */
+/** Opens the store of this node's own invitations, and of the bootstrap peers named in received invitations. */
 export function openInvitations(
   base: AgentContext,
   mesh: Mesh,

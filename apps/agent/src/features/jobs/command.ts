@@ -7,8 +7,8 @@ import type { JobFolder } from './folder.ts'
 const MAX_OUTPUT_LENGTH = 16 * 1024
 const MAX_LOG_LENGTH = 8 * 1024
 /**
- * Warnings that are left out of the log. The first would reveal whether a file that an argument names exists on this machine.
- * The second does not apply, because every folder of inputs is named.
+ * Warnings of `askee run` that are removed from a job's log. The missing-file warning would reveal which files exist on
+ * this machine. The skipped-folder warning is irrelevant, because a job passes every input folder explicitly.
  */
 const HIDDEN_WARNINGS = /^warning: (?:the tasks do not have the file |skipped \d+ folders?:).*\n/gm
 const ENVIRONMENT = {
@@ -19,15 +19,15 @@ const ENVIRONMENT = {
 }
 
 export interface RunRequest {
-  /** The program and first arguments of `askee run`. */
+  /** The executable and leading arguments that start `askee run`. */
   readonly runner: readonly string[]
   readonly folder: JobFolder
   readonly outputDir: 'results' | 'trial'
-  /** Options of the command, each as one word. None may name a path that a client chose. */
+  /** Options for `askee run`, each as a single argument. They must not contain a path that a client chose. */
   readonly options: readonly string[]
   /** The arguments of the job's program. */
   readonly args: readonly string[]
-  /** Ends the command. */
+  /** Aborting it terminates `askee run`. */
   readonly signal: AbortSignal
 }
 
@@ -77,7 +77,9 @@ export async function runCommand(request: RunRequest): Promise<RunOutcome> {
   return { succeeded: code === 0, output, log }
 }
 
-/** Every path starts with a dot, so that none is taken for an option. */
+/**
+ * Builds the `askee run` arguments for the job's files. Paths start with a dot, so that none is parsed as an option.
+ */
 async function fileArguments({ folder, outputDir }: RunRequest): Promise<string[]> {
   const [program] = await folder.list('program')
   if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')

@@ -7,7 +7,7 @@ import type { JobFileRole } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { ZipFile } from 'yazl'
 
-/** Names that open a device or an alternate data stream on Windows, or that it shortens. */
+/** File names that Windows treats specially: devices, alternate data streams, and names that it would trim. */
 const RESERVED_ON_WINDOWS =
   /[:*?"<>|]|[ .]$|^(?:con|prn|aux|nul|conin\$|conout\$|com[\d¹²³]|lpt[\d¹²³]) *(?:\.|$)/i
 /** The prefix of the files in which `askee run` keeps its own state. */
@@ -25,8 +25,8 @@ export class JobFolder {
   }
 
   /**
-   * Stores a file whole or not at all.
-   * @param path checked by the route's schema
+   * Stores a file atomically.
+   * @param path a relative path that the route's schema has already validated
    * @throws AskeeError `job/file`
    */
   async add(role: JobFileRole, path: string, content: Readable): Promise<void> {

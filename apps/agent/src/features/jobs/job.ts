@@ -18,7 +18,7 @@ import { type RunOutcome, type RunRequest, runCommand } from './command.ts'
 import { JobFolder } from './folder.ts'
 import { RunRecordReader } from './run-record.ts'
 
-/** Written at the first start, so a draft has none. */
+/** The file that stores a job's state. It is written when the job first starts, so a draft has none. */
 export const JOB_FILE = 'job.json'
 const MAX_TRIAL_FILES = 20
 
@@ -32,7 +32,7 @@ const storedSchema = z.object({
 type Stored = z.output<typeof storedSchema>
 
 export interface JobComponents {
-  /** The program and first arguments of `askee run`. */
+  /** The executable and leading arguments that start `askee run`. */
   readonly runner: readonly string[]
   /** The agent's control socket. */
   readonly socket: string
@@ -40,7 +40,7 @@ export interface JobComponents {
   readonly logger: Logger
 }
 
-/** A program with its files, and the one `askee run` that may be working on them. */
+/** A job that was created in the dashboard: a program, its files, and the `askee run` process that runs them. */
 export class Job {
   readonly folder: JobFolder
   readonly #components: JobComponents
@@ -99,7 +99,7 @@ export class Job {
     return { ...outcome, files: files.slice(0, MAX_TRIAL_FILES) }
   }
 
-  /** Returns at once. If the command fails, the job ends and its log has the reason. */
+  /** Starts the job without waiting for it. If `askee run` fails, the job ends and its log has the reason. */
   async start(settings: JobSettings): Promise<void> {
     const [program] = await this.folder.list('program')
     if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
@@ -108,7 +108,7 @@ export class Job {
     this.#collect(settings)
   }
 
-  /** Ends the command, but leaves the job and its campaigns running, to be resumed by {@link Job.load}. */
+  /** Stops `askee run` but leaves the campaigns running, so that {@link Job.load} can resume the job. */
   async suspend(): Promise<void> {
     this.#command?.abort.abort()
     await this.#command?.ended

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { JobView } from '@askee/client'
 import { z } from 'zod'
 
-/** The fields that a job needs of the record that `askee run` appends to in its output folder. */
+/** One line of the run record that `askee run` writes to its output folder, reduced to the fields that a job needs. */
 const lineSchema = z.tuple([
   z.string(),
   z.object({ campaign: z.string(), index: z.number().int(), failure: z.string().nullable().optional() }),
@@ -31,7 +31,7 @@ export class RunRecordReader {
     }
   }
 
-  /** As of the last summary. */
+  /** The result names by campaign and task index, as of the last `summary` call. */
   names(): JobView['names'] {
     const names: JobView['names'] = {}
     for (const [name, { campaign, index }] of this.#entries) {

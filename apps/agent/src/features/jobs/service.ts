@@ -25,7 +25,7 @@ export class JobService implements Startable {
     this.#root = resolve(paths.jobs)
   }
 
-  /** Call it after the control server has started, because running jobs resume. */
+  /** Loads the jobs and resumes those that were running. Call it after the control server has started. */
   async start(): Promise<void> {
     if (this.#components.runner.length === 0 || !existsSync(this.#root)) return
     for (const id of await readdir(this.#root)) {

@@ -26,11 +26,11 @@ import {
   sealedMesh,
 } from '@askee/keys'
 
-/** The conversation of requesters and workers. As on any mesh, requests between two nodes may arrive out of order. */
+/** The conversation between requesters and workers. Its window is large, because requests may arrive out of order. */
 const COMPUTE = { conv: 'compute', window: 1024 }
 /** The conversation for revocations and status lists, which are also published by gossip and in records. */
 const CONSENT = { conv: 'consent/exchange', window: 64 }
-/** Prefixes of the conversations that continue in paranoid mode. Computing for others does not. */
+/** Name prefixes of the conversations that continue in paranoid mode. */
 const CRITICAL = ['consent/']
 
 export interface NodeConversationsComponents {
@@ -60,7 +60,7 @@ export interface NodeConversations extends Startable {
   mode(): ReturnType<SecureMessaging['mode']>
   nextAlert(): ReturnType<SecureMessaging['nextAlert']>
   /**
-   * Applies a signed alert that enters or leaves paranoid mode. The owner may sign both, the node only the first.
+   * Applies a signed alert that enters or leaves paranoid mode. Only the owner's key may sign an alert to leave it.
    * @throws AskeeError as `Conversations.alert`
    */
   alert(bytes: Uint8Array): Promise<void>

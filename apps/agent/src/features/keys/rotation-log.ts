@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { AuditSink } from '@askee/core'
 import type { KeyRing } from '@askee/keys'
 
-/** Why a key was replaced. An emergency is logged as such, not as a rotation. */
+/** Why a key was replaced: on schedule, at the user's request, or in an emergency. */
 export type RotationCause = 'due' | 'asked' | 'emergency'
 
 export interface RotationLog {
@@ -19,7 +19,7 @@ export interface RotationLog {
  * each start.
  */
 export function createRotationLog(audit: AuditSink): RotationLog {
-  /** The cause of each key that this process created and has not logged yet. It does not depend on the clock. */
+  /** Why each new key was created, for the keys whose rotation is not logged yet. */
   const made = new Map<string, { cause: RotationCause; ring: KeyRing }>()
   // Tracked per async context, because scheduled and requested rotations can overlap.
   const causes = new AsyncLocalStorage<RotationCause>()

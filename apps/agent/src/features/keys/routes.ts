@@ -17,7 +17,7 @@ export interface KeyRouteParts {
   readonly backUp: (passphrase: string) => Promise<Uint8Array>
 }
 
-/** What each provider protects against. It is shown wherever the provider is named. */
+/** A description of the protection that each device key provider gives, shown beside the provider's name. */
 const PROTECTS: Readonly<Record<DeviceKey['provider'], string>> = {
   software: 'a file beside the data: protects only copies of the disk without that file',
   keychain: 'in the keychain of the operating system: protects while you are not logged in',

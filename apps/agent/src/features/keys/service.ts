@@ -47,8 +47,8 @@ export interface NodeKeysComponents {
   /** Whether this node has a relationship with the peer, which gives its sessions priority. Called only after start. */
   readonly isKnown: (peer: NodeId) => boolean
   /**
-   * Whether the user admitted this peer or owns this root. Its revocation is then never evicted for those of unknown
-   * peers.
+   * Whether the ID is a peer with a live consent or the user's own root. Revocations of such IDs are never evicted to
+   * make space for those of unknown peers.
    */
   readonly isAdmitted: (id: NodeId) => boolean
   /** Chooses the message encoding of each session. Default: plain. */
@@ -63,11 +63,11 @@ export interface NodeKeys extends Startable {
   /** Rotates the keys now and records it in the audit log. The old ones still decrypt during their grace period. */
   rotate(uses?: readonly ChainUse[]): Promise<void>
   /**
-   * Revokes and replaces every key of the uses (default: all), and announces it.
+   * Revokes and replaces all keys for the given uses (default: all uses), and announces this to peers.
    * @param reason recorded only in the audit log; peers see `compromised`
    */
   emergency(reason: string, uses?: readonly ChainUse[]): Promise<void>
-  /** Publishes identity revocations by an owner root. The caller starts and stops it separately. */
+  /** Publishes identity revocations that an owner root signed. The caller starts and stops it separately. */
   readonly voids: RevocationPublisher
   /**
    * The active signing key for a use.

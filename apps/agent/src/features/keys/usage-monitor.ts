@@ -14,7 +14,7 @@ const ALARM_RETENTION: Milliseconds = 7 * 24 * HOUR
 const MAX_ALARMS = 20
 /** An assumed number of earlier uses with the user present, so that the first use has a baseline. */
 const PRIOR = 9
-/** If a larger share of uses happens while the user is away, that is normal for this user, for example over SSH. */
+/** An alarm is raised for a use while the user is away only if such uses are at most this share of all uses. */
 const MAX_UNUSUAL_SHARE = 0.1
 /** A burst is more than `BURST` uses in an hour, and more than `BURST_FACTOR` times the previous hourly peak. */
 const BURST = 20
@@ -65,7 +65,7 @@ export function learn(known: KeyUsage, use: string, at: Timestamp, input: Signal
 
 /** Detects unusual use of the user's keys: while the user is away, or far more often than before. */
 export interface KeyUsageMonitor {
-  /** Records a use through the control API. */
+  /** Records that a control API request used the user's keys. */
   used(use: string): void
   /** The alarm messages of the last week. */
   alarms(): string[]

@@ -3,11 +3,11 @@ import type { Requester } from '@askee/compute'
 import { BoundedMap, type CampaignId, type Digest, errorCode } from '@askee/core'
 import { readOutput } from '@askee/wasi'
 
-/** How much output one call reads. Each output counts as at least `MIN_OUTPUT_BYTES`. */
+/** Maximum bytes of task output that one call reads. Each output counts as at least `MIN_OUTPUT_BYTES`. */
 const BUDGET_BYTES = 64 * 1024 * 1024
 const MIN_OUTPUT_BYTES = 32 * 1024
 const MAX_STDERR_BYTES = 2000
-/** The number of tasks of each cause whose error output is returned. */
+/** For each failure cause, the number of tasks whose standard error is returned. */
 const SAMPLES = 5
 
 /** Finds the accepted results whose program failed. Only a WASI program's output has an exit code and error output. */

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 
 const MAX_CAMPAIGNS = 500
-/** A crash loses the counts of at most this long. */
+/** The interval between writes to disk. A crash loses at most this much throughput history. */
 const SAVE_PERIOD_MS = 60_000
 const NONE: ThroughputView = { bucketMs: 1000, buckets: [] }
 
@@ -24,7 +24,7 @@ export function openThroughputLog(
   const stored = file.read()
   const campaigns = new Map(stored === 'damaged' ? [] : stored)
   const cleanup: (() => void)[] = []
-  /** The counted tasks of running campaigns. A task is accepted again when its result is recomputed. */
+  /** The tasks already counted for each running campaign, so that a recomputed result is not counted twice. */
   const counted = new Map<string, Set<string>>()
   let isSaved = true
 

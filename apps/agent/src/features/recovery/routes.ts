@@ -7,7 +7,7 @@ export interface RecoveryRouteParts {
   readonly backupHosting: BackupHosting
 }
 
-/** There is no route for restoring, because `askee recovery restore` runs without an agent. */
+/** Handlers of the backup and failover routes. Restoring has no route, because it runs without an agent. */
 export function recoveryHandlers({
   backups,
   backupHosting,

@@ -4,20 +4,19 @@ import type { SimulationRequest, simulationRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { Handlers } from '../../http/register-routes.ts'
 
-/** How much of the end of a simulation's error output is retained. */
+/** Maximum number of trailing characters that are retained of a simulation's standard error. */
 const MAX_STDERR_LENGTH = 2000
 
 /**
  * Runs a simulation in a child process for as long as the request lasts, and streams its events.
- * @param simulator the program and first arguments of `askee simulate`, or undefined if the command line did not start
- * this agent
+ * @param simulator the command line that starts `askee simulate`; undefined if simulations are unavailable
  */
 export function simulationHandlers({
   simulator,
 }: {
   readonly simulator?: readonly string[] | undefined
 }): Handlers<typeof simulationRoutes> {
-  /** The current simulation, until its process has ended. */
+  /** The running simulation. It stays set until its process has exited. */
   let current: { isStopped: boolean; readonly ended: Promise<void> } | undefined
 
   return {

@@ -2,8 +2,8 @@ import type { NodeId } from '@askee/core'
 import { provenReputation, type TrustStore } from '@askee/trust'
 
 /**
- * The value that a consent's minimum reputation is compared with. A requester earns reputation only by computing for others, so it is
- * usually 0. An isolated requester gets -1, which no consent covers.
+ * Returns the requester's reputation, which must reach a consent's minimum. It is earned only by computing for others,
+ * so it is usually 0. An isolated requester gets -1, which is below every minimum.
  */
 export function requesterReputation(trust: TrustStore, requester: NodeId): number {
   return trust.standing(requester).zone === 'isolated' ? -1 : provenReputation(trust.reputation(requester))

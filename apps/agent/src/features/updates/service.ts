@@ -9,7 +9,7 @@ import type { AgentContext } from '../../runtime/context.ts'
 
 const HOUR: Milliseconds = 3_600_000
 const DAY: Milliseconds = 24 * HOUR
-/** The first check is delayed, because it starts a process and is not urgent. */
+/** The delay between the agent's start and the first update check, which spawns a process and is not urgent. */
 const FIRST_CHECK_DELAY: Milliseconds = 60_000
 const MAX_ANSWER_BYTES = 64 * 1024
 
@@ -32,7 +32,7 @@ export interface UpdateService extends Startable {
   install(): void
 }
 
-/** @param base its `init.updater` is the update command. Without one there is no trusted source of releases */
+/** Opens the update service, which runs the command in `init.updater`. Without that command it never checks. */
 export function openUpdateService(base: AgentContext): UpdateService {
   const { init, paths, timers, clock, logger } = base
   const file = stateFile(base, 'updates', updateCheckSchema)

@@ -12,7 +12,7 @@ import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
 
 /** Enough entries that reading them all takes several hundred event loop turns. */
 const ENTRIES = 1_000
-/** A concurrent request needs a few turns, but occasionally more than the whole long operation, so it is retried. */
+/** How often the test tries to get a response during the long operation, which occasionally finishes first. */
 const ATTEMPTS = 5
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-long-log-'))
@@ -76,10 +76,10 @@ afterAll(async () => {
 describe('an agent with a long log', () => {
   // Agent and client share one event loop, so an operation that blocked it would be answered first.
   it.each<[string, () => Promise<unknown>]>([
-    ['verifies it', () => client.verifyAudit()],
-    ['checks it against rules', () => client.auditCompliance({ profiles: ['hipaa'], region: 'EU' })],
-    ['exports it', () => client.exportAudit({ reason: 'a test' })],
-  ])('CON-5 answers and revokes while it %s', async (_, work) => {
+    ['verifies the log', () => client.verifyAudit()],
+    ['checks the log for compliance', () => client.auditCompliance({ profiles: ['hipaa'], region: 'EU' })],
+    ['exports the log', () => client.exportAudit({ reason: 'a test' })],
+  ])('CON-5 handles status and revoke requests while it %s', async (_, work) => {
     const inBetween = async (ask: () => Promise<unknown>): Promise<boolean> => {
       let isOver = false
       const working = work().then(() => {
@@ -100,7 +100,7 @@ describe('an agent with a long log', () => {
     expect({ answered, revoked }).toEqual({ answered: true, revoked: true })
   })
 
-  it('STO-2 stops in the middle of a verification', async () => {
+  it('STO-2 can be stopped in the middle of a log verification', async () => {
     // Verify repeatedly, so that the stop always interrupts a verification.
     const verifying = async (): Promise<never> => {
       for (;;) await client.verifyAudit()

@@ -62,7 +62,7 @@ function submit(requester: Agent['requester']): ReturnType<Agent['requester']['s
 const behavior = async (agent: Agent): Promise<BehaviorView | undefined> =>
   (await createControlClient(agent.socket).behavior())[0]
 
-it('BEH-5 BEH-6 TRU-2 a real agent detects an impostor with a volunteer’s keys but not its markers, and gives it no work', async () => {
+it('BEH-5 BEH-6 TRU-2 gives no work to an impostor that has a volunteer’s keys but not its behavioral markers', async () => {
   const requester = await started('requester')
   const volunteer = await started('volunteer', requester.mesh.addresses())
   const terms = {

@@ -55,7 +55,7 @@ async function grant(worker: Agent, requester: Agent, storageGbMax: number): Pro
 }
 
 describe('a consent between two agents over TCP', () => {
-  it('CON-2 limits block transfers in both directions to the consent’s rate, and reports its disk use', async () => {
+  it('CON-2 limits block transfers in both directions to the consent’s bandwidth', async () => {
     const requester = await started('requester')
     const worker = await started('worker', requester.mesh.addresses())
     const consent = await grant(worker, requester, 0.1)

@@ -18,7 +18,7 @@ afterEach(() => {
 const node = createIdentity(systemRandom)
 const requester = createIdentity(systemRandom)
 
-/** A consent that was revoked, with a crash before its data was erased. */
+/** Sets up the state after a crash: a consent is revoked, but its data is not erased yet. */
 async function crashed() {
   const folder = mkdtempSync(join(tmpdir(), 'askee-erasure-'))
   const time = new VirtualTime()
@@ -65,7 +65,7 @@ async function crashed() {
 }
 
 describe('leftover data of an ended consent', () => {
-  it('CON-5 does not block the start when erasing fails, and is erased later', async () => {
+  it('CON-5 does not prevent the agent from starting if it cannot be erased yet', async () => {
     const { id, time, blocks, holdings, upkeep, acts, repair } = await crashed()
     await upkeep.start()
     await time.advance(3_000)
@@ -79,7 +79,7 @@ describe('leftover data of an ended consent', () => {
     await upkeep.stop()
   })
 
-  it('CON-5 is erased at a start on a full disk, and recorded once there is space', async () => {
+  it('CON-5 is erased at start-up even when the disk is too full to record the erasure', async () => {
     const { time, database, blocks, upkeep, acts, repair } = await crashed()
     repair()
     database.pragma('query_only = 1')

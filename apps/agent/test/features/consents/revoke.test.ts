@@ -61,8 +61,8 @@ function fill(database: Database): () => void {
   return () => database.pragma('query_only = 0')
 }
 
-describe('a revocation on this machine', () => {
-  it('CON-5 stops the tasks, then erases their data and compiled code, and records it', async () => {
+describe('revoking a consent', () => {
+  it('CON-5 stops the consent’s tasks before it erases their data and compiled code', async () => {
     const { registry, holdings, blocks, forgotten, order, upkeep, consent } = await setUp()
     await expect(upkeep.revoke(consent.id, 'enough')).resolves.toMatchObject({
       erasedBlocks: 3,
@@ -78,7 +78,7 @@ describe('a revocation on this machine', () => {
     ['one', 'consent/not-written'],
     ['all', 'consent/not-written'],
   ])(
-    'CON-5 of %s erases at once on a full disk, and is recorded once there is space',
+    'CON-5 erases the data immediately even when the disk is too full to record it (%s)',
     async (which, code) => {
       const { time, database, registry, volunteer, holdings, blocks, forgotten, upkeep, consent } =
         await setUp()
@@ -108,7 +108,7 @@ describe('a revocation on this machine', () => {
     },
   )
 
-  it('CON-5 STO-1 erases, once, only the blocks that restored consents do not account for', async () => {
+  it('CON-5 STO-1 after a restore, erases only the blocks that no restored consent accounts for', async () => {
     const { time, registry, holdings, blocks, consent, upkeep } = await setUp()
     const put = (fill: number) => blocks.put(new Uint8Array(100).fill(fill))
     const own = await put(10)
@@ -146,7 +146,7 @@ describe('a revocation on this machine', () => {
     await upkeep.stop()
   })
 
-  it('CON-5 retries a failed erasure, even one that failed during another erasure', async () => {
+  it('CON-5 retries a failed erasure, even if it failed while another erasure was running', async () => {
     const { time, registry, holdings, blocks, upkeep, consent } = await setUp()
     const other = grantForTest(registry, createIdentity(systemRandom).id)
     holdings.note(other.id, await blocks.put(new Uint8Array(100).fill(4)))

@@ -45,15 +45,15 @@ async function grant(changes?: object) {
   return volunteer.grant({ ...terms, textDigest: textDigest(await volunteer.consentText(terms)) })
 }
 
-describe('the values of consents and invitations', () => {
-  it('CON-3 asks by default for 50 % CPU, 2 GiB, 10 GB, 8-hour tasks and 90 days', async () => {
+describe('the terms of consents and invitations', () => {
+  it('CON-3 an invitation asks by default for 50 % CPU, 2 GiB, 10 GB, 8-hour tasks and 90 days', async () => {
     const { link, limits } = await requester.createInvitation(ASK)
     expect(limits).toMatchObject({ cpuPercentMax: 50, ramMbMax: 2048, storageGbMax: 10, maxDurationHours: 8 })
     const { manifest } = await volunteer.join(link)
     expect(verifyConsentManifest(manifest).manifest.terms.lifetime).toBe(90 * 24 * HOUR)
   })
 
-  it('CON-3 grants a default invitation on a machine with less memory than its ceiling', async () => {
+  it('CON-3 a default invitation can be granted on a machine with less memory than it asks for', async () => {
     const memory = vi.spyOn(process, 'constrainedMemory').mockReturnValue(1024 ** 3)
     onTestFinished(() => memory.mockRestore())
     const id = await open()
@@ -85,7 +85,7 @@ describe('the values of consents and invitations', () => {
     expect(consent).toMatchObject({ kinds: ['ml-training'], data: ['task'] })
   })
 
-  it('CON-2 accepts the digest of the previous wording', async () => {
+  it('CON-2 accepts the digest of the consent text’s previous wording', async () => {
     const id = await open()
     const { text, textDigest: current } = await volunteer.review(id, {})
     const previous = text
@@ -115,14 +115,14 @@ describe('the values of consents and invitations', () => {
   })
 })
 
-describe('the reason for doing no work', () => {
+describe('the reported reason for being idle', () => {
   it.each([
     [[0.8], 0, { code: 'work/reputation', measured: 0, threshold: 0.8 }],
     [[0.5], 0.7, { code: 'work/none' }],
     [[0.8, 0], 0, { code: 'work/none' }],
     [[0], -1, { code: 'work/requester-isolated' }],
   ])(
-    'GOV-4 compares stored minimum reputations %j with a reputation of %d',
+    'GOV-4 is determined by the minimum reputations %j when the requester’s reputation is %d',
     (minimums, reputation, reason) => {
       const entries = minimums.map((minReputation) => ({
         live: true,

@@ -57,7 +57,7 @@ describe('a machine of a fleet', () => {
     writeFileSync(codeFile, `${code}\n`)
     return code
   }
-  /** The number of live consents under a policy with these invitations. */
+  /** Applies a policy with these invitations, and returns the number of live consents. */
   const liveUnder = async (...invitations: string[]): Promise<number> => {
     await publishPolicy(operator, { rules: null, invitations, peers: [] })
     await client().syncFleet()
@@ -75,7 +75,7 @@ describe('a machine of a fleet', () => {
     rmSync(folder, { recursive: true })
   })
 
-  it('OPS-1 grants a consent again when it returns to the policy, unless the user refused it', async () => {
+  it('OPS-1 grants a consent again when its invitation is put back into the policy, unless the user refused it', async () => {
     const link = invitationLink()
     expect(await liveUnder(link)).toBe(1)
     expect(await liveUnder()).toBe(0)
@@ -99,7 +99,7 @@ describe('a machine of a fleet', () => {
     expect(await liveUnder(link)).toBe(0)
   })
 
-  it('OPS-1 switches to the fleet’s new address once that answers', async () => {
+  it('OPS-1 switches to the fleet’s new address once the server responds there', async () => {
     // Below the ephemeral range, so that nothing takes the port before the server does.
     const port = 20_000 + (process.pid % 10_000)
     const next = `127.0.0.1:${port}`

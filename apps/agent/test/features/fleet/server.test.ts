@@ -60,7 +60,7 @@ describe('the fleet server', () => {
     return { identity, certificate, checkIn }
   }
 
-  it('KEY-3 OPS-1 admits as many machines as a join code allows, and serves the newest policy only to them', async () => {
+  it('KEY-3 OPS-1 admits only as many machines as a join code allows', async () => {
     const { secret, name } = readCode(makeCode(directory, 1, 24))
     expect(name).toBe('University')
     const one = machine()
@@ -89,7 +89,7 @@ describe('the fleet server', () => {
     await expect(machine().certificate(secret)).resolves.toContain('BEGIN CERTIFICATE')
   })
 
-  it('OPS-1 keeps a machine removed when its report races with the removal', async () => {
+  it('OPS-1 does not readmit a removed machine whose report races with the removal', async () => {
     const one = machine()
     const shown = await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
     removeMachine(directory, one.identity.id)
@@ -99,7 +99,7 @@ describe('the fleet server', () => {
     await expect(one.checkIn(shown)).resolves.toBeDefined()
   })
 
-  it('OPS-1 loses only the report when the power fails while it is written', async () => {
+  it('OPS-1 loses only a machine’s report if power fails while the report is being written', async () => {
     const one = machine()
     const shown = await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
     await one.checkIn(shown)

@@ -84,7 +84,7 @@ it('DSH-1 reports the activity of the last 24 hours across restarts', async () =
   await next.activity.stop()
 })
 
-it('DSH-1 counts nothing while the machine sleeps', async () => {
+it('DSH-1 records no activity for the time that the machine was asleep', async () => {
   const time = new VirtualTime(START)
   const { activity, now } = machineAt(time)
   now.state = 'working'

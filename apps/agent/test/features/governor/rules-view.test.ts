@@ -36,7 +36,7 @@ describe('the view of the rules', () => {
     expect(rulesView(night, 'person', past).lastWeek.allowed).toBe(6 * HOUR)
   })
 
-  it('GOV-3 gives no figure for last week from only minutes of history', () => {
+  it('GOV-3 gives no estimate for last week when only minutes of history exist', () => {
     const minutes = past.slice(0, 3)
     expect(rulesView(DEFAULT_RULES, 'person', minutes).lastWeek).toEqual({ allowed: 0, recorded: 0 })
   })

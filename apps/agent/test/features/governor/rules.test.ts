@@ -36,7 +36,7 @@ const codes = ({ reasons }: { readonly reasons: readonly { readonly code: string
   reasons.map(({ code }) => code)
 
 describe("the user's rules", () => {
-  it('GOV-3 GOV-4 apply as soon as they are saved, survive a restart, and are shown with their contradictions', async () => {
+  it('GOV-3 GOV-4 apply as soon as they are saved, and persist across a restart', async () => {
     const client = await start()
     expect(await client.rules()).toMatchObject({ origin: 'default', contradictions: [] })
     expect(codes(await client.state())).toEqual(['consent/none'])
@@ -71,7 +71,7 @@ describe("the user's rules", () => {
     expect(codes(await client.resumeWork())).toEqual(['consent/none', 'rules/hours'])
   })
 
-  it('GOV-2 fall back to the cautious defaults when the file is damaged, with real signals', async () => {
+  it('GOV-2 fall back to the cautious defaults when the rules file is damaged', async () => {
     writeFileSync(join(dataDirectory, 'remembered', 'rules.sealed'), 'damaged')
     const client = await start('watch')
     expect(await client.rules()).toMatchObject({ origin: 'person', rules: { here: 0, away: 50 } })

@@ -25,13 +25,13 @@ function run(script: string, signal = new AbortController().signal): Promise<Run
   return runCommand({ runner, folder, outputDir: 'trial', options: [], args: [], signal })
 }
 
-describe('the command of a job', () => {
+describe('the askee run process of a job', () => {
   it('DSH-1 is configured to exit with the agent', async () => {
     vi.stubEnv('ASKEE_ENDS_WITH_STARTER', undefined)
     expect(await run('console.log(process.env.ASKEE_ENDS_WITH_STARTER)')).toMatchObject({ output: '1\n' })
   })
 
-  it('DSH-1 stops without waiting for a download that it started', async () => {
+  it('DSH-1 stops without waiting for a child process that is still downloading', async () => {
     const server = createServer().listen(0, '127.0.0.1')
     await once(server, 'listening')
     const download = `net.connect(${(server.address() as AddressInfo).port}, '127.0.0.1').resume()`
@@ -52,9 +52,12 @@ describe('the command of a job', () => {
 })
 
 describe('the results of a job', () => {
-  it.skipIf(process.platform === 'win32')('DSH-1 are saved even if a name starts like a drive', async () => {
-    mkdirSync(join(folder.path, 'results'))
-    writeFileSync(join(folder.path, 'results', 'a:1.csv.out'), 'result')
-    expect((await buffer(await folder.archive())).includes('a%3A1.csv.out')).toBe(true)
-  })
+  it.skipIf(process.platform === 'win32')(
+    'DSH-1 can be archived even if a file name starts like a Windows drive letter',
+    async () => {
+      mkdirSync(join(folder.path, 'results'))
+      writeFileSync(join(folder.path, 'results', 'a:1.csv.out'), 'result')
+      expect((await buffer(await folder.archive())).includes('a%3A1.csv.out')).toBe(true)
+    },
+  )
 })

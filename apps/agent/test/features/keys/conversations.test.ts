@@ -52,7 +52,7 @@ interface Node {
   readonly mesh: Mesh
   /** The protocol and bytes of each request that this node sent. */
   readonly sent: { protocol: string; body: Uint8Array }[]
-  /** The messages that it received. */
+  /** The messages that this node received. */
   readonly heard: string[]
 }
 
@@ -120,7 +120,7 @@ async function told(promise: Promise<unknown>): Promise<unknown> {
 }
 
 describe('conversations of requester and worker over libp2p', () => {
-  it('MSG-1 KEY-1 are encrypted, lose no message during key rotation, and cannot be decrypted after an emergency', async () => {
+  it('MSG-1 KEY-1 stay encrypted and lose no messages while keys are rotated and revoked', async () => {
     const owner = createIdentity(random)
     const alice = await node(owner)
     const bob = await node(owner, alice)
@@ -162,7 +162,7 @@ describe('conversations of requester and worker over libp2p', () => {
     }
   })
 
-  it('MSG-2 stop with a reason in paranoid mode, and resume when the owner ends it', async () => {
+  it('MSG-2 are refused in paranoid mode until the owner ends that mode', async () => {
     const owner = createIdentity(random)
     const alice = await node(owner)
     const bob = await node(owner, alice)

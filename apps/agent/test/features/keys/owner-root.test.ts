@@ -31,7 +31,7 @@ async function ownerRootOf({ node, keyStore }: Secrets) {
 describe('the binding to an owner root', () => {
   const root = createIdentity(systemRandom)
 
-  it('KEY-1 is stored, logged, and restored from a key backup', async () => {
+  it('KEY-1 survives a restore from a key backup', async () => {
     const secrets = await secretsOf(home())
     const { part, acts } = await ownerRootOf(secrets)
     expect(part.tie()).toBe(null)

@@ -129,7 +129,7 @@ describe('the key service', () => {
     await last.stop()
   })
 
-  it('KEY-1 attributes concurrent rotations to their own causes', async () => {
+  it('KEY-1 logs the correct cause for each of several concurrent rotations', async () => {
     const { time, parts, rotations } = await setting()
     const keys = createNodeKeys(parts)
     await keys.start()

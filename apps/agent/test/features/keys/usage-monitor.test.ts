@@ -20,7 +20,7 @@ describe('the key usage monitor', () => {
       expect(textsOf(learn(NO_USAGE, GRANT, START, input))).toEqual([])
   })
 
-  it('KEY-4 warns a remote user only once, and drops the alarm after a week', () => {
+  it('KEY-4 raises only one alarm for a user who always works remotely', () => {
     let known = NO_USAGE
     for (let day = 0; day < 5; day++) known = learn(known, GRANT, START + day * DAY, START - DAY)
     expect(textsOf(known)).toHaveLength(1)
@@ -38,7 +38,7 @@ describe('the key usage monitor', () => {
     expect(textsOf(known)).toHaveLength(1)
   })
 
-  it('KEY-4 raises no alarm in ten years of a few consents per week', () => {
+  it('KEY-4 raises no false alarm in ten years of normal use', () => {
     const random = seededRandom(5)
     let known = NO_USAGE
     let alarms = 0

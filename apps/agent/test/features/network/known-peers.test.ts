@@ -38,7 +38,7 @@ describe('known peers', () => {
     expect(peers.filter(isAdmitted)).toEqual([granted])
   })
 
-  it('MSG-1 change at once when a consent is granted, suspended, resumed, revoked or expires', async () => {
+  it('MSG-1 are updated immediately when a consent changes its state', async () => {
     const { time, consents, isAdmitted } = setting()
     const peer = newId()
     const seen = [isAdmitted(peer)]

@@ -30,7 +30,7 @@ async function started(name: string) {
   const base = await openContext(environment, init, agentPaths(dataDirectory), opened)
   const mesh = network.node(base.secrets.node.id, { topics: new Map() })
   await mesh.start()
-  /** The number of greetings that it sent. */
+  /** The number of greetings that this node has sent. */
   const greetings = { count: 0 }
   const counting = decorate(mesh, {
     request(to, protocol, ...rest) {

@@ -102,7 +102,9 @@ async function openIn(paths: AgentPaths): Promise<string | readonly string[]> {
   }
 }
 
-/** Two consents in a restored database copy. One was revoked after the copy was made. */
+/**
+ * Sets up a database with two consents that was restored from a copy. One consent was revoked after the copy was made.
+ */
 async function rolledBack() {
   const paths = home()
   const ids = await withConsents(paths, (registry) =>
@@ -115,7 +117,7 @@ async function rolledBack() {
 }
 
 describe('a data directory with a restored copy', () => {
-  it('CON-5 CON-2 grants consents that a peer accepts although it saw a later revoke-all', async () => {
+  it('CON-5 CON-2 can grant new consents that a peer accepts, even if it saw a revoke-all made after the copy', async () => {
     const paths = home()
     const peer = createRevocationStore({
       database: openDatabase(':memory:', CONSENT_MIGRATIONS),
@@ -144,7 +146,7 @@ describe('a data directory with a restored copy', () => {
   })
 
   it.each(['older', 'plain', 'unknown'])(
-    'STO-1 CON-5 has no live consent after a crash at any step of accepting a database that is %s',
+    'STO-1 CON-5 never revives a consent after a crash while accepting a database that is %s',
     async (finding) => {
       const { paths } = await rolledBack()
       if (finding === 'unknown') rmSync(paths.generations)
@@ -177,7 +179,7 @@ describe('a data directory with a restored copy', () => {
     },
   )
 
-  it('STO-1 CON-5 opens after the user accepts it, logs that, and suspends consents that may have been revoked', async () => {
+  it('STO-1 CON-5 suspends possibly revoked consents when the user accepts the copy', async () => {
     const { paths, ids } = await rolledBack()
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
     expect(await accept(paths, false)).toBeNull()
@@ -201,7 +203,7 @@ describe('a data directory with a restored copy', () => {
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
   })
 
-  it('STO-1 opens without the generations file, or with only keys, only after the user accepts it', async () => {
+  it('STO-1 needs the user’s acceptance to open if its generations file or databases are missing', async () => {
     const paths = home()
     await withConsents(paths, (registry) => grantForTest(registry, requester.id))
     rmSync(paths.generations)
@@ -234,7 +236,7 @@ describe('a data directory with a restored copy', () => {
     expect(await withConsents(paths, (registry) => registry.list())).toEqual([])
   })
 
-  it('STO-1 stays refused when the copy is damaged or belongs to another store', async () => {
+  it('STO-1 cannot be accepted if the copy is damaged or belongs to another store', async () => {
     const { paths } = await rolledBack()
     const bytes = readFileSync(paths.consents)
     bytes.fill(1, 8192, 8300)

@@ -45,15 +45,17 @@ async function tenureOf(name: string) {
   const found = (at = place) => findAppointment([folderTarget(at, key.id)], backupSealing(key, base.random))
   // The backup state always exists before a standby is appointed.
   for (const at of [place, second]) mkdirSync(join(at, `askee-${key.id}`), { recursive: true })
-  /** Simulates a reboot, after which the last renewal is void. */
+  /** Simulates a reboot, which invalidates the last lease renewal. */
   const restart = () => leaseFile(base).write({ appointment, renewed: null, isOver: false })
   return { leaderLease, sign, end, found, restart, folder: folderTarget(place, key.id) }
 }
 
-/** Resolves once the agent waits, because an earlier confirmation is ignored. */
+/**
+ * Resolves once the agent is waiting for the user to confirm that no standby runs. Earlier confirmations are ignored.
+ */
 const unsure = (name: string) => expect.poll(() => existsSync(join(folder, name, 'unsure'))).toBe(true)
 
-it('REC-1 stops signing when it loses the lease’s targets, and resumes if no standby took over', async () => {
+it('REC-1 the primary stops signing while it cannot renew its lease at the backup targets', async () => {
   const first = await tenureOf('agent')
   await first.leaderLease.begin()
   expect(await first.found()).toBeUndefined()
@@ -83,7 +85,7 @@ it('REC-1 stops signing when it loses the lease’s targets, and resumes if no s
   expect(second.sign).toThrow('another machine may be this node now')
 })
 
-it('REC-1 no longer needs the targets after its standby is dismissed', async () => {
+it('REC-1 the primary keeps signing without backup targets once its standby is dismissed', async () => {
   const { leaderLease, found, sign } = await tenureOf('other')
   await leaderLease.appoint({ ...appointment, places: [second] })
   await expect.poll(() => found(second)).toBeDefined()
@@ -94,7 +96,7 @@ it('REC-1 no longer needs the targets after its standby is dismissed', async () 
   expect(sign()).toBe(64)
 })
 
-it('REC-1 applies the no-standby confirmation only to the current wait, and publishes the dismissal when the targets return', async () => {
+it('REC-1 ignores a confirmation that no standby runs if it was given before the current wait', async () => {
   const first = await tenureOf('alone')
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
@@ -114,7 +116,7 @@ it('REC-1 applies the no-standby confirmation only to the current wait, and publ
   await expect.poll(() => found()).toBeUndefined()
 })
 
-it('REC-1 does not overwrite a newer dismissal with an older one that arrives late', async () => {
+it('REC-1 a delayed dismissal of a standby does not overwrite a newer dismissal', async () => {
   const first = await tenureOf('changed')
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
@@ -138,7 +140,7 @@ it('REC-1 does not overwrite a newer dismissal with an older one that arrives la
 })
 
 it.each(['backups-standby', 'backups', 'standby'])(
-  'REC-1 with damaged files (%s) and no reachable target, waits until the user confirms that no standby runs',
+  'REC-1 waits for the user to confirm that no standby runs if no target is reachable and files are damaged (%s)',
   async (name) => {
     const first = await tenureOf(name)
     await first.leaderLease.appoint(appointment)

@@ -86,7 +86,7 @@ it('REC-1 counts a folder and a symbolic link to it as one backup target', async
   expect(backups.view().places).toEqual([])
 })
 
-it('REC-1 REC-2 backs up to all targets together, and waits for an unmounted disk', async () => {
+it('REC-1 REC-2 backs up to all targets at the same time, skipping one whose disk is unmounted', async () => {
   const { backups, failures, times, lookAfter } = await backupsOf('with-disks')
   const [first, second] = [join(folder, 'first'), join(folder, 'second')]
   await expect(backups.use(first)).rejects.toMatchObject({ code: 'recovery/place' })

@@ -52,7 +52,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-describe('a simulation for the window', () => {
+describe('a simulation started from the dashboard', () => {
   it('SIM-1 streams its events and ends with the report', async () => {
     const events = await eventsOf(
       await simulate({ nodes: 7, faulty: 1, faults: ['liar'], workloads: ['primes'] }),
@@ -69,7 +69,7 @@ describe('a simulation for the window', () => {
     expect(events.at(-1)).toEqual({ type: 'failed', text: 'no room' })
   })
 
-  it('SIM-1 runs one at a time, and stops when the client disconnects', async () => {
+  it('SIM-1 runs only one at a time, until its client disconnects', async () => {
     const gone = new AbortController()
     const first = await simulate({ nodes: 3, faulty: 0 }, gone.signal)
     await first.body?.getReader().read()

@@ -11,7 +11,7 @@ import type { AgentContext } from '../../../src/runtime/context.ts'
 const folder = mkdtempSync(join(tmpdir(), 'askee-releases-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-/** A fake updater that reports a new version once it is released, and signals when it exits. */
+/** A fake updater. It reports a new version once the file `go` exists, and creates the file `ended` when it exits. */
 const UPDATER = `
 const { existsSync, writeFileSync } = require('node:fs')
 const looking = setInterval(() => {

@@ -92,7 +92,7 @@ async function checkRemoval(client: ControlClient, index: number): Promise<void>
   )
 }
 
-/** `askee audit verify-export`: needs no agent and no database. */
+/** `askee audit verify-export`: verifies an exported audit log, without an agent or a database. */
 export function verifyExportCommand(): Command {
   return new Command('verify-export')
     .description('check that an export is intact and signed by its node; needs no agent')
@@ -168,7 +168,7 @@ function summary({ entries, checkpoint, removals, ...rest }: VerifiedExport, sho
   }
 }
 
-/** Describes which contents an entry removed. A cancelled removal yields nothing. */
+/** Describes the contents that a purge or erasure removed. Returns an empty list for a cancelled removal. */
 function removalView({ index, at, removal }: VerifiedExport['removals'][number]) {
   if (removal.kind === 'cancelled') return []
   const { kind, count, first, last, ranges } = removal

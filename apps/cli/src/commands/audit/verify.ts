@@ -45,7 +45,6 @@ export function proveCommand(): Command {
     })
 }
 
-/** Formats the result of `askee audit verify` for the terminal. */
 export function verificationText(verified: AuditVerificationView): string {
   const { entries, checkpoints, contents, findings, alarms, contradicted, cosigned } = verified
   const { readable, erased, purged, lost } = contents

@@ -85,7 +85,7 @@ export function issueCommand(): Command {
     )
 }
 
-/** `askee authority revoke`: takes effect for each verifier when it fetches the new revocation list. */
+/** `askee authority revoke`: revokes a certificate. Verifiers learn of it when they fetch the new revocation list. */
 export function revokeCommand(): Command {
   return commandWithAuthorityKeys(
     'revoke',
@@ -162,7 +162,9 @@ export function listsCommand(): Command {
   )
 }
 
-/** `askee authority recover`: resumes after the folder, or the record of the latest revocation lists, was lost. */
+/**
+ * `askee authority recover`: restores an authority that lost its folder or its record of the latest revocation lists.
+ */
 export function recoverCommand(): Command {
   return commandWithAuthorityKeys(
     'recover',

@@ -1,6 +1,7 @@
 /**
- * The completion script of each shell. All ask `askee completion` for the candidates, so they stay valid after an
- * update. Its first line of output names the fallback; each further line has a candidate, a tab and a description.
+ * The completion script for each shell. The scripts get their candidates from `askee completion`, so they stay valid
+ * after an update. That command prints the fallback on its first line, then one candidate and description on each line,
+ * separated by a tab.
  */
 export const SCRIPTS = {
   bash: `# Completion for askee. In ~/.bashrc: eval "$(askee completion bash)"

@@ -7,7 +7,7 @@ export interface Suggestions {
   readonly candidates: readonly { readonly value: string; readonly description: string }[]
 }
 
-/** Where a command line ends: in which command, after how many arguments, and whether an option awaits its value. */
+/** The parser's state at the cursor: the current command, its argument count, and any option that awaits a value. */
 interface Position {
   command: Command
   arguments: number

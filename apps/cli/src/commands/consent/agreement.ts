@@ -6,15 +6,15 @@ import { printable, printNote } from '../../terminal/output.ts'
 import { beyondOffer } from './limits.ts'
 import { tightLimits } from './tight.ts'
 
-/** Terms that a person is to read. */
+/** The consent terms that the user is asked to accept. */
 export interface Question extends Pick<ReviewView, 'text' | 'differences'> {
-  /** What a person should know of the terms besides. */
+  /** Warnings that are shown below the terms. */
   readonly notes: readonly string[]
-  /** What becomes of the offer when the person does not agree. */
+  /** The message that is shown if the user declines. */
   readonly declined: string
 }
 
-/** What a requester signed and this machine holds as an invitation, perhaps narrowed. */
+/** Builds the prompt for a stored invitation, narrowed by the user's choices. */
 export async function questionOf(client: ControlClient, id: string, choices: Choices): Promise<Question> {
   const { text, differences, domainConfirmed } = await client.review(id, choices)
   const { limits, domain, data } = await client.consent(id)
@@ -36,9 +36,9 @@ export async function questionOf(client: ControlClient, id: string, choices: Cho
 }
 
 /**
- * Shows the terms and asks. Only a typed yes or the hash of these very terms is an agreement.
- * @returns the hash of the text that was shown: hashed here is what is printed, whatever the agent says. For the hash of an older text
- * that of the same terms without what it did not say
+ * Prints the terms and asks the user to agree, by typing yes or by passing their hash in `--accept-terms`.
+ * @returns the hash of the accepted text, computed locally from what was printed. If `accepted` is the hash of an
+ * earlier wording of the terms, the result covers only the statements of that wording
  * @throws AskeeError `cli/consent-required`
  */
 export async function agreement(question: Question, accepted: string | undefined): Promise<string> {

@@ -12,7 +12,7 @@ interface ReasonOptions extends AgentOptions {
   reason: string
 }
 
-/** `askee consent revoke`: at once, for ever, everywhere. */
+/** `askee consent revoke`: ends a consent immediately and permanently, and notifies the mesh. */
 export function revokeCommand(): Command {
   return agentOptions(new Command('revoke'))
     .description('end a consent now: kill its work, erase its data and tell the mesh')
@@ -30,7 +30,7 @@ export function revokeCommand(): Command {
     })
 }
 
-/** `askee consent suspend`: nothing runs under it until it is resumed. */
+/** `askee consent suspend`: stops all work under a consent until it is resumed. */
 export function suspendCommand(): Command {
   return agentOptions(new Command('suspend'))
     .description('stop all work under a consent until you resume it')
@@ -50,7 +50,7 @@ export function suspendCommand(): Command {
     })
 }
 
-/** `askee consent refuse`: no to what a requester asked, for good: the same manifest cannot be granted any more. */
+/** `askee consent refuse`: declines an invitation permanently, so that its manifest can no longer be granted. */
 export function refuseCommand(): Command {
   return agentOptions(new Command('refuse'))
     .description(
@@ -65,7 +65,6 @@ export function refuseCommand(): Command {
     })
 }
 
-/** `askee consent resume`. */
 export function resumeCommand(): Command {
   return agentOptions(new Command('resume'))
     .description('allow work again under a suspended consent')
@@ -77,10 +76,10 @@ export function resumeCommand(): Command {
     })
 }
 
-/** Long enough to be silent on a machine that is not busy. */
+/** The delay before the user is told that tasks are still exiting. Only a busy machine takes this long. */
 const TELL_AFTER_MS = 3_000
 
-/** Work at idle priority dies late beside a high load: nobody should look at a silent terminal and guess. */
+/** Awaits `ending`, and prints a note if it is slow. Tasks at idle priority can take long to exit under high load. */
 async function tellingOfDelay<T>(ending: Promise<T>): Promise<T> {
   const timer = setTimeout(
     () => printNote('no new task starts under it; waiting for the last process to exit'),

@@ -19,7 +19,7 @@ interface GrantOptions extends AgentOptions, LimitOptions {
   acceptTerms?: string
 }
 
-/** `askee consent grant`: shows the terms and, on agreement, grants. */
+/** `askee consent grant`: shows the terms, and grants a consent if the user agrees. */
 export function grantCommand(): Command {
   return withLimits(agentOptions(new Command('grant')))
     .description('show the terms and ask; if you agree, the requester may use this machine within them')
@@ -34,7 +34,7 @@ export function grantCommand(): Command {
     .action(grant)
 }
 
-/** `askee consent renew`: the same again, or less of it. */
+/** `askee consent renew`: extends a consent with the same or narrower terms. */
 export function renewCommand(): Command {
   return withLimits(agentOptions(new Command('renew')))
     .description(
@@ -52,7 +52,7 @@ export function renewCommand(): Command {
     })
 }
 
-/** `askee consent offer`: a manifest for volunteers. */
+/** `askee consent offer`: signs a manifest that volunteers can review and grant. */
 export function offerCommand(): Command {
   return withLimits(agentOptions(new Command('offer')))
     .description('sign what you ask of volunteers; they review it with askee consent grant --manifest')
@@ -91,14 +91,17 @@ async function grant(options: GrantOptions): Promise<void> {
 }
 
 interface Review extends Question {
-  /** @param textDigest of what was agreed to */
+  /**
+   * Grants the consent.
+   * @param textDigest the hash of the consent text that the user accepted
+   */
   readonly grant: (textDigest: string) => Promise<ConsentView>
 }
 
 const ONE_PURPOSE =
   'Your purposes were joined into one, which work must name exactly. To allow each by itself, grant one consent for each.'
 
-/** Terms in the volunteer's own words. */
+/** Prepares the review of terms that the volunteer gave as command-line options. */
 async function ownReview(client: ControlClient, options: GrantOptions): Promise<Review> {
   const { requester, purpose, kinds } = options
   if (requester === undefined || purpose === undefined || kinds === undefined) {
@@ -119,7 +122,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   }
 }
 
-/** Terms that the requester signed, perhaps narrowed. */
+/** Prepares the review of a requester's signed manifest, narrowed by the command-line options. */
 async function manifestReview(client: ControlClient, file: string, options: GrantOptions): Promise<Review> {
   const manifest = fromUtf8(await readNamedFile(file)).trim()
   const { id } = await client.invite(manifest).catch((error: unknown) => {
@@ -143,7 +146,7 @@ async function isNodeId(text: string): Promise<boolean> {
 
 const NOT_AS_SIGNED = ['consent/malformed', 'consent/signature', 'consent/type', 'consent/header']
 
-/** Which file it was, and what to do about one that is not as the requester signed it. */
+/** Adds the file name and a remedy to the error for an invalid manifest. Returns other errors unchanged. */
 export function manifestError(file: string, error: unknown): unknown {
   if (!(error instanceof AskeeError) || !NOT_AS_SIGNED.includes(error.code)) return error
   return new AskeeError(

@@ -14,7 +14,7 @@ import {
 import { type Command, Option } from 'commander'
 import { decimal, integer, listOf, within } from '../options.ts'
 
-/** What the options of `withLimits` say, beside the limits themselves, which have the names of their options. */
+/** The parsed options for a consent's terms. The numeric limits are not listed here, because `LIMITS` defines them. */
 export interface LimitOptions {
   kinds?: TaskKind[]
   hours?: number
@@ -22,7 +22,7 @@ export interface LimitOptions {
   renewals?: number
 }
 
-/** The option of a limit; null when it has none. */
+/** Returns the command-line option for a limit, or null if the limit has none. */
 function optionOf(name: LimitName): Option | null {
   const { option, unit, what, schema } = LIMITS[name]
   return option === null ? null : new Option(`--${option} <${unit}>`, what).argParser(within(schema))
@@ -46,14 +46,14 @@ export function withLimits(command: Command): Command {
     .option('--renewals <count>', 'how often it may be renewed', integer(0, MAX_RENEWALS))
 }
 
-/** The limits that were named. */
+/** Returns the limits that the user set on the command line. */
 export function namedLimits(options: LimitOptions): Partial<Limits> {
   const said = options as Record<string, number | undefined>
   const all = eachLimit((name) => said[optionOf(name)?.attributeName() ?? ''])
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 
-/** What was named of the terms. */
+/** Returns all terms that the user set on the command line, including the limits. */
 export function choicesOf(options: LimitOptions): Choices {
   const { kinds, about, renewals, hours } = options
   const all = {
@@ -66,7 +66,7 @@ export function choicesOf(options: LimitOptions): Choices {
   return { ...namedLimits(options), ...named }
 }
 
-/** One line for each limit of a person's choice that lies above what the requester signed: a manifest can be narrowed only. */
+/** Returns a warning for each chosen limit that exceeds the manifest's, because a manifest can only be narrowed. */
 export function beyondOffer(choices: Choices, offered: ConsentView['limits']): string[] {
   return LIMIT_NAMES.flatMap((name) => {
     const { option, unit } = LIMITS[name]

@@ -7,7 +7,7 @@ export interface AgentOptions {
   json?: boolean
 }
 
-/** Adds them. */
+/** Adds the options `--data`, `--control` and `--json`. */
 export function agentOptions(command: Command): Command {
   return command
     .option('--data <directory>', 'data directory of the agent')

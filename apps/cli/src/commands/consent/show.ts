@@ -9,7 +9,6 @@ import { readNamedFile } from '../files.ts'
 import { controlClient } from '../options.ts'
 import { type AgentOptions, agentOptions } from './options.ts'
 
-/** `askee consent list`. */
 export function listCommand(): Command {
   return agentOptions(new Command('list'))
     .description('list the consents of this machine')
@@ -30,7 +29,6 @@ function nothingListed({ all }: { all?: boolean }): string {
     : 'no consents: nothing was granted on this machine (--all shows invitations too)'
 }
 
-/** Consents in a table. */
 export function consentTable(
   consents: readonly Pick<ConsentView, 'id' | 'live' | 'phase' | 'expires' | 'requester' | 'purpose'>[],
 ): string {
@@ -54,14 +52,13 @@ export function consentTable(
   )
 }
 
-/** Before the grant the time is the offer's own; nothing is allowed until then. */
+/** Formats the "until" column. For an unanswered invitation it shows when the offer expires, and labels it so. */
 function untilCell({ phase, expires }: Pick<ConsentView, 'phase' | 'expires'>): string {
   const date = new Date(expires).toISOString()
   if (phase === 'refused') return '—'
   return phase === 'invited' || phase === 'reviewed' ? `${date} (the offer)` : date
 }
 
-/** `askee consent show`. */
 export function showCommand(): Command {
   return agentOptions(new Command('show'))
     .description('show one consent with all its terms')
@@ -78,7 +75,6 @@ export function showCommand(): Command {
     })
 }
 
-/** `askee consent history`. */
 export function historyCommand(): Command {
   return agentOptions(new Command('history'))
     .description('list every grant, renewal, refusal, use and revocation, with its place in the audit log')
@@ -90,7 +86,6 @@ export function historyCommand(): Command {
     })
 }
 
-/** `askee consent verify`. */
 export function verifyCommand(): Command {
   return agentOptions(new Command('verify'))
     .description(

@@ -1,12 +1,12 @@
 import type { Choices } from '@askee/client'
 
-/** Below this hardly any program fits on disk together with its input and its result. */
+/** With less storage, hardly any program fits on disk together with its input and its result. */
 const MIN_STORAGE_GB = 0.001
-/** Below this the stack and static data of many compiled programs do not fit. */
+/** With less memory, the stack and static data of many compiled programs do not fit. */
 const MIN_MEMORY_MB = 16
 const MIN_TASK_HOURS = 1 / 3600
 
-/** Warnings about terms that let little or no work through, or that do less than they seem to. */
+/** Returns warnings about terms that allow little or no work, or that protect less than the user may expect. */
 export function tightLimits(terms: Choices): readonly string[] {
   const { storageGbMax, bandwidthMbpsMax, ramMbMax, maxDurationHours, minReputation = 0, data } = terms
   const notes: string[] = []

@@ -13,8 +13,8 @@ const readSetting: ReadSetting = (name) => {
 }
 
 /**
- * How to let the warden create user namespaces, depending on what forbids them here.
- * @param warden its real path
+ * Returns instructions for allowing the warden to create user namespaces, based on which setting forbids them.
+ * @param warden the real path of the warden's executable
  */
 export function namespaceRemedy(warden: string, read: ReadSetting = readSetting): string {
   const off = [

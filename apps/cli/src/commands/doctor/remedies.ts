@@ -1,6 +1,6 @@
 import { namespaceRemedy } from './namespaces.ts'
 
-/** The remedy for the limits of the portable executor. */
+/** The remedy for resource limits that the portable executor cannot enforce. */
 const BY_SYSTEM_CALLS =
   process.platform === 'linux'
     ? 'mount /proc where the agent runs'
@@ -50,7 +50,7 @@ export interface RemedyContext {
   readonly missing: readonly string[]
 }
 
-/** How to add a containment layer that an executor reports as missing. */
+/** Returns instructions for enabling a containment layer that the executor reports as missing. */
 export function remedyFor(layer: string, { warden, missing }: RemedyContext): string {
   if (warden !== null && layer === 'kernel isolation') {
     return 'the warden is installed, but not in use: the line "why" gives the reason'

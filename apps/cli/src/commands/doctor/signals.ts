@@ -1,15 +1,18 @@
 import type { SignalsView } from '@askee/client'
 import { systemClock, systemTimers } from '@askee/core'
 
-/** Which of the signals behind the user's rules this machine provides. */
+/** Which of the signals that rules depend on are available on this machine. */
 export interface SignalSupport {
   /** Whether the user's input is detected; `nobody` if no one is logged in at a screen. */
   readonly input: 'detected' | 'unknown' | 'nobody'
-  /** The signals that are unknown here, so that rules on them have no effect. */
+  /** The signals that this machine cannot read. Rules that depend on them have no effect. */
   readonly unknown: readonly string[]
 }
 
-/** @param agent the running agent's reading, which is preferred because it may run in another session */
+/**
+ * Checks which signals are available on this machine.
+ * @param agent the running agent's signals, if any. They are preferred, because the agent may run in another session
+ */
 export async function signalSupport(agent: SignalsView | null): Promise<SignalSupport> {
   const { input, battery, temperature, metered, memory } = agent?.sources.length ? agent : await readSignals()
   const signals = { battery, temperature, 'metered network': metered, 'other programs': memory }

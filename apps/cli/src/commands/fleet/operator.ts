@@ -132,7 +132,9 @@ export function policyCommand(): Command {
     )
 }
 
-/** Prints the current policy as options, because the next policy must repeat whatever it keeps. */
+/**
+ * Prints the current policy as command-line options, because a new policy must repeat every setting that should stay.
+ */
 async function showPolicy(directory: string, { json }: AuthorityOptions): Promise<void> {
   const { openFleet } = await import('@askee/agent/fleet')
   const policy = openFleet(directory).policy()?.policy ?? null
@@ -169,7 +171,7 @@ export function machinesCommand(): Command {
     })
 }
 
-/** `askee fleet remove`: the machine receives no further policies. */
+/** `askee fleet remove`: removes a machine from the fleet, so that it receives no further policies. */
 export function removeCommand(): Command {
   return new Command('remove')
     .description('remove a machine: at its next sync it ends the consents that the policy gave')

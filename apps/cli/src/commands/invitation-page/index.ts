@@ -13,7 +13,7 @@ import { assertInstaller, collectInstallers } from './installers.ts'
 
 /** The page's script, styles and icon, which are built with the window. */
 const ASSETS = join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation')
-/** A longer address makes the QR code hard to scan. */
+/** Maximum length of the page's address. A longer one makes the QR code hard to scan. */
 const MAX_URL_LENGTH = 200
 
 export interface PageOptions {
@@ -22,7 +22,7 @@ export interface PageOptions {
   installer?: string[]
 }
 
-/** An argument parser for the public address of the page. That of a folder gets its trailing slash. */
+/** Parses the public URL of the invitation page, and adds a trailing slash if it names a folder. */
 export function pageUrl(text: string): string {
   const url = URL.parse(text)
   if (
@@ -65,9 +65,9 @@ export async function preparePage({ page, url, installer = [] }: PageOptions): P
 }
 
 /**
- * Writes the page, the poster and the code. The code is the page's address with the short link as its fragment, which
- * a browser does not send to the server. So Askee can open it without the page, and the page can check that it shows
- * the invitation that the code was made for.
+ * Writes the invitation page, its poster and its QR code. The QR code holds the page's URL with the short link as its
+ * fragment, which browsers do not send to the server. Askee can thus open the invitation without the page, and the page
+ * can check that its invitation matches the QR code.
  */
 export async function writePage(
   invitation: OwnInvitationView,

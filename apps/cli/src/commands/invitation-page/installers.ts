@@ -38,7 +38,8 @@ export function assertInstaller(source: string): void {
 }
 
 /**
- * Copies installer files into the page's folder, and lists all that are there, followed by the linked ones.
+ * Copies installer files into the page's folder. Returns all installers in that folder, followed by those given as
+ * URLs.
  * @param sources files and https addresses. Default: the installers of this version that were built in this checkout
  */
 export async function collectInstallers(page: string, sources?: readonly string[]): Promise<Installer[]> {

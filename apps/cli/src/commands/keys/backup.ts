@@ -9,7 +9,7 @@ import { readNamedFile } from '../files.ts'
 import { controlClient, defaultDataDirectory } from '../options.ts'
 import { writeNew } from './root/share-files.ts'
 
-/** Larger than any key backup, so that a wrong file is not read completely. */
+/** The size limit of a key backup, so that a large file given by mistake is not read completely. */
 const MAX_BACKUP_BYTES = 1024 * 1024
 
 const PASSPHRASE_OPTION = [

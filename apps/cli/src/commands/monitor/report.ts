@@ -59,7 +59,7 @@ function oddLines(name: string, { since, until, tier, evidence }: AnomalyEpisode
   ]
 }
 
-/** A component of the anomaly score below this value is not listed as a reason. */
+/** The minimum score at which a component of an anomaly is listed as a reason. */
 const MIN_REASON_SCORE = 0.25
 
 function reasons(evidence: Evidence): string[] {

@@ -57,7 +57,7 @@ function recoveryText({
   return `${outcome}, ${meaning[outcome]} (${known})`
 }
 
-/** The id and creation time, which are shown for this agent and for others. */
+/** Formats a personality's ID and creation time. */
 function identityLines({ id, birth }: Pick<PersonalityView, 'id' | 'birth'>): string[] {
   return [`personality  ${printable(id)}`, `born         ${birth === null ? 'not known' : utcMinute(birth)}`]
 }

@@ -7,19 +7,19 @@ import type { Speed } from './speed.ts'
 /** What `askee profile --json` prints. */
 export interface Profile {
   readonly hardware: Hardware
-  /** As the running agent sees them; else as one would that is started from here. */
+  /** The running agent's signals, or this process's own readings if no agent runs. */
   readonly signals: SignalsView
-  /** What runs tasks here, and how strongly they are held; null when nothing does. */
+  /** The executor that runs tasks here, with its containment tier; null if none works. */
   readonly executor: Pick<StatusView['executor'], 'name' | 'engine' | 'engineVersion' | 'tier'> | null
   readonly speed: Speed | null
-  /** Why there is no executor, or no speed. */
+  /** Why the executor or the speed measurement failed. */
   readonly problem: string | null
   readonly agent: 'running' | 'not-running'
 }
 
 const UNKNOWN = 'not known'
 
-/** For people: a name, and what is known. */
+/** Formats the profile for the terminal, one labeled value on each line. */
 export function profileLines(profile: Profile, now: Timestamp): string[] {
   const { hardware, signals, executor, speed, problem } = profile
   const { processor, storage, graphics, networks, system } = hardware

@@ -3,22 +3,25 @@ import type { ExecutionLimits, Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { loadModule, WORKLOADS, type WorkloadSize } from '@askee/workloads'
 
-/** Tests whether 2^p − 1 is prime: half a second or more for large p, and next to nothing for small ones. */
+/**
+ * The benchmark: a primality test of 2^p − 1, which takes at least half a second for large p and is instant for small
+ * p.
+ */
 const WORKLOAD = 'lucas-lehmer'
-/** Tasks have the lowest priority: beside a busy person they take long. Milliseconds. */
+/** The benchmark's time limit in milliseconds. It is long, because tasks run at the lowest priority. */
 const WALL_TIME = 300_000
 
 export interface Speed {
-  /** Of one processor. */
+  /** The fuel that one CPU executes per second. */
   readonly fuelPerSecond: number
-  /** Seconds of processor time that the task took. */
+  /** The CPU time of the benchmark. */
   readonly seconds: number
 }
 
 /**
- * How fast a real task runs here, without the start of its process: that is what a task of next to nothing takes.
- * @param executor started
- * @throws AskeeError `profile/speed` when this machine does not finish it
+ * Measures how fast a task runs on this machine. The time of a trivial task is subtracted to exclude process start-up.
+ * @param executor an executor that is already started
+ * @throws AskeeError `profile/speed` if the benchmark does not complete
  */
 export async function measureSpeed(executor: Executor): Promise<Speed> {
   const start = await run(executor, 'small')

@@ -9,13 +9,17 @@ import { controlClient, decimal } from '../options.ts'
 const NEEDS_KEY =
   'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
 
-/** Resolves a typed backup target for a restore: a folder becomes the absolute path that holds the backups of `key`. */
+/**
+ * Resolves a backup target that the user typed for a restore. A folder resolves to the path of the backups of `key`.
+ */
 export async function targetToRestore(name: string, key: { readonly id: string }): Promise<string> {
   const { locateBackupFolder, nodeOfPlace } = await import('@askee/recovery')
   return nodeOfPlace(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
 }
 
-/** Resolves a typed backup target for a running agent: the `askee-…` folder that holds backups stands for the target above it. */
+/**
+ * Resolves a backup target that the user typed for a running agent. An `askee-…` backup folder resolves to its parent.
+ */
 async function targetOfAgent(name: string, client: ControlClient): Promise<string> {
   const { nodeOfPlace } = await import('@askee/recovery')
   if (nodeOfPlace(name) !== undefined) return name

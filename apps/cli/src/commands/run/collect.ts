@@ -8,20 +8,20 @@ import type { RunOptions } from './options.ts'
 import { type Ending, endingOf, failureOf, removeOutput, unlessAccepted, writeEnding } from './outputs.ts'
 import type { Entry, RunRecord } from './record.ts'
 
-/** How runtimes report a failed allocation before they exit. */
+/** Matches the messages that language runtimes print when an allocation fails. */
 const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
 
-/** Writes the accepted results of campaigns to the output folder, each once. */
+/** Writes each accepted result of a run's campaigns to the output folder, exactly once. */
 export class Collector {
   readonly #kind: PreparedTask['kind']
   readonly #directory: string | undefined
   readonly #record: RunRecord
   readonly #okExit: readonly number[] | undefined
-  /** By result name. Kept only if there is no output folder. */
+  /** The outcome of each task by result name. It is filled only if there is no output folder. */
   readonly endings = new Map<string, Ending>()
   /** The CPU time of a task that ran out of fuel, if a volunteer reported it. */
   outOfFuelAfter: number | undefined
-  /** Whether a program that exited with an error said that it lacked memory. */
+  /** Whether any failed program reported that it ran out of memory. */
   lackedMemory = false
 
   constructor(
@@ -36,11 +36,11 @@ export class Collector {
   }
 
   /**
-   * Resolves when the campaign has ended.
-   * @param names of the wanted results, by task index
+   * Collects a campaign's results until it has ended.
+   * @param names the names of the results to collect, by task index
    */
   async follow(client: ControlClient, campaign: string, names: ReadonlyMap<number, string>): Promise<void> {
-    /** The entry that a result of the campaign would change. */
+    /** Returns a task's result name and record entry, or undefined if its result is not needed or already written. */
     const entryFor = (index: number, correction?: string): readonly [string, Entry] | undefined => {
       const name = names.get(index) ?? ''
       const entry = this.#record.entries.get(name)
@@ -80,19 +80,25 @@ export class Collector {
     printNote(`${verb} ${printable(name)}: the earlier result came from a volunteer that was caught lying`)
   }
 
-  /** @returns the ending, or why the output is malformed */
+  /**
+   * Decodes a task's output. Returns an error message if the output is malformed.
+   * @returns the ending, or why the output is malformed
+   */
   async #decode(result: AcceptedResult, pieces: Output): Promise<Ending | string> {
     const output = await buffer(pieces)
     try {
       return await endingOf(this.#kind, { output, trap: result.trap })
     } catch (error) {
-      // With f = 0 a single volunteer can send anything. That must not cost the other results.
+      // With f = 0 a single volunteer can send anything, which must not abort the collection of other results.
       if (errorCode(error) === 'wasi/output') return (error as Error).message
       throw error
     }
   }
 
-  /** @returns why the task failed, or null */
+  /**
+   * Stores a task's outcome. Returns why the task failed, or null if it succeeded.
+   * @returns why the task failed, or null
+   */
   #store(name: string, ending: Ending): string | null {
     this.lackedMemory ||= unlessAccepted(failureOf(ending), this.#okExit) !== null && lacksMemory(ending)
     if (this.#directory !== undefined) return writeEnding(this.#directory, name, ending, this.#okExit)
@@ -101,7 +107,7 @@ export class Collector {
   }
 }
 
-/** Whether the program exited with an error, and its last messages blame memory. */
+/** Whether the program exited with an error, and the end of its standard error reports a failed allocation. */
 export function lacksMemory({ output: { exitCode, stderr } }: Ending): boolean {
   return (
     exitCode !== null && exitCode !== 0 && OUT_OF_MEMORY.test(Buffer.from(stderr.subarray(-4096)).toString())

@@ -12,40 +12,42 @@ import { MIB } from '../limits.ts'
 import { readerOf } from './inputs.ts'
 import { filesAt, type MountedFile, sameNameError, taskPathOf } from './task-paths.ts'
 
-/** Files up to this size together travel inside each task's input, which volunteers of every version accept. */
+/** Common files up to this total size are embedded in each task's input, which volunteers of every version accept. */
 export const INLINE_FILE_BYTES = 64 * 1024
-/** Beyond this many named files, second names would crowd the task's folder and the image. */
+/**
+ * With more files than this, they get no alias under their base name, to keep the task's folder and the image small.
+ */
 const MAX_BASE_NAMES = 10_000
-/** Version control folders hold history that nobody means to hand to volunteers. */
+/** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
 
 export interface CommonFilesInit {
-  /** Files, folders and patterns. */
+  /** The files, folders and glob patterns given with `--files`. */
   readonly names: readonly string[]
-  /** A script and its modules. */
+  /** The user's script and the local modules that it imports. */
   readonly code?: readonly MountedFile[]
-  /** The library of an interpreter. It is always shared data. */
+  /** The interpreter's standard library. It is always sent in the campaign's image, never inline. */
   readonly library?: readonly MountedFile[] | undefined
-  /** Left out of folders, because each run changes it. */
+  /** The output folder, which is excluded from the folders that are sent, because each run changes it. */
   readonly outputDir?: string | undefined
   readonly inlineBytes?: number
 }
 
-/** The files that every task of a run finds. */
+/** The files that are available to every task of a run. */
 export class CommonFiles {
-  /** The files that travel inside each task's input. */
+  /** The files that are embedded in each task's input. */
   readonly inline: readonly ProgramFile[]
-  /** The user's files, each once. */
+  /** The user's files, without duplicates. */
   readonly files: readonly MountedFile[]
-  /** Whether to leave a file or folder out of a folder that is sent. */
+  /** Whether a file or subfolder is excluded when its parent folder is sent. */
   readonly skips: (source: string) => boolean
   readonly #created = systemClock.now()
   readonly #shared: readonly MountedFile[]
-  /** The path in a task of each file and named folder, by its absolute path here. */
+  /** Maps the absolute local path of each file and named folder to its path in a task. */
   readonly #paths = new Map<string, string>()
-  /** The absolute path here, by the path in a task. */
+  /** Maps each path in a task to its absolute local path. */
   readonly #sources = new Map<string, string>()
-  /** Named paths that differ in a task: absolute ones, and those that lead upwards. */
+  /** The absolute and `..` paths that the user typed, each with the path that replaces it in a task. */
   readonly #moved: (readonly [typed: string, path: string])[] = []
   readonly #hasFolders: boolean
 
@@ -84,7 +86,10 @@ export class CommonFiles {
     this.#shared = [...(isSmall ? [] : all), ...(init.library ?? [])]
   }
 
-  /** @returns false if the task has this file already */
+  /**
+   * Registers a local file under a task path. Returns false if it was already registered there.
+   * @returns false if the task has this file already
+   */
   #add(path: string, source: string): boolean {
     const known = this.#sources.get(path)
     if (known !== undefined && known !== source) throw sameNameError(path)
@@ -93,7 +98,10 @@ export class CommonFiles {
     return known === undefined
   }
 
-  /** A named file is also in the task's own folder, where earlier versions put it, unless its name is ambiguous. */
+  /**
+   * Creates an alias under the base name of each named file, unless that is ambiguous. Earlier versions put files
+   * there.
+   */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
     if (named.size > MAX_BASE_NAMES) return []
     const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))
@@ -106,7 +114,7 @@ export class CommonFiles {
     )
   }
 
-  /** The size of the user's files. */
+  /** The total size of the user's files. */
   get bytes(): number {
     return this.files.reduce((sum, { size }) => sum + size, 0)
   }
@@ -116,7 +124,7 @@ export class CommonFiles {
     return this.#sources.has(path)
   }
 
-  /** The absolute path here of the file that a task has at this path, if there is one. */
+  /** Returns the absolute local path of the file that a task sees at `path`, if there is one. */
   sourceOf(path: string): string | undefined {
     return this.#sources.get(path)
   }
@@ -131,7 +139,7 @@ export class CommonFiles {
     if (changed !== undefined) throw changedError(changed.source)
   }
 
-  /** Where a task finds the file or named folder with this absolute path, if it does. */
+  /** Returns the path at which a task sees a local file or folder, or undefined if it is not sent. */
   pathOf(source: string): string | undefined {
     return this.#paths.get(source)
   }
@@ -144,7 +152,10 @@ export class CommonFiles {
     return typed === undefined ? word : start + path + rest.slice(typed.length).replaceAll(sep, '/')
   }
 
-  /** The files as earlier versions put them into each input, by which their results are recognised; else undefined. */
+  /**
+   * Returns the files as earlier versions embedded them in each input, so that their results can be recognized. Returns
+   * undefined if those versions could not have sent these files.
+   */
   legacyInline(): ProgramFile[] | undefined {
     if (this.#hasFolders || this.files.length === 0 || this.bytes > MAX_INPUT_BYTES) return undefined
     return this.files.map(({ source }) => ({ path: basename(source), bytes: readerOf(source)() }))
@@ -182,7 +193,7 @@ export class CommonFiles {
   }
 }
 
-/** Changes with the name or the content of any file of the image. */
+/** Returns a digest that covers the names and contents of all files in the image. */
 export function digestOfImage(image: SharedData): Promise<string> {
   return withProgress(async (progress) => {
     const hash = createHash('sha256')

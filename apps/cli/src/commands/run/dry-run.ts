@@ -6,7 +6,7 @@ import { MIB } from '../limits.ts'
 import type { Invocation } from './invocation.ts'
 import type { Job } from './jobs.ts'
 
-/** `askee run --dry-run`: prints the command of each task as a shell would take it, with the files that it brings. */
+/** `askee run --dry-run`: prints each task's command in shell syntax, with the files that would be sent with it. */
 export function listTasks(invocation: Invocation, jobs: readonly Job[]): void {
   const quoted = (word: string): string => printable(shellQuote(word))
   for (const job of jobs) {

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** How a file system treats names. */
+/** How a file system compares and restricts file names. */
 export interface NameRules {
   readonly ignoresCase: boolean
   /** Whether composed and decomposed spellings of a letter such as é name the same file. */
@@ -11,7 +11,9 @@ export interface NameRules {
   readonly hasReservedNames: boolean
 }
 
-/** Finds the rules by trying them: they depend on the disk and the folder, not on the operating system. */
+/**
+ * Detects a folder's naming rules by creating test files, because they depend on the disk, not on the operating system.
+ */
 export function probeNameRules(directory: string): NameRules {
   const stem = join(directory, `.askee-probe-${randomUUID()}`)
   const finds = (written: string, read: string): boolean => {
@@ -31,7 +33,7 @@ export function probeNameRules(directory: string): NameRules {
   }
 }
 
-/** Equal for two names that the file system takes for the same. */
+/** Normalizes a name, so that two names are equal if the file system treats them as the same file. */
 export function foldName(name: string, { ignoresCase, normalizesUnicode }: NameRules): string {
   const cased = ignoresCase ? name.toUpperCase().toLowerCase() : name
   return normalizesUnicode ? cased.normalize('NFC') : cased
@@ -40,7 +42,7 @@ export function foldName(name: string, { ignoresCase, normalizesUnicode }: NameR
 /** Characters that Windows refuses, a final dot or space, and the first letter of a device name such as `aux.txt`. */
 const RESERVED = /[<>:"\\|?*\p{Cc}]|[. ]$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$))./giu
 
-/** One path segment with everything that the file system refuses written as `%3A`. */
+/** Percent-encodes the characters of a path segment that the file system refuses: `:` becomes `%3A`. */
 export function escapeReserved(segment: string, { hasReservedNames }: NameRules): string {
   if (!hasReservedNames) return segment
   return segment.replace(

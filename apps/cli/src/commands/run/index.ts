@@ -31,12 +31,12 @@ import { parseSweep } from './sweep.ts'
 import { DEFAULT_PLACEHOLDER } from './template.ts'
 
 const HOUR_MS = 3_600_000
-/** What a new invitation asks for. */
+/** The memory and time limits that a new invitation asks for by default. */
 const USUAL_ALLOWANCE: Allowance = {
   memoryBytes: INVITATION_LIMITS.ramMbMax * MIB,
   timeMs: INVITATION_LIMITS.maxDurationHours * HOUR_MS,
 }
-/** Agents of earlier versions accept this deadline for every kind of work. */
+/** The longest deadline that agents of earlier versions accept for every kind of work. */
 const LEGACY_DEADLINE_MINUTES = 480
 
 /** `askee run`: runs an unmodified WASI program on the machines of volunteers. */
@@ -173,7 +173,7 @@ async function run(program: string, args: readonly string[], options: RunOptions
   }
 }
 
-/** The default memory and time: what the invitation asks for, as far as a task of this kind can use it. */
+/** Returns the default memory and time limits: those of the invitation, capped at the maximum for this kind of task. */
 async function allowanceOf({ invited, kind }: InvitedWork): Promise<Allowance> {
   if (invited === undefined) return USUAL_ALLOWANCE
   const memoryBytes = Math.min(invited.memoryBytes, MAX_MEMORY_MB * MIB)
@@ -183,17 +183,17 @@ async function allowanceOf({ invited, kind }: InvitedWork): Promise<Allowance> {
   return { memoryBytes, timeMs: Math.min(invited.timeMs, KIND_DEADLINES[kind]) }
 }
 
-/** The module of a run. */
+/** The WebAssembly module of a run, and how it is used. */
 interface Source {
   readonly path: string
   readonly module: Uint8Array
-  /** Whether the tasks get nothing but standard input. */
+  /** Whether the tasks receive only standard input, without arguments or files. */
   readonly isPlain: boolean
   readonly isShared: boolean
   readonly isInterpreter: boolean
 }
 
-/** Turns the program into a task, and completes its limits. */
+/** Instruments the program as a task, and determines its final limits. */
 async function prepare(
   { path: program, module, isPlain, isShared, isInterpreter }: Source,
   options: RunOptions,

@@ -10,7 +10,7 @@ import { SUFFIXES } from './outputs.ts'
 import { type Entry, RunRecord } from './record.ts'
 import { isResultsTable } from './results-table.ts'
 
-/** Names the standard input on every system, although Windows has no such file. */
+/** The path that stands for standard input, also on Windows, which has no such file. */
 const STANDARD_INPUT = '/dev/stdin'
 const RESULT_PATH = new RegExp(
   String.raw`(?:${SUFFIXES.map((suffix) => `\\${suffix}`).join('|')})(?:[/\\].*)?$`,
@@ -19,11 +19,11 @@ const RESULT_PATH = new RegExp(
 
 /** The input of one task. */
 export interface InputFile {
-  /** Absolute. Null for the single task of a run that names no inputs. */
+  /** The absolute path; null for the single task of a run without input files. */
   readonly path: string | null
   /** Whether the task gets a whole folder. */
   readonly isFolder?: boolean
-  /** Empty for a folder. May be called again: a pipe's content is kept. */
+  /** Returns the content, which is empty for a folder. It can be called repeatedly, even for a pipe. */
   readonly read: () => Uint8Array
 }
 
@@ -35,8 +35,8 @@ export interface InputOptions {
 }
 
 /**
- * The inputs that the command line names, each once, sorted by path. If `--each` names only folders, each is an
- * input; folders beside files are reported and skipped.
+ * Returns the inputs that the command line names, deduplicated and sorted by path. If `--each` names only folders, each
+ * folder is an input; otherwise folders are skipped with a warning.
  * @throws AskeeError `cli/usage` for a name, pattern or folder that gives no input
  */
 export async function findInputs({ each, inputDir, outputDir }: InputOptions): Promise<InputFile[]> {
@@ -73,8 +73,8 @@ function folderInputs(folders: readonly string[]): InputFile[] {
 }
 
 /**
- * Returns the test for what an earlier run wrote for one of the `named` inputs. The same command must not take those
- * results for more inputs.
+ * Returns a predicate for the files that an earlier run wrote as results of the `named` inputs, so that repeating a
+ * command does not treat them as new inputs.
  * @param output the real path of the output folder
  */
 function resultTest(named: ReadonlySet<string>, output: string | undefined): (path: string) => boolean {
@@ -93,7 +93,7 @@ function resultTest(named: ReadonlySet<string>, output: string | undefined): (pa
   }
 }
 
-/** Ends in a separator. */
+/** Returns the real path of a folder, with a trailing separator. */
 function realFolder(path: string): string {
   return join(existsSync(path) ? realpathSync(path) : resolve(path), sep)
 }
@@ -106,7 +106,7 @@ function reportFolders(folders: readonly string[]): void {
   )
 }
 
-/** Hidden files are left out, as in a shell's `*`. */
+/** Lists the files in a folder. Hidden files are skipped, as with a shell's `*`. */
 function filesIn(directory: string, onFolder: (path: string) => void): string[] {
   const files: string[] = []
   for (const name of entriesOf(directory)) {
@@ -122,7 +122,9 @@ function filesIn(directory: string, onFolder: (path: string) => void): string[] 
   return files
 }
 
-/** What the shell gives as `< FILE`. A pipe is not read: many programs start this one with a pipe that never ends. */
+/**
+ * Returns standard input as the task's input if it is redirected from a file. A pipe is not read, as it may never end.
+ */
 function standardInput(): InputFile {
   let found: Stats | undefined
   try {
@@ -139,7 +141,9 @@ function standardInput(): InputFile {
   return { path: null, read: () => bytes }
 }
 
-/** Synchronous, because it is several times faster for many small files. */
+/**
+ * Returns a function that reads an input file. It is synchronous, which is several times faster for many small files.
+ */
 export function readerOf(path: string): () => Uint8Array {
   let piped: Uint8Array | undefined
   return () => {

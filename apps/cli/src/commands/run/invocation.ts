@@ -13,7 +13,7 @@ import type { Program } from './program.ts'
 import { filesAt, sameNameError, taskPathOf } from './task-paths.ts'
 import { type Field, fieldsOf, fillTemplate, parseTemplate, type Template } from './template.ts'
 
-/** How the program of every task is started, before the fields are filled. */
+/** The command-line template of a run's tasks, before its placeholders are filled in. */
 export interface InvocationInit {
   readonly program: Pick<Program, 'args' | 'env' | 'script'>
   readonly args: readonly string[]
@@ -27,14 +27,14 @@ export interface InvocationInit {
 
 /** The command of one task. */
 export interface TaskCommand {
-  /** Those after the program or script. */
+  /** The arguments that follow the program or script. */
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
-  /** Whether the input is the standard input. */
+  /** Whether the task receives its input on standard input. */
   readonly isPiped: boolean
   /** The paths at which the task finds its input. */
   readonly inputPaths: readonly string[]
-  /** The files and folders that its cells name: the path on this machine, by the path in the task. */
+  /** The files and folders that the task's parameters refer to, as a map from task path to local path. */
   readonly attached: ReadonlyMap<string, string>
 }
 
@@ -51,7 +51,7 @@ export function parseVariable(
 
 /** Turns jobs into the commands and inputs of tasks. */
 export class Invocation {
-  /** The script, or else the program's name. */
+  /** The path of the script, or the program's name if there is no script. */
   readonly name: string
   readonly common: CommonFiles
   readonly parameters: readonly string[]
@@ -60,7 +60,7 @@ export class Invocation {
   readonly #env: readonly (readonly [string, Template])[]
   readonly #inputFields: readonly Field[]
 
-  /** @throws AskeeError `cli/usage` for a field that stands for nothing */
+  /** @throws AskeeError `cli/usage` if a placeholder names an unknown parameter */
   constructor(init: InvocationInit) {
     const parse = (word: string): Template =>
       parseTemplate(init.common.translate(word), init.placeholder, init.parameters).map((part) =>
@@ -115,7 +115,11 @@ export class Invocation {
     return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached }
   }
 
-  /** Adds the file that a cell names to the task, unless all tasks have it. @returns the cell as the program sees it */
+  /**
+   * Attaches the file that a parameter value names, unless it is a common file. Returns the value as the program sees
+   * it.
+   * @returns the cell as the program sees it
+   */
   #attach(
     { text, file }: Cell,
     index: number,
@@ -136,9 +140,9 @@ export class Invocation {
   }
 
   /**
-   * What the program of a task gets.
+   * Builds the arguments, environment, files and standard input of one task.
    * @param bytes the content of the job's input
-   * @param common the files of `--files` that travel inside each task's input
+   * @param common the files of `--files` that are embedded in each task's input
    */
   programInput(
     job: Job,
@@ -175,7 +179,7 @@ export class Invocation {
     }
   }
 
-  /** Warns about an argument that names a file of this machine which the task will not find. */
+  /** Warns about each argument that names a local file which is not sent with the task. */
   reportMissingFiles(job: Job): void {
     const { args, inputPaths, attached } = this.commandOf(job)
     const own = [...inputPaths, ...attached.keys()]

@@ -9,17 +9,17 @@ import { MAX_JOBS, type Sweep } from './sweep.ts'
 import { foldColumn, parseTable, type Table } from './table.ts'
 import { fieldsOf, namesIn, parseTemplate } from './template.ts'
 
-/** Has a separator or an extension, and is no number. */
+/** Matches text that looks like a path: it has a separator or an extension, and is not a number. */
 const LIKE_A_PATH = /^(?![-+]?[\d.,]+(?:e[-+]?\d+)?$).*(?:[/\\]|\.\w{1,8}$)/i
 const DECIMAL_COMMA = /^[-+]?\d*,\d+(?:e[-+]?\d+)?$/i
-/** Numbers with separators of thousands and a fraction, such as 1,250.5 or 1 250,5, and the errors of spreadsheets. */
+/** Matches numbers with thousands separators (1,250.5 or 1 250,5) and spreadsheet errors such as `#N/A`. */
 const FORMATTED =
   /^(?:[-+]?\d{1,3}(?:(?:[,'\s]\d{3})+\.|(?:[.'\s]\d{3})+,)\d+|#(?:DIV\/0!|N\/A|NAME\?|NUM!|REF!|VALUE!))$/
 
 export interface JobOptions extends InputOptions {
   readonly params?: string
   readonly sweep?: readonly Sweep[]
-  /** Undefined: numbers such as 0,5 are refused where they are ambiguous. */
+  /** Whether a comma in a number such as 0,5 is a decimal separator. If undefined, ambiguous numbers are refused. */
   readonly decimalComma?: boolean
   readonly placeholder: string
 }
@@ -34,28 +34,28 @@ export interface Cell {
 /** One row of the table, one value of a sweep, or a combination of them. */
 interface Choice {
   readonly cells: readonly Cell[]
-  /** Tells it from all others, and names its result. Empty without parameters. */
+  /** A unique label that is used in the result's name. It is empty if the run has no parameters. */
   readonly label: string
-  /** How many equal choices come before it. Each gets other random numbers. */
+  /** The number of earlier combinations with the same values. It gives each repeat a different random seed. */
   readonly repeat: number
 }
 
-/** What one task of a run is made from. */
+/** The input and parameter values of one task. */
 export interface Job extends Choice {
   readonly input: InputFile
-  /** Its position in the run, from 1. */
+  /** The task's position in the run, starting at 1. */
   readonly number: number
 }
 
 export interface JobList {
-  /** The names of the columns, then of the sweeps. */
+  /** The parameter names: first the table's columns, then the sweeps. */
   readonly parameters: readonly string[]
   readonly jobs: readonly Job[]
 }
 
 /**
- * Every combination of an input, a row and the values of the sweeps; the last sweep varies fastest.
- * @param words the arguments and variables, which say which parameters are used
+ * Returns one job for every combination of input, table row and sweep values. The last sweep varies fastest.
+ * @param words the program's arguments and environment values, whose placeholders show which parameters are used
  * @throws AskeeError `cli/usage`
  */
 export async function findJobs(options: JobOptions, words: readonly string[]): Promise<JobList> {
@@ -95,7 +95,9 @@ export async function findJobs(options: JobOptions, words: readonly string[]): P
   return { parameters, jobs }
 }
 
-/** With one parameter and no input files, `{}` stands for the parameter, as it does after `:::` in GNU parallel. */
+/**
+ * Whether `{}` stands for the parameter, as after `:::` in GNU parallel: true with one parameter and no input files.
+ */
 export function isParameterTheInput(
   { each, inputDir }: InputOptions,
   parameters: readonly string[],
@@ -137,7 +139,7 @@ function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>
   })
 }
 
-/** Finds the files that a column names, and refuses cells that the program would misread. */
+/** Returns the cells of a column that the command uses, with the files they name. Refuses ambiguous numbers. */
 function usedColumn({ columns, rows, delimiter }: Table, index: number, options: JobOptions): Cell[] {
   const { params = '', decimalComma } = options
   const where = (row: number): string =>
@@ -172,7 +174,7 @@ function usedColumn({ columns, rows, delimiter }: Table, index: number, options:
   return cells
 }
 
-/** Where no argument names a column, nothing shows that the table has a header, and its first row would be lost. */
+/** Refuses a table whose first row looks like data, because that row would silently be taken as the header. */
 function checkHeader(params: string, columns: readonly string[]): void {
   const isFile = (cell: string): boolean =>
     statOf(fileNamed(cell, ['.', dirname(params)]) ?? '')?.isFile() === true
@@ -185,8 +187,9 @@ function checkHeader(params: string, columns: readonly string[]): void {
 }
 
 /**
- * The files and folders that the values of a parameter bring along. It reports them, because volunteers can read them.
- * A bare word such as `test` counts only if all values name something, and a folder only below one of `folders`.
+ * Returns the local file or folder that each value of a parameter names, and reports them, because volunteers can read
+ * them. A bare word such as `test` counts as a path only if all values exist. A folder counts only if it is inside one
+ * of `folders`.
  */
 function filesNamed(
   parameter: string,
@@ -215,7 +218,7 @@ function filesNamed(
   return files
 }
 
-/** The file or folder that a value names, looked up in each of `folders`. Values such as `.` and `/` are only text. */
+/** Looks up a parameter value as a path in each of `folders`. Values such as `.` and `/` are never treated as paths. */
 function fileNamed(text: string, folders: readonly string[]): string | undefined {
   if (!/[^./\\]/.test(text)) return undefined
   return folders
@@ -231,7 +234,7 @@ function labelText(cell: Cell | undefined): string {
   return text.replace(/[/\\\p{Cc}]/gu, '_')
 }
 
-/** Numbers the labels that are taken: `a`, `a~2`. */
+/** Labels each row, and makes duplicate labels unique with a suffix: `a`, `a~2`. */
 function labelled(rows: readonly Cell[][], labelOf: (cells: readonly Cell[]) => string): Choice[] {
   const counts = new Map<string, number>()
   return rows.map((cells) => {

@@ -60,7 +60,7 @@ export async function runLocally(
   writeResultsTable(outputDir, invocation.parameters, rows, okExit)
 }
 
-/** Prints a task's output and how it ended. The first failure sets the exit code. */
+/** Prints a task's output and exit status. The first failed task sets the command's exit code. */
 function report(
   { limits, options: { okExit } }: LocalPlan,
   { input, label }: Job,

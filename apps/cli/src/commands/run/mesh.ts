@@ -38,7 +38,7 @@ export interface RunPlan extends CampaignPlan {
   readonly options: RunOptions
 }
 
-/** Sends the tasks that have no result and are not running yet, and waits for all. */
+/** Submits the tasks that have no result and are not running yet, then waits for the results of all tasks. */
 export async function runOnMesh(
   client: ControlClient,
   plan: RunPlan,
@@ -51,7 +51,7 @@ export async function runOnMesh(
   const run = new MeshRun(client, plan, record, tasks)
   await run.resume()
   await run.send(() => invocation.common.assertUnchanged())
-  // Before the wait: an input that changes during it must stay newer than its result.
+  // Touch before waiting, so that an input that changes in the meantime stays newer than its result.
   if (outputDir !== undefined) {
     touchResults(
       tasks.filter(({ name }) => !run.changed.has(name)),
@@ -67,7 +67,7 @@ export async function runOnMesh(
   run.conclude()
 }
 
-/** The steps of one `askee run`. */
+/** The state of one `askee run` on the mesh, with a method for each phase: resume, send, wait and conclude. */
 class MeshRun {
   readonly #client: ControlClient
   readonly #plan: RunPlan
@@ -76,12 +76,15 @@ class MeshRun {
   readonly #collector: Collector
   /** For each running campaign, the names of the awaited results by task index. */
   readonly #awaited = new Map<string, Map<number, string>>()
-  /** Campaigns that have tasks which this run sends again. */
+  /** The earlier campaigns that contain tasks which this run resubmits. */
   readonly #replaced = new Set<string>()
   #unsent: RunTask[] = []
-  /** How far the results of the awaited campaigns were verified, as a sentence. */
+  /** A sentence that summarizes how thoroughly the results were verified. */
   #confidence: string | undefined
-  /** By name: how an earlier result was changed. It may be the user's edit, so it is reported and not replaced. */
+  /**
+   * Describes each result file that changed on disk, by result name. These are not replaced, as the user may have
+   * edited them.
+   */
   readonly changed = new Map<string, string>()
 
   constructor(client: ControlClient, plan: RunPlan, record: RunRecord, tasks: readonly RunTask[]) {
@@ -92,7 +95,7 @@ class MeshRun {
     this.#collector = new Collector(plan.task.kind, plan.options, record)
   }
 
-  /** Collects what earlier runs' campaigns have finished since, and finds the tasks that must be sent. */
+  /** Collects the results that finished since an earlier run, and determines which tasks must be submitted. */
   async resume(): Promise<void> {
     const { outputDir, okExit } = this.#plan.options
     if (outputDir !== undefined) {
@@ -115,7 +118,7 @@ class MeshRun {
         if (hasOtherLimits(entry, this.#plan)) continue
         needed.add(entry.campaign)
       }
-      // Written results too, because a campaign may correct them until it ends.
+      // Results that are already written are awaited too, because a campaign may correct them until it ends.
       const names = this.#awaited.get(entry.campaign) ?? new Map<number, string>()
       this.#awaited.set(entry.campaign, names.set(entry.index, task.name))
     }
@@ -138,7 +141,7 @@ class MeshRun {
     }
   }
 
-  /** The task's entry, if it must change to match the folder. */
+  /** Reconciles a task's record entry with the files in the output folder. Returns the entry if it has changed. */
   #repaired(task: RunTask, outputDir: string): [string, Entry][] {
     const { name, source, sourceDigest } = task
     const entry = this.entryOf(task)
@@ -161,7 +164,10 @@ class MeshRun {
     return isCurrent ? [] : [[name, { ...entry, source, sourceDigest }]]
   }
 
-  /** @param assertUnchanged throws if the shared files are no longer those that the tasks' keys stand for */
+  /**
+   * Submits the unsent tasks as one or more campaigns.
+   * @param assertUnchanged throws if a shared file has changed since its digest was computed
+   */
   async send(assertUnchanged: () => void): Promise<void> {
     const { limits, options } = this.#plan
     const { memoryBytes, outputBytes, wallTime } = limits
@@ -205,7 +211,7 @@ class MeshRun {
       await Promise.all([...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names)))
     }
     await throughRestarts(client, () => waitReporting(client, awaited, followAll))
-    // The sentence only informs, so the results do not depend on getting it.
+    // The confidence is informational, so a failure to fetch it is ignored.
     const confidences = await Promise.all(
       awaited.ids.map((id) =>
         client.overview(id).then(
@@ -223,7 +229,7 @@ class MeshRun {
     }
   }
 
-  /** Prints the outputs that no folder took, the failures and a summary, and sets the exit code. */
+  /** Prints the failures, a summary and, without an output folder, the outputs. It also sets the exit code. */
   conclude(): void {
     const { limits, work, options } = this.#plan
     const { endings, outOfFuelAfter, lackedMemory } = this.#collector
@@ -269,14 +275,14 @@ class MeshRun {
     if (failed.length + undecided + changed > 0) process.exitCode = EXIT.failure
   }
 
-  /** Undefined if the result name has no entry, or that of another program, argument or input. */
+  /** Returns the task's record entry, or undefined if there is none for the same program, arguments and input. */
   entryOf(task: RunTask): Entry | undefined {
     const entry = this.#record.entries.get(task.name)
     return entry !== undefined && task.isTaskOf(entry) ? entry : undefined
   }
 }
 
-/** Splits tasks into campaigns, so that each has an allowed size and all its small inputs fit into its request. */
+/** Splits tasks into batches that respect a campaign's limits on task count and inline input size. */
 function batchesOf(tasks: readonly RunTask[]): RunTask[][] {
   const batches: RunTask[][] = []
   let room = 0

@@ -5,7 +5,7 @@ import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { printable } from '../../terminal/output.ts'
 import type { Entry } from './record.ts'
 
-/** What follows a result's name in the output folder. */
+/** The suffixes of the files and folders that make up one result. */
 export const SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
 
 /** How a task ended, and what its program wrote. */
@@ -31,7 +31,7 @@ export function failureOf({ trap, output }: Ending): string | null {
   return output.exitCode === 0 ? null : `exit code ${output.exitCode}`
 }
 
-/** The failure that is left if the exit codes of `--ok-exit` count as success. */
+/** Returns the failure, or null if it is an exit code that `--ok-exit` accepts. */
 export function unlessAccepted<T extends string | null | undefined>(
   failure: T,
   okExit: readonly number[] = [],
@@ -39,7 +39,7 @@ export function unlessAccepted<T extends string | null | undefined>(
   return okExit.some((code) => failure === `exit code ${code}`) ? null : failure
 }
 
-/** How to accept the exit codes among the failures, or nothing if there are none. */
+/** Suggests an `--ok-exit` option for the exit codes among the failures. Returns nothing if there are none. */
 export function okExitLines(
   failures: readonly (string | null | undefined)[],
   okExit: readonly number[] = [],
@@ -52,12 +52,12 @@ export function okExitLines(
   return [`If such an exit code is an answer and not an error, accept it with --ok-exit ${all.join(',')}`]
 }
 
-/** Errors that the names of a program's files cause. They fail that task only. */
+/** The errors that an invalid name of a task's output file can cause. They fail only that task, not the run. */
 const NAME_ERRORS = ['EEXIST', 'EISDIR', 'ENAMETOOLONG', 'ENOTDIR', 'EINVAL', 'EILSEQ', 'ENOENT']
 
 /**
- * Replaces the files of a result. `NAME.out` has the standard output, `NAME.err` the standard error, if any, and `NAME.files`
- * the files that the program created. `NAME.out` appears last, whole, and only on success; see {@link markFailed}.
+ * Writes a task's result, replacing any earlier one: standard output to `NAME.out`, standard error to `NAME.err`, and
+ * created files to `NAME.files`. `NAME.out` is written last, atomically, and only on success; see {@link markFailed}.
  * @returns why the task failed, or null. An exit code is returned even if `okExit` accepts it
  */
 export function writeEnding(
@@ -71,7 +71,7 @@ export function writeEnding(
   removeOutput(directory, name)
   mkdirSync(dirname(path), { recursive: true })
   const problem = writeFiles(`${path}.files`, files)
-  // No exit code excuses a missing file.
+  // A file that could not be written fails the task, even if `--ok-exit` accepts its exit code.
   const failure = ending.trap ?? ([failureOf(ending), problem].filter(Boolean).join('; ') || null)
   if (stderr.byteLength > 0) writeFileSync(`${path}.err`, stderr)
   const part = join(dirname(path), `.askee-${process.pid}.part`)
@@ -86,7 +86,10 @@ export function writeEnding(
   return failure
 }
 
-/** Moves what a failed task wrote to `NAME.failed/stdout` and `NAME.failed/files`, where it cannot pass for a result. */
+/**
+ * Moves a failed task's output to `NAME.failed/stdout` and `NAME.failed/files`, so that it is not mistaken for a
+ * result.
+ */
 export function markFailed(directory: string, name: string, stdout = join(directory, `${name}.out`)): void {
   const path = join(directory, name)
   mkdirSync(`${path}.failed`, { recursive: true })
@@ -104,7 +107,7 @@ export function markSucceeded(directory: string, name: string): void {
   if (isFailedFolder(`${path}.failed`)) rmSync(`${path}.failed`, { recursive: true })
 }
 
-/** Whether the path is a folder with nothing but what {@link markFailed} writes, and the file that macOS adds. */
+/** Whether the path is a folder that contains only what {@link markFailed} writes, apart from `.DS_Store`. */
 function isFailedFolder(path: string): boolean {
   try {
     return readdirSync(path).every((name) => ['stdout', 'files', '.DS_Store'].includes(name))
@@ -113,7 +116,10 @@ function isFailedFolder(path: string): boolean {
   }
 }
 
-/** @returns the first file that the disk refused, with the reason, or null */
+/**
+ * Writes the files that a task created. Returns an error message for the first that could not be written, or null.
+ * @returns the first file that the disk refused, with the reason, or null
+ */
 function writeFiles(folder: string, files: readonly ProgramFile[]): string | null {
   let problem: string | null = null
   for (const file of files) {
@@ -130,23 +136,23 @@ function writeFiles(folder: string, files: readonly ProgramFile[]): string | nul
   return problem
 }
 
-/** The files and folders of a result that exist. */
+/** Returns the paths of a result's files and folders that exist on disk. */
 export function outputPaths(directory: string, name: string): string[] {
   return SUFFIXES.map((suffix) => join(directory, name + suffix)).filter((path) => existsSync(path))
 }
 
-/** A `NAME.failed` of the user's. Earlier versions did not use that name, so it may stand beside their results. */
+/** Returns the path of `NAME.failed` if it exists but was not written by `askee run`, and so belongs to the user. */
 export function foreignFailedPath(directory: string, name: string): string | undefined {
   const path = join(directory, `${name}.failed`)
   return existsSync(path) && !isFailedFolder(path) ? path : undefined
 }
 
-/** Whether a task's standard output is in the folder, as a result or as that of a failure. */
+/** Whether the output folder has the task's standard output, in `NAME.out` or `NAME.failed/stdout`. */
 export function hasOutput(directory: string, name: string): boolean {
   return existsSync(join(directory, `${name}.out`)) || existsSync(join(directory, `${name}.failed`, 'stdout'))
 }
 
-/** How a result in the folder differs from what was written, or undefined. */
+/** Describes how a result on disk has changed since it was written. Returns undefined if it is unchanged. */
 export function changeOf(directory: string, name: string, written: Entry['written']): string | undefined {
   if (written === undefined) return undefined
   const path = join(directory, name)

@@ -5,11 +5,11 @@ import { readNamedFile } from '../files.ts'
 import type { RunOptions } from './options.ts'
 import { filesAt, type MountedFile, taskPathOf } from './task-paths.ts'
 
-/** What a run starts: a module of the user's, or an interpreter with the user's script. */
+/** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */
 export interface Program extends Runtime {
   /** The path of the script in a task. */
   readonly script?: string
-  /** The script and its local modules. Empty for a module of the user's. */
+  /** The script and the local modules that it imports. Empty if the program is a WebAssembly module. */
   readonly code: readonly MountedFile[]
 }
 

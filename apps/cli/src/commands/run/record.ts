@@ -6,45 +6,52 @@ import { usageError } from '../../exit.ts'
 import { printable } from '../../terminal/output.ts'
 import { statOf } from '../input-files.ts'
 
-/** One JSON object a line; the last line of a name counts. Appending is linear, and safe for commands that run at once. */
+/**
+ * The append-only record file, with one JSON entry a line. The last entry for a name wins, so commands can share it.
+ */
 const LOG = '.askee-run.jsonl'
-/** Earlier versions wrote all entries as one object. It is read first, and never changed. */
+/** The record file of earlier versions, a single JSON object. It is read before the current file, and never changed. */
 const LEGACY_FILE = '.askee-run.json'
 
 const entrySchema = z.object({
   /** The input's path, relative to the output folder. Earlier versions did not record it. */
   source: z.string().optional(),
-  /** Digest of the input's content, by which it is recognised after a move. */
+  /** The digest of the input's content, which identifies the input after it was moved. */
   sourceDigest: z.string().optional(),
-  /** The usual name of the result, if it has another. */
+  /** The default name of the result, if it had to be given a different one. */
   insteadOf: z.string().optional(),
-  /** Digest of everything that the result follows from. */
+  /** The digest of everything that determines the result: the program, its input and the verification options. */
   key: z.string(),
-  /** Missing in entries of earlier versions, which put the files of `--files` into each input by base name. */
+  /** Whether the files of `--files` kept their paths. Missing in entries of earlier versions, which used base names. */
   keepsPaths: z.boolean().optional(),
-  /** Empty until the task is sent. */
+  /** The ID of the task's campaign; empty until the task is submitted. */
   campaign: z.string(),
   /** The task's index in its campaign. */
   index: z.number().int().nonnegative(),
-  /** The limits that it was sent with. Earlier versions made them part of the key. */
+  /**
+   * The limits with which the task was submitted. Missing in entries of earlier versions, which included them in `key`.
+   */
   limits: z
     .object({ fuel: z.number(), memoryBytes: z.number(), outputBytes: z.number(), wallTime: z.number() })
     .optional(),
-  /** Set once the result is written: why the program failed, or null. `--ok-exit` does not change it. */
+  /** Why the program failed, regardless of `--ok-exit`. Null if it succeeded; undefined until the result is written. */
   failure: z.string().nullable().optional(),
   /** The CPU time of the result, as a volunteer reported it. */
   cpuTimeMs: z.number().optional(),
-  /** Set if the result replaced a wrong one: the digest of its output. */
+  /** The digest of the corrected output, if this result replaced a wrong one. */
   corrected: z.string().optional(),
   /** What was written: the digest of the standard output, and whether the program created files. */
   written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
 })
 const lineSchema = z.tuple([z.string(), entrySchema])
 
-/** The task that owns a result name. */
+/** The record of one task, stored under the name of its result. */
 export type Entry = z.output<typeof entrySchema>
 
-/** Tasks by result name, so that the same command resumes. Stored in the output folder, if there is one. */
+/**
+ * Records a run's tasks by result name, so that repeating the command resumes it. It is stored in the output folder, if
+ * any.
+ */
 export class RunRecord {
   readonly #log: string | undefined
   readonly #entries = new Map<string, Entry>()
@@ -69,13 +76,13 @@ export class RunRecord {
     this.refresh()
   }
 
-  /** The entries of a folder, which is not created if it has none. */
+  /** Reads the entries of an output folder, without creating the folder or a record file. */
   static read(directory: string): ReadonlyMap<string, Entry> {
     const isUsed = [LOG, LEGACY_FILE].some((name) => existsSync(join(directory, name)))
     return new RunRecord(isUsed ? directory : undefined).entries
   }
 
-  /** In the order in which they were last written. */
+  /** The entries by result name, in the order in which they were last written. */
   get entries(): ReadonlyMap<string, Entry> {
     return this.#entries
   }

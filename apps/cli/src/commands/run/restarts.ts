@@ -4,13 +4,13 @@ import { errorCode } from '@askee/core'
 import { asTyped } from '../../terminal/hints.ts'
 import { printNote } from '../../terminal/output.ts'
 
-/** Longer than an upgrade or a reboot takes. */
+/** How long to wait for the agent to come back, which is enough for an upgrade or a reboot. */
 const RESTART_TIMEOUT_MS = 300_000
 const POLL_MS = 500
 const GONE = ['client/cut', 'client/unreachable']
 
 /**
- * Calls `follow` again after each restart of the agent, which keeps its campaigns.
+ * Runs `follow`, and runs it again whenever an agent restart interrupts it. Campaigns survive such restarts.
  * @throws AskeeError `client/unreachable` if the agent does not come back
  */
 export async function throughRestarts(

@@ -6,31 +6,29 @@ import { escapeReserved, foldName, type NameRules } from './file-system.ts'
 import { SUFFIXES } from './outputs.ts'
 import type { Entry } from './record.ts'
 
-/** File systems allow 255 bytes; the rest is for the suffix. */
+/** Maximum length of one segment of a result name: the file system's 255 bytes, minus the longest suffix. */
 const MAX_SEGMENT_BYTES = 255 - Math.max(...SUFFIXES.map((suffix) => suffix.length))
 
 export interface UnnamedInput {
-  /** Absolute. */
+  /** The absolute path of the input. */
   readonly path: string
   readonly sourceDigest?: string
-  /** Whether the entry is for the same program, arguments and content. */
+  /** Whether a record entry has the same program, arguments and input content as this task. */
   readonly isTaskOf: (entry: Entry) => boolean
 }
 
 export interface ResultName {
   readonly name: string
-  /** Set if the usual name belongs to another input, or is one that the file system refuses. */
+  /** The default name, if it could not be used because another input has it or the file system refuses it. */
   readonly insteadOf?: string | undefined
-  /** The path of the input that has the usual name, if it is known. */
+  /** The path of the other input that has the default name, if known. */
   readonly owner?: string | undefined
 }
 
 /**
- * Names the results of inputs in an output folder, in the order of `inputs`.
- *
- * An input keeps the name that it has in the folder, whichever other inputs a run has. A new input is named like its
- * neighbours in the folder, or else by its path below the folder that all inputs share. No two inputs get names that
- * the file system takes for the same.
+ * Assigns a result name to each input, in the order of `inputs`. An input that already has a name in the output folder
+ * keeps it. A new input is named in the same way as earlier inputs from its folder, or else by its path relative to the
+ * common folder of all inputs. No two names collide on this file system.
  * @param directory the real path of the output folder
  */
 export function nameResults(
@@ -72,22 +70,22 @@ export function commonFolder(paths: readonly string[]): string {
 /** The names that are in use in an output folder. */
 class NameTable {
   readonly #rules: NameRules
-  /** By folded name: entries that no input of this run has taken yet. */
+  /** The record entries that no input of this run has claimed yet, by normalized name. */
   readonly #unclaimed = new Map<string, { name: string; entry: Entry; source: string | undefined }>()
   readonly #bySource = new Map<string, ResultName>()
-  /** By folded name: the path of its input. */
+  /** The input path of each result, by normalized name. */
   readonly #sources = new Map<string, string>()
-  /** Folded paths in the output folder: of results, and of the folders above them. */
+  /** The normalized paths that results occupy in the output folder. `#folders` has their parent folders. */
   readonly #results = new Set<string>()
   readonly #folders = new Set<string>()
-  /** For a folder of inputs, the folder that their names start from. */
+  /** For each folder of inputs, the base folder to which their result names are relative. */
   readonly #bases = new Map<string, string>()
-  /** The bases whose subfolders the output folder mirrors. */
+  /** The base folders whose subfolder structure is mirrored in the output folder. */
   readonly #trees = new Set<string>()
 
   constructor(directory: string, entries: ReadonlyMap<string, Entry>, rules: NameRules) {
     this.#rules = rules
-    // Of names that the disk takes for one, the files belong to the entry that was written last.
+    // If several names collide on this file system, the files belong to the entry that was written last.
     const owners = new Map([...entries].map((pair) => [this.#fold(pair[0]), pair]))
     for (const [folded, [name, entry]] of owners) {
       const source = entry.source === undefined ? undefined : resolve(directory, entry.source)
@@ -117,7 +115,7 @@ class NameTable {
     return this.#sources.get(this.#fold(name))
   }
 
-  /** Takes over the entry with the longest name that the path ends in and that `isSame` accepts. */
+  /** Claims an unclaimed entry that `isSame` accepts and whose name is a suffix of `path`. The longest name wins. */
   adopt(path: string, isSame: (entry: Entry, source: string | undefined) => boolean): ResultName | undefined {
     if (this.#unclaimed.size === 0) return undefined
     for (const tail of tailsOf(path).reverse()) {
@@ -133,7 +131,7 @@ class NameTable {
     const usual = relative(this.#baseOf(path) ?? common, path)
     const name = this.#legal(usual)
     if (this.#isFree(name)) return this.#claim(path, name, name === usual ? undefined : usual)
-    // One more folder of its path tells it from a namesake elsewhere; a digest tells it from any other.
+    // Add one more parent folder to distinguish inputs with the same name. If that is taken too, add a digest.
     const longer = tailsOf(path).find((tail) => tail.length > usual.length)
     const other = [longer && this.#legal(longer)].find(
       (one) => one && !usual.includes(sep) && this.#isFree(one),
@@ -183,13 +181,13 @@ class NameTable {
   }
 }
 
-/** For `/a/b/c`: `c`, `b/c`, `a/b/c`. */
+/** Returns the suffixes of a path. For `/a/b/c` they are `c`, `b/c` and `a/b/c`. */
 function tailsOf(path: string): string[] {
   const segments = path.split(sep).slice(1)
   return segments.map((_, i) => segments.slice(-1 - i).join(sep))
 }
 
-/** For `a/b/c`: `a`, `a/b`. */
+/** Returns the parent folders of a name. For `a/b/c` they are `a` and `a/b`. */
 function foldersOf(name: string): string[] {
   const segments = name.split(sep)
   return segments.slice(1).map((_, i) => segments.slice(0, i + 1).join(sep))

@@ -7,9 +7,11 @@ import type { Entry } from './record.ts'
 import { taskPathOf } from './task-paths.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
-/** Lists the digests of the tables that runs have written, so that no other file is ever replaced. */
+/**
+ * The file that lists the digests of generated `results.csv` tables, so that a user's own file is never overwritten.
+ */
 const WRITTEN = '.askee-tables'
-/** What a spreadsheet would evaluate: anything that starts like a formula and is not a number or a lone sign. */
+/** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
 const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
 
 export interface TableRow {
@@ -17,13 +19,13 @@ export interface TableRow {
     readonly input: { readonly path: string | null }
     readonly cells: readonly { readonly text: string }[]
   }
-  /** The name of its result. */
+  /** The name of the task's result. */
   readonly name: string
-  /** Undefined if the task was not sent. */
+  /** The task's record entry; undefined if the task was not submitted. */
   readonly entry: Pick<Entry, 'failure' | 'cpuTimeMs'> | undefined
 }
 
-/** Whether the file is a `results.csv` as a run wrote it. */
+/** Whether the file is an unmodified `results.csv` that a run generated. */
 export function isResultsTable(path: string): boolean {
   if (!TABLE.test(basename(path))) return false
   try {

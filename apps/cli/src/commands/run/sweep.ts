@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander'
 
-/** The most tasks that tables and sweeps may give together. */
+/** Maximum number of tasks that `--params` and `--sweep` may generate together. */
 export const MAX_JOBS = 1_000_000
 const NUMBER = String.raw`(-?\d{1,18}(?:\.\d{1,18})?)`
 const RANGE = new RegExp(String.raw`^${NUMBER}\.\.${NUMBER}(?:\.\.${NUMBER})?$`)
@@ -21,7 +21,9 @@ export function parseSweep(text: string, earlier: readonly Sweep[] = []): Sweep[
   return [...earlier, { name, values: list.split(',').flatMap((item) => valuesOf(item.trim())) }]
 }
 
-/** Counts in decimal, so that `0..1..0.1` gives 0.3 and ends at 1.0. Leading zeros are kept, as in a shell. */
+/**
+ * Expands a range with decimal arithmetic, so that `0..1..0.1` gives exactly 0.3 and 1.0. Leading zeros are preserved.
+ */
 function valuesOf(item: string): string[] {
   if (item === '') throw new InvalidArgumentError('One of the values is empty.')
   const [, first, last, by] = RANGE.exec(item) ?? []

@@ -5,7 +5,7 @@ import { count } from '../../terminal/count.ts'
 import { printable, printNote } from '../../terminal/output.ts'
 
 const DELIMITERS = [',', ';', '\t', '|']
-/** How many records decide on the delimiter and the header. */
+/** The number of leading records that are sampled to detect the delimiter and the header. */
 const SAMPLE_RECORDS = 100
 /** Excel's optional first line, which declares the delimiter. */
 const DELIMITER_LINE = /^"?sep=(.)"?(?=[\r\n])/i
@@ -25,7 +25,7 @@ export interface Table {
   readonly delimiter: string
 }
 
-/** Equal for column names that differ only in case, Unicode form, spaces, underscores or hyphens. */
+/** Normalizes a column name, ignoring case, Unicode form, spaces, underscores and hyphens. */
 export function foldColumn(name: string): string {
   return name
     .normalize('NFC')
@@ -34,8 +34,8 @@ export function foldColumn(name: string): string {
 }
 
 /**
- * Reads a table as people and spreadsheets save it: with any common delimiter and encoding, empty rows and columns, and
- * title lines above the header.
+ * Parses a CSV-like table with any common delimiter and encoding. It skips empty rows, empty columns and title lines
+ * above the header.
  * @param name the file's name, for messages
  * @param wanted column names that the caller expects. They distinguish the header from a title
  * @throws AskeeError `cli/usage` with the line at fault
@@ -103,7 +103,10 @@ function decode(bytes: Buffer, name: string): string {
   return text.endsWith('\x1a') ? text.slice(0, -1) : text
 }
 
-/** The records that are not empty. @param limit reads only a sample, and ignores its errors */
+/**
+ * Parses the non-empty records of a table.
+ * @param limit if set, only this many lines are read and parse errors are ignored
+ */
 function recordsOf(text: string, delimiter: string, limit?: number): Row[] {
   const rows: Row[] = []
   parse(text.replace(/\r\n?/g, '\n'), {
@@ -123,7 +126,7 @@ function recordsOf(text: string, delimiter: string, limit?: number): Row[] {
   return rows
 }
 
-/** The delimiter that finds the most wanted columns, or else splits the most rows as it splits the header. */
+/** Detects the delimiter: the one that yields the most expected column names, or else the most rows of equal width. */
 function delimiterOf(text: string, wanted: ReadonlySet<string>): string {
   const scored = DELIMITERS.map((delimiter) => {
     const records = recordsOf(text, delimiter, SAMPLE_RECORDS)
@@ -137,7 +140,9 @@ function delimiterOf(text: string, wanted: ReadonlySet<string>): string {
   )
 }
 
-/** The first record that has as many wanted names as any, and fills more than half as many cells as any such record. */
+/**
+ * Finds the header: among the records with the most expected names, the first that is over half as wide as the widest.
+ */
 function headerIndex(records: readonly Row[], wanted: ReadonlySet<string>): number {
   const filled = ({ cells }: Row): number => cells.filter((cell) => cell !== '').length
   const most = Math.max(0, ...records.map((row) => matches(row, wanted)))

@@ -5,17 +5,17 @@ import { printable, printNote } from '../../terminal/output.ts'
 import { cannotRead } from '../files.ts'
 import { entriesOf, statOf } from '../input-files.ts'
 
-/** A file of this machine, and where a task finds it. */
+/** A local file, with the path at which a task sees it. */
 export interface MountedFile {
-  /** With `/` separators. */
+  /** The path in the task, with `/` separators. */
   readonly path: string
   readonly source: string
   readonly size: number
 }
 
 /**
- * Where a task finds a file or folder of this machine: at its path below the current folder, or else under its base name.
- * Volunteers so never learn the folders above.
+ * Returns the path at which a task sees a local file or folder: its path relative to the current folder, or its base
+ * name if it is outside. Volunteers thus never learn the names of parent folders.
  */
 export function taskPathOf(source: string): string {
   const path = relative('.', source)
@@ -24,9 +24,10 @@ export function taskPathOf(source: string): string {
 }
 
 /**
- * The file itself, or the files below a folder in sorted order. Follows links, except those to a folder above.
+ * Yields the file at `source`, or all files below it in sorted order. Links are followed unless they would form a
+ * cycle.
  * @param skips whether to leave out a file or folder below `source`
- * @throws AskeeError `cli/usage` for what cannot be read
+ * @throws AskeeError `cli/usage` if a file or folder cannot be read
  */
 export function* filesAt(
   source: string,

@@ -18,23 +18,26 @@ import { foreignFailedPath, outputPaths, removeOutput } from './outputs.ts'
 import type { Entry, RunRecord } from './record.ts'
 import { commonFolder, nameResults } from './result-names.ts'
 
-/** The result name of a run that names no inputs. */
+/** The result name that is used for a run without input files. */
 const UNNAMED = 'output'
 
 /** One task of a run. */
 export interface RunTask extends Input {
   readonly job: Job
   readonly name: string
-  /** See {@link Entry}. */
+  /**
+   * The input's path, relative to the output folder. This and the next three fields are stored in the task's {@link
+   * Entry}.
+   */
   readonly source: string
   readonly sourceDigest: string
   readonly insteadOf?: string | undefined
   readonly key: string
-  /** Whether the entry is for the same program, arguments, input and assurance. */
+  /** Whether a record entry has the same program, arguments, input and assurance as this task. */
   readonly isTaskOf: (entry: Entry) => boolean
 }
 
-/** Reads every input, and names its result. */
+/** Builds the tasks of a run by reading each input and assigning its result name. */
 export async function readTasks(
   jobs: readonly Job[],
   invocation: Invocation,
@@ -106,15 +109,17 @@ export async function readTasks(
   }))
 }
 
-/** The path that a result is named after: that of the input, if there is one, followed by the parameters. */
+/**
+ * Returns the path from which a result's name is derived: the input's path, if any, followed by the parameter values.
+ */
 function namingPathOf({ input, label }: Job, directory: string): string {
   if (input.path === null) return join(directory, label || UNNAMED)
   return label === '' ? input.path : `${input.path},${label}`
 }
 
 /**
- * Limits are not part of a key: raising one for the tasks that failed must not recompute the others.
- * Earlier versions included them, with their defaults of the time.
+ * Returns a function that computes a task's key. Limits are not part of the key, so that raising a limit for failed
+ * tasks does not recompute the others. Keys of earlier versions, which included the limits, still match.
  */
 function keyMaker({
   task,
@@ -151,10 +156,10 @@ function keyMaker({
   }
 }
 
-/** Whether an unfinished or failed task was sent with limits that the user now wants otherwise. */
+/** Whether an unfinished or failed task must be resubmitted because the user has changed its limits. */
 export function hasOtherLimits({ limits: sent, failure }: Entry, { limits, options }: CampaignPlan): boolean {
   const { memoryBytes, timeMs } = requestedOf(options)
-  // Earlier versions did not record them. Their default fuel and output were far lower than today's.
+  // Earlier versions did not record the limits. Their default fuel and output were far lower than today's.
   // Of the limits, only memory can cause an exit code.
   if (sent === undefined)
     return typeof failure === 'string' && (!failure.startsWith('exit code') || memoryBytes !== undefined)
@@ -168,7 +173,7 @@ export function hasOtherLimits({ limits: sent, failure }: Entry, { limits, optio
 
 /**
  * Reserves the tasks' result names, and removes stale results.
- * @throws AskeeError `cli/usage` if that would remove a file that no run has written; then nothing has changed
+ * @throws AskeeError `cli/usage`, before changing anything, if that would remove a file that no run has written
  */
 export function reserveResults(
   tasks: readonly RunTask[],
@@ -203,7 +208,7 @@ export function reserveResults(
   )
 }
 
-/** @throws AskeeError `cli/usage` if the task's failure would be written over a file of the user's */
+/** @throws AskeeError `cli/usage` if `NAME.failed` belongs to the user, and a failed task would overwrite it */
 export function assertNoForeignFailed(outputDir: string, name: string): void {
   const foreign = foreignFailedPath(outputDir, name)
   if (foreign !== undefined) throw foreignError(foreign)
@@ -215,7 +220,10 @@ function foreignError(path: string): Error {
   )
 }
 
-/** Keeps results whose input is gone, or was not recorded: each may be the only result of a namesake in another folder. */
+/**
+ * Moves result files to a backup folder instead of deleting them, because they may belong to another input of that
+ * name.
+ */
 function setAside(paths: readonly string[], outputDir: string): void {
   const [first] = paths
   if (first === undefined) return
@@ -232,8 +240,8 @@ function setAside(paths: readonly string[], outputDir: string): void {
 }
 
 /**
- * Sets the time of each result that is older than one of its sources, so that make sees it as up to date.
- * @param shared files that every result follows from
+ * Updates the modification time of each result that is older than its sources, so that `make` sees it as up to date.
+ * @param shared the files on which every result depends
  */
 export function touchResults(tasks: readonly RunTask[], shared: readonly string[], outputDir: string): void {
   const modified = (path: string | null): number => (path === null ? Infinity : (statOf(path)?.mtimeMs ?? 0))

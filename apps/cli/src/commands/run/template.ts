@@ -4,13 +4,13 @@ import { printable } from '../../terminal/output.ts'
 import { foldColumn } from './table.ts'
 
 export const DEFAULT_PLACEHOLDER = '{}'
-/** `{name}` with an optional modifier. Doubled braces escape it. */
+/** Matches a placeholder such as `{name}`, with an optional modifier. Doubled braces escape it. */
 const FIELD = /\{(\{[^{}]+\})\}|\{([^{}]*?)(\/\/|\/\.|\/|\.)?\}/g
-/** What is meant as a parameter, unlike `{"a": 1}`, `{print $1}` or `{2,3}`. */
+/** Matches text in braces that looks like a parameter name, unlike `{"a": 1}`, `{print $1}` or `{2,3}`. */
 const NAME = /^\p{L}[\p{L}\p{N}_-]*$/u
 
 const withoutExtension = (path: string): string => path.replace(/\.[^/.]*$/, '')
-/** The replacement strings of GNU parallel. */
+/** The path modifiers of GNU parallel's replacement strings: `{.}`, `{/}`, `{//}` and `{/.}`. */
 const MODIFIERS = {
   '': (path: string) => path,
   '.': withoutExtension,
@@ -19,24 +19,24 @@ const MODIFIERS = {
   '/.': (path: string) => withoutExtension(posix.basename(path)),
 } as const
 
-/** A place in an argument that is filled for each task. */
+/** A placeholder in an argument, which is filled in for each task. */
 export interface Field {
-  /** The input's name, the task's number, or the parameter with this index. */
+  /** What fills the placeholder: the input's name, the task's number, or the parameter with this index. */
   readonly source: 'input' | 'number' | number
   readonly modifier: keyof typeof MODIFIERS
 }
 
-/** An argument, or the value of a variable: text and fields. */
+/** An argument or environment value, parsed into literal text and placeholders. */
 export type Template = readonly (string | Field)[]
 
-/** What the fields of one task stand for. */
+/** The values that fill the placeholders of one task. */
 export interface FieldValues {
   readonly input: string
   readonly number: number
   readonly parameters: readonly string[]
 }
 
-/** The names in braces, which are probably columns. */
+/** Returns the names that appear in braces in the arguments. They probably refer to columns of the table. */
 export function namesIn(words: readonly string[]): string[] {
   return words.flatMap((word) =>
     [...word.matchAll(FIELD)].flatMap(([, , name]) => (/^(?:\d*|#)$/.test(name ?? '') ? [] : (name ?? []))),
@@ -44,9 +44,9 @@ export function namesIn(words: readonly string[]): string[] {
 }
 
 /**
- * Finds the fields of a word. With a placeholder of the user's, only it and the parameters are fields.
+ * Parses an argument into text and placeholders. A custom `placeholder` disables `{}`, its variants and `{#}`.
  * @param parameters the names of the columns and sweeps
- * @throws AskeeError `cli/usage` for a name that is no parameter, if there are any
+ * @throws AskeeError `cli/usage` if the run has parameters and a placeholder names none of them
  */
 export function parseTemplate(word: string, placeholder: string, parameters: readonly string[]): Template {
   const isDefault = placeholder === DEFAULT_PLACEHOLDER
@@ -79,7 +79,7 @@ export function parseTemplate(word: string, placeholder: string, parameters: rea
   return parts
 }
 
-/** By its exact name, its name in another spelling, or its position from 1; -1 if there is none. */
+/** Finds a parameter by exact name, normalized name or 1-based position. Returns -1 if there is none. */
 function indexOfParameter(name: string, parameters: readonly string[]): number {
   if (parameters.includes(name)) return parameters.indexOf(name)
   const [alike, ...others] = parameters.filter((one) => foldColumn(one) === foldColumn(name))

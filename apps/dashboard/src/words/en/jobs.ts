@@ -19,7 +19,7 @@ export const jobs = {
   noInvitation: 'Volunteers work only for the purpose of an invitation.',
   invite: 'Invite volunteers',
   agreement: 'Verification',
-  /** By the number of wrong answers that are tolerated. */
+  /** Labels indexed by f, the number of wrong answers that are tolerated. */
   agreements: ['Trust a single computer', 'Two computers must agree', 'Three computers must agree'],
   trialInput: 'Input to try',
   start: (tasks: number) => `Start ${several(tasks, 'task', 'tasks')}`,

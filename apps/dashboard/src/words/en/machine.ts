@@ -14,7 +14,7 @@ export const machine = {
       title: 'First peers',
       note: 'From invitations and from how Askee was started',
       states: { connected: 'Connected.', connecting: 'Connecting.', failed: 'Cannot be reached.' },
-      /** By cause. The agent sends them in English. */
+      /** Translations of the agent's remedies, by cause. Empty here, because the agent sends them in English. */
       remedies: {} as Record<string, string>,
     },
   },

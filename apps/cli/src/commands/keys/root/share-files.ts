@@ -13,7 +13,7 @@ export interface ShareFile {
   readonly adoptions: readonly Uint8Array[]
 }
 
-/** Larger than any share file. */
+/** The size limit of a share file, far above any valid one. */
 const MAX_BYTES = 65_536
 
 /** The text of each share file, with instructions for its holder. */
