@@ -18,8 +18,8 @@ import { openMarkers } from './features/behavior/markers.ts'
 import { isolateByTier } from './features/behavior/tiers.ts'
 import { createExecutors } from './features/compute/executors.ts'
 import { type AgentDecorators, createComputeService } from './features/compute/service.ts'
-import { openDomainWatch } from './features/domains/service.ts'
-import { createActivity, storedActivitySchema } from './features/governor/activity.ts'
+import { openDomainPoller } from './features/domains/service.ts'
+import { createActivityRecorder, storedActivitySchema } from './features/governor/activity.ts'
 import { createGovernorService } from './features/governor/service.ts'
 import { openInvitations } from './features/invitations/service.ts'
 import { JobService } from './features/jobs/service.ts'
@@ -29,10 +29,10 @@ import { createBlockAccess } from './features/network/block-access.ts'
 import { createKnownPeers } from './features/network/known-peers.ts'
 import { createAgentMesh } from './features/network/mesh.ts'
 import { openThroughputLog } from './features/progress/throughput.ts'
-import { createTrustRouting, openTrust, PROOF_KINDS } from './features/trust/service.ts'
+import { createTrustRouting, openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
 import { openUpdateService } from './features/updates/service.ts'
 import { createControlServer, type StopRequest } from './http/server.ts'
-import { openContext } from './runtime/context.ts'
+import { openAgentContext } from './runtime/context.ts'
 import { lockDataDirectory, prepareDataDirectory } from './runtime/data-directory.ts'
 import { type AgentEnvironment, systemEnvironment } from './runtime/environment.ts'
 import type { AgentInit } from './runtime/init.ts'
@@ -167,7 +167,7 @@ async function compose(
   const { promise: stopRequested, resolve: requestStop } = Promise.withResolvers<StopRequest>()
 
   // Keys, leader lease and storage.
-  const unlocked = await openContext(environment, init, paths, opened)
+  const unlocked = await openAgentContext(environment, init, paths, opened)
   const leaderLease = openLeaderLease(unlocked, () => requestStop('restart'))
   opened.push(leaderLease)
   await acquireLease(leaderLease)
@@ -178,9 +178,9 @@ async function compose(
   const { consents, vault, revocations, blocks } = stores
 
   // The mesh, and what it needs to rank and serve peers.
-  const trust = openTrust(context)
+  const trust = openTrustStore(context)
   const routes = createTrustRouting(trust)
-  const proofChecks = { book: trust, kinds: PROOF_KINDS }
+  const proofChecks = { book: trust, kinds: PROOF_VERIFIERS }
   const blockAccess = createBlockAccess()
   const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess })
   leaderLease.reachBy(mesh)
@@ -215,14 +215,14 @@ async function compose(
   // Features for the user and the operator.
   const invitations = openInvitations(context, mesh, consents)
   const domains = createDomains(context)
-  const domainWatch = openDomainWatch(context, domains, consents, invitations)
+  const domainWatch = openDomainPoller(context, domains, consents, invitations)
   const governorService = createGovernorService(context, stores, compute, {
     mesh,
     freezer,
     watch,
     mode: () => nodeKeys.conversations.mode(),
   })
-  const activity = createActivity({
+  const activity = createActivityRecorder({
     ...context,
     memory: stateFile(context, 'activity', storedActivitySchema),
     state: governorService.state,

@@ -26,16 +26,16 @@ describe('an agent that cannot start', () => {
   it('STO-2 stops cleanly when aborted during the start, and can start again', async () => {
     const own = mkdtempSync(join(tmpdir(), 'askee-start-told-'))
     const init = { ...DEFAULT_INIT, dataDirectory: own, localDiscovery: 'off', logLevel: 'silent' } as const
-    const told = new Error('told to stop')
-    await expect(startAgent(init, {}, AbortSignal.abort(told))).rejects.toBe(told)
+    const reason = new Error('told to stop')
+    await expect(startAgent(init, {}, AbortSignal.abort(reason))).rejects.toBe(reason)
     lockDirectory(own)()
     const controller = new AbortController()
     // Abort when everything is open but nothing has started.
     const executor = (made: Executor): Executor => {
-      controller.abort(told)
+      controller.abort(reason)
       return made
     }
-    await expect(startAgent(init, { executor }, controller.signal)).rejects.toBe(told)
+    await expect(startAgent(init, { executor }, controller.signal)).rejects.toBe(reason)
     for (const name of ['audit', 'consents', 'witness']) {
       expect([name, existsSync(join(own, `${name}.db`))]).toEqual([name, true])
       expect([name, existsSync(join(own, `${name}.db-wal`))]).toEqual([name, false])

@@ -8,7 +8,7 @@ import { silentLogger, systemRandom } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { type ControlServerParts, createControlServer } from '../src/http/server.ts'
+import { type ControlServerComponents, createControlServer } from '../src/http/server.ts'
 import { DEFAULT_INIT, startAgent } from '../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-stop-'))
@@ -58,7 +58,7 @@ describe('an agent that stops', () => {
     async () => {
       const socket = join(dataDirectory, 'other.sock')
       const parts = { logger: silentLogger, random: systemRandom, nodeKeys: {}, audit: { watch: {} } }
-      const server = createControlServer(parts as unknown as ControlServerParts, socket, () => {})
+      const server = createControlServer(parts as unknown as ControlServerComponents, socket, () => {})
       await server.start()
       expect(existsSync(socket)).toBe(true)
       const isThere: boolean[] = []

@@ -3,9 +3,15 @@ import { AskeeError, errorText, fileError } from '@askee/core'
 import { CommanderError } from 'commander'
 import { expandHelpCommand, wantsJson } from './arguments.ts'
 import { runCompiler } from './commands/cc.ts'
-import { EXIT, exitCodeOf } from './exit.ts'
-import { asTyped } from './terminal/hints.ts'
-import { handleStreamErrors, printable, printJson, printNote, stdoutFailed } from './terminal/output.ts'
+import { EXIT_CODES, exitCodeForError } from './exit.ts'
+import { makeCommandsPasteable } from './terminal/hints.ts'
+import {
+  escapeForTerminal,
+  handleStreamErrors,
+  printJson,
+  printNote,
+  stdoutFailureSignal,
+} from './terminal/output.ts'
 
 async function main(argv: string[]): Promise<void> {
   handleStreamErrors()
@@ -23,7 +29,7 @@ async function main(argv: string[]): Promise<void> {
     await createProgram().parseAsync(expandHelpCommand(argv))
   } catch (thrown) {
     if (thrown instanceof CommanderError) reportUsage(thrown, argv)
-    else if (!stdoutFailed.aborted || thrown !== stdoutFailed.reason)
+    else if (!stdoutFailureSignal.aborted || thrown !== stdoutFailureSignal.reason)
       reportError(fileError(thrown) ?? thrown, argv)
   }
 }
@@ -34,22 +40,23 @@ async function main(argv: string[]): Promise<void> {
  */
 function reportUsage({ code, exitCode, message }: CommanderError, argv: readonly string[]): void {
   if (exitCode === 0) return
-  process.exitCode = EXIT.usage
+  process.exitCode = EXIT_CODES.usage
   const file = /unknown option '(-.*)'$/s.exec(message)?.[1]
-  if (file !== undefined && existsSync(file)) printNote(`If you mean the file, write ./${printable(file)}`)
+  if (file !== undefined && existsSync(file))
+    printNote(`If you mean the file, write ./${escapeForTerminal(file)}`)
   const text = code === 'commander.help' ? 'a command is missing' : message.replace(/^error: /, '')
   if (wantsJson(argv)) printJson({ error: { code: 'cli/usage', message: text } })
 }
 
 function reportError(error: unknown, argv: readonly string[]): void {
   // Continuation lines are indented, so that none can pass for a separate message.
-  const lines = asTyped(errorText(error), argv).split('\n').map(printable)
+  const lines = makeCommandsPasteable(errorText(error), argv).split('\n').map(escapeForTerminal)
   printNote(`askee: ${lines.join('\n  ')}`)
   if (wantsJson(argv)) {
     const code = error instanceof AskeeError ? error.code : 'cli/internal'
-    printJson({ error: { code, message: asTyped((error as Error).message, argv) } })
+    printJson({ error: { code, message: makeCommandsPasteable((error as Error).message, argv) } })
   }
-  process.exitCode = exitCodeOf(error)
+  process.exitCode = exitCodeForError(error)
 }
 
 await main(process.argv)

@@ -3,7 +3,7 @@ import { homedir } from 'node:os'
 import { normalize, parse, resolve, sep } from 'node:path'
 import type { Command } from 'commander'
 import { usageError } from './exit.ts'
-import { printable, printNote } from './terminal/output.ts'
+import { escapeForTerminal, printNote } from './terminal/output.ts'
 
 /** The kind of path that an option or argument takes. A `file-or-text` may also be a link, an address or an ID. */
 export type PathKind = 'directory' | 'file' | 'file-or-text'
@@ -19,12 +19,12 @@ const HOME_PREFIX = new RegExp(String.raw`^~([\w.-]*)(?=$|${SEPARATOR})`)
 const UP_TO_LAST_PARENT = new RegExp(String.raw`^.+${SEPARATOR}\.\.(?=$|${SEPARATOR})`, 's')
 
 /** The kind of path that a placeholder such as `directory` in `--data <directory>` declares, if any. */
-export function pathKindOf(placeholder: string): PathKind | undefined {
+export function pathKindOfPlaceholder(placeholder: string): PathKind | undefined {
   return (Object.keys(PLACEHOLDERS) as PathKind[]).find((kind) => PLACEHOLDERS[kind].includes(placeholder))
 }
 
 /** The name of an option's value: `file` for `--each <file...>`, and empty for a switch. */
-export function placeholderOf(flags: string): string {
+export function optionPlaceholder(flags: string): string {
   return /[<[](.+?)(?:\.\.\.)?[>\]]/.exec(flags)?.[1] ?? ''
 }
 
@@ -42,14 +42,14 @@ export function normalizePathArguments(command: Command): void {
       : value
   }
   for (const option of command.options) {
-    const kind = pathKindOf(placeholderOf(option.flags))
+    const kind = pathKindOfPlaceholder(optionPlaceholder(option.flags))
     const key = option.attributeName()
     const source = command.getOptionValueSource(key)
     if (kind === undefined || source === undefined) continue
     command.setOptionValueWithSource(key, normalized(command.getOptionValue(key), kind, option.flags), source)
   }
   command.registeredArguments.forEach((argument, index) => {
-    const kind = pathKindOf(argument.name())
+    const kind = pathKindOfPlaceholder(argument.name())
     if (kind === undefined) return
     command.processedArgs[index] = normalized(command.processedArgs[index], kind, `<${argument.name()}>`)
   })
@@ -78,7 +78,7 @@ function expandHome(path: string, isErasing: boolean): string {
   const expanded = home + path.slice(prefix.length)
   if (!existsSync(path)) return expanded
   // Earlier versions created a folder named `~`, which may hold keys or results.
-  const [inHome, literal] = [printable(expanded), printable(resolve(path))]
+  const [inHome, literal] = [escapeForTerminal(expanded), escapeForTerminal(resolve(path))]
   if (!existsSync(expanded)) {
     printNote(`warning: using ${literal}, because ${inHome} does not exist`)
     return `.${sep}${path}`

@@ -36,7 +36,7 @@ import { updateCommand } from './commands/update.ts'
 import { wasmCommand } from './commands/wasm.ts'
 import { whyCommand } from './commands/why.ts'
 import { normalizePathArguments } from './paths.ts'
-import { asStarted } from './terminal/hints.ts'
+import { withNpxPrefix } from './terminal/hints.ts'
 
 /** The `askee` command. Heavy packages are loaded by the command that needs them. */
 export function createProgram(): Command {
@@ -98,6 +98,6 @@ export function createProgram(): Command {
 
 /** Makes a command and its subcommands throw instead of exiting, and point to `--help` after a usage error. */
 function prepare(command: Command, path: string): void {
-  command.exitOverride().showHelpAfterError(asStarted(`(${path} --help shows how it is used)`))
+  command.exitOverride().showHelpAfterError(withNpxPrefix(`(${path} --help shows how it is used)`))
   for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`)
 }

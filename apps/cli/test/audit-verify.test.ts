@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { AuditVerificationView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { verificationText, verifyCommand } from '../src/commands/audit/verify.ts'
+import { formatVerification, verifyCommand } from '../src/commands/audit/verify.ts'
 
 const AT = Date.UTC(2026, 10, 20)
 const KEY = 'a'.repeat(32)
@@ -29,7 +29,7 @@ const ALONE: AuditVerificationView = {
 }
 
 function verified(change: Partial<AuditVerificationView>): string {
-  return verificationText({ ...ALONE, ...change })
+  return formatVerification({ ...ALONE, ...change })
 }
 
 describe('the output of askee audit verify', () => {

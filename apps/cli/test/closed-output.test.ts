@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { afterAll, describe, expect, it } from 'vitest'
 import { ended, MAIN } from '../../../test/e2e/askee.ts'
-import { writeNamedFile } from '../src/commands/files.ts'
+import { writeFileArgument } from '../src/commands/files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-closed-output-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -49,7 +49,7 @@ describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () =>
   })
 
   it('CLI-1 a full disk is reported with the path of the output file', async () => {
-    await expect(writeNamedFile('/dev/full', 'x')).rejects.toThrow('/dev/full: the disk is full')
+    await expect(writeFileArgument('/dev/full', 'x')).rejects.toThrow('/dev/full: the disk is full')
   })
 
   it.each([

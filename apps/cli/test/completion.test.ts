@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { shellQuote } from '@askee/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { SCRIPTS } from '../src/commands/completion/scripts.ts'
-import { suggest } from '../src/commands/completion/suggest.ts'
+import { COMPLETION_SCRIPTS } from '../src/commands/completion/scripts.ts'
+import { suggestCompletions } from '../src/commands/completion/suggest.ts'
 import { createProgram } from '../src/program.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
@@ -15,7 +15,7 @@ const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 /** Returns the completions for the last word of a line, or the fallback if there are none. */
 function complete(line: string): string | string[] {
   const words = line.split(' ')
-  const { fallback, candidates } = suggest(createProgram(), words.slice(0, -1), words.at(-1) ?? '')
+  const { fallback, candidates } = suggestCompletions(createProgram(), words.slice(0, -1), words.at(-1) ?? '')
   return candidates.length === 0 ? fallback : candidates.map(({ value }) => value)
 }
 
@@ -42,7 +42,7 @@ describe('completion', () => {
   })
 
   /** For each shell: its program, and a script that prints the completions of `askee agent --network l`. */
-  const SHELLS: Record<keyof typeof SCRIPTS, readonly [program: string, query: string]> = {
+  const SHELLS: Record<keyof typeof COMPLETION_SCRIPTS, readonly [program: string, query: string]> = {
     bash: ['bash', 'COMP_WORDS=(askee agent --network l); COMP_CWORD=3; _askee askee l; echo "$COMPREPLY"'],
     // zsh completes only in its line editor, so the functions that it provides there are replaced.
     zsh: [
@@ -62,7 +62,7 @@ describe('completion', () => {
       const launcher = `#!/bin/sh\nexec ${shellQuote(process.execPath)} ${shellQuote(MAIN)} "$@"\n`
       writeFileSync(join(home, 'bin/askee'), launcher, { mode: 0o755 })
       const env = { HOME: home, PATH: join(home, 'bin') + delimiter + process.env.PATH }
-      const script = `${shell === 'zsh' ? 'compdef() {}\n' : ''}${SCRIPTS[shell as keyof typeof SCRIPTS]}\n${query}`
+      const script = `${shell === 'zsh' ? 'compdef() {}\n' : ''}${COMPLETION_SCRIPTS[shell as keyof typeof COMPLETION_SCRIPTS]}\n${query}`
       const { stdout } = await promisify(execFile)(program, ['-c', script], { env })
       expect(stdout.trim()).toBe('local')
     })

@@ -1,12 +1,12 @@
 import { textDigest } from '@askee/consent'
 import { AskeeError } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { campaignTable } from '../src/commands/campaigns.ts'
-import { agreement } from '../src/commands/consent/agreement.ts'
-import { revokedText } from '../src/commands/consent/end.ts'
-import { manifestError } from '../src/commands/consent/grant.ts'
-import { beyondOffer } from '../src/commands/consent/limits.ts'
-import { consentTable } from '../src/commands/consent/show.ts'
+import { formatCampaignTable } from '../src/commands/campaigns.ts'
+import { askForAgreement } from '../src/commands/consent/agreement.ts'
+import { formatRevocation } from '../src/commands/consent/end.ts'
+import { explainManifestError } from '../src/commands/consent/grant.ts'
+import { excessLimitWarnings } from '../src/commands/consent/limits.ts'
+import { formatConsentTable } from '../src/commands/consent/show.ts'
 
 const LIMITS = {
   cpuPercentMax: 25,
@@ -19,37 +19,42 @@ const LIMITS = {
 
 describe('the consent and campaign commands', () => {
   it('CON-3 warn about exactly the chosen limits that exceed the manifest’s', () => {
-    expect(beyondOffer({ ramMbMax: 4096, cpuPercentMax: 25 }, LIMITS)).toEqual([
+    expect(excessLimitWarnings({ ramMbMax: 4096, cpuPercentMax: 25 }, LIMITS)).toEqual([
       '--ram-mb 4096 is more than the manifest asks for; it stays at 256 MiB',
     ])
-    expect(beyondOffer({ storageGbMax: 0.5 }, LIMITS)).toEqual([])
+    expect(excessLimitWarnings({ storageGbMax: 0.5 }, LIMITS)).toEqual([])
   })
 
   it('CON-3 accept the hash of an older wording as agreement to that wording only', async () => {
     const about = 'The requester may tell others how reliably this computer works.'
     const question = { text: `A\nB\n${about}\n\nC`, differences: null, notes: [], declined: '' }
     const [now, before, details] = [question.text, 'A\nB\n\nC', 'C'].map(textDigest)
-    const granted = [now, before, details].map((accepted) => agreement(question, accepted))
+    const granted = [now, before, details].map((accepted) => askForAgreement(question, accepted))
     expect(await Promise.all(granted)).toEqual([now, before, before])
-    await expect(agreement(question, textDigest('B'))).rejects.toMatchObject({ code: 'cli/consent-required' })
+    await expect(askForAgreement(question, textDigest('B'))).rejects.toMatchObject({
+      code: 'cli/consent-required',
+    })
   })
 
   it('CLI-1 name the file and a remedy when a manifest is invalid', () => {
-    const told = manifestError('bad.jwt', new AskeeError('consent/signature', 'the signature is not theirs'))
-    expect(told).toMatchObject({
+    const explained = explainManifestError(
+      'bad.jwt',
+      new AskeeError('consent/signature', 'the signature is not theirs'),
+    )
+    expect(explained).toMatchObject({
       code: 'consent/signature',
       message: expect.stringMatching(
         /^bad\.jwt .*the signature is not theirs\. Ask the requester for it again/,
       ),
     })
     const other = new AskeeError('client/unreachable', 'no agent')
-    expect(manifestError('bad.jwt', other)).toBe(other)
+    expect(explainManifestError('bad.jwt', other)).toBe(other)
   })
 
   it('CLI-1 distinguish an offer’s expiry from a consent’s expiry', () => {
     const one = { id: 'ab'.repeat(16), live: false, expires: 0, requester: 'node', purpose: 'folding' }
     const row = (phase: 'invited' | 'refused' | 'granted'): string =>
-      consentTable([{ ...one, phase }])
+      formatConsentTable([{ ...one, phase }])
         .split('\n')
         .at(-1) as string
     expect(row('invited')).toContain('1970-01-01T00:00:00.000Z (the offer)')
@@ -66,7 +71,7 @@ describe('the consent and campaign commands', () => {
       erasedBlocks: 0,
       sharedBlocks: 0,
     }
-    expect(revokedText(nothing)).toMatch(/nothing was running.*\n.*after 3\.2 ms/)
+    expect(formatRevocation(nothing)).toMatch(/nothing was running.*\n.*after 3\.2 ms/)
   })
 
   it('CLI-1 do not show a campaign as finished if it ended without any result', () => {
@@ -90,8 +95,8 @@ describe('the consent and campaign commands', () => {
       volunteers,
       created: 0,
       deadline: 0,
-    } as unknown as Parameters<typeof campaignTable>[0][number]
-    expect(campaignTable([{ ...campaign, accepted: 0 }])).not.toContain('finished')
-    expect(campaignTable([{ ...campaign, tasks: 2, accepted: 1 }])).toContain('finished')
+    } as unknown as Parameters<typeof formatCampaignTable>[0][number]
+    expect(formatCampaignTable([{ ...campaign, accepted: 0 }])).not.toContain('finished')
+    expect(formatCampaignTable([{ ...campaign, tasks: 2, accepted: 1 }])).toContain('finished')
   })
 })

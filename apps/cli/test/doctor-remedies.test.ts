@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { namespaceRemedy } from '../src/commands/doctor/namespaces.ts'
-import { remedyFor } from '../src/commands/doctor/remedies.ts'
+import { missingLayerRemedy } from '../src/commands/doctor/remedies.ts'
 
 describe("doctor's remedies", () => {
   it.each([
@@ -16,7 +16,7 @@ describe("doctor's remedies", () => {
   )
 
   it('SBX-3 advises installing Rust only where the warden is missing', () => {
-    const remedy = (warden: string | null) => remedyFor('kernel isolation', { warden, missing: [] })
+    const remedy = (warden: string | null) => missingLayerRemedy('kernel isolation', { warden, missing: [] })
     expect(remedy(null)).toContain('Rust')
     expect(remedy('/opt/warden')).not.toContain('Rust')
   })

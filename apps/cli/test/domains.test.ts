@@ -1,7 +1,7 @@
 import type { DiscoveredView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { zoneLine } from '../src/commands/announce.ts'
-import { discoveredLines, problemLines } from '../src/commands/discover.ts'
+import { formatZoneFileLine } from '../src/commands/announce.ts'
+import { formatDiscoveredDomain, formatDiscoveryProblems } from '../src/commands/discover.ts'
 
 const asks = { name: 'Reef Atlas', purpose: 'count corals', kinds: ['data-processing' as const], expires: 0 }
 const participant: DiscoveredView['participants'][number] = {
@@ -14,12 +14,12 @@ const participant: DiscoveredView['participants'][number] = {
   invitation: { link: 'askee://join/1/x?peer=y', asks },
 }
 const found = (...participants: DiscoveredView['participants']): string =>
-  discoveredLines({ domain: 'uni.example', written: null, participants, problems: [] }).join('\n')
+  formatDiscoveredDomain({ domain: 'uni.example', written: null, participants, problems: [] }).join('\n')
 
 describe('the output of askee discover and askee announce', () => {
   it('DIS-1 splits a long TXT record into strings of at most 255 characters', () => {
     const value = 'v=1;'.padEnd(600, 'abc')
-    const line = zoneLine({ name: '_askee.uni.example', value })
+    const line = formatZoneFileLine({ name: '_askee.uni.example', value })
     const strings = [...line.matchAll(/"([^"]*)"/g)].map(([, text]) => text ?? '')
     expect(line).toMatch(/^_askee\.uni\.example\. 3600 IN TXT "v=1;/)
     expect([strings.join(''), strings.map((text) => text.length)]).toEqual([value, [255, 255, 90]])
@@ -39,8 +39,8 @@ describe('the output of askee discover and askee announce', () => {
     const name = 'Lab\n\nConfirmed\u001b[2J'
     const text = found({ ...participant, invitation: { link: 'l', asks: { ...asks, name } } })
     expect(text).toContain('"Lab\\u{a}\\u{a}Confirmed\\u{1b}[2J"')
-    expect(problemLines({ problems: [{ source: 'dns', code: 'domain/forged', text: 'a\nb' }] })).toEqual([
-      'DNS: domain/forged: a\\u{a}b',
-    ])
+    expect(
+      formatDiscoveryProblems({ problems: [{ source: 'dns', code: 'domain/forged', text: 'a\nb' }] }),
+    ).toEqual(['DNS: domain/forged: a\\u{a}b'])
   })
 })

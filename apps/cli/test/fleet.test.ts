@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { machinesText, policyLines } from '../src/commands/fleet/operator.ts'
+import { formatMachines, formatPolicy } from '../src/commands/fleet/operator.ts'
 
 const report = { host: 'lab-1', version: '0.1.0', problems: [], policy: 3 }
 
@@ -7,7 +7,7 @@ describe('the output of askee fleet', () => {
   it('OPS-1 CLI-1 shows why a machine is not working, unless it was removed', () => {
     const machine = { node: '12D3KooWabcdefgh', joined: 0, seen: 0 }
     const waiting = { ...report, state: 'waiting', reason: 'rules/hours' }
-    const rows = machinesText([
+    const rows = formatMachines([
       { ...machine, report: waiting, removed: false },
       { ...machine, report: waiting, removed: true },
       { ...machine, report: null, seen: null, removed: false },
@@ -21,13 +21,13 @@ describe('the output of askee fleet', () => {
     const policy = { number: 3, at: 0, peers: ['/ip4/127.0.0.1/tcp/1'] }
     const rules = 'metered: work\naway: \x1b[31mfull\n'
     const link = 'askee://join/1/x?peer=a&b'
-    expect(policyLines({ ...policy, rules, invitations: [link] }).slice(1)).toEqual([
+    expect(formatPolicy({ ...policy, rules, invitations: [link] }).slice(1)).toEqual([
       `--invitation '${link}'`,
       '--peer /ip4/127.0.0.1/tcp/1',
       '--rules, a file with:',
       'metered: work',
       'away: \\u{1b}[31mfull',
     ])
-    expect(policyLines({ ...policy, rules: null, invitations: [] })[1]).toBe('--nobody')
+    expect(formatPolicy({ ...policy, rules: null, invitations: [] })[1]).toBe('--nobody')
   })
 })

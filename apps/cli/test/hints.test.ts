@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { expect, it } from 'vitest'
 import { createProgram } from '../src/program.ts'
-import { withAgentNamed } from '../src/terminal/hints.ts'
+import { withInheritedOptions } from '../src/terminal/hints.ts'
 
 /**
  * Suggested commands that inherit no options: they are meant for another machine or directory, or appear only in prose.
@@ -20,7 +20,7 @@ it('CLI-1 every suggested command inherits --data and --control exactly if it ac
     const has = (flag: string): boolean => options.some(({ long }) => long === flag)
     return `askee ${name}${has('--data') ? ' --data D' : ''}${has('--control') ? ' --control C' : ''}`
   })
-  expect(commands.map(([name]) => withAgentNamed(`askee ${name}`, argv))).toEqual(expected)
+  expect(commands.map(([name]) => withInheritedOptions(`askee ${name}`, argv))).toEqual(expected)
 })
 
 it.each([
@@ -29,14 +29,16 @@ it.each([
   ['options when it is for another machine', 'theirs: askee status --id', ['--data', '/a']],
   ['options when it is part of a path', '/opt/askee agent is missing', ['--data', '/a']],
 ])('CLI-1 a suggested command does not inherit %s', (_what, text, argv) => {
-  expect(withAgentNamed(text, argv)).toBe(text)
+  expect(withInheritedOptions(text, argv)).toBe(text)
 })
 
 it('CLI-1 a suggested command inherits the last --data value, even if it contains dollar signs', () => {
-  expect(withAgentNamed('askee why', ['--data', '/a', '--data=/$&b'])).toBe("askee why --data '/$&b'")
+  expect(withInheritedOptions('askee why', ['--data', '/a', '--data=/$&b'])).toBe("askee why --data '/$&b'")
 })
 
 it('CLI-1 a suggested command that opens keys inherits the options that unlock them', () => {
   const argv = ['--device-key', 'passphrase', '--device-passphrase-file', 'p']
-  expect(withAgentNamed('askee authority lists ca', argv)).toBe(`askee authority lists ${argv.join(' ')} ca`)
+  expect(withInheritedOptions('askee authority lists ca', argv)).toBe(
+    `askee authority lists ${argv.join(' ')} ca`,
+  )
 })

@@ -42,8 +42,8 @@ describe('input files', () => {
       const inputs = await readInputs(JSON.parse(readFileSync(process.argv[1], 'utf8')))
       console.log(new Set(inputs.map(({ digest }) => digest)).size)`
     const shell = 'ulimit -n 64; exec "$0" --input-type=module -e "$1" "$2"'
-    const said = execFileSync('sh', ['-c', shell, process.execPath, code, list], { encoding: 'utf8' })
-    expect(said.trim()).toBe('256')
+    const output = execFileSync('sh', ['-c', shell, process.execPath, code, list], { encoding: 'utf8' })
+    expect(output.trim()).toBe('256')
   })
 
   it('CLI-1 refuses an oversized file before reading any input', async () => {

@@ -4,7 +4,7 @@ import { FOREGROUNDS, type Foreground } from '../../../packages/scenarios/src/fo
 import { CONDITIONS, type Condition } from '../../../packages/scenarios/src/interference/conditions.ts'
 import { judgeInterference, type Round } from '../../../packages/scenarios/src/interference/report.ts'
 import { p99Slowdown, slowdown, verdictOf } from '../../../packages/scenarios/src/interference/statistics.ts'
-import { interferenceText } from '../src/commands/interference.ts'
+import { formatInterference } from '../src/commands/interference.ts'
 
 const ROUNDS = 20
 const random = seededRandom(7)
@@ -99,7 +99,7 @@ describe('interference statistics', () => {
       new Set(rows.filter(({ verdict }) => verdict === 'fail').map(({ foreground }) => foreground)),
     ).toEqual(new Set(['disk']))
     expect(
-      interferenceText({ ...report, rounds: 20, blockMs: 4000, executor: 'v8', autogroup: true }),
+      formatInterference({ ...report, rounds: 20, blockMs: 4000, executor: 'v8', autogroup: true }),
     ).toMatch(/FAIL: the slowdown is noticeable, /)
   })
 

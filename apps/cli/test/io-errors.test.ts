@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { askee, ended, MAIN } from '../../../test/e2e/askee.ts'
-import { writeNew } from '../src/commands/keys/root/share-files.ts'
+import { writeNewPrivateFile } from '../src/commands/keys/root/share-files.ts'
 import { controlClient } from '../src/commands/options.ts'
-import { asStarted } from '../src/terminal/hints.ts'
+import { withNpxPrefix } from '../src/terminal/hints.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-hindered-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -86,7 +86,7 @@ describe('a command that hits an I/O error', () => {
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=8k', 'tmpfs', disk])
       try {
         const backup = join(disk, 'backup')
-        await expect(writeNew(backup, new Uint8Array(50_000))).rejects.toMatchObject({
+        await expect(writeNewPrivateFile(backup, new Uint8Array(50_000))).rejects.toMatchObject({
           code: 'file/disk-full',
           message: expect.stringContaining(`${backup}: the disk is full`),
         })
@@ -114,11 +114,11 @@ describe('a command that a message suggests', () => {
   it('CLI-1 begins with npx if askee was started through npx', () => {
     const text = 'start it with: askee agent --data x. npx askee status; what askee is'
     for (const script of ['askee', "'askee'", '"askee"'])
-      expect(asStarted(text, script), script).toBe(
+      expect(withNpxPrefix(text, script), script).toBe(
         'start it with: npx askee agent --data x. npx askee status; what askee is',
       )
-    expect(asStarted(text, 'vitest')).toBe(text)
+    expect(withNpxPrefix(text, 'vitest')).toBe(text)
     for (const command of ['run', 'simulate'])
-      expect(asStarted(`askee ${command} x`, 'askee')).toBe(`npx askee ${command} x`)
+      expect(withNpxPrefix(`askee ${command} x`, 'askee')).toBe(`npx askee ${command} x`)
   })
 })

@@ -1,6 +1,6 @@
 import { isPrivateHost } from '@askee/agent'
 import { expect, it } from 'vitest'
-import { addressForOthers } from '../src/commands/recovery/places.ts'
+import { mostReachableAddress } from '../src/commands/recovery/targets.ts'
 
 it('REC-1 recovery keep-for suggests the most widely reachable address', () => {
   const addresses = [
@@ -9,7 +9,7 @@ it('REC-1 recovery keep-for suggests the most widely reachable address', () => {
     '/ip4/9.9.9.9/tcp/4001/p2p/R/p2p-circuit/p2p/A',
     '/ip6/2a00::5/tcp/4001/p2p/A',
   ]
-  const best = (count: number) => addressForOthers(addresses.slice(0, count), isPrivateHost)
+  const best = (count: number) => mostReachableAddress(addresses.slice(0, count), isPrivateHost)
   expect([4, 3, 2, 1].map(best)).toEqual(addresses.toReversed())
   expect(best(0)).toBeUndefined()
 })

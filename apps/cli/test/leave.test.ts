@@ -13,18 +13,18 @@ afterAll(() => {
 it('CON-5 REC-1 askee leave stops waiting for the standby’s status after the time limit', () => {
   vi.useFakeTimers()
   const unsure = join(folder, 'unsure')
-  const said: string[] = []
-  const { signal, end } = limitStandbyWait(unsure, 'A standby is appointed.', (text) => said.push(text))
+  const notes: string[] = []
+  const { signal, end } = limitStandbyWait(unsure, 'A standby is appointed.', (text) => notes.push(text))
   // A start that is slow for another reason is not aborted.
   vi.advanceTimersByTime(3_600_000)
-  expect([said, signal.aborted]).toEqual([[], false])
+  expect([notes, signal.aborted]).toEqual([[], false])
 
   writeFileSync(unsure, '')
   vi.advanceTimersByTime(9 * 60_000)
-  expect(said).toEqual([expect.stringMatching(/^A standby is appointed\.\n.* 10 minutes/)])
+  expect(notes).toEqual([expect.stringMatching(/^A standby is appointed\.\n.* 10 minutes/)])
   expect(signal.aborted).toBe(false)
   vi.advanceTimersByTime(61_000)
   expect(signal.reason).toMatchObject({ code: 'agent/waits' })
-  expect(said).toHaveLength(1)
+  expect(notes).toHaveLength(1)
   end()
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { damageLines, sourceLines } from '../src/commands/monitor/report.ts'
+import { formatParseErrors, formatSourceReport } from '../src/commands/monitor/report.ts'
 
 const at = Date.UTC(2026, 11, 20, 10, 5)
 const episode = {
@@ -24,7 +24,7 @@ const report = { source: 'shop', tier: 3 as const, events: 1000, last: at }
 
 describe('the output of askee monitor', () => {
   it('MON-4 shows an anomalous source with its start time and reasons', () => {
-    expect(sourceLines({ ...report, state: 'odd', odd: [episode] })).toEqual([
+    expect(formatSourceReport({ ...report, state: 'odd', odd: [episode] })).toEqual([
       'shop: very odd since 2026-12-20 10:05 UTC, last at 2026-12-20 10:15 UTC',
       '  798 events in 5 minutes, usually 11',
       '  94 % failed, usually below 1 %',
@@ -35,7 +35,7 @@ describe('the output of askee monitor', () => {
 
   it('MON-4 lists earlier anomalous episodes', () => {
     const odd = [{ ...episode, isOver: true, evidence: { ...episode.evidence, mixture: 0, newTypes: [] } }]
-    expect(sourceLines({ ...report, state: 'usual', odd })).toEqual([
+    expect(formatSourceReport({ ...report, state: 'usual', odd })).toEqual([
       'shop: as usual',
       '  was odd 2026-12-20 10:05 UTC to 2026-12-20 10:15 UTC: 798 events in 5 minutes, usually 11; 94 % failed, usually below 1 %',
     ])
@@ -43,7 +43,7 @@ describe('the output of askee monitor', () => {
 
   it('MON-4 lists the first invalid lines and counts the rest', () => {
     const first = [{ line: 7, why: 'it has no "type"' }]
-    expect(damageLines({ file: 'a.jsonl', count: 3, first })).toEqual([
+    expect(formatParseErrors({ file: 'a.jsonl', count: 3, first })).toEqual([
       'a.jsonl:7: it has no "type"',
       'a.jsonl: and 2 more lines like these',
     ])

@@ -8,7 +8,7 @@ import { instrument } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
 import { rustForWasi } from '../../../packages/wasi/test/programs/compile.ts'
-import { BUILDS, inside, introduction, newCommand } from '../src/commands/new.ts'
+import { BUILDS, commandInDirectory, formatNextSteps, newCommand } from '../src/commands/new.ts'
 
 const BINARIES = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url))
 const MEMORY = { memoryBytes: 64 * 1_048_576 }
@@ -21,7 +21,7 @@ describe('askee new', () => {
       try {
         await newCommand().parseAsync([language, join(folder, 'my task')], { from: 'user' })
         const { rustc, target } = rustForWasi() ?? { rustc: 'rustc', target: 'wasm32-wasip1' }
-        const command = inside('my task', build)
+        const command = commandInDirectory('my task', build)
           // compiler.heavy.test.ts covers askee cc, whose first use takes minutes.
           .replace('askee cc', 'clang --target=wasm32-wasi')
           .replace('askee c++', 'clang++ --target=wasm32-wasi -fno-exceptions')
@@ -47,9 +47,9 @@ describe('askee new', () => {
   )
 
   it('CLI-1 prints how to install the compiler', () => {
-    expect(introduction('c', 'my')).toContain('askee cc -O2 -o my/task.wasm my/task.c\n')
-    expect(introduction('rust', 'task')).toContain('rustup target add wasm32-wasip1')
-    expect(introduction('assemblyscript', 'task')).not.toContain('missing')
+    expect(formatNextSteps('c', 'my')).toContain('askee cc -O2 -o my/task.wasm my/task.c\n')
+    expect(formatNextSteps('rust', 'task')).toContain('rustup target add wasm32-wasip1')
+    expect(formatNextSteps('assemblyscript', 'task')).not.toContain('missing')
   })
 
   it('CLI-1 refuses a folder that is not empty', async () => {

@@ -1,11 +1,11 @@
 import { errorCode } from '@askee/core'
 import { FAULT_KINDS } from '@askee/simulator/faults'
 import { describe, expect, it } from 'vitest'
-import { limitsOf } from '../src/commands/limits.ts'
+import { toExecutionLimits } from '../src/commands/limits.ts'
 import { executorOfNode, faultsByNode, shortageOf, simulationOptions } from '../src/simulate/options.ts'
 import { meshInit } from '../src/simulate/virtual/options.ts'
 
-const limits = limitsOf({ fuel: 1, memoryMb: 1, outputKb: 1, wallSeconds: 1 })
+const limits = toExecutionLimits({ fuel: 1, memoryMb: 1, outputKb: 1, wallSeconds: 1 })
 const known = ['primes', 'n-queens']
 const given = { nodes: 7, faulty: 0, seed: 1 }
 

@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { lockWithPassphrase, openPassphraseDeviceKey, unlockWithPassphrase } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
-import { changePassphraseOf } from '../src/commands/keys/passphrase.ts'
+import { changeKeyPassphrase } from '../src/commands/keys/passphrase.ts'
 import { readShareFile } from '../src/commands/keys/root/share-files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-passphrase-'))
@@ -33,7 +33,7 @@ const change = (
   passphraseFile: string,
   newPassphraseFile: string,
   target: { data?: string; backup?: string },
-) => changePassphraseOf({ passphraseFile, newPassphraseFile, data: folder, ...target })
+) => changeKeyPassphrase({ passphraseFile, newPassphraseFile, data: folder, ...target })
 
 describe('askee keys passphrase', () => {
   it('KEY-2 replaces a wrongly decoded passphrase without changing the device key', async () => {

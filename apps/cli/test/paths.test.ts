@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { normalizePath, pathKindOf, placeholderOf } from '../src/paths.ts'
+import { normalizePath, optionPlaceholder, pathKindOfPlaceholder } from '../src/paths.ts'
 import { createProgram } from '../src/program.ts'
 import { printNote } from '../src/terminal/output.ts'
 
@@ -103,10 +103,10 @@ const NOT_PATHS =
 test('CLI-1 every option and argument declares whether it is a path', () => {
   const undeclared = (command: Command): string[] => [
     ...[
-      ...command.options.map(({ flags }) => [flags, placeholderOf(flags)] as const),
+      ...command.options.map(({ flags }) => [flags, optionPlaceholder(flags)] as const),
       ...command.registeredArguments.map((argument) => [argument.name(), argument.name()] as const),
     ]
-      .filter(([, placeholder]) => placeholder !== '' && pathKindOf(placeholder) === undefined)
+      .filter(([, placeholder]) => placeholder !== '' && pathKindOfPlaceholder(placeholder) === undefined)
       .filter(
         ([name, placeholder]) =>
           /-(file|dir|folder|path) /.test(name) || !NOT_PATHS.includes(placeholder.split(' ')[0] ?? ''),

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it, vi } from 'vitest'
 import { programOutput } from './mock-agent.ts'
-import { researcher, unboundedProgram } from './run-command.ts'
+import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
@@ -28,8 +28,8 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ['', []],
     ['time="1h30m", memory_mb=512, fuel=1e13', ['--time', '90m', '--memory-mb', '512', '--fuel', '1e13']],
   ])('CMP-1 sends the limits and inputs that askee run sends (%s)', async (options, words) => {
-    const { at, write, run, agent } = await researcher({ a: '1' })
-    write('p.wasm', unboundedProgram())
+    const { at, write, run, agent } = await createResearcherFixture({ a: '1' })
+    write('p.wasm', programWithoutMemoryMaximum())
     await run(['a'], ...words)
     const code = `print(next(askee.map("p.wasm", [pathlib.Path("a")], data=".", ${options})).text)`
     expect(await python(at('.'), code)).toEqual(['1'])
@@ -47,7 +47,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   })
 
   it('CMP-9 replaces a result that it already returned when the campaign corrects it', async () => {
-    const { at, agent } = await researcher()
+    const { at, agent } = await createResearcherFixture()
     const output = Buffer.from(programOutput('right')).toString('base64')
     agent.later = [
       { type: 'accepted', index: 0, trap: null, digest: '0'.repeat(64), output, corrected: true },
@@ -57,7 +57,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   })
 
   it('CMP-4 explains an exceeded limit or invalid argument, and suggests a value', async () => {
-    const { at, agent } = await researcher()
+    const { at, agent } = await createResearcherFixture()
     agent.answer = () => ({ output: new Uint8Array(), trap: 'out-of-fuel' })
     const code = `
 for options in [{"time": "9h"}, {"time": "soon"}, {"inputs": "abc"}, {"args": "-x"}, {"fuel": 1e6}]:

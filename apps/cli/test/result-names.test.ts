@@ -2,15 +2,15 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { type NameRules, probeNameRules } from '../src/commands/run/file-system.ts'
+import { type FileNameRules, probeNameRules } from '../src/commands/run/file-system.ts'
 import { RunRecord } from '../src/commands/run/record.ts'
-import { nameResults } from '../src/commands/run/result-names.ts'
+import { assignResultNames } from '../src/commands/run/result-names.ts'
 
-const LINUX: NameRules = { ignoresCase: false, normalizesUnicode: false, hasReservedNames: false }
+const LINUX: FileNameRules = { ignoresCase: false, normalizesUnicode: false, hasReservedNames: false }
 
-function namesOf(names: readonly string[], rules: Partial<NameRules> = {}): string[] {
+function namesOf(names: readonly string[], rules: Partial<FileNameRules> = {}): string[] {
   const inputs = names.map((name) => ({ path: `/in/${name}`, isTaskOf: () => false }))
-  return nameResults(inputs, '/out', new Map(), { ...LINUX, ...rules }).map(({ name }) => name)
+  return assignResultNames(inputs, '/out', new Map(), { ...LINUX, ...rules }).map(({ name }) => name)
 }
 
 it.each([
@@ -64,7 +64,7 @@ it('CMP-9 renames an input’s result once another input has taken that name wit
   ])
   writeFileSync(join(directory, 'a.out'), '')
   const inputs = ['/x/A', '/y/a'].map((path) => ({ path, isTaskOf: () => false }))
-  const names = nameResults(inputs, directory, record.entries, { ...LINUX, ignoresCase: true })
+  const names = assignResultNames(inputs, directory, record.entries, { ...LINUX, ignoresCase: true })
   expect(names.map(({ name }) => name)).toEqual(['x/A', 'a'])
   rmSync(directory, { recursive: true })
 })

@@ -8,25 +8,26 @@ import { printNote } from '../src/terminal/output.ts'
 import { MockAgent } from './mock-agent.ts'
 
 /** A WASI program that prints its arguments. */
-export const PROGRAM = Buffer.from(
+export const PRINT_ARGS_PROGRAM = Buffer.from(
   'AGFzbQEAAAABEgNgAn9/AX9gBH9/f38Bf2AAAAJtAxZ3YXNpX3NuYXBzaG90X3ByZXZpZXcxDmFyZ3Nfc2l6ZXNfZ2V0AAAWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQhhcmdzX2dldAAAFndhc2lfc25hcHNob3RfcHJldmlldzEIZmRfd3JpdGUAAQMCAQIFBAEBAQEHEwIGbWVtb3J5AgAGX3N0YXJ0AAMKJgEkAEEIQQQQABpBEEGACBABGkEAQYAINgIAQQFBAEEBQQgQAhoL',
   'base64',
 )
 
 /** The same program without a maximum for its memory. */
-export function unboundedProgram(): Uint8Array {
-  return Buffer.from(PROGRAM.toString('hex').replace('050401010101', '0503010001'), 'hex')
+export function programWithoutMemoryMaximum(): Uint8Array {
+  return Buffer.from(PRINT_ARGS_PROGRAM.toString('hex').replace('050401010101', '0503010001'), 'hex')
 }
 
 /** A folder with a program and a mock agent, for one test. The test file must mock `terminal/output.ts`. */
-export async function researcher(files: Readonly<Record<string, string>> = {}) {
+export async function createResearcherFixture(files: Readonly<Record<string, string>> = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'askee-run-'))
   const at = (name: string): string => join(directory, name)
   const write = (name: string, content: string | Uint8Array): void => {
     mkdirSync(dirname(at(name)), { recursive: true })
     writeFileSync(at(name), content)
   }
-  for (const [name, content] of Object.entries({ 'p.wasm': PROGRAM, ...files })) write(name, content)
+  for (const [name, content] of Object.entries({ 'p.wasm': PRINT_ARGS_PROGRAM, ...files }))
+    write(name, content)
   const agent = new MockAgent()
   await agent.listen(at('control.sock'))
   onTestFinished(() => {

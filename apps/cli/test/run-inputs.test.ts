@@ -79,16 +79,16 @@ it('CMP-9 reads standard input only if it is redirected from a file', async () =
   const script = `const { findInputs } = await import('${module}')
     const [input] = await findInputs({})
     process.stdout.write(input.read())`
-  const said = (stdin: number | 'pipe'): Promise<string> => {
+  const outputWith = (stdin: number | 'pipe'): Promise<string> => {
     const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
       stdio: [stdin, 'pipe', 'inherit'],
     })
     return text(child.stdout as Readable)
   }
   const descriptor = openSync(file, 'r')
-  expect(await said(descriptor)).toBe('from the shell')
+  expect(await outputWith(descriptor)).toBe('from the shell')
   closeSync(descriptor)
-  expect(await said('pipe')).toBe('')
+  expect(await outputWith('pipe')).toBe('')
 })
 
 it('CMP-9 warns about a folder that is listed among input files', async () => {

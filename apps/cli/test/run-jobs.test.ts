@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runCommand } from '../src/commands/run/index.ts'
 import { printData } from '../src/terminal/output.ts'
 import { programOutput } from './mock-agent.ts'
-import { PROGRAM, researcher } from './run-command.ts'
+import { createResearcherFixture, PRINT_ARGS_PROGRAM } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
@@ -17,7 +17,7 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
 
 /** Sets up a researcher's folder, and makes it the current directory. */
 async function inFolder(files: Record<string, string> = {}) {
-  const one = await researcher(files)
+  const one = await createResearcherFixture(files)
   const before = process.cwd()
   process.chdir(one.at('.'))
   onTestFinished(() => process.chdir(before))
@@ -133,7 +133,7 @@ describe('the files of a task', () => {
     const seed = createHash('sha256').update('1').digest()
     const files = [{ path: 'q.py', bytes: utf8('Q') }]
     const input = digestOf(encodeProgramInput({ args: ['p', 'q.py'], stdin: utf8('1'), files, seed }))
-    const key = digestOf(utf8(`${digestOf(PROGRAM)},${input},1,any,strict`))
+    const key = digestOf(utf8(`${digestOf(PRINT_ARGS_PROGRAM)},${input},1,any,strict`))
     write('out/.askee-run.json', JSON.stringify({ a: { key, campaign: 'gone', index: 0, failure: null } }))
     await run('--each a --files scripts/*.py --output-dir out -- q.py')
     expect(agent.requests).toEqual([])

@@ -1,8 +1,8 @@
 import { loadModule } from '@askee/workloads'
 import { describe, expect, it, vi } from 'vitest'
 import { submitCommand } from '../src/commands/submit.ts'
-import { durationText, parseDuration } from '../src/terminal/duration.ts'
-import { researcher, unboundedProgram } from './run-command.ts'
+import { formatDuration, parseDuration } from '../src/terminal/duration.ts'
+import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
@@ -14,8 +14,8 @@ const HOUR = 3_600_000
 const MIB = 1_048_576
 
 const unbounded = async () => {
-  const found = await researcher({ a: '1' })
-  found.write('p.wasm', unboundedProgram())
+  const found = await createResearcherFixture({ a: '1' })
+  found.write('p.wasm', programWithoutMemoryMaximum())
   return found
 }
 
@@ -35,7 +35,7 @@ describe('limits of askee run', () => {
   })
 
   it('CMP-1 ask for no more memory than the module declares', async () => {
-    const { run, write, agent } = await researcher({ a: '1' })
+    const { run, write, agent } = await createResearcherFixture({ a: '1' })
     write('p.wasm', await loadModule('word-histogram'))
     agent.isStalled = true
     await expect(run(['a'])).rejects.toThrow('interrupted')
@@ -48,7 +48,7 @@ describe('limits of askee run', () => {
     [['--fuel', '2.5e13'], { fuel: '25000000000000' }],
     [['--assurance', 'adaptive'], { outputBytes: MIB }],
   ])('CMP-1 are set by the options %j', async (words, resources) => {
-    const { run, agent } = await researcher({ a: '1' })
+    const { run, agent } = await createResearcherFixture({ a: '1' })
     await run(['a'], ...words)
     expect(agent.requests).toMatchObject([{ resources }])
   })
@@ -85,7 +85,7 @@ it('CMP-1 askee submit uses its own fixed default limits', async () => {
 
 it('CLI-1 durations are printed in a format that the options can parse', () => {
   for (let seconds = 1; seconds <= 172_800; seconds += 59)
-    expect(parseDuration(durationText(seconds * 1000))).toBe(seconds * 1000)
+    expect(parseDuration(formatDuration(seconds * 1000))).toBe(seconds * 1000)
   expect(['1.5h', '90 min', '1h 30m', '', '1m1h', '-1s'].map(parseDuration)).toEqual([
     1.5 * HOUR,
     1.5 * HOUR,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { expect, it } from 'vitest'
-import { throughRestarts } from '../src/commands/run/restarts.ts'
+import { retryAcrossAgentRestarts } from '../src/commands/run/restarts.ts'
 
 it('CMP-9 CLI-1 a run continues after its agent restarts', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-run-restarts-'))
@@ -30,10 +30,10 @@ it('CMP-9 CLI-1 a run continues after its agent restarts', async () => {
     const follow = async (): Promise<void> => {
       for await (const _ of client.results('c'));
     }
-    await throughRestarts({ status }, follow)
+    await retryAcrossAgentRestarts({ status }, follow)
     expect(polls).toBe(2)
     const failing = (): Promise<void> => Promise.reject(new Error('something else'))
-    await expect(throughRestarts(client, failing)).rejects.toThrow('something else')
+    await expect(retryAcrossAgentRestarts(client, failing)).rejects.toThrow('something else')
   } finally {
     next.close()
     rmSync(directory, { recursive: true })

@@ -5,7 +5,7 @@ import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
 import { RunRecord } from '../src/commands/run/record.ts'
 import { outputRecord, programOutput } from './mock-agent.ts'
-import { PROGRAM, researcher } from './run-command.ts'
+import { createResearcherFixture, PRINT_ARGS_PROGRAM } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
@@ -18,7 +18,7 @@ const fileRecord = (path: string, text: string): Uint8Array =>
 
 describe('result names of askee run', () => {
   it('CMP-9 stay the same when a later run has other inputs', async () => {
-    const { run, write, results } = await researcher({ 'x/a': '1', 'y/a': '2', 'z/b': '4' })
+    const { run, write, results } = await createResearcherFixture({ 'x/a': '1', 'y/a': '2', 'z/b': '4' })
     await run(['x/a', 'y/a'])
     write('y/a', '3')
     await run(['y/a'])
@@ -27,7 +27,7 @@ describe('result names of askee run', () => {
   })
 
   it('CMP-9 differ for inputs with the same file name in separate runs', async () => {
-    const { run, results, agent } = await researcher({ 'x/a': '1', 'y/a': '2' })
+    const { run, results, agent } = await createResearcherFixture({ 'x/a': '1', 'y/a': '2' })
     await run(['x/a'])
     expect((await run(['y/a'])).notes).toMatch(/out\/a\.out belongs to another input.*out\/y\/a\.out/)
     expect((await run(['x/a', 'y/a'])).notes).toMatch(/a\.out belongs to another input, \S*x\/a; /)
@@ -36,7 +36,7 @@ describe('result names of askee run', () => {
   })
 
   it('CMP-9 stay the same when an input is moved or named through a link', async () => {
-    const { run, at, write, results, agent } = await researcher({ 'x/a': '1' })
+    const { run, at, write, results, agent } = await createResearcherFixture({ 'x/a': '1' })
     await run(['x/a'])
     renameSync(at('x'), at('moved'))
     await run(['moved/a'])
@@ -48,7 +48,7 @@ describe('result names of askee run', () => {
   })
 
   it('CMP-9 are taken over from a vanished input by a new input with the same file name', async () => {
-    const { run, at, write, results } = await researcher({ 'x/a': '1', 'x/b': '2' })
+    const { run, at, write, results } = await createResearcherFixture({ 'x/a': '1', 'x/b': '2' })
     await run(['x/a', 'x/b'])
     renameSync(at('x'), at('moved'))
     write('moved/b', '3')
@@ -58,7 +58,7 @@ describe('result names of askee run', () => {
   })
 
   it('CMP-9 stay reserved while any file of the result exists', async () => {
-    const { run, at, results, agent } = await researcher({ 'x/a': '1', 'y/a': '2' })
+    const { run, at, results, agent } = await createResearcherFixture({ 'x/a': '1', 'y/a': '2' })
     agent.answer = (stdin) => ({ output: concat(fileRecord('f', stdin), programOutput('')) })
     await run(['x/a'])
     rmSync(at('out/a.out'))
@@ -68,14 +68,16 @@ describe('result names of askee run', () => {
 
   it('CMP-9 do not cause an input that only looks like a result file to be skipped', async () => {
     const inputs = ['out/j/job', 'out/j/job.out', 'out/j/job.err']
-    const { run, agent } = await researcher(Object.fromEntries(inputs.map((name) => [name, name])))
+    const { run, agent } = await createResearcherFixture(
+      Object.fromEntries(inputs.map((name) => [name, name])),
+    )
     await run(['out/**/job*'])
     await run(['out/**/job*'])
     expect(agent.requests.map((request) => request.inputs.length)).toEqual([3])
   })
 
   it('CMP-9 never cause a file of the user to be overwritten', async () => {
-    const { run, results, agent } = await researcher({ a: '1', 'out/a.out': 'mine' })
+    const { run, results, agent } = await createResearcherFixture({ a: '1', 'out/a.out': 'mine' })
     await expect(run(['a'])).rejects.toThrow(/a\.out already exists.* Nothing was sent or changed/)
     expect([results(), agent.requests]).toEqual([{ 'a.out': 'mine' }, []])
   })
@@ -83,7 +85,7 @@ describe('result names of askee run', () => {
 
 describe('askee run with an existing output folder', () => {
   it('CMP-9 fetches a deleted result again without recomputing it', async () => {
-    const { run, at, results, agent } = await researcher({ a: '1' })
+    const { run, at, results, agent } = await createResearcherFixture({ a: '1' })
     await run(['a'])
     rmSync(at('out/a.out'))
     await run(['a'])
@@ -91,7 +93,7 @@ describe('askee run with an existing output folder', () => {
   })
 
   it('CMP-9 reports a modified result file, and restores it only after the user deletes it', async () => {
-    const { run, at, write, results, agent } = await researcher({ a: '1', b: '2', c: '3' })
+    const { run, at, write, results, agent } = await createResearcherFixture({ a: '1', b: '2', c: '3' })
     agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), programOutput(stdin)) })
     await run(['a', 'b', 'c'])
     const whole = results()
@@ -104,14 +106,14 @@ describe('askee run with an existing output folder', () => {
   })
 
   it('CMP-9 recomputes a result when the assurance level changes', async () => {
-    const { run, agent } = await researcher({ a: '1' })
+    const { run, agent } = await createResearcherFixture({ a: '1' })
     await run(['a'], '--f', '0')
     await run(['a'], '--f', '1')
     expect(agent.requests).toHaveLength(2)
   })
 
   it('CMP-9 updates a result’s modification time only if its input was touched', async () => {
-    const { run, at, agent } = await researcher({ a: '1', b: '2' })
+    const { run, at, agent } = await createResearcherFixture({ a: '1', b: '2' })
     await run(['a', 'b'])
     for (const [name, time] of Object.entries({ 'p.wasm': 1, b: 1, 'out/a.out': 2, 'out/b.out': 2, a: 3 }))
       utimesSync(at(name), time, time)
@@ -122,12 +124,12 @@ describe('askee run with an existing output folder', () => {
 
   it('CMP-9 resumes a folder of the first release, retrying only the tasks that exceeded its lower limits', async () => {
     const texts = { 'x/a': '1', 'y/a': '2', 'y/b': '3', 'y/c': '4' }
-    const { run, write, results, agent } = await researcher(texts)
+    const { run, write, results, agent } = await createResearcherFixture(texts)
     const failures = [null, null, 'out-of-fuel', 'exit code 2']
     const entries = Object.entries(texts).map(([name, text], index) => {
       const seed = createHash('sha256').update(text).digest()
       const input = digestOf(encodeProgramInput({ args: ['p'], stdin: utf8(text), seed }))
-      const key = digestOf(utf8(`${digestOf(PROGRAM)},${input},10000000000,1024,256,1,any,strict`))
+      const key = digestOf(utf8(`${digestOf(PRINT_ARGS_PROGRAM)},${input},10000000000,1024,256,1,any,strict`))
       write(`out/${name}.out`, 'old')
       return [name, { key, campaign: 'gone', index, failure: failures[index] }]
     })
@@ -148,7 +150,7 @@ describe('askee run with an existing output folder', () => {
   })
 
   it('CMP-9 never deletes the user’s files or a first-release result of a different input', async () => {
-    const { run, at, results } = await researcher({
+    const { run, at, results } = await createResearcherFixture({
       'y/a': '2',
       'out/a.out': 'of x/a',
       'out/a.failed/notes': 'mine',
@@ -162,7 +164,7 @@ describe('askee run with an existing output folder', () => {
   })
 
   it('CMP-9 resumes an interrupted campaign unless the arguments have changed', async () => {
-    const { run, agent } = await researcher({ a: '1' })
+    const { run, agent } = await createResearcherFixture({ a: '1' })
     agent.isStalled = true
     await expect(run(['a'])).rejects.toThrow('interrupted')
     agent.invited = { maxDurationHours: 2 }
@@ -176,7 +178,7 @@ describe('askee run with an existing output folder', () => {
   })
 
   it('CMP-9 reads a run record that another command wrote, even with a truncated line', async () => {
-    const { at } = await researcher()
+    const { at } = await createResearcherFixture()
     const [first, second] = [new RunRecord(at('out')), new RunRecord(at('out'))]
     const entry = { key: 'k', campaign: 'c', index: 0 }
     first.save([['__proto__', entry]])
@@ -192,7 +194,7 @@ describe('askee run with an existing output folder', () => {
 
 describe('failed tasks of askee run', () => {
   it('CMP-4 store their output in NAME.failed and leave no NAME.out', async () => {
-    const { run, write, results, agent } = await researcher({ a: '1' })
+    const { run, write, results, agent } = await createResearcherFixture({ a: '1' })
     await run(['a'])
     write('a', '2')
     const output = concat(
@@ -211,7 +213,7 @@ describe('failed tasks of askee run', () => {
   })
 
   it('CMP-4 do not include tasks whose exit code --ok-exit accepts', async () => {
-    const { run, results, agent } = await researcher({ a: '10', b: '20' })
+    const { run, results, agent } = await createResearcherFixture({ a: '10', b: '20' })
     agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), programOutput(stdin, Number(stdin))) })
     const first = await run(['a', 'b'], '--ok-exit', '10')
     expect(first).toEqual({ code: 1, notes: expect.stringMatching(/b: exit code 20\n.*--ok-exit 10,20\n/) })
@@ -225,7 +227,7 @@ describe('failed tasks of askee run', () => {
   })
 
   it('CMP-4 are the only tasks resubmitted after a limit is raised', async () => {
-    const { run, results, agent } = await researcher({ a: '1', b: '2' })
+    const { run, results, agent } = await createResearcherFixture({ a: '1', b: '2' })
     const succeed = agent.answer
     agent.answer = (stdin) => (stdin === '1' ? succeed(stdin) : { output: utf8(''), trap: 'out-of-fuel' })
     expect((await run(['a', 'b'], '--fuel', '1e6')).notes).toMatch(/--fuel 1e7/)
@@ -245,7 +247,9 @@ describe('failed tasks of askee run', () => {
       programOutput('good'),
     ]
     const names = outputs.map((_, i) => String(i))
-    const { run, results, agent } = await researcher(Object.fromEntries(names.map((name) => [name, name])))
+    const { run, results, agent } = await createResearcherFixture(
+      Object.fromEntries(names.map((name) => [name, name])),
+    )
     agent.answer = (stdin) => ({ output: outputs[Number(stdin)] as Uint8Array })
     const { notes } = await run(names)
     expect(notes).toMatch(

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { timeLeft } from '../src/terminal/time-left.ts'
+import { formatTimeLeft } from '../src/terminal/time-left.ts'
 
 const SECOND = 1_000
 const HOUR = 3_600 * SECOND
@@ -15,5 +15,5 @@ it.each([
   ['the second of three is very late', 1, 3, SECOND, 2 * HOUR, 'about 60 minutes left'],
   ['the last one is late', 9, 10, 9 * SECOND, HOUR, ''],
 ])('CLI-1 estimates the remaining time: %s', (_case, done, total, spent, now, words) => {
-  expect(timeLeft(done, total, spent, now)).toBe(words)
+  expect(formatTimeLeft(done, total, spent, now)).toBe(words)
 })

@@ -1,6 +1,6 @@
 import type { TrustHistoryView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { trustLines } from '../src/commands/trust.ts'
+import { formatTrustHistory } from '../src/commands/trust.ts'
 
 const KNOWN: TrustHistoryView = {
   ...{ node: '12D3KooWAnna', zone: 'trusted', since: 0, until: null, reputation: 0.8, changes: [] },
@@ -9,13 +9,13 @@ const KNOWN: TrustHistoryView = {
 
 describe('the output of askee trust show', () => {
   it('TRU-3 CLI-1 lists the evidence: own results, reports of peers and a fraud proof', () => {
-    const told = (more: Partial<TrustHistoryView>) => trustLines({ ...KNOWN, ...more }).join('\n')
-    expect(told({})).toMatch(/^results +6 right, 0 wrong$/m)
-    expect(told({})).not.toMatch(/others saw|proof/)
-    expect(told({ heard: { observers: 7, right: 4.6, wrong: 0 } })).toMatch(
+    const format = (more: Partial<TrustHistoryView>) => formatTrustHistory({ ...KNOWN, ...more }).join('\n')
+    expect(format({})).toMatch(/^results +6 right, 0 wrong$/m)
+    expect(format({})).not.toMatch(/others saw|proof/)
+    expect(format({ heard: { observers: 7, right: 4.6, wrong: 0 } })).toMatch(
       /^others saw +5 right, 0 wrong \(the median of 7 nodes that you trust, 5 at most\)$/m,
     )
-    expect(told({ proven: true })).toMatch(
+    expect(format({ proven: true })).toMatch(
       /^proof +two documents with its signature, which anybody can check$/m,
     )
   })

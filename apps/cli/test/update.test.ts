@@ -11,8 +11,8 @@ import { create } from 'tar'
 import { afterAll, describe, expect, it } from 'vitest'
 import { newKeys, publicKeys } from '../../../packages/updates/test/published.ts'
 import { canInstall, restartOutdatedAgent } from '../src/update/install.ts'
-import { installationOf, installCommand, releaseFileFor } from '../src/update/installation.ts'
-import { prepareNext, versionFoldersOf } from '../src/update/next.ts'
+import { installationOf, manualInstallCommand, releaseFileName } from '../src/update/installation.ts'
+import { resolveVersionFolders, stageNextVersion } from '../src/update/next.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 const SUDO = process.platform === 'win32' ? '' : 'sudo '
@@ -103,13 +103,15 @@ describe('askee update', () => {
   )
 
   it('UPD-1 removes the staged files when the new version cannot be prepared', async () => {
-    const places = versionFoldersOf(join(home, 'prefix/askee/lib/apps/cli'))
+    const places = resolveVersionFolders(join(home, 'prefix/askee/lib/apps/cli'))
     mkdirSync(places.installed, { recursive: true })
     mkdirSync(join(home, 'package'))
     writeFileSync(join(home, 'package/package.json'), '{}')
     const file = join(home, 'empty.tgz')
     await create({ file, cwd: home, gzip: true }, ['package'])
-    await expect(prepareNext(places, file, '1.2.3')).rejects.toMatchObject({ code: 'update/not-fetched' })
+    await expect(stageNextVersion(places, file, '1.2.3')).rejects.toMatchObject({
+      code: 'update/not-fetched',
+    })
     expect(readdirSync(join(home, 'prefix'))).toEqual(['askee'])
   })
 
@@ -132,8 +134,8 @@ describe('askee update', () => {
       mkdirSync(join(home, path, 'bin'), { recursive: true })
       writeFileSync(join(home, path, 'bin/askee.js'), '')
       const installation = installationOf(join(home, path, 'bin/askee.js'))
-      expect(releaseFileFor(installation, '1.2.3')).toBe(file)
-      expect(installCommand(installation, 'FILE')).toBe(command)
+      expect(releaseFileName(installation, '1.2.3')).toBe(file)
+      expect(manualInstallCommand(installation, 'FILE')).toBe(command)
     },
   )
 })

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { interruptedAfter } from '../../../packages/scenarios/src/revoke/report.ts'
 import { expandHelpCommand, wantsJson } from '../src/arguments.ts'
-import { withAgentNamed } from '../src/terminal/hints.ts'
+import { withInheritedOptions } from '../src/terminal/hints.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 
@@ -58,16 +58,18 @@ describe('an invalid command line', () => {
 describe('a command that an error suggests', () => {
   it('CLI-1 inherits --data from the current command line', () => {
     const text = 'Start it with: askee agent. Or: askee data accept-restored, or askee audit accept'
-    expect(withAgentNamed(text, ['askee', 'status'])).toBe(text)
-    expect(withAgentNamed(text, ['askee', 'status', '--data', '/a b'])).toBe(
+    expect(withInheritedOptions(text, ['askee', 'status'])).toBe(text)
+    expect(withInheritedOptions(text, ['askee', 'status', '--data', '/a b'])).toBe(
       "Start it with: askee agent --data '/a b'. Or: askee data accept-restored --data '/a b', or askee audit accept --data '/a b'",
     )
-    expect(withAgentNamed('Open it with: askee join LINK', ['askee', 'why', '--data', '/a'])).toBe(
+    expect(withInheritedOptions('Open it with: askee join LINK', ['askee', 'why', '--data', '/a'])).toBe(
       'Open it with: askee join --data /a LINK',
     )
-    expect(withAgentNamed('askee agent', ['askee', 'status', '--data=/a'])).toBe('askee agent --data /a')
+    expect(withInheritedOptions('askee agent', ['askee', 'status', '--data=/a'])).toBe(
+      'askee agent --data /a',
+    )
     // This command does not accept --control.
-    expect(withAgentNamed('askee data accept-restored', ['--control', '/s', '--data', '/a'])).toBe(
+    expect(withInheritedOptions('askee data accept-restored', ['--control', '/s', '--data', '/a'])).toBe(
       'askee data accept-restored --data /a',
     )
   })

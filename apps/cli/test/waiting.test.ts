@@ -1,7 +1,7 @@
 import type { CampaignSummaryView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { reasonLines } from '../src/commands/results.ts'
-import { missingVolunteers, progressDescriber } from '../src/commands/waiting.ts'
+import { formatUndecidedReasons } from '../src/commands/results.ts'
+import { createProgressFormatter, describeMissingVolunteers } from '../src/commands/waiting.ts'
 import { count } from '../src/terminal/count.ts'
 
 const NOBODY = {
@@ -19,12 +19,16 @@ const diverse = { ...any, engines: 'diverse' } as const
 
 describe('messages while waiting for a campaign', () => {
   it('CLI-1 reports no missing volunteers once there are enough for a quorum', () => {
-    expect(missingVolunteers(any, { ...NOBODY, ready: 3, engines: { v8: 3 } })).toBeNull()
-    expect(missingVolunteers({ ...any, f: 0 }, { ...NOBODY, ready: 1, engines: { v8: 1 } })).toBeNull()
-    expect(missingVolunteers({ ...any, assurance: 'adaptive' }, { ...NOBODY, ready: 2 })).toBeNull()
-    expect(missingVolunteers({ ...any, assurance: 'checked' }, { ...NOBODY, ready: 1 })).toBeNull()
-    expect(missingVolunteers(any, { ...NOBODY, ready: 2 })).not.toBeNull()
-    expect(missingVolunteers(diverse, { ...NOBODY, ready: 3, engines: { v8: 2, wasmtime: 1 } })).toBeNull()
+    expect(describeMissingVolunteers(any, { ...NOBODY, ready: 3, engines: { v8: 3 } })).toBeNull()
+    expect(
+      describeMissingVolunteers({ ...any, f: 0 }, { ...NOBODY, ready: 1, engines: { v8: 1 } }),
+    ).toBeNull()
+    expect(describeMissingVolunteers({ ...any, assurance: 'adaptive' }, { ...NOBODY, ready: 2 })).toBeNull()
+    expect(describeMissingVolunteers({ ...any, assurance: 'checked' }, { ...NOBODY, ready: 1 })).toBeNull()
+    expect(describeMissingVolunteers(any, { ...NOBODY, ready: 2 })).not.toBeNull()
+    expect(
+      describeMissingVolunteers(diverse, { ...NOBODY, ready: 3, engines: { v8: 2, wasmtime: 1 } }),
+    ).toBeNull()
   })
 
   it.each([
@@ -62,7 +66,7 @@ describe('messages while waiting for a campaign', () => {
       /^0 volunteers so far, 1 paused by [^,]*; .*consent covers the work/,
     ],
   ])('CLI-1 counts available and missing volunteers (%#)', (campaign, volunteers, text) => {
-    expect(missingVolunteers(campaign, volunteers)).toMatch(text)
+    expect(describeMissingVolunteers(campaign, volunteers)).toMatch(text)
   })
 
   it('CLI-1 lists each reason for undecided tasks once, with the affected tasks', () => {
@@ -72,7 +76,7 @@ describe('messages while waiting for a campaign', () => {
       because('late')(10),
       because(null)(11),
     ]
-    expect(reasonLines(tasks)).toEqual([
+    expect(formatUndecidedReasons(tasks)).toEqual([
       '\n10 tasks undecided (0, 1, 2, 3, 4, 5, 6, 7 …): nobody agreed',
       '\n1 task undecided (10): late',
     ])
@@ -87,9 +91,13 @@ describe('messages while waiting for a campaign', () => {
       volunteers: 1,
     } as const
     const tasks = [{ index: 0, reason: 'too slow', failure }]
-    expect(reasonLines(tasks)[0]).toMatch(/too slow\. It had 1m30s of CPU time; to allow more: --time 3m\.$/)
+    expect(formatUndecidedReasons(tasks)[0]).toMatch(
+      /too slow\. It had 1m30s of CPU time; to allow more: --time 3m\.$/,
+    )
     const atMost = { limits: { wallTime: 3_600_000 }, invited: { memoryBytes: 1, timeMs: 3_600_000 } }
-    expect(reasonLines(tasks, atMost)[0]).toMatch(/all that your invitation asks for.*--task-hours 2/)
+    expect(formatUndecidedReasons(tasks, atMost)[0]).toMatch(
+      /all that your invitation asks for.*--task-hours 2/,
+    )
   })
 
   it('CMP-4 shows the progress of several campaigns and of the longest task', () => {
@@ -102,7 +110,7 @@ describe('messages while waiting for a campaign', () => {
       refused: 0,
     }
     const campaigns = [campaign, { ...campaign, undecided: 1, failed: 1, progress: { cpuTimeMs: 5_400_000 } }]
-    expect(progressDescriber()(campaigns as CampaignSummaryView[], 0)).toBe(
+    expect(createProgressFormatter()(campaigns as CampaignSummaryView[], 0)).toBe(
       '2 volunteers, 3 of 10 tasks decided, 1 failed, longest task at 1h30m of CPU time',
     )
   })

@@ -1,7 +1,7 @@
 import type { StateView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { span } from '../src/commands/pause.ts'
-import { stateLines } from '../src/commands/why.ts'
+import { parsePauseDuration } from '../src/commands/pause.ts'
+import { formatWorkState } from '../src/commands/why.ts'
 
 const none = { until: null, measured: null, threshold: null }
 const state: StateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
@@ -10,13 +10,13 @@ describe('askee why and askee pause', () => {
   it('GOV-4 explains known reason codes in sentences, and prints unknown ones raw', () => {
     const known = { ...none, code: 'work/none', source: 'work', since: 0, action: 'wait' } as const
     const later = { ...known, code: 'rules/cpu-busy', source: 'rules', measured: 31, threshold: 20 } as const
-    expect(stateLines({ ...state, reasons: [later, known] }).slice(1)).toEqual([
+    expect(formatWorkState({ ...state, reasons: [later, known] }).slice(1)).toEqual([
       'rules/cpu-busy. Measured 31, the limit is 20.',
       'Nobody you help has work for it now.',
     ])
     const evening = new Date(2026, 0, 5, 22).getTime()
     const hours = { ...later, code: 'rules/hours', measured: null, threshold: null, until: evening }
-    expect(stateLines({ ...state, next: evening, reasons: [hours] }).at(-1)).toBe(
+    expect(formatWorkState({ ...state, next: evening, reasons: [hours] }).at(-1)).toBe(
       'It may continue at 2026-01-05 22:00, if nothing else comes up.',
     )
   })
@@ -31,7 +31,7 @@ describe('askee why and askee pause', () => {
       measured: 1,
       threshold: 10,
     } as const
-    expect(stateLines({ ...state, reasons: [{ ...reason, action: 'freeze' }] })[1]).toBe(
+    expect(formatWorkState({ ...state, reasons: [{ ...reason, action: 'freeze' }] })[1]).toBe(
       'You are using it. Last touched 1 min ago; it waits for 10 min. Until 2026-01-05 22:00. Run anyway with: askee resume --for 30m',
     )
   })
@@ -39,15 +39,15 @@ describe('askee why and askee pause', () => {
   it('GOV-4 escapes control characters in a requester’s name and purpose', () => {
     const task = { lease: 'a', campaign: 'b', requester: 'node', kind: 'ml-training', since: 0, consent: 'c' }
     const running = [{ ...task, name: 'Lab\u001b[2J', purpose: 'x\ny' }]
-    const line = stateLines({ ...state, state: 'working', running }).at(-1)
+    const line = formatWorkState({ ...state, state: 'working', running }).at(-1)
     expect(line).toMatch(/^ {2}for "Lab\\u\{1b\}\[2J": "x\\u\{a\}y", since /)
   })
 
   it('CLI-1 accepts only pause durations with a unit, of at most 31 days', () => {
-    expect(['90s', '15min', '15 m', '1h', '1.5h', '2d'].map(span)).toEqual([
+    expect(['90s', '15min', '15 m', '1h', '1.5h', '2d'].map(parsePauseDuration)).toEqual([
       90_000, 900_000, 900_000, 3_600_000, 5_400_000, 172_800_000,
     ])
     for (const wrong of ['', '1', 'h', '-1h', '32d', '0s', '1 hour'])
-      expect(() => span(wrong)).toThrow(/15min, 1h or 2d/)
+      expect(() => parsePauseDuration(wrong)).toThrow(/15min, 1h or 2d/)
   })
 })

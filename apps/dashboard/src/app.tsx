@@ -1,9 +1,10 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { useConnection, useLoaded } from './agent/connection.ts'
-import { usePolled } from './agent/polling.ts'
-import { Icon, type Shape } from './parts/basics.tsx'
-import { PREFERENCE_CHANGED, preference } from './preferences.ts'
+import { useAgentQuery, useConnection } from './agent/connection.ts'
+import { usePolledQuery } from './agent/polling.ts'
+import { Icon, type IconName } from './components/basics.tsx'
+import { messages } from './i18n/index.ts'
+import { getPreference, PREFERENCE_CHANGED_EVENT } from './preferences.ts'
 import { type Route, useRoute } from './routes.ts'
 import { AuditScreen } from './screens/audit.tsx'
 import { CampaignScreen } from './screens/campaign.tsx'
@@ -11,20 +12,19 @@ import { CampaignsScreen } from './screens/campaigns.tsx'
 import { ConsentScreen } from './screens/consent.tsx'
 import { ConsentsScreen } from './screens/consents.tsx'
 import { DiagnosticsScreen } from './screens/diagnostics.tsx'
-import { Disconnected, LoggedOut, Stopped } from './screens/disconnected.tsx'
+import { DisconnectedScreen, LoggedOutScreen, StoppedScreen } from './screens/disconnected.tsx'
 import { ImpactScreen } from './screens/impact.tsx'
 import { InviteScreen } from './screens/invite.tsx'
 import { JobScreen } from './screens/job.tsx'
 import { JoinScreen } from './screens/join.tsx'
 import { NetworkScreen } from './screens/network.tsx'
 import { NewJobScreen } from './screens/new-job.tsx'
-import { NowScreen } from './screens/now.tsx'
 import { RulesScreen } from './screens/rules.tsx'
 import { SettingsScreen } from './screens/settings.tsx'
 import { SimulationScreen } from './screens/simulation.tsx'
+import { StatusScreen } from './screens/status.tsx'
 import { VolunteerScreen } from './screens/volunteer.tsx'
-import { WhyScreen } from './screens/why.tsx'
-import { words } from './words/index.ts'
+import { IdleReasonsScreen } from './screens/why.tsx'
 
 const GROUPS = [
   ['help', ['now', 'why', 'rules', 'join', 'consents', 'impact']],
@@ -33,8 +33,8 @@ const GROUPS = [
 ] as const
 
 const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> = {
-  now: NowScreen,
-  why: WhyScreen,
+  now: StatusScreen,
+  why: IdleReasonsScreen,
   rules: RulesScreen,
   join: JoinScreen,
   consents: ConsentsScreen,
@@ -53,7 +53,7 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
   settings: SettingsScreen,
 }
 /** The navigation entry that each detail screen belongs to. */
-const LISTED: Readonly<Record<string, string>> = {
+const PARENT_SCREENS: Readonly<Record<string, string>> = {
   consent: 'consents',
   campaign: 'campaigns',
   job: 'campaigns',
@@ -75,11 +75,12 @@ export function App(): JSX.Element {
 
 function Screen({ route }: { route: Route }): JSX.Element {
   const connection = useConnection()
-  if (connection.kind === 'gone') return <Disconnected since={connection.since} error={connection.error} />
-  if (connection.kind === 'stopped') return <Stopped />
-  if (connection.kind === 'logged-out') return <LoggedOut />
-  if (connection.kind === 'connecting') return <p role="status">{words.loading}</p>
-  const Shown = SCREENS[route.screen] ?? NowScreen
+  if (connection.kind === 'gone')
+    return <DisconnectedScreen since={connection.since} error={connection.error} />
+  if (connection.kind === 'stopped') return <StoppedScreen />
+  if (connection.kind === 'logged-out') return <LoggedOutScreen />
+  if (connection.kind === 'connecting') return <p role="status">{messages.loading}</p>
+  const Shown = SCREENS[route.screen] ?? StatusScreen
   return (
     <div class="screen" data-screen={route.screen} key={`${route.screen}/${route.id}`}>
       <Shown id={route.id} />
@@ -87,10 +88,10 @@ function Screen({ route }: { route: Route }): JSX.Element {
   )
 }
 
-function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
+function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element {
   const [open, setOpen] = useState(false)
-  const current = LISTED[route.screen] ?? route.screen
-  const isAsking = useAsking(current)
+  const current = PARENT_SCREENS[route.screen] ?? route.screen
+  const isAsking = useResearcherMenu(current)
   const groups = GROUPS.filter(
     ([group, screens]) => group !== 'ask' || isAsking || screens.some((screen) => screen === current),
   )
@@ -103,7 +104,7 @@ function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
   return (
     <header class="side">
       <button type="button" class="skip" onClick={() => document.getElementById('main')?.focus()}>
-        {words.skip}
+        {messages.skip}
       </button>
       <a class="mark" href="#now">
         <Icon name={shape} />
@@ -116,15 +117,15 @@ function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
         aria-controls="screens"
         onClick={() => setOpen(!open)}
       >
-        {open ? words.close : words.menu}
+        {open ? messages.close : messages.menu}
       </button>
-      <nav id="screens" class={open ? 'open' : ''} aria-label={words.screens}>
+      <nav id="screens" class={open ? 'open' : ''} aria-label={messages.screens}>
         {groups.map(([group, screens]) => (
           <div key={group}>
-            <p>{words.nav[group]}</p>
+            <p>{messages.nav[group]}</p>
             {screens.map((screen) => (
               <a key={screen} href={`#${screen}`} aria-current={screen === current ? 'page' : undefined}>
-                {words.nav[screen]}
+                {messages.nav[screen]}
               </a>
             ))}
           </div>
@@ -137,25 +138,25 @@ function Side({ route, shape }: { route: Route; shape: Shape }): JSX.Element {
 /**
  * Whether to show the researcher's menu entries. By default they appear once the user has an invitation or a campaign.
  */
-function useAsking(screen: string): boolean {
-  const [chosen, setChosen] = useState(preference('asking'))
-  const { value } = usePolled(
+function useResearcherMenu(screen: string): boolean {
+  const [chosen, setChosen] = useState(getPreference('asking'))
+  const { value } = usePolledQuery(
     async (agent) => (await agent.invitations()).length > 0 || (await agent.campaigns()).length > 0,
     screen,
     () => false,
   )
   useEffect(() => {
-    const follow = (): void => setChosen(preference('asking'))
-    addEventListener(PREFERENCE_CHANGED, follow)
-    return () => removeEventListener(PREFERENCE_CHANGED, follow)
+    const follow = (): void => setChosen(getPreference('asking'))
+    addEventListener(PREFERENCE_CHANGED_EVENT, follow)
+    return () => removeEventListener(PREFERENCE_CHANGED_EVENT, follow)
   }, [])
   return chosen === null ? value === true : chosen === 'always'
 }
 
 /** Returns the logo variant for this computer's current state, as the tray icon shows it. */
-function useShape(): Shape {
+function useShape(): IconName {
   const connection = useConnection()
-  const { value } = useLoaded((agent) => agent.state())
+  const { value } = useAgentQuery((agent) => agent.state())
   if (connection.kind === 'stopped') return 'stopped'
   if (connection.kind !== 'up') return 'problem'
   if (value === undefined || value.state === 'unused') return 'unasked'

@@ -3,11 +3,11 @@ import './platform.ts'
 import { render } from 'preact'
 import { connect } from './agent/connection.ts'
 import { App } from './app.tsx'
-import { preference } from './preferences.ts'
-import { language } from './words/language.ts'
+import { language } from './i18n/language.ts'
+import { getPreference } from './preferences.ts'
 
 document.documentElement.lang = language
-const look = preference('look')
-if (look !== null) document.documentElement.dataset.theme = look
+const theme = getPreference('look')
+if (theme !== null) document.documentElement.dataset.theme = theme
 render(<App />, document.getElementById('app') as HTMLElement)
 void connect()

@@ -6,7 +6,7 @@ export interface Route {
   readonly id: string
 }
 
-export function routeOf(hash: string): Route {
+export function parseRoute(hash: string): Route {
   const [screen = '', ...rest] = hash.replace(/^#/, '').split('/')
   try {
     return { screen: screen || 'now', id: decodeURIComponent(rest.join('/')) }
@@ -24,9 +24,9 @@ export function useRoute(): Route {
     follow()
     return () => removeEventListener('hashchange', follow)
   }, [])
-  return routeOf(hash)
+  return parseRoute(hash)
 }
 
-export function go(screen: string, id = ''): void {
+export function navigateTo(screen: string, id = ''): void {
   location.hash = id === '' ? screen : `${screen}/${encodeURIComponent(id)}`
 }

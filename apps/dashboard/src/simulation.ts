@@ -1,18 +1,18 @@
 import type { SimulationEventView } from '@askee/client'
 
 /** A node's state for one task: assigned, answered, or proven wrong. */
-export type Vote = 'assigned' | 'committed' | 'accused'
+export type VoteState = 'assigned' | 'committed' | 'accused'
 
 export interface SimulatedTask {
   readonly id: string
   readonly workload: string
   readonly state: 'open' | 'accepted' | 'undecidable'
   /** Votes by node id. */
-  readonly votes: Readonly<Record<string, Vote>>
+  readonly votes: Readonly<Record<string, VoteState>>
 }
 
 /** The state of a simulation, built from its events. */
-export interface Simulation {
+export interface SimulationState {
   readonly nodes: readonly string[]
   readonly workloads: Readonly<Record<string, string>>
   readonly planned: number
@@ -21,9 +21,9 @@ export interface Simulation {
   readonly failure?: string
 }
 
-export const EMPTY_SIMULATION: Simulation = { nodes: [], workloads: {}, planned: 0, tasks: new Map() }
+export const EMPTY_SIMULATION: SimulationState = { nodes: [], workloads: {}, planned: 0, tasks: new Map() }
 
-export function applyEvent(simulation: Simulation, event: SimulationEventView): Simulation {
+export function applyEvent(simulation: SimulationState, event: SimulationEventView): SimulationState {
   switch (event.type) {
     case 'workers':
       return { ...simulation, nodes: event.nodes }
@@ -42,7 +42,7 @@ export function applyEvent(simulation: Simulation, event: SimulationEventView): 
 
 type TaskEvent = Exclude<SimulationEventView, { type: 'workers' | 'campaign' | 'report' | 'failed' }>
 
-function withTask(tasks: Simulation['tasks'], event: TaskEvent): Simulation['tasks'] {
+function withTask(tasks: SimulationState['tasks'], event: TaskEvent): SimulationState['tasks'] {
   const { task: id, campaign } = event
   const task = tasks.get(id) ?? { id, workload: campaign, state: 'open', votes: {} }
   return new Map(tasks).set(id, after(task, event))

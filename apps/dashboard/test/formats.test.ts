@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { formatsIn } from '../src/words/formats.ts'
+import { formatsIn } from '../src/i18n/formats.ts'
 
 afterEach(() => vi.unstubAllEnvs())
 

@@ -5,7 +5,7 @@ import { concat, errorCode, fromHex, systemRandom, toHex, utf8 } from '@askee/co
 import { createIdentity, verifySignature } from '@askee/keys'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { describe, expect, it } from 'vitest'
-import { isValidSignature, openManifest, requestedLimits } from '../src/invitation/manifest.ts'
+import { isValidSignature, requestedLimits, verifyAndParseManifest } from '../src/invitation/manifest.ts'
 
 const NOW = 1_800_000_000_000
 const MESSAGE = utf8('a message')
@@ -90,7 +90,7 @@ const codeOf = (open: () => unknown): string | undefined => {
 
 describe('manifests in the window', () => {
   it('CON-3 are parsed as the agent parses them', () => {
-    const own = openManifest(manifest)
+    const own = verifyAndParseManifest(manifest)
     expect(own).toMatchObject({ name: 'Reef Atlas', purpose: ['Count corals'], iss: signer.id })
     expect(requestedLimits(own)).toEqual(limits)
     expect(verifyConsentManifest(manifest).manifest.terms.purposes).toEqual(own.purpose)
@@ -119,7 +119,7 @@ describe('manifests in the window', () => {
     ['an end that is missing', manifest.slice(0, 200), 'damaged'],
     ['nothing in it', '', 'damaged'],
   ])('CON-4 are refused by both the window and the agent if they have %s', (_, text, code) => {
-    expect(codeOf(() => openManifest(text))).toBe(`invitation/${code}`)
+    expect(codeOf(() => verifyAndParseManifest(text))).toBe(`invitation/${code}`)
     expect(codeOf(() => verifyConsentManifest(text))).toMatch(/^consent\//)
   })
 })

@@ -1,17 +1,17 @@
 import { mergeThroughput, type ThroughputView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { resultsOverTime, timeLeft, type Work } from '../src/campaign/work.ts'
+import { type CampaignGroup, estimateTimeLeft, resultsOverTime } from '../src/campaign/work.ts'
 
 const MINUTE = 60_000
 
 /** A running campaign that was submitted at time 0, with one result at each of `times` and ten open tasks. */
-function workOf(times: readonly number[]): Work {
+function workOf(times: readonly number[]): CampaignGroup {
   const throughput = times.reduce<ThroughputView>(
     (sum, at) => mergeThroughput([sum, { bucketMs: 1000, buckets: [[at, 1]] }]),
     { bucketMs: 1000, buckets: [] },
   )
   const tasks = [...times.map(() => ({ state: 'accepted' })), ...Array(10).fill({ state: 'pending' })]
-  return { campaigns: [{ state: 'running', submitted: 0, throughput }], tasks } as unknown as Work
+  return { campaigns: [{ state: 'running', submitted: 0, throughput }], tasks } as unknown as CampaignGroup
 }
 
 const everyMinute = (from: number, to: number): number[] =>
@@ -25,7 +25,7 @@ describe('the progress of a campaign', () => {
   })
 
   it('DSH-1 estimates the remaining time from the recent result rate, ignoring the initial wait', () => {
-    expect(timeLeft(workOf(everyMinute(600, 1200)), 1200 * MINUTE)).toBe(10 * MINUTE)
-    expect(timeLeft(workOf([]), MINUTE)).toBeUndefined()
+    expect(estimateTimeLeft(workOf(everyMinute(600, 1200)), 1200 * MINUTE)).toBe(10 * MINUTE)
+    expect(estimateTimeLeft(workOf([]), MINUTE)).toBeUndefined()
   })
 })

@@ -8,7 +8,7 @@ export interface BrowserRequest {
 }
 
 /** Why a request is refused. `code` is stable. */
-export interface Refusal {
+export interface HttpRefusal {
   readonly status: 401 | 403 | 404 | 405 | 421
   readonly code: string
   readonly detail: string
@@ -19,25 +19,25 @@ export interface Refusal {
  * port, but browsers report each request's origin (Fetch Metadata, Origin) and the host name that it used.
  * @param port the port that received the request
  */
-export function checkOrigin({ method, path, headers }: BrowserRequest, port: number): Refusal | null {
+export function checkOrigin({ method, path, headers }: BrowserRequest, port: number): HttpRefusal | null {
   const hosts = [`127.0.0.1:${port}`, `localhost:${port}`]
   const { host = '', origin } = headers
   if (!hosts.includes(host)) {
     // Prevents DNS rebinding.
-    return refusal(421, 'browser/host', `the agent answers at ${hosts[0]} only`)
+    return createRefusal(421, 'browser/host', `the agent answers at ${hosts[0]} only`)
   }
   if (origin !== undefined && origin !== `http://${host}`) {
-    return refusal(403, 'browser/origin', 'the request comes from another page')
+    return createRefusal(403, 'browser/origin', 'the request comes from another page')
   }
   const site = headers['sec-fetch-site']
   if (site === undefined || site === 'same-origin') return null
   // A top-level navigation may load the page itself, which contains no data.
   const opens = headers['sec-fetch-mode'] === 'navigate' && headers['sec-fetch-dest'] === 'document'
   if (method === 'GET' && path === '/' && opens) return null
-  return refusal(403, 'browser/site', 'the request comes from another site')
+  return createRefusal(403, 'browser/site', 'the request comes from another site')
 }
 
-export function refusal(status: Refusal['status'], code: string, detail: string): Refusal {
+export function createRefusal(status: HttpRefusal['status'], code: string, detail: string): HttpRefusal {
   return { status, code, detail }
 }
 
@@ -45,7 +45,7 @@ export function refusal(status: Refusal['status'], code: string, detail: string)
  * Headers of every response. They allow only the page's own scripts and styles, and no inline code, framing or other
  * origin.
  */
-export const PAGE_HEADERS = {
+export const SECURITY_HEADERS = {
   'content-security-policy': [
     "default-src 'none'",
     "script-src 'self'",

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 
 /** Where `npm run build` puts the page. */
-export const PAGE_DIRECTORY = fileURLToPath(new URL('../../../dashboard/build/', import.meta.url))
+export const DASHBOARD_BUILD_DIRECTORY = fileURLToPath(new URL('../../../dashboard/build/', import.meta.url))
 
 /** The only files that are served. A request's path is never used as a file path. */
 const FILES: Readonly<Record<string, { readonly name: string; readonly type: string }>> = {
@@ -21,7 +21,7 @@ export interface PageFile {
  * Reads a file of the page, or returns null for an unknown path.
  * @throws a file system error if the page was not built
  */
-export async function pageFile(directory: string, path: string): Promise<PageFile | null> {
+export async function readPageFile(directory: string, path: string): Promise<PageFile | null> {
   const file = Object.hasOwn(FILES, path) ? FILES[path] : undefined
   if (file === undefined) return null
   return { type: file.type, bytes: await readFile(`${directory}/${file.name}`) }

@@ -2,16 +2,16 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net'
 import { AskeeError, type Clock, errorText, type Logger, type Random, type Startable } from '@askee/core'
 import { z } from 'zod'
-import { checkOrigin, PAGE_HEADERS, type Refusal, refusal } from './browser-guard.ts'
-import { PAGE_DIRECTORY, pageFile } from './browser-page.ts'
+import { checkOrigin, createRefusal, type HttpRefusal, SECURITY_HEADERS } from './browser-guard.ts'
+import { DASHBOARD_BUILD_DIRECTORY, readPageFile } from './browser-page.ts'
 import { createBrowserSessions } from './browser-sessions.ts'
-import { isOfAnotherUser } from './foreign-connection.ts'
+import { isOpenedByAnotherUser } from './foreign-connection.ts'
 
 /** Maximum size of the body of a login or resume request. */
 const MAX_LOGIN_BYTES = 1024
 const resumeSchema = z.tuple([z.string().min(1), z.string().min(16), z.string().min(1)])
 
-export interface BrowserServerParts {
+export interface BrowserServerComponents {
   /** Handles an authenticated request to the control API. */
   readonly handle: (request: IncomingMessage, response: ServerResponse) => void
   readonly clock: Clock
@@ -29,10 +29,10 @@ export interface BrowserServerInit {
 export interface BrowserServer extends Startable {
   /**
    * Returns a URL that logs a browser in. It is valid once, for one minute.
-   * @param isSeen whether other users may see the URL, as in the process list. Only this user's browsers can then use
+   * @param isExposed whether other users may see the URL, as in the process list. Only this user's browsers can then use
    * it.
    */
-  invite(isSeen?: boolean): Promise<string>
+  invite(isExposed?: boolean): Promise<string>
 }
 
 /**
@@ -40,30 +40,34 @@ export interface BrowserServer extends Startable {
  * of the agent uses a new port, because another program could have used the old one in between and left a malicious
  * service worker there. The old port only redirects open windows to the new one.
  */
-export function createBrowserServer(parts: BrowserServerParts, init: BrowserServerInit): BrowserServer {
-  const sessions = createBrowserSessions(parts, init.runtime)
+export function createBrowserServer(
+  components: BrowserServerComponents,
+  init: BrowserServerInit,
+): BrowserServer {
+  const sessions = createBrowserSessions(components, init.runtime)
   const servers: Server[] = []
   let opening: Promise<number> | undefined
 
   async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = 'GET', headers } = request
     const path = (request.url ?? '/').replace(/\?.*/s, '')
-    for (const [name, value] of Object.entries(PAGE_HEADERS)) response.setHeader(name, value)
+    for (const [name, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(name, value)
     const refused = checkOrigin({ method, path, headers }, request.socket.localPort ?? 0)
     if (refused !== null) return refuse(response, refused)
     if (path.startsWith('/v1/') || path === '/metrics') {
       const token = /^Bearer ([0-9a-f]+\.[0-9a-f]+)$/.exec(headers.authorization ?? '')?.[1]
-      if (token !== undefined && sessions.isLoggedIn(token)) return parts.handle(request, response)
-      return refuse(response, refusal(401, 'browser/login', 'this window is not logged in'))
+      if (token !== undefined && sessions.isLoggedIn(token)) return components.handle(request, response)
+      return refuse(response, createRefusal(401, 'browser/login', 'this window is not logged in'))
     }
     if (path === '/login' || path === '/resume-secret' || path === '/resume') {
-      if (method !== 'POST') return refuse(response, refusal(405, 'browser/method', 'expected POST'))
+      if (method !== 'POST') return refuse(response, createRefusal(405, 'browser/method', 'expected POST'))
       const given = await loggedIn(path, await textOf(request), request)
       if (given !== undefined) return send(response, 200, 'text/plain', given)
-      return refuse(response, refusal(401, 'browser/login', 'this login is unknown, used or too old'))
+      return refuse(response, createRefusal(401, 'browser/login', 'this login is unknown, used or too old'))
     }
-    const file = method === 'GET' ? await pageFile(init.page ?? PAGE_DIRECTORY, path) : null
-    if (file === null) return refuse(response, refusal(404, 'browser/not-found', 'there is no such page'))
+    const file = method === 'GET' ? await readPageFile(init.page ?? DASHBOARD_BUILD_DIRECTORY, path) : null
+    if (file === null)
+      return refuse(response, createRefusal(404, 'browser/not-found', 'there is no such page'))
     send(response, 200, file.type, file.bytes)
   }
 
@@ -72,7 +76,7 @@ export function createBrowserServer(parts: BrowserServerParts, init: BrowserServ
     text: string,
     { socket }: IncomingMessage,
   ): Promise<string | undefined> {
-    if (path === '/login') return sessions.logIn(text, await isOfAnotherUser(socket))
+    if (path === '/login') return sessions.logIn(text, await isOpenedByAnotherUser(socket))
     if (path === '/resume-secret') return sessions.resumeSecretFor(text)
     const asked = resumeSchema.safeParse(text.split(' '))
     if (!asked.success) return undefined
@@ -86,7 +90,7 @@ export function createBrowserServer(parts: BrowserServerParts, init: BrowserServ
     new Promise((resolve, reject) => {
       const server = createServer((request, response) => {
         answer(request, response).catch((error: unknown) => {
-          parts.logger.warn({ error: errorText(error) }, 'a browser request failed')
+          components.logger.warn({ error: errorText(error) }, 'a browser request failed')
           if (response.headersSent) response.destroy()
           else send(response, 500, 'application/json', '{}')
         })
@@ -118,14 +122,14 @@ export function createBrowserServer(parts: BrowserServerParts, init: BrowserServ
       if (sessions.port === 0) return
       // The agent works without its windows, so this is not fatal.
       await listenAt(sessions.port).catch((error: unknown) =>
-        parts.logger.warn({ error: errorText(error) }, 'open windows cannot find the agent again'),
+        components.logger.warn({ error: errorText(error) }, 'open windows cannot find the agent again'),
       )
     },
-    async invite(isSeen = false) {
-      await pageFile(init.page ?? PAGE_DIRECTORY, '/').catch((cause: unknown) => {
+    async invite(isExposed = false) {
+      await readPageFile(init.page ?? DASHBOARD_BUILD_DIRECTORY, '/').catch((cause: unknown) => {
         throw new AskeeError('control/no-page', 'the window was not built: run npm run build', {}, { cause })
       })
-      return `http://127.0.0.1:${await open()}/#login=${sessions.invite(isSeen)}`
+      return `http://127.0.0.1:${await open()}/#login=${sessions.invite(isExposed)}`
     },
     async stop() {
       await opening?.catch(() => undefined)
@@ -145,7 +149,7 @@ async function textOf(request: IncomingMessage): Promise<string> {
   return text
 }
 
-function refuse(response: ServerResponse, { status, code, detail }: Refusal): void {
+function refuse(response: ServerResponse, { status, code, detail }: HttpRefusal): void {
   const problem = { type: 'about:blank', title: code, status, code, detail }
   // Closes the connection instead of reading the rest of the request's body.
   response.setHeader('connection', 'close')

@@ -33,9 +33,9 @@ export interface BrowserSessions {
   listenAt(port: number): void
   /**
    * Creates a single-use login code that is valid for one minute.
-   * @param isSeen whether other local users may see the code; only this user can then redeem it
+   * @param isExposed whether other local users may see the code; only this user can then redeem it
    */
-  invite(isSeen: boolean): string
+  invite(isExposed: boolean): string
   /**
    * Exchanges a code for a token. Returns undefined if the code is unknown, used, expired, or restricted to another
    * user.
@@ -64,7 +64,7 @@ export function createBrowserSessions(
 ): BrowserSessions {
   const codes = new Map<
     string,
-    { readonly until: number; readonly isSeen: boolean; readonly session?: string }
+    { readonly until: number; readonly isExposed: boolean; readonly session?: string }
   >()
   let runtime: Runtime = read(file) ?? { port: 0, sessions: [] }
   const live = (): Runtime['sessions'] => runtime.sessions.filter(({ until }) => until > clock.now())
@@ -76,11 +76,11 @@ export function createBrowserSessions(
   /** The key from which session tokens are derived. It is not stored, so tokens expire when the process exits. */
   const tokenKey = secret()
   const tokenOf = (id: string): string => `${id}.${hmac(tokenKey, id)}`
-  const addCode = (code: string, isSeen: boolean, session?: string): void => {
+  const addCode = (code: string, isExposed: boolean, session?: string): void => {
     for (const [old, { until }] of codes) if (until <= clock.now()) codes.delete(old)
     codes.set(code, {
       until: clock.now() + CODE_LIFETIME,
-      isSeen,
+      isExposed,
       ...(session === undefined ? {} : { session }),
     })
   }
@@ -103,15 +103,15 @@ export function createBrowserSessions(
     listenAt(port) {
       save({ port, sessions: live() })
     },
-    invite(isSeen) {
+    invite(isExposed) {
       const code = secret()
-      addCode(code, isSeen)
+      addCode(code, isExposed)
       return code
     },
     logIn(code, isOfAnotherUser) {
       const known = codes.get(code)
       // Another user's attempt does not use up the code.
-      if (known === undefined || (known.isSeen && isOfAnotherUser)) return undefined
+      if (known === undefined || (known.isExposed && isOfAnotherUser)) return undefined
       codes.delete(code)
       if (known.until <= clock.now()) return undefined
       return tokenOf(known.session ?? begin())

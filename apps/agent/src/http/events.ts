@@ -9,7 +9,7 @@ import type { Handlers } from './register-routes.ts'
 /** A client with more unsent bytes than this is disconnected. */
 const MAX_BACKLOG_BYTES = 1024 * 1024
 
-export interface EventRouteParts {
+export interface EventRouteComponents {
   readonly requester: Requester
   readonly audit: AuditService
   readonly governorService: GovernorService
@@ -20,14 +20,14 @@ export interface EventRouteParts {
  * Streams campaign events, work state changes and audit alerts as server-sent events. The stream resumes after the
  * event that `Last-Event-ID` or `after` names, or starts with a `gap` event if too many were missed.
  */
-export function eventsHandler(parts: EventRouteParts): Handlers<typeof nodeRoutes>['events'] {
+export function eventsHandler(components: EventRouteComponents): Handlers<typeof nodeRoutes>['events'] {
   let eventLog: EventLog | undefined
   /** Creates the event log when the first client subscribes. No client can have missed an earlier event. */
   const startLog = (): EventLog => {
-    const log = new EventLog(toHex(parts.random.bytes(4)))
+    const log = new EventLog(toHex(components.random.bytes(4)))
     // `agreed` is skipped because it would report each correct result a second time.
-    parts.requester.onEvent((event) => event.type !== 'agreed' && log.add(eventView(event)))
-    parts.audit.watch.onAlert((alert) => log.add({ campaign: '', ...alert }))
+    components.requester.onEvent((event) => event.type !== 'agreed' && log.add(eventView(event)))
+    components.audit.watch.onAlert((alert) => log.add({ campaign: '', ...alert }))
     return log
   }
   let readers = 0
@@ -52,7 +52,9 @@ export function eventsHandler(parts: EventRouteParts): Handlers<typeof nodeRoute
     }
     // The state is polled only while there are subscribers.
     if (readers++ === 0) {
-      stopState = parts.governorService.onState((state) => log.add({ type: 'state', campaign: '', ...state }))
+      stopState = components.governorService.onState((state) =>
+        log.add({ type: 'state', campaign: '', ...state }),
+      )
     }
     const end = log.onEvent(send)
     raw.on('close', () => {

@@ -7,9 +7,9 @@ const TABLES = ['/proc/net/tcp', '/proc/net/tcp6']
 const [LOCAL, REMOTE, USER] = [1, 2, 7]
 
 /** Whether a local user other than this one and root opened an IPv4 connection. False if the system does not reveal it. */
-export async function isOfAnotherUser(socket: Socket): Promise<boolean> {
+export async function isOpenedByAnotherUser(socket: Socket): Promise<boolean> {
   const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = socket
-  const [from, to] = [endOf(remoteAddress, remotePort), endOf(localAddress, localPort)]
+  const [from, to] = [formatEndpoint(remoteAddress, remotePort), formatEndpoint(localAddress, localPort)]
   for (const table of TABLES) {
     const rows = (await readFile(table, 'latin1').catch(() => '')).split('\n')
     for (const row of rows) {
@@ -23,7 +23,7 @@ export async function isOfAnotherUser(socket: Socket): Promise<boolean> {
 }
 
 /** Formats an endpoint as /proc/net/tcp does: the address in host byte order and the port, in hexadecimal. */
-function endOf(address: string, port: number): string {
+function formatEndpoint(address: string, port: number): string {
   const bytes = Uint8Array.from(address.split('.').map(Number))
   const [number = 0] = bytes.length === 4 ? new Uint32Array(bytes.buffer) : []
   const hex = (value: number, digits: number): string =>

@@ -10,7 +10,7 @@ const TYPES = {
 } as const
 
 /** Describes the route table in OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.1). */
-export function openApiDocument(version: string): Record<string, unknown> {
+export function createOpenApiDocument(version: string): Record<string, unknown> {
   const paths: Record<string, Record<string, object>> = {}
   for (const route of Object.values<Route>(ROUTES)) {
     const path = route.path.replace(/:(\w+)/g, '{$1}')

@@ -6,30 +6,30 @@ import type { Routes } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, errorText, type Logger, type Random, type Startable } from '@askee/core'
 import fastify from 'fastify'
-import { type ComplianceRouteParts, complianceHandlers } from '../features/audit/compliance-routes.ts'
-import { type AuditRouteParts, auditHandlers } from '../features/audit/routes.ts'
-import { type BehaviorRouteParts, behaviorHandlers } from '../features/behavior/routes.ts'
+import { type ComplianceRouteComponents, complianceHandlers } from '../features/audit/compliance-routes.ts'
+import { type AuditRouteComponents, auditHandlers } from '../features/audit/routes.ts'
+import { type BehaviorRouteComponents, behaviorHandlers } from '../features/behavior/routes.ts'
 import { campaignHandlers } from '../features/campaigns/routes.ts'
-import { type ConsentRouteParts, consentHandlers } from '../features/consents/routes.ts'
-import { type DomainRouteParts, domainHandlers } from '../features/domains/routes.ts'
-import { type FleetRouteParts, fleetHandlers } from '../features/fleet/routes.ts'
-import { type WorkRouteParts, workHandlers } from '../features/governor/routes.ts'
-import { type InvitationRouteParts, invitationHandlers } from '../features/invitations/routes.ts'
-import { type JobRouteParts, jobHandlers } from '../features/jobs/routes.ts'
-import { type KeyRouteParts, keyHandlers } from '../features/keys/routes.ts'
+import { type ConsentRouteComponents, consentHandlers } from '../features/consents/routes.ts'
+import { type DomainRouteComponents, domainHandlers } from '../features/domains/routes.ts'
+import { type FleetRouteComponents, fleetHandlers } from '../features/fleet/routes.ts'
+import { type WorkRouteComponents, workHandlers } from '../features/governor/routes.ts'
+import { type InvitationRouteComponents, invitationHandlers } from '../features/invitations/routes.ts'
+import { type JobRouteComponents, jobHandlers } from '../features/jobs/routes.ts'
+import { type KeyRouteComponents, keyHandlers } from '../features/keys/routes.ts'
 import { reportKeyUsage } from '../features/keys/usage-hook.ts'
 import { metricsHandler } from '../features/metrics/routes.ts'
-import { type NodeRouteParts, nodeHandlers } from '../features/node/routes.ts'
-import { type PersonalityRouteParts, personalityHandlers } from '../features/personality/routes.ts'
-import { type ProgressRouteParts, progressHandlers } from '../features/progress/routes.ts'
-import { type RecoveryRouteParts, recoveryHandlers } from '../features/recovery/routes.ts'
+import { type NodeRouteComponents, nodeHandlers } from '../features/node/routes.ts'
+import { type PersonalityRouteComponents, personalityHandlers } from '../features/personality/routes.ts'
+import { type ProgressRouteComponents, progressHandlers } from '../features/progress/routes.ts'
+import { type RecoveryRouteComponents, recoveryHandlers } from '../features/recovery/routes.ts'
 import { simulationHandlers } from '../features/simulation/routes.ts'
-import { type TrustRouteParts, trustHandlers } from '../features/trust/routes.ts'
-import { type UpdateRouteParts, updateHandlers } from '../features/updates/routes.ts'
+import { type TrustRouteComponents, trustHandlers } from '../features/trust/routes.ts'
+import { type UpdateRouteComponents, updateHandlers } from '../features/updates/routes.ts'
 import { createBrowserServer } from './browser-server.ts'
 import { problemCode, sendProblem } from './errors.ts'
-import { type EventRouteParts, eventsHandler } from './events.ts'
-import { openApiDocument } from './openapi.ts'
+import { type EventRouteComponents, eventsHandler } from './events.ts'
+import { createOpenApiDocument } from './openapi.ts'
 import { type Handlers, registerRoutes } from './register-routes.ts'
 
 /** The default size limit of a JSON request body. */
@@ -38,24 +38,24 @@ const MAX_JSON_BYTES = 8 * 1024 * 1024
 /** Whether a client asked the agent to stop or to restart. */
 export type StopRequest = 'stop' | 'restart'
 
-export interface ControlServerParts
-  extends NodeRouteParts,
-    ConsentRouteParts,
-    AuditRouteParts,
-    ComplianceRouteParts,
-    DomainRouteParts,
-    EventRouteParts,
-    FleetRouteParts,
-    InvitationRouteParts,
-    JobRouteParts,
-    KeyRouteParts,
-    PersonalityRouteParts,
-    ProgressRouteParts,
-    RecoveryRouteParts,
-    BehaviorRouteParts,
-    TrustRouteParts,
-    UpdateRouteParts,
-    WorkRouteParts {
+export interface ControlServerComponents
+  extends NodeRouteComponents,
+    ConsentRouteComponents,
+    AuditRouteComponents,
+    ComplianceRouteComponents,
+    DomainRouteComponents,
+    EventRouteComponents,
+    FleetRouteComponents,
+    InvitationRouteComponents,
+    JobRouteComponents,
+    KeyRouteComponents,
+    PersonalityRouteComponents,
+    ProgressRouteComponents,
+    RecoveryRouteComponents,
+    BehaviorRouteComponents,
+    TrustRouteComponents,
+    UpdateRouteComponents,
+    WorkRouteComponents {
   readonly requester: Requester
   readonly random: Random
   readonly logger: Logger
@@ -69,7 +69,7 @@ export interface ControlServerParts
  * @param stop called when a client asks the agent to stop or restart
  */
 export function createControlServer(
-  parts: ControlServerParts,
+  components: ControlServerComponents,
   socket: string,
   stop: (request: StopRequest) => void,
 ): Startable {
@@ -79,7 +79,7 @@ export function createControlServer(
     // Messages can quote the request, including purposes and names. Only an unexpected error's message is logged, because
     // the client does not receive it.
     const unexpected = code === 'control/internal' ? { error: errorText(error) } : {}
-    parts.logger.warn({ path: request.routeOptions.url, code, ...unexpected }, 'control request failed')
+    components.logger.warn({ path: request.routeOptions.url, code, ...unexpected }, 'control request failed')
     return sendProblem(reply, error)
   })
   server.setNotFoundHandler((request, reply) =>
@@ -89,36 +89,36 @@ export function createControlServer(
     ),
   )
   const browserServer = createBrowserServer(
-    { ...parts, handle: (request, response) => server.routing(request, response) },
-    parts,
+    { ...components, handle: (request, response) => server.routing(request, response) },
+    components,
   )
   let openApi: Record<string, unknown> | undefined
   // The type makes a route without a handler a compile error.
   const handlers: Handlers<Routes> = {
-    ...auditHandlers(parts),
-    ...complianceHandlers(parts),
-    ...behaviorHandlers(parts),
-    ...campaignHandlers(parts),
-    ...consentHandlers(parts),
-    ...domainHandlers(parts),
-    ...fleetHandlers(parts),
-    ...invitationHandlers(parts),
-    ...jobHandlers(parts),
-    ...keyHandlers(parts),
-    ...personalityHandlers(parts),
-    ...progressHandlers(parts),
-    ...recoveryHandlers(parts),
-    ...simulationHandlers(parts),
-    ...trustHandlers(parts),
-    ...updateHandlers(parts),
-    ...workHandlers(parts),
-    ...nodeHandlers(parts, stop),
-    events: eventsHandler(parts),
-    metrics: metricsHandler(parts),
-    openApi: () => (openApi ??= openApiDocument(parts.version)),
+    ...auditHandlers(components),
+    ...complianceHandlers(components),
+    ...behaviorHandlers(components),
+    ...campaignHandlers(components),
+    ...consentHandlers(components),
+    ...domainHandlers(components),
+    ...fleetHandlers(components),
+    ...invitationHandlers(components),
+    ...jobHandlers(components),
+    ...keyHandlers(components),
+    ...personalityHandlers(components),
+    ...progressHandlers(components),
+    ...recoveryHandlers(components),
+    ...simulationHandlers(components),
+    ...trustHandlers(components),
+    ...updateHandlers(components),
+    ...workHandlers(components),
+    ...nodeHandlers(components, stop),
+    events: eventsHandler(components),
+    metrics: metricsHandler(components),
+    openApi: () => (openApi ??= createOpenApiDocument(components.version)),
     openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
   }
-  reportKeyUsage(server, parts)
+  reportKeyUsage(server, components)
   registerRoutes(server, handlers)
 
   return {

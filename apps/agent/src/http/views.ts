@@ -22,7 +22,7 @@ export function campaignView(report: Omit<CampaignOverview, 'tasks'>): Omit<Camp
     }),
     submitted: report.submitted,
     accused: report.accused.map(({ node, task, lease, offence }) => ({ node, task, lease, offence })),
-    credit: decimals(report.credit),
+    credit: toDecimalStrings(report.credit),
   }
 }
 
@@ -47,7 +47,7 @@ export function taskView(task: TaskOverview): CampaignOverviewView['tasks'][numb
 }
 
 /** Converts a map of 64-bit numbers to an object of decimal strings. */
-export function decimals(map: ReadonlyMap<string, bigint>): Record<string, string> {
+export function toDecimalStrings(map: ReadonlyMap<string, bigint>): Record<string, string> {
   return Object.fromEntries([...map].map(([key, value]) => [key, value.toString()]))
 }
 

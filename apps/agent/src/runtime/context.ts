@@ -13,7 +13,7 @@ export interface AgentContext extends AgentEnvironment, NodeContext {
  * Unlocks the node's keys and creates its logger.
  * @throws AskeeError `keys/*`, `store/*`, `agent/*` as `openSecrets`
  */
-export async function openContext(
+export async function openAgentContext(
   environment: AgentEnvironment,
   init: AgentInit,
   paths: AgentPaths,

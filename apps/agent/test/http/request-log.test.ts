@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Logger, silentLogger, systemRandom } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type ControlServerParts, createControlServer } from '../../src/http/server.ts'
+import { type ControlServerComponents, createControlServer } from '../../src/http/server.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-control-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -33,7 +33,7 @@ describe('the log of the control API', () => {
       random: systemRandom,
       nodeKeys: {},
       audit: { watch: {} },
-    } as unknown as ControlServerParts
+    } as unknown as ControlServerComponents
     const server = createControlServer(parts, socket, () => {})
     await server.start()
     const answer = await post(socket, '/v1/keys/rotate', '{"correct horse":1}')

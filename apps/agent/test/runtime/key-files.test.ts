@@ -29,7 +29,7 @@ const fileOf = (paths: AgentPaths, name: string) => join(paths.secrets, `${name}
 /**
  * Creates a data directory and copies its keys. It then changes the secret `mode`, destroys `gone` and creates `late`.
  */
-async function used() {
+async function setUpChangedKeys() {
   const paths = home()
   const { keyStore } = await open(paths)
   await keyStore.replace('mode', bytes(1))
@@ -47,7 +47,7 @@ async function used() {
 
 describe('the key store of a data directory', () => {
   it('STO-1 is refused if a secret file was rolled back, removed or restored after its deletion', async () => {
-    const { paths, oldFile } = await used()
+    const { paths, oldFile } = await setUpChangedKeys()
     const mode = fileOf(paths, 'mode')
     const newest = readFileSync(mode)
     writeFileSync(mode, oldFile('mode'))
@@ -66,7 +66,7 @@ describe('the key store of a data directory', () => {
   })
 
   it('STO-1 is refused if it was rolled back entirely, together with the generations file', async () => {
-    const { paths, copy } = await used()
+    const { paths, copy } = await setUpChangedKeys()
     rmSync(paths.keys, { recursive: true })
     cpSync(copy, paths.keys, { recursive: true })
     expect(await refused(paths)).toBe('store/rolled-back')
@@ -77,7 +77,7 @@ describe('the key store of a data directory', () => {
   })
 
   it('STO-1 distinguishes a damaged secret from a rolled-back one', async () => {
-    const { paths } = await used()
+    const { paths } = await setUpChangedKeys()
     const damaged = readFileSync(fileOf(paths, 'mode'))
     damaged[damaged.byteLength - 1]! ^= 1
     writeFileSync(fileOf(paths, 'mode'), damaged)
@@ -85,7 +85,7 @@ describe('the key store of a data directory', () => {
   })
 
   it('STO-2 opens after a crash before or after a secret is written', async () => {
-    const { paths } = await used()
+    const { paths } = await setUpChangedKeys()
     let recorded: Buffer | undefined
     const watched = (then: () => void): Random => ({
       ...systemRandom,
@@ -113,7 +113,7 @@ describe('the key store of a data directory', () => {
   })
 
   it('STO-1 opens with new rotating keys after the user accepts a restored copy', async () => {
-    const { paths, copy } = await used()
+    const { paths, copy } = await setUpChangedKeys()
     rmSync(paths.keys, { recursive: true })
     cpSync(copy, paths.keys, { recursive: true })
     const accepted = await acceptRestored({
@@ -136,7 +136,7 @@ describe('the key store of a data directory', () => {
   })
 
   it('STO-1 opens after a restore from a key backup, although the databases recorded other keys', async () => {
-    const { paths } = await used()
+    const { paths } = await setUpChangedKeys()
     const { keyStore, sealing, node } = await open(paths)
     const backup = await backUpSecrets(keyStore, sealing.key, 'correct horse battery staple')
     rmSync(paths.keys, { recursive: true })
@@ -147,7 +147,7 @@ describe('the key store of a data directory', () => {
   })
 
   it('STO-1 is refused if it is a copy from before a restore, even with the matching device key', async () => {
-    const { paths, copy } = await used()
+    const { paths, copy } = await setUpChangedKeys()
     const { keyStore, sealing } = await open(paths)
     await keyStore.replace(`sealing.${'0'.repeat(32)}`, bytes(1))
     rmSync(copy, { recursive: true })

@@ -6,10 +6,10 @@ import { textDigest } from '@askee/consent'
 import { afterAll } from 'vitest'
 import { type Agent, type AgentDecorators, DEFAULT_INIT, startAgent } from '../../src/index.ts'
 
-export const PURPOSE = 'who can be trusted'
+export const TEST_PURPOSE = 'who can be trusted'
 
 /** In-process agents that consent to compute for each other. They stop at the end of the calling test file. */
-export function volunteering() {
+export function createVolunteerFixture() {
   const folder = mkdtempSync(join(tmpdir(), 'askee-volunteering-'))
   const agents = new Set<Agent>()
   afterAll(async () => {
@@ -41,7 +41,7 @@ export function volunteering() {
     const agent = await started(name, requester.mesh.addresses(), decorators)
     const terms = {
       requester: requester.node,
-      purpose: PURPOSE,
+      purpose: TEST_PURPOSE,
       kinds: ['scientific-compute' as const],
       lifetimeMs: 3_600_000,
       cpuPercentMax: 100,

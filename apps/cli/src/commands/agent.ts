@@ -4,16 +4,16 @@ import type { Agent, AgentInit } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, Option } from 'commander'
-import { EXIT } from '../exit.ts'
-import { asTyped } from '../terminal/hints.ts'
+import { EXIT_CODES } from '../exit.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { makeStdoutOptional, printData, printJson, printNote } from '../terminal/output.ts'
-import { builtInRoot, installationOf } from '../update/installation.ts'
+import { bundledTufRootPath, installationOf } from '../update/installation.ts'
 import { restartAgent } from '../update/restart.ts'
-import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from './device-key.ts'
-import { type NetworkOptions, networkInit, networkOptions } from './network-options.ts'
-import { addresses, decimal, defaultDataDirectory, executorOption, integer } from './options.ts'
+import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from './device-key.ts'
+import { addNetworkOptions, loadNetworkInit, type NetworkOptions } from './network-options.ts'
+import { decimalParser, defaultDataDirectory, executorOption, integer, multiaddrParser } from './options.ts'
 
-export interface RunOptions extends DeviceKeyOptions, NetworkOptions {
+export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions {
   data: string
   listen?: string[]
   bootstrap?: string[]
@@ -36,18 +36,18 @@ export interface RunOptions extends DeviceKeyOptions, NetworkOptions {
 
 /** `askee agent`: runs a node in the foreground until a signal or a client stops it. */
 export function agentCommand(): Command {
-  return networkOptions(deviceKeyOptions(new Command('agent')))
+  return addNetworkOptions(addDeviceKeyOptions(new Command('agent')))
     .description('run a node; it computes for nobody until you grant a consent')
     .option('--data <directory>', 'keys, consents, journal and blocks', defaultDataDirectory())
     .option(
       '--listen <multiaddr>',
       'address to listen on, repeatable (default: any port on all interfaces)',
-      addresses('/ip4/0.0.0.0/tcp/4001'),
+      multiaddrParser('/ip4/0.0.0.0/tcp/4001'),
     )
     .option(
       '--bootstrap <multiaddr>',
       'first peer to connect to, ending in /p2p/<id>; repeatable',
-      addresses('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…, as its agent prints'),
+      multiaddrParser('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…, as its agent prints'),
     )
     .option(
       '--control <socket>',
@@ -72,7 +72,7 @@ export function agentCommand(): Command {
     .option(
       '--storage-gb <size>',
       'disk space for the programs and data of tasks',
-      decimal(0.01, 100_000),
+      decimalParser(0.01, 100_000),
       10,
     )
     .addOption(executorOption())
@@ -104,13 +104,16 @@ export function agentCommand(): Command {
 }
 
 /** The command line of `askee update`, if this installation includes a trusted root for releases. */
-function updaterOf(program = ''): Pick<AgentInit, 'updater'> {
-  const hasRoot = program !== '' && builtInRoot(installationOf(program).command) !== undefined
+function updaterInit(program = ''): Pick<AgentInit, 'updater'> {
+  const hasRoot = program !== '' && bundledTufRootPath(installationOf(program).command) !== undefined
   return hasRoot ? { updater: [process.execPath, program, 'update'] } : {}
 }
 
 /** Whether `--unattended` or `ASKEE_UNATTENDED` is set. An empty value, `0`, `no`, `off` and `false` count as unset. */
-export function isUnattended({ unattended }: Pick<RunOptions, 'unattended'>, variable = ''): boolean {
+export function isUnattended(
+  { unattended }: Pick<AgentCommandOptions, 'unattended'>,
+  variable = '',
+): boolean {
   return unattended === true || !/^(?:|0|no|off|false)$/i.test(variable.trim())
 }
 
@@ -124,19 +127,19 @@ function tuneGarbageCollection(): void {
   setFlagsFromString('--heap-growing-percent=200')
 }
 
-async function runAgent(options: RunOptions): Promise<void> {
+async function runAgent(options: AgentCommandOptions): Promise<void> {
   tuneGarbageCollection()
   makeStdoutOptional()
   // Files of the agent are private to its user.
   process.umask(0o077)
   const lifeline = options.lifeline === true ? process.stdin : undefined
-  const stopping = stopSignal(lifeline)
+  const stopping = createStopSignal(lifeline)
   const { DEFAULT_INIT, hasPublicAddress, startAgent, checkDataCompatibility } = await import('@askee/agent')
   const init: AgentInit = {
     ...DEFAULT_INIT,
     dataDirectory: options.data,
     listen: options.listen ?? DEFAULT_INIT.listen,
-    ...(await networkInit(options)),
+    ...(await loadNetworkInit(options)),
     bootstrap: options.bootstrap ?? [],
     ...(options.control === undefined ? {} : { controlSocket: options.control }),
     network: options.network,
@@ -147,7 +150,7 @@ async function runAgent(options: RunOptions): Promise<void> {
     storageBytes: Math.round(options.storageGb * 1e9),
     executor: options.executor,
     behavior: options.behavior,
-    deviceKey: deviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
+    deviceKey: toDeviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
     logLevel: options.logLevel ?? (process.stderr.isTTY ? 'warn' : 'info'),
     ...(options.fleetCodeFile === undefined ? {} : { fleetCodeFile: options.fleetCodeFile }),
     ...(process.argv[1] === undefined
@@ -156,7 +159,7 @@ async function runAgent(options: RunOptions): Promise<void> {
           simulator: [process.execPath, process.argv[1], 'simulate'],
           runner: [process.execPath, process.argv[1], 'run'],
         }),
-    ...updaterOf(process.argv[1]),
+    ...updaterInit(process.argv[1]),
   }
   if (options.try !== undefined) {
     await checkDataCompatibility(init, options.try)
@@ -169,7 +172,7 @@ async function runAgent(options: RunOptions): Promise<void> {
     if (!stopping.aborted) return rethrowAndExit(error)
     printNote('stopped before it was ready')
     // The stop was requested, so this is a success.
-    process.exit(EXIT.ok)
+    process.exit(EXIT_CODES.ok)
   }
   // Node writes its compile cache only at exit, but agents that start beside this one can use it now.
   flushCompileCache()
@@ -181,7 +184,9 @@ async function runAgent(options: RunOptions): Promise<void> {
     printData(`node ${agent.node}\n${agent.mesh.addresses().join('\n')}\ncontrol socket ${agent.socket}`)
     if (process.stderr.isTTY) {
       printNote(
-        asTyped('\nThe agent is ready. Ctrl-C stops it. In another terminal, askee why says what it does.'),
+        makeCommandsPasteable(
+          '\nThe agent is ready. Ctrl-C stops it. In another terminal, askee why says what it does.',
+        ),
       )
     }
   }
@@ -210,7 +215,7 @@ function rethrowAndExit(error: unknown): never {
  * A signal that is aborted by SIGINT, SIGTERM or the end of `lifeline`, including while the agent starts. A second SIGINT
  * or SIGTERM kills the process.
  */
-export function stopSignal(lifeline?: NodeJS.ReadStream): AbortSignal {
+export function createStopSignal(lifeline?: NodeJS.ReadStream): AbortSignal {
   const stopping = new AbortController()
   const stop = (): void => stopping.abort(new AskeeError('cli/stopped', 'told to stop'))
   process.once('SIGINT', stop)
@@ -223,7 +228,7 @@ export function stopSignal(lifeline?: NodeJS.ReadStream): AbortSignal {
 export async function waitForStop(
   stopRequested: Agent['stopRequested'],
   lifeline?: NodeJS.ReadStream,
-  stopping: AbortSignal = stopSignal(lifeline),
+  stopping: AbortSignal = createStopSignal(lifeline),
 ): Promise<'stop' | 'restart'> {
   const request = await new Promise<'stop' | 'restart'>((resolve) => {
     stopping.addEventListener('abort', () => resolve('stop'), { once: true })

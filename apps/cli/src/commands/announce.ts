@@ -3,11 +3,11 @@ import type { AnnouncementView, ControlClient } from '@askee/client'
 import { AskeeError, fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { asTyped } from '../terminal/hints.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
-import { problemLines } from './discover.ts'
-import { addresses, controlClient } from './options.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
+import { formatDiscoveryProblems } from './discover.ts'
+import { controlClient, multiaddrParser } from './options.ts'
 
 interface AnnounceOptions extends AgentOptions {
   peer?: readonly string[]
@@ -20,13 +20,13 @@ const MAX_TXT_STRING_LENGTH = 255
 
 /** `askee announce`: prints the records that a domain must publish so that others can find this node by its name. */
 export function announceCommand(): Command {
-  return agentOptions(new Command('announce'))
+  return addAgentOptions(new Command('announce'))
     .description('print what your domain has to publish, so that others find this computer by its name')
     .argument('<domain>', 'your domain, for example example.org')
     .option(
       '--peer <address>',
       'a bootstrap peer or relay for the nodes that find you; repeatable',
-      addresses('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…'),
+      multiaddrParser('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…'),
     )
     .option(
       '--output <file>',
@@ -55,19 +55,19 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
     printData(file.line)
   } else printNote(`1. On the website, as ${file.url}, the file ${options.output}, which was just written.`)
   printNote('\n2. In DNS, this record:')
-  printData(zoneLine(record))
+  printData(formatZoneFileLine(record))
   printNote(
-    asTyped(
+    makeCommandsPasteable(
       invitation === null
         ? `\nThis says that your computer may be asked to help. To ask others for help, first invite them: askee invite create --domain ${announcement.domain} --purpose TEXT`
         : `\nThis leads to your invitation ${invitation.slice(0, 8)}. Announce again when it expires or you replace it: askee invite list`,
     ),
   )
-  printNote(asTyped(`Then check the result: askee announce ${announcement.domain} --check`))
+  printNote(makeCommandsPasteable(`Then check the result: askee announce ${announcement.domain} --check`))
 }
 
 /** Formats a TXT record as a line of a DNS zone file. */
-export function zoneLine({ name, value }: AnnouncementView['record']): string {
+export function formatZoneFileLine({ name, value }: AnnouncementView['record']): string {
   const strings = value.match(new RegExp(`.{1,${MAX_TXT_STRING_LENGTH}}`, 'g')) ?? []
   return `${name}. 3600 IN TXT ${strings.map((text) => `"${text}"`).join(' ')}`
 }
@@ -97,7 +97,7 @@ async function check(
 ): Promise<void> {
   const { participants, problems } = await client.discover(domain)
   const own = participants.find((one) => one.node === node)
-  for (const line of problemLines({ problems })) printNote(asTyped(line))
+  for (const line of formatDiscoveryProblems({ problems })) printNote(makeCommandsPasteable(line))
   if (own === undefined) {
     throw new AskeeError(
       'domain/absent',

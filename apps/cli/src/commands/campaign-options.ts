@@ -2,22 +2,22 @@ import type { SubmitRequest } from '@askee/client'
 import type { Assurance, EnginePolicy } from '@askee/compute'
 import { TASK_KINDS } from '@askee/consent/terms'
 import { type Command, Option } from 'commander'
-import type { InvitedWorkOptions } from './invited-work.ts'
-import { type LimitOptions, limitOptions } from './limits.ts'
+import type { CampaignTermsOptions } from './campaign-terms.ts'
+import { createLimitOptions, type LimitOptions } from './limits.ts'
 import {
+  addRefereeOptions,
   assuranceOption,
-  decimal,
+  decimalParser,
   enginesOption,
+  faultToleranceOption,
   integer,
   type RefereeOptions,
-  refereeOptions,
-  toleratedOption,
 } from './options.ts'
 
 const MAX_DEADLINE_MINUTES = 90 * 24 * 60
 
 /** The options that describe a campaign and select the agent that sends it. */
-export interface CampaignOptions extends LimitOptions, InvitedWorkOptions, RefereeOptions {
+export interface CampaignOptions extends LimitOptions, CampaignTermsOptions, RefereeOptions {
   readonly f: number
   readonly engines: EnginePolicy
   readonly assurance: Assurance
@@ -34,9 +34,9 @@ export interface CampaignOptions extends LimitOptions, InvitedWorkOptions, Refer
 
 /**
  * Adds the options of every command that sends a campaign.
- * @param defaults see {@link limitOptions}
+ * @param defaults see {@link createLimitOptions}
  */
-export function campaignOptions(command: Command, defaults: 'fixed' | 'invitation'): Command {
+export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invitation'): Command {
   const deadline = new Option(
     '--deadline-minutes <minutes>',
     `deadline for the whole campaign, at most 90 days${defaults === 'fixed' ? '' : '; by default it ends after 7 days without progress'}`,
@@ -48,10 +48,10 @@ export function campaignOptions(command: Command, defaults: 'fixed' | 'invitatio
       'without an invitation: the purpose, exactly as in the consents of your volunteers',
     )
     .addOption(new Option('--kind <kind>', 'kind of work').choices(TASK_KINDS))
-    .addOption(toleratedOption().default(1))
+    .addOption(faultToleranceOption().default(1))
     .addOption(enginesOption())
     .addOption(assuranceOption(defaults === 'fixed' ? 'strict' : 'audited'))
-  refereeOptions(command)
+  addRefereeOptions(command)
     .option(
       '--check <module>',
       'your own checker: this computer runs it on each answer, and one volunteer computes each task (docs/researchers/checkers.md)',
@@ -73,7 +73,7 @@ export function campaignOptions(command: Command, defaults: 'fixed' | 'invitatio
     .option(
       '--min-reputation <number>',
       'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (docs/researchers/trust.md)',
-      decimal(0, 1),
+      decimalParser(0, 1),
       0,
     )
     .option(
@@ -83,12 +83,12 @@ export function campaignOptions(command: Command, defaults: 'fixed' | 'invitatio
     .addOption(defaults === 'fixed' ? deadline.default(60) : deadline)
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
-  for (const option of limitOptions(defaults)) command.addOption(option)
+  for (const option of createLimitOptions(defaults)) command.addOption(option)
   return command
 }
 
 /** Returns the assurance level that the options select, or `checked` if a checker or a proof replaces voting. */
-export function assuranceOf({
+export function selectAssurance({
   check,
   prove,
   assurance,
@@ -99,13 +99,13 @@ export function assuranceOf({
 /**
  * Builds the verification fields of a submit request. Defaults are omitted, because older agents refuse these fields.
  */
-export function verificationOf(
+export function toVerificationFields(
   options: Pick<CampaignOptions, 'check' | 'prove' | 'assurance' | 'provisional' | keyof RefereeOptions>,
 ): Pick<SubmitRequest, 'assurance' | 'provisional' | 'referee' | 'refereeBudget'> {
   const { assurance, provisional, referee, refereeBudget } = options
   return {
     ...(assurance === 'adaptive' && { assurance, provisional }),
-    ...(assuranceOf(options) === 'audited' && { assurance }),
+    ...(selectAssurance(options) === 'audited' && { assurance }),
     ...(referee === false && { referee }),
     ...(refereeBudget !== undefined && { refereeBudget }),
   }

@@ -1,14 +1,14 @@
 import type { CampaignSummaryView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
-import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../terminal/output.ts'
+import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { failureText } from '../terminal/traps.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
+import { formatTaskFailure } from '../terminal/traps.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 import { printCampaign } from './results.ts'
-import { shortId, volunteersText } from './waiting.ts'
+import { formatVolunteerCounts, shortId } from './waiting.ts'
 
 /** `askee campaigns`: lists or cancels the campaigns of this agent. */
 export function campaignsCommand(): Command {
@@ -19,18 +19,18 @@ export function campaignsCommand(): Command {
 }
 
 function listCommand(): Command {
-  return agentOptions(new Command('list'))
+  return addAgentOptions(new Command('list'))
     .description('list the campaigns of this agent, newest first')
     .action(async (options: AgentOptions) => {
       const campaigns = await controlClient(options).campaigns()
       if (options.json === true) printJson(campaigns)
-      else printData(campaigns.length === 0 ? 'no campaigns yet' : campaignTable(campaigns))
-      for (const line of options.json === true ? [] : waitingLines(campaigns)) printNote(line)
+      else printData(campaigns.length === 0 ? 'no campaigns yet' : formatCampaignTable(campaigns))
+      for (const line of options.json === true ? [] : formatWaitingCampaigns(campaigns)) printNote(line)
     })
 }
 
 function cancelCommand(): Command {
-  return agentOptions(new Command('cancel'))
+  return addAgentOptions(new Command('cancel'))
     .description('end a campaign now: volunteers stop, accepted results stay')
     .argument('<campaign>', 'its id, or a prefix of it')
     .option('--reason <text>', 'kept with the campaign on this machine, never sent', 'no longer wanted')
@@ -45,7 +45,7 @@ function cancelCommand(): Command {
       const kept =
         accepted === 0
           ? ''
-          : `; ${accepted} accepted: ${asStarted(`askee results ${shortId(view.id)}${agentOptionsOf(process.argv)}`)}`
+          : `; ${accepted} accepted: ${withNpxPrefix(`askee results ${shortId(view.id)}${extractAgentOptions(process.argv)}`)}`
       printData(
         `cancelled (campaign ${view.id}), ${view.tasks.length - accepted} of ${count(view.tasks.length, 'task')} without a result${kept}`,
       )
@@ -53,16 +53,16 @@ function cancelCommand(): Command {
 }
 
 /** Formats a note for each running campaign that has no available volunteer, or whose tasks failed at volunteers. */
-export function waitingLines(campaigns: readonly CampaignSummaryView[]): string[] {
+export function formatWaitingCampaigns(campaigns: readonly CampaignSummaryView[]): string[] {
   return campaigns
     .filter(({ state }) => state === 'running')
     .flatMap(({ id, volunteers, failure }) => [
-      ...(volunteers.ready === 0 ? [`${shortId(id)} waits: ${volunteersText(volunteers)}`] : []),
-      ...(failure === undefined ? [] : [`${shortId(id)} has a failed task: ${failureText(failure)}`]),
+      ...(volunteers.ready === 0 ? [`${shortId(id)} waits: ${formatVolunteerCounts(volunteers)}`] : []),
+      ...(failure === undefined ? [] : [`${shortId(id)} has a failed task: ${formatTaskFailure(failure)}`]),
     ])
 }
 
-export function campaignTable(campaigns: readonly CampaignSummaryView[]): string {
+export function formatCampaignTable(campaigns: readonly CampaignSummaryView[]): string {
   const columns = ['campaign', 'state', 'accepted', 'undecided', 'purpose'].map((title) => ({
     title,
     align: 'left' as const,
@@ -73,7 +73,7 @@ export function campaignTable(campaigns: readonly CampaignSummaryView[]): string
     c.state === 'finished' && c.accepted === 0 ? 'undecided' : c.state,
     `${c.accepted} of ${c.tasks}`,
     String(c.undecided),
-    printable(c.cancelled === null ? c.purpose : `${c.purpose} (cancelled: ${c.cancelled})`),
+    escapeForTerminal(c.cancelled === null ? c.purpose : `${c.purpose} (cancelled: ${c.cancelled})`),
   ])
   return formatTable(columns, rows)
 }

@@ -6,7 +6,7 @@ const PARALLEL_RESULTS = 8
 export type AcceptedResult = ResultView & { type: 'accepted' }
 
 /** A result's output as a stream of chunks. A large output is fetched only when it is read. */
-export type Output = AsyncIterable<Uint8Array>
+export type OutputChunks = AsyncIterable<Uint8Array>
 
 export interface CollectOptions {
   /** Called when a task's accepted result is withdrawn and no other result replaces it. */
@@ -22,10 +22,10 @@ export interface CollectOptions {
 export async function collectCampaign(
   client: Pick<ControlClient, 'results' | 'output'>,
   campaign: string,
-  take: (result: AcceptedResult, output: Output) => Promise<void>,
+  take: (result: AcceptedResult, output: OutputChunks) => Promise<void>,
   { withdraw, signal }: CollectOptions = {},
 ): Promise<void> {
-  async function* outputOf({ output, digest }: AcceptedResult): Output {
+  async function* outputOf({ output, digest }: AcceptedResult): OutputChunks {
     yield* output === null ? await client.output(campaign, digest) : [Buffer.from(output, 'base64')]
   }
   const taking = new Map<number, Promise<void>>()

@@ -1,7 +1,7 @@
 import type { DeviceKeyChoice } from '@askee/agent'
 import { type Command, Option } from 'commander'
 import { usageError } from '../exit.ts'
-import { asStarted } from '../terminal/hints.ts'
+import { withNpxPrefix } from '../terminal/hints.ts'
 import { printNote } from '../terminal/output.ts'
 
 export interface DeviceKeyOptions {
@@ -15,13 +15,13 @@ export interface DeviceKeyOptions {
 function warnOnce(): (warning: string) => void {
   let hasWarned = false
   return (warning) => {
-    if (!hasWarned) printNote(asStarted(`warning: ${warning}`))
+    if (!hasWarned) printNote(withNpxPrefix(`warning: ${warning}`))
     hasWarned = true
   }
 }
 
 /** Adds the options that select the device key provider. The caller adds the passphrase option. */
-export function deviceKeyOptions(command: Command): Command {
+export function addDeviceKeyOptions(command: Command): Command {
   return command
     .addOption(
       new Option('--device-key <provider>', 'where to keep the key that encrypts all other keys on disk')
@@ -38,7 +38,7 @@ export function deviceKeyOptions(command: Command): Command {
  * @param passphrase the name and value of the passphrase option
  * @throws AskeeError `cli/usage` if a required option is missing
  */
-export function deviceKeyChoice(
+export function toDeviceKeyChoice(
   options: DeviceKeyOptions,
   passphrase: { readonly option: string; readonly file: string | undefined },
 ): DeviceKeyChoice {

@@ -1,13 +1,13 @@
 import type { DiscoveredView, WatchedDomainView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { Command } from 'commander'
-import { EXIT, usageError } from '../exit.ts'
+import { EXIT_CODES, usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { asTyped } from '../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../terminal/output.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { utcMinute } from '../terminal/utc-minute.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
+import { formatUtcMinute } from '../terminal/utc-minute.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 
 interface DiscoverOptions extends AgentOptions {
@@ -17,7 +17,7 @@ interface DiscoverOptions extends AgentOptions {
 
 /** `askee discover`: looks up the nodes and invitations that a domain publishes. */
 export function discoverCommand(): Command {
-  return agentOptions(new Command('discover'))
+  return addAgentOptions(new Command('discover'))
     .description('look up the computers and invitations that a domain publishes')
     .argument('[domain]', 'its name, for example example.org; without one, list the watched domains')
     .option('--watch', 'check it once a day from now on, and keep new invitations for you to read')
@@ -36,12 +36,12 @@ export function discoverCommand(): Command {
       const found = await (options.watch === true ? client.watchDomain(domain) : client.discover(domain))
       if (options.json === true) printJson(found)
       else {
-        printData(asTyped(discoveredLines(found).join('\n')))
-        for (const line of problemLines(found)) printNote(asTyped(line))
-        if (options.watch === true) printNote(asTyped(watchLine(found)))
+        printData(makeCommandsPasteable(formatDiscoveredDomain(found).join('\n')))
+        for (const line of formatDiscoveryProblems(found)) printNote(makeCommandsPasteable(line))
+        if (options.watch === true) printNote(makeCommandsPasteable(watchLine(found)))
       }
       if (found.participants.length === 0)
-        process.exitCode = found.problems.length === 0 ? EXIT.notFound : EXIT.failure
+        process.exitCode = found.problems.length === 0 ? EXIT_CODES.notFound : EXIT_CODES.failure
     })
 }
 
@@ -55,12 +55,12 @@ function watchedText(watched: readonly WatchedDomainView[]): string {
   if (watched.length === 0) return 'no domain is watched'
   return formatTable(
     ['domain', 'asked again', 'without answer'].map((title) => ({ title, align: 'left' as const })),
-    watched.map(({ domain, next, misses }) => [domain, utcMinute(next), count(misses, 'time')]),
+    watched.map(({ domain, next, misses }) => [domain, formatUtcMinute(next), count(misses, 'time')]),
   )
 }
 
 /** Formats the nodes and invitations of a domain for the terminal. */
-export function discoveredLines({ domain, written, participants }: DiscoveredView): string[] {
+export function formatDiscoveredDomain({ domain, written, participants }: DiscoveredView): string[] {
   const inviting = participants.filter(({ invitation }) => invitation !== null)
   return [
     participants.length === 0
@@ -68,7 +68,9 @@ export function discoveredLines({ domain, written, participants }: DiscoveredVie
       : `${domain} takes part in Askee.`,
     ...(written === null
       ? []
-      : [`In Unicode it reads "${printable(written)}". Other names can look the same: compare ${domain}.`]),
+      : [
+          `In Unicode it reads "${escapeForTerminal(written)}". Other names can look the same: compare ${domain}.`,
+        ]),
     ...participants.flatMap((one) => [
       '',
       `Computer ${one.node}`,
@@ -76,7 +78,7 @@ export function discoveredLines({ domain, written, participants }: DiscoveredVie
         ? `  Confirmed: the website of ${domain} names it.`
         : '  NOT CONFIRMED: nothing proves that it belongs to the domain.',
       ...invitationLines(one.invitation, inviting.length === 1 ? domain : undefined),
-      ...one.peers.map((peer) => `  First peer: ${printable(peer)}`),
+      ...one.peers.map((peer) => `  First peer: ${escapeForTerminal(peer)}`),
     ]),
   ]
 }
@@ -87,18 +89,20 @@ function invitationLines(
 ): string[] {
   if (invitation === null) return ['  It may be asked to help.']
   const { link, asks } = invitation
-  const who = asks === null || asks.name === null ? 'It' : `It calls itself "${printable(asks.name)}" and`
+  const who =
+    asks === null || asks.name === null ? 'It' : `It calls itself "${escapeForTerminal(asks.name)}" and`
   return [
     asks === null
       ? '  It asks for help. The terms come from that computer.'
-      : `  ${who} asks for help with: ${printable(asks.purpose)}`,
-    `  Read the terms, then agree or decline: askee join ${domain ?? shellQuote(printable(link))}`,
+      : `  ${who} asks for help with: ${escapeForTerminal(asks.purpose)}`,
+    `  Read the terms, then agree or decline: askee join ${domain ?? shellQuote(escapeForTerminal(link))}`,
   ]
 }
 
 /** Formats each rejected record as one line with its error code. */
-export function problemLines({ problems }: Pick<DiscoveredView, 'problems'>): string[] {
+export function formatDiscoveryProblems({ problems }: Pick<DiscoveredView, 'problems'>): string[] {
   return problems.map(
-    ({ source, code, text }) => `${source === 'dns' ? 'DNS' : 'Website'}: ${code}: ${printable(text)}`,
+    ({ source, code, text }) =>
+      `${source === 'dns' ? 'DNS' : 'Website'}: ${code}: ${escapeForTerminal(text)}`,
   )
 }

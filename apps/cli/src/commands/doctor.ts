@@ -13,14 +13,14 @@ import {
 } from '@askee/core'
 import type { EngineDescription, ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
-import { EXIT } from '../exit.ts'
+import { EXIT_CODES } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { asTyped } from '../terminal/hints.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { remedyFor } from './doctor/remedies.ts'
-import { type SignalSupport, signalLines, signalSupport } from './doctor/signals.ts'
-import { firstPeerLines } from './first-peers.ts'
+import { formatBootstrapPeers } from './bootstrap-peers.ts'
+import { missingLayerRemedy } from './doctor/remedies.ts'
+import { checkSignalSupport, formatSignalSupport, type SignalSupport } from './doctor/signals.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
 interface DoctorOptions {
@@ -84,7 +84,7 @@ export function doctorCommand(): Command {
       const diagnosis = await diagnose(options)
       if (options.json === true) printJson(diagnosis)
       else printDiagnosis(diagnosis)
-      process.exitCode = diagnosis.executor === null ? EXIT.failure : EXIT.ok
+      process.exitCode = diagnosis.executor === null ? EXIT_CODES.failure : EXIT_CODES.ok
     })
 }
 
@@ -117,9 +117,9 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
     executor,
     engines: await probeEngines(),
     problem: typeof probed === 'string' ? probed : null,
-    missing: missing.map(({ name, detail }) => ({ name, detail, remedy: remedyFor(name, context) })),
+    missing: missing.map(({ name, detail }) => ({ name, detail, remedy: missingLayerRemedy(name, context) })),
     isolated: executor !== null && isolationOf(executor).length > 0,
-    signals: await signalSupport(signals),
+    signals: await checkSignalSupport(signals),
     dataDirectory: { path: options.data, state: await stateOf(options.data) },
     agent:
       status === null
@@ -189,21 +189,22 @@ function printDiagnosis(diagnosis: Diagnosis): void {
   const { node, executor, missing, dataDirectory, agent } = diagnosis
   printData(`node        ${node.version} on ${node.platform} ${node.arch}`)
   printData(`agent       ${agent === null ? 'not running' : `${agent.node}, ${count(agent.peers, 'peer')}`}`)
-  if (agent !== null) for (const line of firstPeerLines(agent.firstPeers, agent.peers, 12)) printData(line)
+  if (agent !== null)
+    for (const line of formatBootstrapPeers(agent.firstPeers, agent.peers, 12)) printData(line)
   printData(`data        ${dataDirectory.path} (${dataDirectory.state})`)
   for (const { text } of diagnosis.hindrances) {
-    printData(`IN THE WAY  ${asTyped(text)}`)
+    printData(`IN THE WAY  ${makeCommandsPasteable(text)}`)
   }
   if (executor === null) {
     printData(`executor    none: ${diagnosis.problem}`)
     return
   }
-  for (const line of signalLines(diagnosis.signals)) printData(line)
+  for (const line of formatSignalSupport(diagnosis.signals)) printData(line)
   const protection = executor.tier === 'process' && diagnosis.isolated ? 'isolated' : executor.tier
   printData(`protection  ${PROTECTION[protection]}`)
   printData(`executor    ${executor.name}: ${executor.engine} ${executor.engineVersion}`)
   printData(`tier        ${executor.tier}`)
-  for (const line of engineLines(diagnosis.engines)) printData(asTyped(line))
+  for (const line of engineLines(diagnosis.engines)) printData(makeCommandsPasteable(line))
   if (executor.reason !== undefined) printData(`why         ${executor.reason}`)
   printData('')
   const rows = executor.report.map(({ name, state, detail }) => [

@@ -12,7 +12,7 @@ export async function readNamedFile(path: string): Promise<Uint8Array> {
   try {
     return new Uint8Array(await readFile(path))
   } catch (error) {
-    throw cannotRead(path, error)
+    throw unreadableFileError(path, error)
   }
 }
 
@@ -20,14 +20,14 @@ export async function readNamedFile(path: string): Promise<Uint8Array> {
  * Writes a file that the command line names.
  * @throws AskeeError `file/*` with the path, which Node's own error for a full disk lacks
  */
-export async function writeNamedFile(path: string, content: string | Uint8Array): Promise<void> {
+export async function writeFileArgument(path: string, content: string | Uint8Array): Promise<void> {
   await writeFile(path, content).catch((error: unknown) => {
     throw fileError(error, path) ?? error
   })
 }
 
 /** The usage error for a file that could not be read. */
-export function cannotRead(path: string, error: unknown): AskeeError {
+export function unreadableFileError(path: string, error: unknown): AskeeError {
   const { code } = error as NodeJS.ErrnoException
   const why =
     // Node decodes arguments as UTF-8, so a name in another encoding matches no file.

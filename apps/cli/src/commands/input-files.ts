@@ -2,8 +2,8 @@ import { globSync, readdirSync, type Stats, statSync } from 'node:fs'
 import { join, parse, sep } from 'node:path'
 import { fileErrorReason } from '@askee/core'
 import { usageError } from '../exit.ts'
-import { printable, printNote } from '../terminal/output.ts'
-import { cannotRead } from './files.ts'
+import { escapeForTerminal, printNote } from '../terminal/output.ts'
+import { unreadableFileError } from './files.ts'
 
 const WILDCARD = /[*?[]|[@!+]\(/
 /** An innermost `{a,b}`, `{1..9}` or `{a..z}`. A range may have a step: `{0..8..2}`. */
@@ -22,9 +22,9 @@ export async function expandInputs(
 ): Promise<string[]> {
   const files: string[] = []
   for (const name of names) {
-    for (const path of statOf(name) === undefined && name !== '/dev/stdin' ? expandPattern(name) : [name]) {
+    for (const path of tryStat(name) === undefined && name !== '/dev/stdin' ? expandPattern(name) : [name]) {
       // A broken link stays in the list: reading it reports that its data is missing.
-      if (statOf(path)?.isDirectory() === true) onFolder(path)
+      if (tryStat(path)?.isDirectory() === true) onFolder(path)
       else files.push(path)
     }
   }
@@ -32,7 +32,7 @@ export async function expandInputs(
 }
 
 /** Like `statSync`, but returns undefined for a path that is missing or inaccessible. */
-export function statOf(path: string): Stats | undefined {
+export function tryStat(path: string): Stats | undefined {
   try {
     return statSync(path)
   } catch {
@@ -41,7 +41,7 @@ export function statOf(path: string): Stats | undefined {
 }
 
 function refuseFolder(path: string): never {
-  throw cannotRead(path, { code: 'EISDIR' })
+  throw unreadableFileError(path, { code: 'EISDIR' })
 }
 
 /**
@@ -52,15 +52,16 @@ function expandPattern(pattern: string): string[] {
     try {
       statSync(pattern)
     } catch (error) {
-      throw cannotRead(pattern, error)
+      throw unreadableFileError(pattern, error)
     }
   }
   const alternatives = [...new Set(expandBraces(pattern))]
   const matches = alternatives.map(matchesOf)
   const unmatched = alternatives.filter((_, i) => matches[i]?.length === 0)
-  if (unmatched.length === alternatives.length) throw usageError(`no file matches ${printable(pattern)}`)
+  if (unmatched.length === alternatives.length)
+    throw usageError(`no file matches ${escapeForTerminal(pattern)}`)
   if (unmatched.length > 0) {
-    const names = unmatched.slice(0, 10).map(printable).join(', ')
+    const names = unmatched.slice(0, 10).map(escapeForTerminal).join(', ')
     printNote(
       `warning: no file matches ${names}${unmatched.length > 10 ? ` and ${unmatched.length - 10} more` : ''}`,
     )
@@ -94,7 +95,7 @@ function range(ends: string, step: number): string[] {
  * unreadable folders when given a whole pattern.
  */
 function matchesOf(pattern: string): string[] {
-  if (!WILDCARD.test(pattern)) return statOf(pattern) === undefined ? [] : [pattern]
+  if (!WILDCARD.test(pattern)) return tryStat(pattern) === undefined ? [] : [pattern]
   const { root } = parse(pattern)
   let paths = [root || '.']
   for (const segment of pattern.slice(root.length).split(SEPARATORS))
@@ -103,22 +104,24 @@ function matchesOf(pattern: string): string[] {
 }
 
 function isSearchable(path: string): boolean {
-  const found = statOf(path)
+  const found = tryStat(path)
   // Node replaces the bytes of other encodings, and then finds nothing under that name.
   if (found === undefined && path.includes('\u{fffd}'))
-    printNote(`warning: skipped ${printable(path)}: its name is not in UTF-8. Rename it if it holds inputs`)
+    printNote(
+      `warning: skipped ${escapeForTerminal(path)}: its name is not in UTF-8. Rename it if it holds inputs`,
+    )
   return found?.isDirectory() === true
 }
 
 function childrenOf(folder: string, segment: string): string[] {
   const literal = join(folder, segment)
   // A folder called `run [1]` is meant literally.
-  if (statOf(literal) !== undefined) return [literal]
+  if (tryStat(literal) !== undefined) return [literal]
   let entries: string[]
   try {
     entries = readdirSync(folder)
   } catch (error) {
-    printNote(`warning: skipped the folder ${printable(folder)}: ${fileErrorReason(error)}`)
+    printNote(`warning: skipped the folder ${escapeForTerminal(folder)}: ${fileErrorReason(error)}`)
     return []
   }
   if (!WILDCARD.test(segment)) return entries.includes(segment) ? [literal] : []
@@ -126,10 +129,10 @@ function childrenOf(folder: string, segment: string): string[] {
 }
 
 /** The names in a folder. @throws AskeeError `cli/usage` */
-export function entriesOf(folder: string): string[] {
+export function listFolder(folder: string): string[] {
   try {
     return readdirSync(folder)
   } catch (error) {
-    throw usageError(`cannot read the folder ${printable(folder)}: ${fileErrorReason(error)}`)
+    throw usageError(`cannot read the folder ${escapeForTerminal(folder)}: ${fileErrorReason(error)}`)
   }
 }

@@ -5,16 +5,16 @@ import type { ControlClient, SubmitRequest } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
 import { usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { printable } from '../terminal/output.ts'
+import { escapeForTerminal } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
-import { cannotRead } from './files.ts'
+import { unreadableFileError } from './files.ts'
 import { MIB } from './limits.ts'
 
 export const MAX_INPUT_BYTES = 256 * MIB
 /** Inputs up to this size are sent inline in the submit request, which is far faster than separate uploads. */
 export const SMALL_BYTES = 16 * 1024
 /** Maximum total size of the inline inputs of one request. */
-export const INLINE_BYTES = 32 * MIB
+export const MAX_INLINE_TOTAL_BYTES = 32 * MIB
 /** Maximum total size of inline inputs that agents of earlier versions accept. */
 export const ALONG_BYTES = 3 * MIB
 /** The agent counts the disk space of each input in whole blocks of at least this size. */
@@ -23,7 +23,7 @@ const DISK_BLOCK_BYTES = 4096
 const PARALLEL_UPLOADS = 16
 
 /** The input of a task. */
-export interface Input {
+export interface TaskInput {
   readonly digest: string
   readonly length: number
   /** The bytes if they are in memory, else a function that reads them again. */
@@ -31,7 +31,7 @@ export interface Input {
 }
 
 /** Wraps bytes in memory as a task input. */
-export function inputOf(content: Uint8Array): Input {
+export function inputFromBytes(content: Uint8Array): TaskInput {
   return { digest: digestOf(content), length: content.byteLength, content }
 }
 
@@ -39,20 +39,20 @@ export function inputOf(content: Uint8Array): Input {
  * Reads the input files one at a time, so that errors are found before anything is sent.
  * @throws AskeeError `cli/usage` naming the file that cannot be an input, and why
  */
-export async function readInputs(paths: readonly string[]): Promise<Input[]> {
-  const sizes = paths.map(sizeOf)
+export async function readInputs(paths: readonly string[]): Promise<TaskInput[]> {
+  const sizes = paths.map(inputFileSize)
   return withProgress(async (progress) => {
-    const inputs: Input[] = []
-    let kept = 0
+    const inputs: TaskInput[] = []
+    let cachedBytes = 0
     for (const [i, path] of paths.entries()) {
       progress.update(() => `${i} of ${count(paths.length, 'input')} read`)
       const size = sizes[i] ?? null
-      const isKept = size === null || (size <= SMALL_BYTES && kept + size <= INLINE_BYTES)
-      if (isKept) kept += size ?? 0
+      const isKept = size === null || (size <= SMALL_BYTES && cachedBytes + size <= MAX_INLINE_TOTAL_BYTES)
+      if (isKept) cachedBytes += size ?? 0
       try {
         inputs.push(isKept ? readWhole(path) : await readStreaming(path))
       } catch (error) {
-        throw error instanceof AskeeError ? error : cannotRead(path, error)
+        throw error instanceof AskeeError ? error : unreadableFileError(path, error)
       }
     }
     return inputs
@@ -63,14 +63,14 @@ export async function readInputs(paths: readonly string[]): Promise<Input[]> {
  * Returns the size of an input file, or null for a pipe.
  * @throws AskeeError `cli/usage` if the path cannot be used as an input
  */
-export function sizeOf(path: string): number | null {
+export function inputFileSize(path: string): number | null {
   let found: Stats
   try {
     found = statSync(path)
   } catch (error) {
-    throw cannotRead(path, error)
+    throw unreadableFileError(path, error)
   }
-  if (found.isDirectory()) throw cannotRead(path, { code: 'EISDIR' })
+  if (found.isDirectory()) throw unreadableFileError(path, { code: 'EISDIR' })
   if (!found.isFile()) return null
   assertInputSize(path, found.size)
   return found.size
@@ -80,17 +80,17 @@ export function sizeOf(path: string): number | null {
 export function assertInputSize(path: string, bytes: number): void {
   if (bytes <= MAX_INPUT_BYTES) return
   throw usageError(
-    `${printable(path)} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
+    `${escapeForTerminal(path)} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
   )
 }
 
-function readWhole(path: string): Input {
+function readWhole(path: string): TaskInput {
   const content = readFileSync(path)
   assertInputSize(path, content.byteLength)
-  return inputOf(content)
+  return inputFromBytes(content)
 }
 
-async function readStreaming(path: string): Promise<Input> {
+async function readStreaming(path: string): Promise<TaskInput> {
   const hash = createHash('sha256')
   let length = 0
   for await (const piece of createReadStream(path, { highWaterMark: MIB })) {
@@ -110,11 +110,11 @@ async function* readAgain(path: string, length: number): AsyncGenerator<Uint8Arr
       yield piece
     }
   }
-  if (sent < length) throw changedError(path)
+  if (sent < length) throw fileChangedError(path)
 }
 
-export function changedError(path: string): AskeeError {
-  return usageError(`${printable(path)} was changed while it was sent`)
+export function fileChangedError(path: string): AskeeError {
+  return usageError(`${escapeForTerminal(path)} was changed while it was sent`)
 }
 
 /**
@@ -124,16 +124,16 @@ export function changedError(path: string): AskeeError {
  */
 export async function sendInputs(
   client: ControlClient,
-  inputs: readonly Input[],
-  inlineBytes = INLINE_BYTES,
+  inputs: readonly TaskInput[],
+  inlineBytes = MAX_INLINE_TOTAL_BYTES,
 ): Promise<SubmitRequest['inputs']> {
   const listed: SubmitRequest['inputs'] = []
-  const uploads = new Map<string, Input>()
-  let room = inlineBytes
+  const uploads = new Map<string, TaskInput>()
+  let remainingBytes = inlineBytes
   for (const input of inputs) {
     const { digest, length, content } = input
-    if (length <= Math.min(SMALL_BYTES, room)) {
-      room -= length
+    if (length <= Math.min(SMALL_BYTES, remainingBytes)) {
+      remainingBytes -= length
       const bytes = typeof content === 'function' ? await buffer(content()) : Buffer.from(content)
       listed.push({ base64: bytes.toString('base64') })
     } else {
@@ -145,8 +145,8 @@ export async function sendInputs(
   return listed
 }
 
-async function upload(client: ControlClient, inputs: readonly Input[]): Promise<void> {
-  await assertStorage(client, inputs)
+async function upload(client: ControlClient, inputs: readonly TaskInput[]): Promise<void> {
+  await assertInputsFitStorage(client, inputs)
   // Each upload may hold its whole input in memory.
   const parallel = inputs.some(({ length }) => length > MAX_INPUT_BYTES / PARALLEL_UPLOADS)
     ? 2
@@ -164,12 +164,15 @@ async function upload(client: ControlClient, inputs: readonly Input[]): Promise<
   })
 }
 
-async function* piecesOf({ content }: Input): AsyncGenerator<Uint8Array> {
+async function* piecesOf({ content }: TaskInput): AsyncGenerator<Uint8Array> {
   yield* typeof content === 'function' ? content() : [content]
 }
 
 /** @throws AskeeError `cli/usage` if the inputs are larger than the agent's storage */
-export async function assertStorage(client: ControlClient, inputs: readonly Input[]): Promise<void> {
+export async function assertInputsFitStorage(
+  client: ControlClient,
+  inputs: readonly TaskInput[],
+): Promise<void> {
   if (inputs.length === 0) return
   const { maxBytes } = (await client.status()).storage
   let bytes = 0

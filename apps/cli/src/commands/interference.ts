@@ -2,7 +2,7 @@ import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { ConditionReport, MeasuredInterference, SlowdownRow } from '@askee/scenarios/interference'
 import { Command } from 'commander'
-import { EXIT, usageError } from '../exit.ts'
+import { EXIT_CODES, usageError } from '../exit.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { executorOption } from './options.ts'
@@ -50,8 +50,8 @@ async function measure({ quick, json, executor }: MeasureOptions): Promise<void>
     throw interrupted.signal.aborted ? interrupted.signal.reason : error
   })
   if (json === true) printJson(report)
-  else printData(interferenceText(report))
-  process.exitCode = report.verdict === 'pass' ? EXIT.ok : EXIT.failure
+  else printData(formatInterference(report))
+  process.exitCode = report.verdict === 'pass' ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 const CONDITIONS: Readonly<Record<ConditionReport['condition'], string>> = {
@@ -73,7 +73,7 @@ const VERDICTS: Readonly<Record<MeasuredInterference['verdict'], string>> = {
 }
 
 /** Formats the confidence interval of each workload's slowdown under each condition, and the verdict. */
-export function interferenceText({ conditions, verdict, reason, limit }: MeasuredInterference): string {
+export function formatInterference({ conditions, verdict, reason, limit }: MeasuredInterference): string {
   const [first] = conditions
   const foregrounds = (first?.rows ?? []).filter(({ statistic }) => statistic === 'median')
   const columns = [

@@ -5,17 +5,17 @@ import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { asStarted, asTyped } from '../terminal/hints.ts'
-import { isFancy, printable, printData, printJson, printNote } from '../terminal/output.ts'
+import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
+import { escapeForTerminal, isFancy, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { choicesOf, type LimitOptions, withLimits } from './consent/limits.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
-import { tightLimits } from './consent/tight.ts'
-import { firstPeerLines } from './first-peers.ts'
-import { type PageOptions, pageUrl, preparePage, writePage } from './invitation-page/index.ts'
-import { controlClient, decimal, repeated } from './options.ts'
+import { formatBootstrapPeers } from './bootstrap-peers.ts'
+import { addConsentTermOptions, type ConsentTermOptions, choicesFromOptions } from './consent/limits.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
+import { restrictiveTermsWarnings } from './consent/restrictive-terms.ts'
+import { type PageOptions, parsePageUrl, preparePage, writePage } from './invitation-page/index.ts'
+import { controlClient, decimalParser, repeated } from './options.ts'
 
-interface CreateOptions extends AgentOptions, LimitOptions, PageOptions {
+interface CreateOptions extends AgentOptions, ConsentTermOptions, PageOptions {
   purpose: string
   name?: string
   domain?: string
@@ -38,16 +38,20 @@ export function inviteCommand(): Command {
 }
 
 function createCommand(): Command {
-  return withLimits(agentOptions(new Command('create')))
+  return addConsentTermOptions(addAgentOptions(new Command('create')))
     .description('sign what you ask for, and print a link and a QR code for volunteers')
     .requiredOption('--purpose <text>', 'the purpose, in one sentence that everybody understands')
     .option('--name <text>', 'the name that volunteers see; a terminal asks for it')
     .option('--domain <domain>', 'your domain')
-    .option('--valid-hours <hours>', 'how long volunteers may accept it', decimal(0.01, 8784), 720)
+    .option('--valid-hours <hours>', 'how long volunteers may accept it', decimalParser(0.01, 8784), 720)
     .option('--png <file>', 'write the code as a picture for screens and messages')
     .option('--svg <file>', 'write the code as a picture for print')
     .option('--page <directory>', 'write a web page, a poster and a code that open without Askee')
-    .option('--url <address>', 'with --page: the https address at which you publish that folder', pageUrl)
+    .option(
+      '--url <address>',
+      'with --page: the https address at which you publish that folder',
+      parsePageUrl,
+    )
     .option(
       '--installer <place>',
       'with --page: file or https address of an installer that it offers; repeatable',
@@ -59,7 +63,7 @@ function createCommand(): Command {
 
 async function create(options: CreateOptions): Promise<void> {
   const { purpose, domain, png, svg, page, url } = options
-  const { resourceMonitoring: _, purposes: __, kinds, ...limits } = choicesOf(options)
+  const { resourceMonitoring: _, purposes: __, kinds, ...limits } = choicesFromOptions(options)
   const client = controlClient(options)
   // Fail before asking for a name if no agent runs.
   const status = await client.status()
@@ -67,13 +71,13 @@ async function create(options: CreateOptions): Promise<void> {
   const name = options.name ?? (await askForName(options))
   const invitation = await client.createInvitation({
     ...limits,
-    purpose: printable(purpose),
+    purpose: escapeForTerminal(purpose),
     kinds: kinds ?? ['scientific-compute'],
     ...(name === undefined ? {} : { name }),
     ...(domain === undefined ? {} : { domain }),
     validForMs: Math.round(options.validHours * 3_600_000),
   })
-  for (const note of tightLimits(limits)) printNote(note)
+  for (const note of restrictiveTermsWarnings(limits)) printNote(note)
   const { codePng, codeSvg, codeText } = await import('@askee/discovery/pictures')
   const site =
     page === undefined || url === undefined
@@ -95,7 +99,7 @@ async function create(options: CreateOptions): Promise<void> {
   if (site !== undefined) printNote(`Publish the folder ${page} at ${url}, and print ${site.poster}.`)
   for (const warning of warnings) printNote(warning)
   const next = 'Keep this agent running: the code leads to it. Send work for it with: askee run'
-  printNote(`${asTyped(next)}\n`)
+  printNote(`${makeCommandsPasteable(next)}\n`)
   printData(site?.url ?? invitation.link)
 }
 
@@ -136,16 +140,16 @@ function reachWarning(reach: OwnInvitationView['reach'], { firstPeers = [], peer
   const failed = firstPeers.filter(({ state }) => state === 'failed')
   return [
     `warning: ${REACH_NOTES[reach]}`,
-    ...(failed.length === 0 ? [] : firstPeerLines(failed, peers.length, 9)),
+    ...(failed.length === 0 ? [] : formatBootstrapPeers(failed, peers.length, 9)),
     '  To be reached from anywhere you need a relay. Ask a colleague for the address of theirs, or run one on any',
-    asStarted('  machine with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001'),
+    withNpxPrefix('  machine with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001'),
     '  Restart this agent with --bootstrap and the address that the relay prints, then create the invitation again.',
     '  For firewalls, port 443 and forwarded ports, see docs/operators/reaching-each-other.md.',
   ]
 }
 
 function listCommand(): Command {
-  return agentOptions(new Command('list'))
+  return addAgentOptions(new Command('list'))
     .description('list your valid invitations')
     .action(async (options: AgentOptions) => {
       const invitations = await controlClient(options).invitations()
@@ -166,7 +170,7 @@ function invitationTable(invitations: readonly OwnInvitationView[]): string {
       id.slice(0, 8),
       day(expires),
       kinds.join(', '),
-      printable(purpose),
+      escapeForTerminal(purpose),
     ]),
   )
 }

@@ -3,22 +3,22 @@ import { stat } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { asTyped } from '../terminal/hints.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printData, printJson } from '../terminal/output.ts'
-import { agreement, questionOf } from './consent/agreement.ts'
-import { choicesOf, type LimitOptions, withLimits } from './consent/limits.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
+import { askForAgreement, buildConsentPrompt } from './consent/agreement.ts'
+import { addConsentTermOptions, type ConsentTermOptions, choicesFromOptions } from './consent/limits.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { readNamedFile } from './files.ts'
 import { controlClient } from './options.ts'
-import { time } from './why.ts'
+import { formatLocalTime } from './why.ts'
 
-interface JoinOptions extends AgentOptions, LimitOptions {
+interface JoinOptions extends AgentOptions, ConsentTermOptions {
   acceptTerms?: string
 }
 
 /** `askee join`: opens an invitation, shows its terms, and grants a consent if the user agrees. */
 export function joinCommand(): Command {
-  return withLimits(agentOptions(new Command('join')))
+  return addConsentTermOptions(addAgentOptions(new Command('join')))
     .description(
       'open an invitation: read who asks for what, then agree or decline; options lower its limits',
     )
@@ -32,29 +32,32 @@ export function joinCommand(): Command {
 
 async function join(invitation: string, options: JoinOptions): Promise<void> {
   const client = controlClient(options)
-  const { id } = await (OPEN.test(invitation) && !existsSync(invitation)
+  const { id } = await (CONSENT_ID.test(invitation) && !existsSync(invitation)
     ? client.consent(invitation)
-    : client.join(await linkOf(invitation)))
-  const textDigest = await agreement(await questionOf(client, id, choicesOf(options)), options.acceptTerms)
+    : client.join(await resolveInvitation(invitation)))
+  const textDigest = await askForAgreement(
+    await buildConsentPrompt(client, id, choicesFromOptions(options)),
+    options.acceptTerms,
+  )
   const { expires } = await client.agree(id, textDigest)
   if (options.json === true) {
     printJson({ consent: id, until: expires })
     return
   }
   printData(
-    asTyped(
-      `You agreed, until ${time(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`,
+    makeCommandsPasteable(
+      `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`,
     ),
   )
 }
 
 /** Matches a consent ID or a prefix of one, as `askee consent list --all` shows them. */
-const OPEN = /^[0-9a-f]{4,32}$/
+const CONSENT_ID = /^[0-9a-f]{4,32}$/
 /** File extensions of saved invitations. An argument with one of them is never treated as a domain. */
-const FILE = /\.(png|jpe?g|svg|txt)$/i
+const INVITATION_FILE = /\.(png|jpe?g|svg|txt)$/i
 
 /** Resolves the argument of `askee join` to a link or domain, decoding the QR code if it names an image file. */
-async function linkOf(invitation: string): Promise<string> {
+async function resolveInvitation(invitation: string): Promise<string> {
   // The fragment asks the agent to read the page, whose bare address is printed on its poster.
   if (/^https:\/\/[^\s?#]+$/i.test(invitation)) return `${invitation}#askee`
   if (/^\s*[a-z][a-z0-9+.-]+:\/\//i.test(invitation)) return invitation
@@ -63,7 +66,7 @@ async function linkOf(invitation: string): Promise<string> {
     const { findLink, isDomainLike } = await import('@askee/discovery')
     const link = findLink(invitation)
     if (link !== undefined) return link
-    if (isDomainLike(invitation) && !FILE.test(invitation)) return invitation
+    if (isDomainLike(invitation) && !INVITATION_FILE.test(invitation)) return invitation
     throw usageError(
       `"${invitation}" is not a file, a domain or an invitation. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
     )

@@ -6,7 +6,7 @@ import { AskeeError, errorCode, errorText, systemClock, systemTimers } from '@as
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { asStarted } from '../terminal/hints.ts'
+import { withNpxPrefix } from '../terminal/hints.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { controlClient, defaultDataDirectory } from './options.ts'
 
@@ -190,7 +190,7 @@ export function limitStandbyWait(
     const now = systemClock.monotonic()
     if (since === undefined)
       notify(
-        asStarted(
+        withNpxPrefix(
           `${why}\nThis command waits ${STANDBY_MINUTES} minutes at most; run that command in another terminal meanwhile.`,
         ),
       )

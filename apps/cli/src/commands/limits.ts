@@ -9,12 +9,12 @@ export const MAX_MEMORY_MB = 4096
 export const MAX_OUTPUT_KB = 1_048_576
 /** The default output limit, which is the most that volunteers of earlier versions accept. */
 const DEFAULT_OUTPUT_KB = 16_384
-export const MAX_TIME: Milliseconds = 172_800_000
+export const MAX_TASK_TIME: Milliseconds = 172_800_000
 /** Default fuel per millisecond of time limit. It is twenty times what a fast machine uses, so time runs out first. */
 const FUEL_PER_MS = 1_000_000_000n
 
 /** The default task limits of `askee submit` and `askee simulate`. */
-export const FIXED_DEFAULTS = {
+export const DEFAULT_LIMIT_OPTIONS = {
   fuel: 10_000_000_000,
   memoryMb: 256,
   outputKb: 1024,
@@ -32,7 +32,7 @@ export interface LimitOptions {
 }
 
 /** Memory and CPU time of one task. */
-export interface Allowance {
+export interface MemoryAndTimeLimits {
   readonly memoryBytes: number
   readonly timeMs: Milliseconds
 }
@@ -42,9 +42,9 @@ export interface Allowance {
  * @param defaults `fixed` sets default values; with `invitation`, omitted options stay undefined for the command to
  * fill in
  */
-export function limitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option[] {
+export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option[] {
   const limit = (option: Option, chosen: string): Option => {
-    const value = FIXED_DEFAULTS[option.attributeName() as keyof typeof FIXED_DEFAULTS]
+    const value = DEFAULT_LIMIT_OPTIONS[option.attributeName() as keyof typeof DEFAULT_LIMIT_OPTIONS]
     if (defaults === 'fixed') return option.default(value)
     option.description += ` (default: ${chosen})`
     return option
@@ -72,11 +72,11 @@ export function limitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option
     ),
     limit(
       new Option('--output-kb <KiB>', 'output allowed per task').argParser(integer(0, MAX_OUTPUT_KB)),
-      `${DEFAULT_OUTPUT_KB}; the maximum, ${MAX_OUTPUT_KB}, with shared files; ${FIXED_DEFAULTS.outputKb} with --assurance adaptive`,
+      `${DEFAULT_OUTPUT_KB}; the maximum, ${MAX_OUTPUT_KB}, with shared files; ${DEFAULT_LIMIT_OPTIONS.outputKb} with --assurance adaptive`,
     ),
     limit(
       new Option('--wall-seconds <seconds>', 'the same as --time, in seconds').argParser(
-        integer(1, MAX_TIME / 1000),
+        integer(1, MAX_TASK_TIME / 1000),
       ),
       'see --time',
     ),
@@ -89,7 +89,7 @@ export function limitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option
 
 function taskTime(text: string): Milliseconds {
   const time = parseDuration(text)
-  if (time >= 1000 && time <= MAX_TIME) return time
+  if (time >= 1000 && time <= MAX_TASK_TIME) return time
   throw new InvalidArgumentError(
     'expected a time with its unit, from 1s to 48h, such as 45s, 90m, 2h or 1h30m',
   )
@@ -102,24 +102,27 @@ function fuelAmount(text: string): number {
 }
 
 /** Returns the memory and time limits that the options set explicitly. Omitted ones are undefined. */
-export function requestedOf({ memoryMb, time, wallSeconds }: LimitOptions): {
-  readonly [Name in keyof Allowance]: number | undefined
+export function explicitLimits({ memoryMb, time, wallSeconds }: LimitOptions): {
+  readonly [Name in keyof MemoryAndTimeLimits]: number | undefined
 } {
   return { memoryBytes: memoryMb && memoryMb * MIB, timeMs: time ?? (wallSeconds && wallSeconds * 1000) }
 }
 
 /** The default memory and time limits, in bytes and milliseconds. */
-export const FIXED_ALLOWANCE: Allowance = {
-  memoryBytes: FIXED_DEFAULTS.memoryMb * MIB,
-  timeMs: FIXED_DEFAULTS.wallSeconds * 1000,
+export const DEFAULT_MEMORY_AND_TIME: MemoryAndTimeLimits = {
+  memoryBytes: DEFAULT_LIMIT_OPTIONS.memoryMb * MIB,
+  timeMs: DEFAULT_LIMIT_OPTIONS.wallSeconds * 1000,
 }
 
 /**
  * Builds a task's limits from the options.
  * @param defaults the memory and time limits to use if the options set none
  */
-export function limitsOf(options: LimitOptions, defaults: Allowance = FIXED_ALLOWANCE): ExecutionLimits {
-  const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = requestedOf(options)
+export function toExecutionLimits(
+  options: LimitOptions,
+  defaults: MemoryAndTimeLimits = DEFAULT_MEMORY_AND_TIME,
+): ExecutionLimits {
+  const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = explicitLimits(options)
   return {
     fuel: BigInt(options.fuel ?? BigInt(timeMs) * FUEL_PER_MS) as Fuel,
     memoryBytes,

@@ -13,7 +13,7 @@ export interface NetworkOptions {
 }
 
 /** Adds the options for announcing a public address and for listening with TLS. */
-export function networkOptions(command: Command): Command {
+export function addNetworkOptions(command: Command): Command {
   return command
     .option(
       '--announce <multiaddr>',
@@ -28,7 +28,7 @@ export function networkOptions(command: Command): Command {
  * The agent's configuration for these options.
  * @throws AskeeError `cli/usage` if a TLS listener has no usable certificate
  */
-export async function networkInit(options: NetworkOptions): Promise<Pick<AgentInit, 'announce' | 'tls'>> {
+export async function loadNetworkInit(options: NetworkOptions): Promise<Pick<AgentInit, 'announce' | 'tls'>> {
   const { listen = [], announce = [], tlsCert, tlsKey } = options
   const secure = listen.find((address) => /\/(tls\/ws|wss)$/.test(address))
   if (secure === undefined) {

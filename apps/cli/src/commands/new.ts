@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { shellQuote } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { asStarted } from '../terminal/hints.ts'
+import { withNpxPrefix } from '../terminal/hints.ts'
 import { printData } from '../terminal/output.ts'
 
 const TEMPLATES = fileURLToPath(new URL('../../templates/', import.meta.url))
@@ -39,7 +39,7 @@ export function newCommand(): Command {
 /**
  * Rewrites a build command to run from the current folder, because `npx askee` may not work in the new task's folder.
  */
-export function inside(directory: string, command: string): string {
+export function commandInDirectory(directory: string, command: string): string {
   if (command.startsWith('askee '))
     return command.replace(/task\.\w+/g, (name) => shellQuote(join(directory, name)))
   return `(cd ${shellQuote(directory)} && ${command})`
@@ -51,17 +51,17 @@ async function create(language: Language | 'python', directory: string): Promise
   const template = join(TEMPLATES, language)
   for (const name of await readdir(template)) await copyFile(join(template, name), join(directory, name))
   await copyFile(join(TEMPLATES, INPUT), join(directory, INPUT))
-  printData(asStarted(introduction(language, directory)))
+  printData(withNpxPrefix(formatNextSteps(language, directory)))
 }
 
 /** The commands that build and try the new task. */
-export function introduction(language: Language | 'python', directory: string): string {
+export function formatNextSteps(language: Language | 'python', directory: string): string {
   if (language === 'python') return pythonIntroduction(directory)
   const [task, input] = ['task.wasm', INPUT].map((name) => shellQuote(join(directory, name)))
   const compiler = COMPILERS[language]
   return `${directory} has a task that reads numbers. Build it, and run it in the sandbox of this machine:
 
-  ${inside(directory, BUILDS[language])}
+  ${commandInDirectory(directory, BUILDS[language])}
   askee run ${task} --local --each ${input}
 ${compiler === undefined ? '' : `\nIf the compiler is missing: ${compiler}\n`}
 Then on a mesh of seven nodes on this machine, two of which cheat:

@@ -31,7 +31,7 @@ export function integer(min: number, max: number): (text: string) => number {
 }
 
 /** An argument parser for a decimal number from `min` to `max`. */
-export function decimal(min: number, max: number): (text: string) => number {
+export function decimalParser(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
     if (text.trim() === '' || !(value >= min && value <= max)) {
@@ -42,7 +42,7 @@ export function decimal(min: number, max: number): (text: string) => number {
 }
 
 /** An argument parser for a number that satisfies `schema`. */
-export function within(schema: ZodNumber): (text: string) => number {
+export function schemaNumberParser(schema: ZodNumber): (text: string) => number {
   return (text) => {
     const value = text.trim() === '' ? Number.NaN : Number(text)
     if (schema.safeParse(value).success) return value
@@ -68,7 +68,7 @@ export function listOf<T extends string>(
 }
 
 /** An argument parser for a repeatable multiaddr option. Its error message shows `example`. */
-export function addresses(example: string): (text: string, previous?: readonly string[]) => string[] {
+export function multiaddrParser(example: string): (text: string, previous?: readonly string[]) => string[] {
   return (text, previous = []) => {
     if (!/^\/(ip4\/[\d.]+|ip6\/[\da-f:.]+|dns[46]?\/[^/]+|dnsaddr\/[^/]+|p2p\/\w+)(\/|$)/i.test(text)) {
       throw new InvalidArgumentError(`expected an address like ${example}`)
@@ -83,7 +83,7 @@ export function repeated(text: string, previous: readonly string[] = []): string
 }
 
 /** `--f`: the number of wrong answers that a task tolerates. */
-export function toleratedOption(): Option {
+export function faultToleranceOption(): Option {
   return new Option('--f <count>', 'wrong answers tolerated per task').argParser(integer(0, 10))
 }
 
@@ -107,7 +107,7 @@ export function assuranceOption(byDefault: Assurance = 'strict'): Option {
     .default(byDefault)
 }
 
-/** The values of {@link refereeOptions}. */
+/** The values of {@link addRefereeOptions}. */
 export interface RefereeOptions {
   readonly referee?: boolean
   /** In percent. */
@@ -115,8 +115,8 @@ export interface RefereeOptions {
 }
 
 /** Adds `--no-referee` and `--referee-budget`. */
-export function refereeOptions(command: Command): Command {
-  const percent = decimal(0, 100)
+export function addRefereeOptions(command: Command): Command {
+  const percent = decimalParser(0, 100)
   const budget = new Option(
     '--referee-budget <percent>',
     'share of the computations that the requester may do itself, to settle disagreements and audit results (default: 3)',

@@ -17,12 +17,12 @@ import { AskeeError, fileErrorReason, type Milliseconds, systemClock } from '@as
 import { usageError } from '../exit.ts'
 
 /** The marker file that records which campaign an output folder belongs to. */
-const MARK = '.askee-campaign'
+const MARKER_FILE = '.askee-campaign'
 const RESULT = /^(\d+)\.(?:out|failed)$/
 /** Matches the temporary file of a result that is being written, or that a killed command left behind. */
-const PART = /^\.(\d+)\.out\..*part$/
+const TEMPORARY_FILE = /^\.(\d+)\.out\..*part$/
 /** A temporary file that has not changed for this long counts as abandoned. */
-const ABANDONED: Milliseconds = 600_000
+const ABANDONED_AFTER_MS: Milliseconds = 600_000
 
 type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
@@ -66,7 +66,7 @@ export class OutputFolder {
         `${path} holds results${whose} already (${names.find((name) => RESULT.test(name))}): name a new or empty folder. Nothing was sent or changed.`,
       )
     }
-    const parts = names.filter((name) => PART.test(name))
+    const parts = names.filter((name) => TEMPORARY_FILE.test(name))
     const folder = new OutputFolder(path, campaign, written, parts)
     await folder.#removeParts((index) => owner !== campaign || written.has(index))
     if (campaign !== '') await folder.belongTo(campaign)
@@ -76,14 +76,14 @@ export class OutputFolder {
   /** Assigns the folder to a campaign. */
   async belongTo(campaign: string): Promise<void> {
     this.#campaign = campaign
-    const part = join(this.path, `${MARK}.${randomUUID()}`)
+    const part = join(this.path, `${MARKER_FILE}.${randomUUID()}`)
     try {
       await writeFile(part, `${campaign}\n`)
       // Atomic, so that another command never reads an empty marker.
-      await rename(part, join(this.path, MARK))
+      await rename(part, join(this.path, MARKER_FILE))
     } catch (cause) {
       await rm(part, { force: true }).catch(() => undefined)
-      throw this.#failure(MARK, fileErrorReason(cause))
+      throw this.#failure(MARKER_FILE, fileErrorReason(cause))
     }
   }
 
@@ -157,7 +157,7 @@ export class OutputFolder {
   async #removeParts(isOver: (index: number) => boolean): Promise<void> {
     for (const name of this.#parts) {
       const part = join(this.path, name)
-      if (isOver(Number(PART.exec(name)?.[1])) || (await isAbandoned(part)))
+      if (isOver(Number(TEMPORARY_FILE.exec(name)?.[1])) || (await isAbandoned(part)))
         await rm(part, { force: true }).catch(() => undefined)
     }
   }
@@ -175,9 +175,9 @@ async function hashOf(pieces: Pieces): Promise<string> {
 
 async function isAbandoned(part: string): Promise<boolean> {
   const changed = await stat(part).catch(() => undefined)
-  return changed !== undefined && systemClock.now() - changed.mtimeMs > ABANDONED
+  return changed !== undefined && systemClock.now() - changed.mtimeMs > ABANDONED_AFTER_MS
 }
 
 async function ownerOf(path: string): Promise<string> {
-  return (await readFile(join(path, MARK), 'utf8').catch(() => '')).trim()
+  return (await readFile(join(path, MARKER_FILE), 'utf8').catch(() => '')).trim()
 }

@@ -1,11 +1,11 @@
 import type { PauseRequest, StateView } from '@askee/client'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../exit.ts'
-import { asTyped } from '../terminal/hints.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printData, printJson } from '../terminal/output.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
-import { stateLines } from './why.ts'
+import { formatWorkState } from './why.ts'
 
 const DAY_MS = 86_400_000
 
@@ -18,7 +18,7 @@ const UNITS: Readonly<Record<string, number>> = {
 }
 
 /** Parses a duration such as `90s`, `15min`, `1h` or `2d` into milliseconds. */
-export function span(text: string): number {
+export function parsePauseDuration(text: string): number {
   const [, number = '', unit = ''] = /^(\d{1,6}(?:\.\d+)?)\s*(s|min|m|h|d)$/.exec(text.trim()) ?? []
   const length = Math.round(Number(number) * (UNITS[unit] ?? 0))
   if (length < 1000 || length > 31 * DAY_MS) {
@@ -29,9 +29,9 @@ export function span(text: string): number {
 
 /** `askee pause`: stops all work for a given time, or until `askee resume`. */
 export function pauseCommand(): Command {
-  return agentOptions(new Command('pause'))
+  return addAgentOptions(new Command('pause'))
     .description('stop all work, for a time or until askee resume; consents stay valid')
-    .option('--for <time>', 'how long: 15min, 1h, 2d', span)
+    .option('--for <time>', 'how long: 15min, 1h, 2d', parsePauseDuration)
     .addOption(new Option('--until <time>', 'tomorrow: until six in the morning').choices(['tomorrow']))
     .action(async (options: AgentOptions & { for?: number; until?: 'tomorrow' }) => {
       if (options.for !== undefined && options.until !== undefined) {
@@ -45,9 +45,9 @@ export function pauseCommand(): Command {
 
 /** `askee resume`: ends a pause. With `--for`, it overrides the rules for that time. */
 export function resumeCommand(): Command {
-  return agentOptions(new Command('resume'))
+  return addAgentOptions(new Command('resume'))
     .description('work again after a pause, or after askee finish; with --for, even when the rules say no')
-    .option('--for <time>', 'run anyway for this long, a day at most: 30m, 2h', span)
+    .option('--for <time>', 'run anyway for this long, a day at most: 30m, 2h', parsePauseDuration)
     .action(async (options: AgentOptions & { for?: number }) => {
       const client = controlClient(options)
       const { for: forMs } = options
@@ -58,12 +58,12 @@ export function resumeCommand(): Command {
 
 /** `askee finish`: completes the running tasks and accepts no new ones. */
 export function finishCommand(): Command {
-  return agentOptions(new Command('finish'))
+  return addAgentOptions(new Command('finish'))
     .description('finish running tasks, and take no new ones until askee resume')
     .action(async (options: AgentOptions) => show(await controlClient(options).finish(), options))
 }
 
 function show(state: StateView, { json }: AgentOptions): void {
   if (json === true) printJson(state)
-  else printData(asTyped(stateLines(state).join('\n')))
+  else printData(makeCommandsPasteable(formatWorkState(state).join('\n')))
 }

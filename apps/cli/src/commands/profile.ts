@@ -1,38 +1,40 @@
 import { errorCode, errorText, silentLogger, systemClock, systemTimers } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
-import { printable, printData, printJson } from '../terminal/output.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
+import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient, executorOption } from './options.ts'
-import { type Profile, profileLines } from './profile/lines.ts'
+import { formatProfile, type MachineProfile } from './profile/lines.ts'
 
 /** `askee profile`: shows this machine's hardware, its current signals and the speed of tasks. */
 export function profileCommand(): Command {
-  return agentOptions(new Command('profile'))
+  return addAgentOptions(new Command('profile'))
     .description("show this computer's hardware, the activity that Askee sees, and how fast tasks run here")
     .addOption(executorOption())
     .action(async (options: AgentOptions & { readonly executor: ExecutorPolicy }) => {
-      const profile = await look(options)
+      const profile = await collectProfile(options)
       if (options.json === true) printJson(profile)
-      else printData(profileLines(profile, systemClock.now()).map(printable).join('\n'))
+      else printData(formatProfile(profile, systemClock.now()).map(escapeForTerminal).join('\n'))
     })
 }
 
-async function look(options: AgentOptions & { readonly executor: ExecutorPolicy }): Promise<Profile> {
+async function collectProfile(
+  options: AgentOptions & { readonly executor: ExecutorPolicy },
+): Promise<MachineProfile> {
   const { createSignalWatch, hardware } = await import('@askee/profile')
   const client = controlClient(options)
-  const status = await client.status().catch(unless('client/unreachable'))
-  const told = status && (await client.signals().catch(unless('control/not-found')))
+  const status = await client.status().catch(nullOnError('client/unreachable'))
+  const agentSignals = status && (await client.signals().catch(nullOnError('control/not-found')))
   const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
   try {
     // The load of other programs is measured between two readings.
-    if (told === null) await watch.read([])
+    if (agentSignals === null) await watch.read([])
     const machine = await hardware()
     const tried = await tryTasks((status?.executor.name as ExecutorPolicy | undefined) ?? options.executor)
     const { programs: _, ...signals } = await watch.read([])
     return {
       hardware: machine,
-      signals: told ?? { ...signals, sources: [...watch.adapters()] },
+      signals: agentSignals ?? { ...signals, sources: [...watch.adapters()] },
       ...tried,
       agent: status === null ? 'not-running' : 'running',
     }
@@ -42,19 +44,21 @@ async function look(options: AgentOptions & { readonly executor: ExecutorPolicy 
 }
 
 /** Returns a `catch` handler that turns an error with this code into null, and rethrows any other. */
-function unless(code: string): (error: unknown) => null {
+function nullOnError(code: string): (error: unknown) => null {
   return (error) => {
     if (errorCode(error) === code) return null
     throw error
   }
 }
 
-async function tryTasks(policy: ExecutorPolicy): Promise<Pick<Profile, 'executor' | 'speed' | 'problem'>> {
+async function tryTasks(
+  policy: ExecutorPolicy,
+): Promise<Pick<MachineProfile, 'executor' | 'speed' | 'problem'>> {
   const { chooseExecutor } = await import('@askee/sandbox')
   const { measureSpeed } = await import('./profile/speed.ts')
   const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
   const executor = chooseExecutor(components, { policy })
-  let found: Profile['executor'] = null
+  let found: MachineProfile['executor'] = null
   try {
     await executor.start()
     const { name, engine, engineVersion, tier } = executor.describe()

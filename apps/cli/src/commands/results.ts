@@ -1,16 +1,16 @@
 import type { CampaignOverviewView, ControlClient } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import { Command } from 'commander'
-import { EXIT } from '../exit.ts'
+import { EXIT_CODES } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { printable, printData, printNote, printText } from '../terminal/output.ts'
+import { escapeForTerminal, printData, printNote, printText } from '../terminal/output.ts'
 import { outputCell } from '../terminal/output-cell.ts'
 import { formatTable } from '../terminal/table.ts'
 import { type FailureContext, failureAdvice, trapLines } from '../terminal/traps.ts'
 import { collectCampaign } from './collect-campaign.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
-import { type Awaited, waitReporting } from './waiting.ts'
+import { type AwaitedCampaigns, waitWithProgress } from './waiting.ts'
 
 /** How many leading bytes of a large output are read for its preview in the results table. */
 const HEAD_BYTES = 4096
@@ -45,12 +45,12 @@ export function resultsCommand(): Command {
 /** Waits for a campaign to end while writing its outputs, then prints its results. */
 export async function showResults(
   client: ControlClient,
-  campaign: Awaited,
+  campaign: AwaitedCampaigns,
   options: ResultOptions,
   folder?: OutputFolder,
 ): Promise<void> {
   const [id = ''] = campaign.ids
-  const cells = await waitReporting(client, campaign, () => takeResults(client, id, folder))
+  const cells = await waitWithProgress(client, campaign, () => takeResults(client, id, folder))
   const view = await client.overview(id)
   for (const { index, withdrawn } of view.tasks) {
     if (!withdrawn) continue
@@ -60,18 +60,18 @@ export async function showResults(
   if (options.json === true) await printCampaign(client, view)
   else printTable(view, cells, folder)
   const printReason = options.json === true ? printNote : printData
-  for (const line of reasonLines(view.tasks, campaign.context)) printReason(line)
-  for (const line of trappedLines(view.tasks, campaign.context)) printNote(line)
+  for (const line of formatUndecidedReasons(view.tasks, campaign.context)) printReason(line)
+  for (const line of formatTrappedTasks(view.tasks, campaign.context)) printNote(line)
   for (const line of confidenceLines(view)) printNote(line)
   const changed = folder?.changed ?? []
   if (changed.length > 0) {
-    const names = changed.slice(0, 10).map(printable).join(', ') + (changed.length > 10 ? ' …' : '')
+    const names = changed.slice(0, 10).map(escapeForTerminal).join(', ') + (changed.length > 10 ? ' …' : '')
     printNote(
       `${count(changed.length, 'file')} changed after being written: ${names}. Delete such a file, and the same command restores it.`,
     )
   }
   if (changed.length > 0 || view.tasks.some((task) => task.state !== 'accepted'))
-    process.exitCode = EXIT.failure
+    process.exitCode = EXIT_CODES.failure
 }
 
 /** Formats the campaign's confidence, and the results that were corrected or withdrawn after delivery. */
@@ -97,7 +97,7 @@ function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] 
  * Formats a note on the tasks that trapped. A trap is an accepted result, so the command's exit code does not reveal
  * it.
  */
-export function trappedLines(
+export function formatTrappedTasks(
   tasks: readonly {
     readonly index: number
     readonly result?: { readonly trap: string | null; readonly fuel?: string } | null
@@ -140,7 +140,7 @@ async function takeResults(
     if (corrected) await folder?.remove(index)
     if (small !== null) cells.set(index, outputCell(Buffer.from(small, 'base64')))
     const ending = trap === null ? 'out' : 'failed'
-    const pieces = small !== null ? output : headOf(output, (head) => cells.set(index, outputCell(head)))
+    const pieces = small !== null ? output : withPreview(output, (head) => cells.set(index, outputCell(head)))
     if (folder === undefined) for await (const _ of pieces) break
     else if (folder.has(index)) await folder.compare(index, pieces, ending)
     else await folder.write(index, pieces, ending)
@@ -149,7 +149,7 @@ async function takeResults(
 }
 
 /** Yields an output's chunks unchanged, and calls `show` with its first bytes. */
-async function* headOf(
+async function* withPreview(
   pieces: AsyncIterable<Uint8Array>,
   show: (head: Uint8Array) => void,
 ): AsyncGenerator<Uint8Array> {
@@ -218,19 +218,19 @@ function printTable(
       .join(', '),
     cells.get(task.index) ?? '',
   ])
-  if (view.cancelled !== null) printData(`cancelled: ${printable(view.cancelled)}\n`)
+  if (view.cancelled !== null) printData(`cancelled: ${escapeForTerminal(view.cancelled)}\n`)
   printData(formatTable(columns, rows))
   const { length } = view.tasks
   if (length > MAX_ROWS) {
     const accepted = view.tasks.filter(({ state }) => state === 'accepted').length
     printData(`… ${length - MAX_ROWS} more; ${accepted} of ${length} accepted`)
   }
-  if (folder !== undefined) printNote(`results are in ${printable(folder.path)}`)
+  if (folder !== undefined) printNote(`results are in ${escapeForTerminal(folder.path)}`)
   for (const { node, offence, task } of view.accused) printData(`accused: ${node} (${offence}, ${task})`)
 }
 
 /** Formats the reasons why tasks are undecided, with one line and a remedy for each distinct reason. */
-export function reasonLines(
+export function formatUndecidedReasons(
   tasks: readonly Pick<CampaignOverviewView['tasks'][number], 'index' | 'reason' | 'failure'>[],
   context?: FailureContext,
   nameOf?: (index: number) => string,
@@ -242,6 +242,6 @@ export function reasonLines(
   return [...byReason].map(([reason, stopped]) => {
     const failure = stopped.find((task) => task.failure !== undefined)?.failure
     const advice = failure === undefined ? '' : `. ${failureAdvice(failure, context)}`
-    return `\n${count(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${printable(reason)}${advice}`
+    return `\n${count(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${escapeForTerminal(reason)}${advice}`
   })
 }

@@ -30,7 +30,7 @@ export function rulesWarnings(rules: Rules): string[] {
 }
 
 /** Formats the rules as a rules file, followed by statistics and warnings as comments. */
-export function rulesLines({ rules, text, origin, contradictions, lastWeek }: RulesView): string[] {
+export function formatRules({ rules, text, origin, contradictions, lastWeek }: RulesView): string[] {
   const { allowed, recorded } = lastWeek
   const would = `these rules would have allowed ${hours(allowed)} of work`
   return [

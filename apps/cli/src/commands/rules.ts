@@ -2,10 +2,10 @@ import { readFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import type { RulesView } from '@askee/client'
 import { Command } from 'commander'
-import { asTyped } from '../terminal/hints.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
-import { cannotRead } from './files.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
+import { unreadableFileError } from './files.ts'
 import { controlClient } from './options.ts'
 
 /** `askee rules`: shows, sets or tests the rules for when and how hard this computer works. */
@@ -13,29 +13,29 @@ export function rulesCommand(): Command {
   return new Command('rules')
     .description('show, set or test when and how hard this computer may work')
     .addCommand(
-      agentOptions(new Command('show'))
+      addAgentOptions(new Command('show'))
         .description('print the rules, as a file that askee rules set takes')
         .action(async (options: AgentOptions) => show(await controlClient(options).rules(), options)),
     )
     .addCommand(
-      agentOptions(new Command('set'))
+      addAgentOptions(new Command('set'))
         .description('apply the rules in a file, such as "Mon-Fri: 22:00-6:00" and "battery: 25 %"')
         .argument('<file>', 'a text file; - reads standard input')
         .action(async (file: string, options: AgentOptions) =>
           show(
-            await controlClient(options).setRules({ text: await textIn(file) }),
+            await controlClient(options).setRules({ text: await readRulesFile(file) }),
             options,
             'These rules apply now.',
           ),
         ),
     )
     .addCommand(
-      agentOptions(new Command('test'))
+      addAgentOptions(new Command('test'))
         .description('say what the rules in a file would have done last week; nothing changes')
         .argument('<file>', 'a text file; - reads standard input')
         .action(async (file: string, options: AgentOptions) =>
           show(
-            await controlClient(options).testRules({ text: await textIn(file) }),
+            await controlClient(options).testRules({ text: await readRulesFile(file) }),
             options,
             'Nothing was changed. To apply these rules: askee rules set FILE',
           ),
@@ -44,18 +44,18 @@ export function rulesCommand(): Command {
 }
 
 /** Reads a rules file in any common text encoding. `-` reads standard input. */
-export async function textIn(file: string): Promise<string> {
+export async function readRulesFile(file: string): Promise<string> {
   const { decodeRulesFile } = await import('@askee/governor/rules')
   try {
     return decodeRulesFile(new Uint8Array(await (file === '-' ? buffer(process.stdin) : readFile(file))))
   } catch (error) {
-    throw cannotRead(file, error)
+    throw unreadableFileError(file, error)
   }
 }
 
 async function show(view: RulesView, { json }: AgentOptions, outcome?: string): Promise<void> {
-  const { rulesLines } = await import('./rules-lines.ts')
+  const { formatRules } = await import('./rules-lines.ts')
   if (json === true) printJson(view)
-  else printData(rulesLines(view).join('\n'))
-  if (outcome !== undefined && json !== true) printNote(asTyped(outcome))
+  else printData(formatRules(view).join('\n'))
+  if (outcome !== undefined && json !== true) printNote(makeCommandsPasteable(outcome))
 }

@@ -1,11 +1,11 @@
 import { Command, Option } from 'commander'
-import { contentsOf, findRuntime, type Runtime } from '../python/runtime.ts'
+import { findRuntime, listRuntimeContents, type Runtime } from '../python/runtime.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { MAX_MEMORY_MB, MIB } from './limits.ts'
 import { controlClient, integer } from './options.ts'
 import { CommonFiles } from './run/common-files.ts'
-import { sendModule, sendShared } from './send-campaign.ts'
+import { sendModule, uploadSharedImage } from './send-campaign.ts'
 import { readTask } from './task-module.ts'
 
 interface RuntimeOptions {
@@ -38,7 +38,7 @@ export function runtimeCommand(): Command {
 
 async function show(options: RuntimeOptions): Promise<void> {
   const runtime = await findRuntime(options.runtime)
-  const contents = await contentsOf(runtime)
+  const contents = await listRuntimeContents(runtime)
   if (options.json === true) {
     const stored = options.store === true && (await store(runtime, options))
     return printJson({ path: runtime.module, args: runtime.args, env: runtime.env, ...contents, ...stored })
@@ -61,5 +61,8 @@ async function store(runtime: Runtime, options: RuntimeOptions): Promise<object>
   const image = await common.image()
   const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
   const task = await readTask(runtime.module, { ...form, memoryBytes: options.memoryMb * MIB })
-  return { module: await sendModule(client, task.module), shared: image && (await sendShared(client, image)) }
+  return {
+    module: await sendModule(client, task.module),
+    shared: image && (await uploadSharedImage(client, image)),
+  }
 }

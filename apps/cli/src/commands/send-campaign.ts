@@ -3,17 +3,17 @@ import { errorText } from '@askee/core'
 import type { ExecutionLimits, SharedData } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
 import { count } from '../terminal/count.ts'
-import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
+import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { printNote } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
-import { assuranceOf, type CampaignOptions, verificationOf } from './campaign-options.ts'
-import { ALONG_BYTES, type Input, inputOf, sendInputs } from './inputs.ts'
-import type { InvitedWork } from './invited-work.ts'
-import { type Allowance, FIXED_ALLOWANCE, MIB, requestedOf } from './limits.ts'
+import { type CampaignOptions, selectAssurance, toVerificationFields } from './campaign-options.ts'
+import type { CampaignTerms } from './campaign-terms.ts'
+import { ALONG_BYTES, inputFromBytes, sendInputs, type TaskInput } from './inputs.ts'
+import { DEFAULT_MEMORY_AND_TIME, explicitLimits, type MemoryAndTimeLimits, MIB } from './limits.ts'
 import { readTask } from './task-module.ts'
-import { type Awaited, shortId } from './waiting.ts'
+import { type AwaitedCampaigns, shortId } from './waiting.ts'
 
-export const MAX_TASKS = 100_000
+export const MAX_CAMPAIGN_TASKS = 100_000
 /** The largest module that agents of earlier versions accept. */
 const SMALL_MODULE_BYTES = 16 * MIB
 const PAGE_BYTES = 65_536
@@ -21,7 +21,7 @@ const HOUR_MS = 3_600_000
 /** Without a deadline option, a campaign ends after this long without progress. */
 const STALL_MS = 7 * 24 * HOUR_MS
 /** The memory and time that a consent of an earlier version allows by default. */
-const BASELINE: Allowance = { memoryBytes: FIXED_ALLOWANCE.memoryBytes, timeMs: HOUR_MS }
+const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes, timeMs: HOUR_MS }
 
 /** A campaign without its inputs. */
 export interface CampaignPlan {
@@ -29,7 +29,7 @@ export interface CampaignPlan {
   readonly checker?: Uint8Array | undefined
   /** The image of the files that all tasks share. */
   readonly shared?: SharedData | undefined
-  readonly work: InvitedWork
+  readonly work: CampaignTerms
   readonly limits: ExecutionLimits
   /** Whether `limits` are upper bounds, so that volunteers with lower limits still receive the tasks that fit. */
   readonly areCeilings: boolean
@@ -39,14 +39,14 @@ export interface CampaignPlan {
 /** Reads and prepares the checker that the options name. @throws AskeeError `cli/usage`, `wasm/*` */
 export async function readChecker({ check, memoryMb }: CampaignOptions): Promise<Uint8Array | undefined> {
   if (check === undefined) return undefined
-  const memoryBytes = memoryMb === undefined ? FIXED_ALLOWANCE.memoryBytes : memoryMb * MIB
+  const memoryBytes = memoryMb === undefined ? DEFAULT_MEMORY_AND_TIME.memoryBytes : memoryMb * MIB
   return (await readTask(check, { memoryBytes, stack: 'usual' })).module
 }
 
 /**
  * Lowers the memory limit to the module's declared maximum, because a higher one would needlessly exclude volunteers.
  */
-export function limitsFor(
+export function capLimitsToModule(
   { memory }: Pick<PreparedTask['admission'], 'memory'>,
   limits: ExecutionLimits,
 ): ExecutionLimits {
@@ -63,14 +63,14 @@ export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
 export async function sendCampaign(
   client: ControlClient,
   plan: CampaignDraft,
-  inputs: readonly Input[],
+  inputs: readonly TaskInput[],
 ): Promise<string> {
   const listed = await sendInputs(client, inputs)
   const module = await sendModule(client, plan.task.module)
   const check = plan.checker && (await client.putBlock(plan.checker))
-  const shared = plan.shared && (await sendShared(client, plan.shared))
+  const shared = plan.shared && (await uploadSharedImage(client, plan.shared))
   const request = {
-    ...requestOf(module, listed, plan),
+    ...buildSubmitRequest(module, listed, plan),
     ...(check !== undefined && { check }),
     ...(shared && { shared }),
   }
@@ -86,13 +86,16 @@ export async function sendCampaign(
 /** Stores a module in the agent. A large one, such as an interpreter, is sent only if the agent lacks it. @returns its digest */
 export async function sendModule(client: ControlClient, module: Uint8Array): Promise<string> {
   if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
-  const input = inputOf(module)
+  const input = inputFromBytes(module)
   if ((await client.blockSize(input.digest)) === null) await sendInputs(client, [input])
   return input.digest
 }
 
 /** Uploads the image of shared files to the agent, skipping the chunks that it already has. */
-export function sendShared(client: ControlClient, image: SharedData): ReturnType<ControlClient['putShared']> {
+export function uploadSharedImage(
+  client: ControlClient,
+  image: SharedData,
+): ReturnType<ControlClient['putShared']> {
   const total = Math.ceil(image.size / MIB)
   return withProgress((progress) =>
     client.putShared(image, (bytes) =>
@@ -102,7 +105,7 @@ export function sendShared(client: ControlClient, image: SharedData): ReturnType
 }
 
 /** The request for a campaign. Optional fields are sent only when they are needed, because older agents refuse them. */
-export function requestOf(
+export function buildSubmitRequest(
   module: string,
   inputs: SubmitRequest['inputs'],
   { work, limits, areCeilings, options }: Omit<CampaignPlan, 'task'>,
@@ -110,7 +113,7 @@ export function requestOf(
   const { fuel, memoryBytes, outputBytes, wallTime } = limits
   const { deadlineMinutes } = options
   // Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
-  const requested = requestedOf(options)
+  const requested = explicitLimits(options)
   const baseline = {
     memoryBytes: Math.min(memoryBytes, requested.memoryBytes ?? BASELINE.memoryBytes),
     wallTimeMs: Math.min(wallTime, requested.timeMs ?? BASELINE.timeMs),
@@ -125,7 +128,7 @@ export function requestOf(
     engines: options.engines,
     minReputation: options.minReputation,
     ...(options.prove !== undefined && { prove: options.prove }),
-    ...verificationOf(options),
+    ...toVerificationFields(options),
     ...(options.attested === true && { claims: true }),
     ...(areCeilings && { limits: 'ceilings', baseline }),
     ...(deadlineMinutes === undefined
@@ -135,11 +138,14 @@ export function requestOf(
 }
 
 /** Builds the description of submitted campaigns that progress reporting needs. */
-export function awaitedOf(ids: readonly string[], { work, limits, options }: CampaignPlan): Awaited {
+export function toAwaitedCampaigns(
+  ids: readonly string[],
+  { work, limits, options }: CampaignPlan,
+): AwaitedCampaigns {
   const { f, engines, prove } = options
   const isProven = prove !== undefined
   const context = { limits, invited: work.invited }
-  return { ids, purpose: work.purpose, f, engines, assurance: assuranceOf(options), isProven, context }
+  return { ids, purpose: work.purpose, f, engines, assurance: selectAssurance(options), isProven, context }
 }
 
 /**
@@ -152,8 +158,8 @@ export async function reportOtherCampaigns(
   replaced: ReadonlySet<string> = new Set(),
 ): Promise<void> {
   const running = (await client.campaigns()).filter(({ state }) => state === 'running').map(({ id }) => id)
-  const agent = agentOptionsOf(process.argv)
-  const cancel = (id: string): string => asStarted(`askee campaigns cancel ${shortId(id)}${agent}`)
+  const agent = extractAgentOptions(process.argv)
+  const cancel = (id: string): string => withNpxPrefix(`askee campaigns cancel ${shortId(id)}${agent}`)
   for (const id of running.filter((one) => replaced.has(one))) {
     const rest = own.has(id) ? 'This command waits for its other tasks.' : `To end it: ${cancel(id)}`
     printNote(
@@ -163,6 +169,6 @@ export async function reportOtherCampaigns(
   const others = running.filter((id) => !own.has(id) && !replaced.has(id))
   if (others[0] === undefined) return
   printNote(
-    `${count(others.length, 'older campaign')} of this node ${others.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${asStarted(`askee campaigns${agent}`)}, ${cancel(others[0])})`,
+    `${count(others.length, 'older campaign')} of this node ${others.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${withNpxPrefix(`askee campaigns${agent}`)}, ${cancel(others[0])})`,
   )
 }

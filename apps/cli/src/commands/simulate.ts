@@ -3,20 +3,20 @@ import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { EXIT, usageError } from '../exit.ts'
+import { EXIT_CODES, usageError } from '../exit.ts'
 import { type Faulty, shortageOf, simulationOptions } from '../simulate/options.ts'
-import { printData, printJson, printNote, stdoutFailed } from '../terminal/output.ts'
-import { type LimitOptions, limitOptions, limitsOf } from './limits.ts'
+import { printData, printJson, printNote, stdoutFailureSignal } from '../terminal/output.ts'
+import { createLimitOptions, type LimitOptions, toExecutionLimits } from './limits.ts'
 import {
+  addRefereeOptions,
   assuranceOption,
-  decimal,
+  decimalParser,
   enginesOption,
   executorOption,
+  faultToleranceOption,
   integer,
   listOf,
   type RefereeOptions,
-  refereeOptions,
-  toleratedOption,
 } from './options.ts'
 
 /** Default time limit of a task with `--faulty`, because some faulty nodes hold a task until the limit. */
@@ -69,7 +69,7 @@ interface SimulateOptions extends LimitOptions, RefereeOptions {
 
 /** `askee simulate`: runs a mesh of real agents on this machine and checks every accepted result. */
 export function simulateCommand(): Command {
-  const tolerated = toleratedOption()
+  const tolerated = faultToleranceOption()
   tolerated.description += ' (default: the number of faulty nodes, at least 1)'
   const simulating = new Command('simulate')
     .description('start real agents on this machine, let some of them cheat, and check every accepted result')
@@ -101,12 +101,12 @@ export function simulateCommand(): Command {
     .option(
       '--hours <number>',
       `with --virtual: duration in virtual hours (default: ${DEFAULT_HOURS})`,
-      decimal(0.01, MAX_HOURS),
+      decimalParser(0.01, MAX_HOURS),
     )
     .option(
       '--task-hours <number>',
       'with --virtual: tasks take this much CPU time, with checkpoints; reports the share of it that is lost',
-      decimal(0.1, 16),
+      decimalParser(0.1, 16),
     )
     .addOption(
       new Option(
@@ -121,12 +121,12 @@ export function simulateCommand(): Command {
     )
     .addOption(enginesOption())
     .addOption(assuranceOption())
-  refereeOptions(simulating)
+  addRefereeOptions(simulating)
     .addOption(executorOption())
     .option('--json', 'print one object and nothing else on standard output')
     .option('--live', 'print what happens, one JSON object per line; the last one is the report')
     .action(run)
-  for (const option of limitOptions()) {
+  for (const option of createLimitOptions()) {
     option.description = `with --module: ${option.description}`
     if (option.long === '--wall-seconds')
       option.default(option.defaultValue, `${option.defaultValue}, with --faulty ${FAULTY_WALL_SECONDS}`)
@@ -145,9 +145,9 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   const onSignal = (): void =>
     interrupted.abort(new AskeeError('simulate/interrupted', 'interrupted; there is no verdict'))
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal)
-  stdoutFailed.addEventListener('abort', () => interrupted.abort(stdoutFailed.reason))
+  stdoutFailureSignal.addEventListener('abort', () => interrupted.abort(stdoutFailureSignal.reason))
   if (given.scenario === 'revoke') return runRevocations(given, interrupted.signal)
-  const limit = limitOptions().find(
+  const limit = createLimitOptions().find(
     (option) => command.getOptionValueSource(option.attributeName()) === 'cli',
   )
   if (limit !== undefined && given.module === undefined) {
@@ -158,7 +158,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   const options = simulationOptions(
     { ...given, nodes: given.nodes ?? DEFAULT_AGENTS },
     [...WORKLOADS.keys()],
-    limitsOf(isShortened ? { ...given, wallSeconds: FAULTY_WALL_SECONDS } : given),
+    toExecutionLimits(isShortened ? { ...given, wallSeconds: FAULTY_WALL_SECONDS } : given),
   )
   const shortage = shortageOf(options)
   if (shortage !== null) printNote(shortage)
@@ -171,7 +171,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   if (given.live === true) printJson({ type: 'report', report })
   else if (given.json === true) printJson(report)
   else printData(formatReport(report))
-  process.exitCode = isSound(report) ? EXIT.ok : EXIT.failure
+  process.exitCode = isSound(report) ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 function countOrPercent(text: string): Faulty {
@@ -199,7 +199,7 @@ async function runDay({ seed, json }: SimulateOptions): Promise<void> {
   const report = simulateDay(seed)
   if (json === true) printJson(report)
   else printData(formatDay(report))
-  process.exitCode = report.passed ? EXIT.ok : EXIT.failure
+  process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
@@ -210,7 +210,7 @@ async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
   const report = await simulateImpostors({ seed, trials: IMPOSTORS, messages: GENUINE_MESSAGES })
   if (json === true) printJson(report)
   else printData(formatImpostors(report))
-  process.exitCode = report.passed ? EXIT.ok : EXIT.failure
+  process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 async function runRevocations(given: SimulateOptions, signal: AbortSignal): Promise<void> {
@@ -223,5 +223,5 @@ async function runRevocations(given: SimulateOptions, signal: AbortSignal): Prom
   const report = await simulateRevocations(launcher, { nodes, rounds, seed, executor }, signal)
   if (given.json === true) printJson(report)
   else printData(formatRevocations(report))
-  process.exitCode = report.passed ? EXIT.ok : EXIT.failure
+  process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
 }

@@ -1,13 +1,13 @@
 import type { ConsentView, ParanoidView, StatusView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
-import { asTyped } from '../terminal/hints.ts'
-import { printable, printData, printJson } from '../terminal/output.ts'
-import { firstPeerLines } from './first-peers.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
+import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { controlClient } from './options.ts'
 
 /** Maximum number of consents, leases or campaigns that are listed. */
-const SHOWN = 8
+const MAX_LISTED = 8
 
 /** `askee status`: shows the agent's consents, tasks, campaigns, peers and credit. */
 export function statusCommand(): Command {
@@ -27,7 +27,7 @@ export function statusCommand(): Command {
       }
       if (options.id === true) return printData(status.node)
       const suspended = status.consents.suspended === 0 ? [] : suspendedAmong(await client.consents())
-      printData(asTyped(statusLines(status, mode, suspended).join('\n')))
+      printData(makeCommandsPasteable(statusLines(status, mode, suspended).join('\n')))
     })
 }
 
@@ -47,18 +47,18 @@ function statusLines(
       : ['MODE      paranoid: nothing is computed or requested until askee keys paranoid leave']),
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
     `peers     ${status.peers.length}`,
-    ...firstPeerLines(status.firstPeers, status.peers.length, 10),
-    ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${printable(problem)}`),
+    ...formatBootstrapPeers(status.firstPeers, status.peers.length, 10),
+    ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeForTerminal(problem)}`),
     `executor  ${executor.name}: ${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`,
     ...(executor.reason === undefined ? [] : [`          ${executor.reason}`]),
     ...consentLines(status.consents),
-    ...suspendedLines(suspended),
+    ...formatSuspendedConsents(suspended),
     `tasks     ${worker.completed} completed, ${worker.failed} failed, ${worker.refused} refused since the agent started`,
     ...processorLines(worker),
     ...leaseLines(worker.leases),
     ...campaignLines(status.campaigns, mode),
     `storage   ${(storage.bytes / 1e6).toFixed(1)} of ${megabytes} MB`,
-    ...(status.keyAlarms ?? []).map((text) => `ALARM     ${printable(text)}`),
+    ...(status.keyAlarms ?? []).map((text) => `ALARM     ${escapeForTerminal(text)}`),
     ...backupLines(status.backups),
     ...auditLines(status.audit),
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),
@@ -77,10 +77,10 @@ function consentLines({ live, suspended, open, over }: StatusView['consents']): 
   return [
     `consents  ${counts.join(', ')}${nobody}`,
     ...live
-      .slice(0, SHOWN)
+      .slice(0, MAX_LISTED)
       .flatMap(({ id, requester, purpose, expires, running, use }) => [
-        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${count(running, 'task')} running`} for ${short(requester)}, "${printable(purpose)}", until ${date(expires)}`,
-        ...(use === undefined ? [] : [`                    ${useLine(use)}`]),
+        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${count(running, 'task')} running`} for ${short(requester)}, "${escapeForTerminal(purpose)}", until ${date(expires)}`,
+        ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
       ]),
     ...more(live.length, 'askee consent list'),
   ]
@@ -91,15 +91,15 @@ function suspendedAmong(consents: readonly ConsentView[]): ConsentView[] {
 }
 
 /** Lists the suspended consents, each with the command that resumes it. */
-export function suspendedLines(
+export function formatSuspendedConsents(
   consents: readonly Pick<ConsentView, 'id' | 'requester' | 'purpose'>[],
 ): string[] {
   return [
     ...consents
-      .slice(0, SHOWN)
+      .slice(0, MAX_LISTED)
       .map(
         ({ id, requester, purpose }) =>
-          `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${printable(purpose)}": askee consent resume ${id.slice(0, 8)}`,
+          `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${escapeForTerminal(purpose)}": askee consent resume ${id.slice(0, 8)}`,
       ),
     ...more(consents.length, 'askee consent list'),
   ]
@@ -108,7 +108,7 @@ export function suspendedLines(
 type Consent = StatusView['consents']['live'][number]
 
 /** Formats a consent's resource usage, with each value beside its limit. */
-function useLine({
+function formatUsage({
   processor,
   memoryBytes,
   storageBytes,
@@ -136,7 +136,7 @@ function decimal(value: number): string {
 function leaseLines(leases: StatusView['worker']['leases']): string[] {
   return [
     ...leases
-      .slice(0, SHOWN)
+      .slice(0, MAX_LISTED)
       .map(
         ({ state, task, requester }) => `          ${state.padEnd(9)} ${short(task)} for ${short(requester)}`,
       ),
@@ -150,17 +150,17 @@ function campaignLines({ running, over }: StatusView['campaigns'], mode: Paranoi
   return [
     `campaigns ${running.length} ${mode === 'normal' ? 'running' : 'frozen'}, ${over} over`,
     ...running
-      .slice(0, SHOWN)
+      .slice(0, MAX_LISTED)
       .map(
         ({ id, accepted, provisional, tasks, volunteers, purpose }) =>
-          `          ${id.slice(0, 12)}  ${accepted} of ${count(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${count(volunteers.ready, 'volunteer')}, "${printable(purpose)}"`,
+          `          ${id.slice(0, 12)}  ${accepted} of ${count(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${count(volunteers.ready, 'volunteer')}, "${escapeForTerminal(purpose)}"`,
       ),
     ...more(running.length, 'askee campaigns'),
   ]
 }
 
 function more(all: number, where: string): string[] {
-  return all > SHOWN ? [`          and ${all - SHOWN} more: ${where}`] : []
+  return all > MAX_LISTED ? [`          and ${all - MAX_LISTED} more: ${where}`] : []
 }
 
 function backupLines(backups: StatusView['backups']): string[] {
@@ -170,7 +170,7 @@ function backupLines(backups: StatusView['backups']): string[] {
     places === 0
       ? 'backups   none: askee recovery use PLACE'
       : `backups   in ${count(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${date(newest)}`}`,
-    ...alarms.map((text) => `ALARM     ${printable(text)}`),
+    ...alarms.map((text) => `ALARM     ${escapeForTerminal(text)}`),
   ]
 }
 
@@ -182,13 +182,13 @@ function auditLines({ state, entries, cosigned, alarms, contradicted }: StatusVi
       : `the first ${cosigned.size} cosigned by ${cosigned.by.length}`
   return [
     `audit     ${count(entries, 'entry', 'entries')}, ${seen}`,
-    ...alarms.map(({ code, text }) => `ALARM     ${code}: ${printable(text)}`),
+    ...alarms.map(({ code, text }) => `ALARM     ${code}: ${escapeForTerminal(text)}`),
     ...(state === 'held'
       ? [
           '          no new consent is granted and no new task is accepted. Restore the newest copy, or: askee audit accept --reason WHY',
         ]
       : []),
-    ...contradicted.map(({ node, text }) => `peer      ${node}: ${printable(text)}`),
+    ...contradicted.map(({ node, text }) => `peer      ${node}: ${escapeForTerminal(text)}`),
   ]
 }
 

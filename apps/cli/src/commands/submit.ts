@@ -1,23 +1,23 @@
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
+import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
-import { type CampaignOptions, campaignOptions } from './campaign-options.ts'
+import { addCampaignOptions, type CampaignOptions } from './campaign-options.ts'
+import { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign-terms.ts'
 import { expandInputs } from './input-files.ts'
-import { type Input, inputOf, readInputs } from './inputs.ts'
-import { assertInvited, invitedWork } from './invited-work.ts'
-import { limitsOf } from './limits.ts'
+import { inputFromBytes, readInputs, type TaskInput } from './inputs.ts'
+import { toExecutionLimits } from './limits.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { showResults } from './results.ts'
 import {
-  awaitedOf,
-  limitsFor,
-  MAX_TASKS,
+  capLimitsToModule,
+  MAX_CAMPAIGN_TASKS,
   readChecker,
   reportOtherCampaigns,
   sendCampaign,
+  toAwaitedCampaigns,
 } from './send-campaign.ts'
 import { readTask } from './task-module.ts'
 import { shortId } from './waiting.ts'
@@ -48,20 +48,20 @@ export function submitCommand(): Command {
     )
     .option('--json', 'print one object')
     .action(submit)
-  return campaignOptions(submitting, 'fixed')
+  return addCampaignOptions(submitting, 'fixed')
 }
 
 async function submit(file: string, options: SubmitOptions): Promise<void> {
   if (options.outputDir !== undefined && options.wait !== true) throw usageError('--output-dir needs --wait')
   const client = controlClient(options)
-  const work = await invitedWork(client, options)
-  const given = limitsOf(options)
+  const work = await resolveCampaignTerms(client, options)
+  const given = toExecutionLimits(options)
   const stack = options.deepStack === true ? 'deep' : 'usual'
   const task = await readTask(file, { memoryBytes: given.memoryBytes, stack })
-  const limits = limitsFor(task.admission, given)
-  assertInvited(work, limits)
+  const limits = capLimitsToModule(task.admission, given)
+  assertWithinInvitationLimits(work, limits)
   const inputs =
-    options.input === undefined ? [inputOf(new Uint8Array())] : await readNamedInputs(options.input)
+    options.input === undefined ? [inputFromBytes(new Uint8Array())] : await readNamedInputs(options.input)
   const folder = options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir)
   const plan = { task, checker: await readChecker(options), work, limits, areCeilings: false, options }
 
@@ -73,21 +73,21 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
     else printData(id)
     // Standard output stays the id alone, for scripts.
     printNote(
-      asStarted(
-        `sent. To see its results, or which volunteers it still needs: askee results ${shortId(id)}${agentOptionsOf(process.argv)}`,
+      withNpxPrefix(
+        `sent. To see its results, or which volunteers it still needs: askee results ${shortId(id)}${extractAgentOptions(process.argv)}`,
       ),
     )
     return
   }
   printNote(`campaign ${id}: ${count(inputs.length, 'task')}, f = ${options.f}`)
-  await showResults(client, awaitedOf([id], plan), options, folder)
+  await showResults(client, toAwaitedCampaigns([id], plan), options, folder)
 }
 
-async function readNamedInputs(names: readonly string[]): Promise<Input[]> {
+async function readNamedInputs(names: readonly string[]): Promise<TaskInput[]> {
   const paths = await expandInputs(names)
-  if (paths.length > MAX_TASKS) {
+  if (paths.length > MAX_CAMPAIGN_TASKS) {
     throw usageError(
-      `there are ${paths.length} inputs, but a campaign has at most ${MAX_TASKS} tasks. askee run takes any number.`,
+      `there are ${paths.length} inputs, but a campaign has at most ${MAX_CAMPAIGN_TASKS} tasks. askee run takes any number.`,
     )
   }
   return readInputs(paths)

@@ -2,26 +2,26 @@ import { join } from 'node:path'
 import { shellQuote, silentLogger, systemClock, systemTimers } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
-import { asStarted } from '../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../terminal/output.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
-import { readNamedFile, writeNamedFile } from './files.ts'
+import { withNpxPrefix } from '../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../terminal/output.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
+import { readNamedFile, writeFileArgument } from './files.ts'
 import { withExecutor } from './local-executor.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
 /** `askee trust proof`: exports a fraud proof against a node. */
 export function proofCommand(): Command {
-  return agentOptions(new Command('proof'))
+  return addAgentOptions(new Command('proof'))
     .description('write a proof, which anybody can check, that a node gave a wrong result')
     .argument('<node>', 'its id, or a unique part of it')
     .argument('<file>', 'where to write it')
     .action(async (node: string, file: string, options: AgentOptions) => {
       const proof = await controlClient(options).fraudProof(node)
-      await writeNamedFile(file, proof)
+      await writeFileArgument(file, proof)
       if (options.json === true) printJson({ file, bytes: proof.byteLength })
       else
         printNote(
-          asStarted(
+          withNpxPrefix(
             `${file}: ${proof.byteLength} bytes. Anybody can check it with: askee trust verify ${shellQuote(file)}`,
           ),
         )
@@ -58,7 +58,7 @@ export function verifyProofCommand(): Command {
       if (options.json === true) printJson(found)
       else {
         printData(`proven    ${node} signed a step that the task does not produce`)
-        printData(`campaign  ${campaign.id} "${printable(purpose)}" of ${requester}`)
+        printData(`campaign  ${campaign.id} "${escapeForTerminal(purpose)}" of ${requester}`)
         printData(`module    ${module}`)
         printData(`input     ${input}`)
       }
@@ -82,8 +82,8 @@ async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): 
   const number = Buffer.from(claim.input).toString()
   if (json === true) return printJson({ node, number, campaign, task, deadline })
   printData(
-    `proven    whoever made this knew two numbers greater than 1 whose product is ${printable(number)}`,
+    `proven    whoever made this knew two numbers greater than 1 whose product is ${escapeForTerminal(number)}`,
   )
-  printData(`made for  ${printable(node)}`)
-  printData(`campaign  ${printable(campaign)}, task ${task}`)
+  printData(`made for  ${escapeForTerminal(node)}`)
+  printData(`campaign  ${escapeForTerminal(campaign)}, task ${task}`)
 }

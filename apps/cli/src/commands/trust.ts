@@ -1,11 +1,11 @@
 import type { TrustChangeView, TrustedNodeView, TrustHistoryView, ZoneView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
-import { asTyped } from '../terminal/hints.ts'
-import { printable, printData, printJson } from '../terminal/output.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { utcMinute } from '../terminal/utc-minute.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
+import { formatUtcMinute } from '../terminal/utc-minute.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 import { proofCommand, verifyProofCommand } from './trust-proof.ts'
 
@@ -21,7 +21,7 @@ export function trustCommand(): Command {
 }
 
 function listCommand(): Command {
-  return agentOptions(new Command('list'))
+  return addAgentOptions(new Command('list'))
     .description('list the nodes that computed for this one, most recent first')
     .action(async (options: AgentOptions) => {
       const nodes = await controlClient(options).trust()
@@ -33,24 +33,24 @@ function listCommand(): Command {
 const NODE = 'its id, or a unique part of it'
 
 function showCommand(): Command {
-  return agentOptions(new Command('show'))
+  return addAgentOptions(new Command('show'))
     .description("show one node's zone and the reason for it")
     .argument('<node>', NODE)
     .action(async (node: string, options: AgentOptions) => {
       const known = await controlClient(options).trustHistory(node)
       if (options.json === true) printJson(known)
-      else printData(asTyped(trustLines(known).join('\n')))
+      else printData(makeCommandsPasteable(formatTrustHistory(known).join('\n')))
     })
 }
 
 function historyCommand(): Command {
-  return agentOptions(new Command('history'))
+  return addAgentOptions(new Command('history'))
     .description("show one node's zone changes, oldest first")
     .argument('<node>', NODE)
     .action(async (node: string, options: AgentOptions) => {
       const { changes } = await controlClient(options).trustHistory(node)
       if (options.json === true) printJson(changes)
-      else printData(asTyped(historyTable(changes)))
+      else printData(makeCommandsPasteable(historyTable(changes)))
     })
 }
 
@@ -64,7 +64,7 @@ function trustTable(nodes: readonly TrustedNodeView[]): string {
     nodes.map(({ node, zone, since, seen, reputation, ...more }) => [
       node,
       zone,
-      utcMinute(since),
+      formatUtcMinute(since),
       String(seen.right),
       String(seen.wrong),
       String(seen.late),
@@ -77,7 +77,7 @@ function trustTable(nodes: readonly TrustedNodeView[]): string {
 function historyTable(changes: readonly TrustChangeView[]): string {
   return formatTable(
     columns('when', 'zone', 'why'),
-    changes.map((change) => [utcMinute(change.at), change.zone, causeOf(change)]),
+    changes.map((change) => [formatUtcMinute(change.at), change.zone, causeOf(change)]),
   )
 }
 
@@ -98,12 +98,12 @@ const ZONE_EFFECTS: Readonly<Record<ZoneView, string>> = {
 }
 
 /** Formats a node's trust zone, the reason for it, and its record. */
-export function trustLines(known: TrustHistoryView): string[] {
+export function formatTrustHistory(known: TrustHistoryView): string[] {
   const { node, zone, since, until, seen, reputation, changes, heard, proven } = known
   const last = changes.at(-1)
   return [
     `node        ${node}`,
-    `zone        ${zone} since ${utcMinute(since)}: ${ZONE_EFFECTS[zone]}${until === null ? '' : ` until ${utcMinute(until)}`}`,
+    `zone        ${zone} since ${formatUtcMinute(since)}: ${ZONE_EFFECTS[zone]}${until === null ? '' : ` until ${formatUtcMinute(until)}`}`,
     ...(last === undefined ? [] : [`why         ${causeOf(last)}`]),
     ...(known.asked == null ? [] : [`asked       ${rankText(known.asked)}`]),
     `results     ${seen.right} right, ${seen.wrong} wrong`,
@@ -159,13 +159,13 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
     case 'pardoned':
       return 'the node that contradicted it turned out to give wrong results'
     default:
-      return printable(cause)
+      return escapeForTerminal(cause)
   }
 }
 
 /** Task ids are zero-based, but inputs are shown counting from 1. */
 function taskName(task: string, purpose: string | null): string {
   const [campaign = '', index = ''] = task.split('/')
-  const of = purpose === null ? '' : ` "${printable(purpose)}"`
+  const of = purpose === null ? '' : ` "${escapeForTerminal(purpose)}"`
   return `input ${Number(index) + 1} of campaign ${campaign.slice(0, 12)}${of}`
 }

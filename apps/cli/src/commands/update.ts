@@ -2,9 +2,14 @@ import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
-import { printable, printData, printJson } from '../terminal/output.ts'
+import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
 import { canInstall, install, isRootForOtherUser, restartOutdatedAgent } from '../update/install.ts'
-import { builtInRoot, installationOf, installCommand, releaseFileFor } from '../update/installation.ts'
+import {
+  bundledTufRootPath,
+  installationOf,
+  manualInstallCommand,
+  releaseFileName,
+} from '../update/installation.ts'
 import { readNamedFile } from './files.ts'
 import { controlClient, defaultDataDirectory } from './options.ts'
 
@@ -54,7 +59,7 @@ async function update(options: UpdateOptions): Promise<void> {
   const { version, notes } = release
   const agent = { client: controlClient(options), data: options.data, deviceKey }
   const isNewer = compareVersions(version, VERSION) > 0
-  const file = release.files.find(({ name }) => name === releaseFileFor(installation, version))
+  const file = release.files.find(({ name }) => name === releaseFileName(installation, version))
   const found = {
     installed: VERSION,
     newest: version,
@@ -70,7 +75,7 @@ async function update(options: UpdateOptions): Promise<void> {
     else printData(`Askee ${VERSION} is up to date${hasRestarted ? ', and the agent runs it now' : ''}`)
     return
   }
-  const wanted = releaseFileFor(installation, version)
+  const wanted = releaseFileName(installation, version)
   if (wanted !== undefined && file === undefined) {
     throw new AskeeError('update/no-file', `Version ${version} has no ${wanted}. Ask its maintainers for it.`)
   }
@@ -84,7 +89,7 @@ async function update(options: UpdateOptions): Promise<void> {
     else printData(`Askee ${version} is installed`)
     return
   }
-  const command = installCommand(installation, path)
+  const command = manualInstallCommand(installation, path)
   if (options.json === true) printJson({ ...found, file: file === undefined ? null : path, command })
   else printData(`Its signatures are valid. Install it, then start the agent again:\n\n  ${command}`)
 }
@@ -99,7 +104,7 @@ function newVersion({
   notes: string
 }): string {
   const size = bytes === null ? '' : ` (${(bytes / 1e6).toFixed(1)} MB)`
-  const lines = notes.split('\n').map((line) => `  ${printable(line)}`)
+  const lines = notes.split('\n').map((line) => `  ${escapeForTerminal(line)}`)
   return [`Askee ${newest} is ready${size}`, ...(notes === '' ? [] : lines)].join('\n')
 }
 
@@ -109,7 +114,7 @@ function newVersion({
  */
 async function trustedRoot(command: string, named: string | undefined): Promise<string> {
   if (named !== undefined) return Buffer.from(await readNamedFile(named)).toString()
-  const path = builtInRoot(command)
+  const path = bundledTufRootPath(command)
   if (path !== undefined) return readFileSync(path, 'utf8')
   throw new AskeeError(
     'update/no-root',

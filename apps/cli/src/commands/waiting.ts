@@ -3,19 +3,19 @@ import type { CampaignSummaryView, ControlClient, VolunteersView } from '@askee/
 import type { CampaignOverview } from '@askee/compute'
 import { shellQuote } from '@askee/core'
 import { count } from '../terminal/count.ts'
-import { durationText } from '../terminal/duration.ts'
-import { agentOptionsOf, asStarted } from '../terminal/hints.ts'
-import { printable, printNote } from '../terminal/output.ts'
+import { formatDuration } from '../terminal/duration.ts'
+import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
+import { escapeForTerminal, printNote } from '../terminal/output.ts'
 import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
-import { timeLeft } from '../terminal/time-left.ts'
-import { type FailureContext, failureText } from '../terminal/traps.ts'
+import { formatTimeLeft } from '../terminal/time-left.ts'
+import { type FailureContext, formatTaskFailure } from '../terminal/traps.ts'
 
 /** The elapsed times at which missing volunteers are reported. An unchanged report is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
 const POLL_MS = 1_000
 
 /** The campaigns that a command waits for. They share all settings, and differ only in their inputs. */
-export interface Awaited {
+export interface AwaitedCampaigns {
   readonly ids: readonly string[]
   readonly purpose: string
   readonly f: number
@@ -34,9 +34,9 @@ export function shortId(id: string): string {
 }
 
 /** Reports progress, failures and missing volunteers on standard error until `wait` resolves. */
-export function waitReporting<T>(
+export function waitWithProgress<T>(
   client: ControlClient,
-  awaited: Awaited,
+  awaited: AwaitedCampaigns,
   wait: () => Promise<T>,
 ): Promise<T> {
   return withProgress(async (progress) => {
@@ -53,19 +53,19 @@ export function waitReporting<T>(
 
 async function report(
   client: ControlClient,
-  awaited: Awaited,
+  awaited: AwaitedCampaigns,
   progress: ProgressLine,
   signal: AbortSignal,
 ): Promise<void> {
   const started = performance.now()
-  const describe = progressDescriber()
+  const describe = createProgressFormatter()
   const reportTimes = [...REPORT_AFTER_MS]
   const reported = new Set<string>()
   const noteOnce = (key: string, text: string): void => {
     if (reported.has(key)) return
     reported.add(key)
     progress.clear()
-    printNote(asStarted(text))
+    printNote(withNpxPrefix(text))
   }
   for (;;) {
     const campaigns = (await client.campaigns()).filter(({ id }) => awaited.ids.includes(id))
@@ -74,13 +74,16 @@ async function report(
     const running = campaigns.filter(({ state }) => state === 'running')
     for (const { failure } of running) {
       if (failure !== undefined)
-        noteOnce(failure.cause, `A task failed at a volunteer: ${failureText(failure, awaited.context)}`)
+        noteOnce(
+          failure.cause,
+          `A task failed at a volunteer: ${formatTaskFailure(failure, awaited.context)}`,
+        )
     }
     const [first] = running
     if (first !== undefined && elapsed >= (reportTimes[0] ?? Infinity)) {
       reportTimes.shift()
       const text =
-        first.accepted > 0 ? null : (missingVolunteers(awaited, first.volunteers) ?? refusals(first))
+        first.accepted > 0 ? null : (describeMissingVolunteers(awaited, first.volunteers) ?? refusals(first))
       if (text !== null) noteOnce(text, `${text}\n${howToLeave(first.id, awaited)}`)
     }
     const line = describe(campaigns, elapsed)
@@ -89,21 +92,24 @@ async function report(
   }
 }
 
-function howToLeave(id: string, { again }: Awaited): string {
-  const options = agentOptionsOf(process.argv, ['--data', '--control', '--output-dir'])
+function howToLeave(id: string, { again }: AwaitedCampaigns): string {
+  const options = extractAgentOptions(process.argv, ['--data', '--control', '--output-dir'])
   const resume = again ?? `: askee results ${shortId(id)}${options}`
-  return `Still waiting. Ctrl-C leaves the campaign running${resume}; to end it: askee campaigns cancel ${shortId(id)}${agentOptionsOf(process.argv)}`
+  return `Still waiting. Ctrl-C leaves the campaign running${resume}; to end it: askee campaigns cancel ${shortId(id)}${extractAgentOptions(process.argv)}`
 }
 
 /** Returns a function that describes progress. It estimates the time left from the tasks decided since its first call. */
-export function progressDescriber(): (campaigns: readonly CampaignSummaryView[], elapsed: number) => string {
+export function createProgressFormatter(): (
+  campaigns: readonly CampaignSummaryView[],
+  elapsed: number,
+) => string {
   let before: number | undefined
   let done = 0
   let lastDoneAt = 0
   return (campaigns, elapsed) => {
     const sum = (of: (campaign: CampaignSummaryView) => number | undefined): number =>
       campaigns.reduce((total, campaign) => total + (of(campaign) ?? 0), 0)
-    const most = (of: (campaign: CampaignSummaryView) => number | undefined): number =>
+    const maxOf = (of: (campaign: CampaignSummaryView) => number | undefined): number =>
       Math.max(0, ...campaigns.map((campaign) => of(campaign) ?? 0))
     const tasks = sum((c) => c.tasks)
     const decided = sum((c) => c.accepted + c.undecided)
@@ -117,15 +123,15 @@ export function progressDescriber(): (campaigns: readonly CampaignSummaryView[],
       amount > 0 ? text(amount) : ''
     return [
       count(
-        most((c) => c.volunteers.ready),
+        maxOf((c) => c.volunteers.ready),
         'volunteer',
       ),
       ifAny(
-        most((c) => c.volunteers.frozen),
+        maxOf((c) => c.volunteers.frozen),
         (n) => `${n} in use by the owner`,
       ),
       ifAny(
-        most((c) => c.volunteers.paused),
+        maxOf((c) => c.volunteers.paused),
         (n) => `${n} more paused`,
       ),
       `${decided} of ${count(tasks, 'task')} decided`,
@@ -139,10 +145,10 @@ export function progressDescriber(): (campaigns: readonly CampaignSummaryView[],
         (n) => `${count(n, 'answer')} not right`,
       ),
       ifAny(
-        Math.floor(most((c) => c.progress?.cpuTimeMs) / 1000) * 1000,
-        (ms) => `longest task at ${durationText(ms)} of CPU time`,
+        Math.floor(maxOf((c) => c.progress?.cpuTimeMs) / 1000) * 1000,
+        (ms) => `longest task at ${formatDuration(ms)} of CPU time`,
       ),
-      timeLeft(done, tasks - before, lastDoneAt, elapsed),
+      formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
     ]
       .filter((part) => part !== '')
       .join(', ')
@@ -156,7 +162,7 @@ function refusals({ refused }: Pick<CampaignSummaryView, 'refused'>): string | n
 }
 
 /** The reasons why a volunteer that offered to work may get no tasks. */
-const UNABLE = [
+const UNAVAILABLE_REASONS = [
   ['paused', 'paused by the owner or waiting for the computer to be idle'],
   ['gone', 'gone'],
   ['ending', 'whose consent ends before --time could pass'],
@@ -167,23 +173,25 @@ const UNABLE = [
 ] as const
 
 /** Counts a campaign's available and unavailable volunteers: `1 volunteer so far (v8 1), 2 gone`. */
-export function volunteersText({ ready, engines, paused = 0, ...rest }: VolunteersView): string {
+export function formatVolunteerCounts({ ready, engines, paused = 0, ...rest }: VolunteersView): string {
   const others = { ...rest, paused, gone: rest.gone - paused }
   const names = Object.entries(engines).map(([engine, n]) => `${engine} ${n}`)
   const here = `${count(ready, 'volunteer')} so far${names.length === 0 ? '' : ` (${names.join(', ')})`}`
-  const unable = UNABLE.flatMap(([why, text]) => (others[why] === 0 ? [] : [`${others[why]} ${text}`]))
+  const unable = UNAVAILABLE_REASONS.flatMap(([why, text]) =>
+    others[why] === 0 ? [] : [`${others[why]} ${text}`],
+  )
   return [here, ...unable].join(', ')
 }
 
 /** Describes the volunteers that a campaign still needs; null if it has enough. */
-export function missingVolunteers(
+export function describeMissingVolunteers(
   {
     f,
     engines,
     assurance,
     purpose,
     isProven,
-  }: Pick<Awaited, 'f' | 'engines' | 'assurance' | 'purpose' | 'isProven'>,
+  }: Pick<AwaitedCampaigns, 'f' | 'engines' | 'assurance' | 'purpose' | 'isProven'>,
   volunteers: VolunteersView,
 ): string | null {
   const { ready, engines: byEngine } = volunteers
@@ -201,8 +209,8 @@ export function missingVolunteers(
   const hint =
     ready === 0 && (volunteers.paused ?? 0) > 0
       ? 'Their consent covers the work. It starts when they resume; the owner sees why with: askee why'
-      : ready > 0 || UNABLE.some(([why]) => (volunteers[why] ?? 0) > 0)
+      : ready > 0 || UNAVAILABLE_REASONS.some(([why]) => (volunteers[why] ?? 0) > 0)
         ? 'Tasks wait for volunteers until the deadline.'
-        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${printable(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellQuote(printable(purpose))}${agentOptionsOf(process.argv)}`
-  return `${volunteersText(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
+        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${escapeForTerminal(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellQuote(escapeForTerminal(purpose))}${extractAgentOptions(process.argv)}`
+  return `${formatVolunteerCounts(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
 }

@@ -20,7 +20,7 @@ function memoryOption(): Option {
 }
 
 /** Instruments a module as it would be sent, and runs the admission check on it. */
-async function prepared(
+async function prepareAndCheck(
   file: string,
   { abi, memoryMb }: WasmOptions,
 ): Promise<Pick<PreparedTask, 'module' | 'admission'>> {
@@ -42,7 +42,7 @@ export function wasmCommand(): Command {
     .addOption(memoryOption())
     .option('--json', 'print one object')
     .action(async (file: string, options: WasmOptions) => {
-      const { admission } = await prepared(file, options)
+      const { admission } = await prepareAndCheck(file, options)
       if (options.json === true) printJson({ admitted: true, ...admission })
       else {
         const memory =
@@ -62,7 +62,7 @@ export function wasmCommand(): Command {
     .option('--json', 'print one object')
     .action(async (input: string, output: string, options: WasmOptions) => {
       const { instrument } = await import('@askee/wasm')
-      const { module: original } = await prepared(input, options)
+      const { module: original } = await prepareAndCheck(input, options)
       const { bytes, admission } = instrument(original, { abi: options.abi ? 'askee' : 'none' })
       await writeFile(output, bytes)
       if (options.json === true)

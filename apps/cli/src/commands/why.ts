@@ -1,19 +1,19 @@
 import type { StateReasonView, StateView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
-import { asTyped } from '../terminal/hints.ts'
-import { printable, printData, printJson } from '../terminal/output.ts'
-import { type AgentOptions, agentOptions } from './consent/options.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
+import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 
 /** `askee why`: explains whether this machine is working, for whom, and if not, why. */
 export function whyCommand(): Command {
-  return agentOptions(new Command('why'))
+  return addAgentOptions(new Command('why'))
     .description('say whether this computer works now, for whom, and why or why not')
     .action(async (options: AgentOptions) => {
       const state = await controlClient(options).state()
       if (options.json === true) printJson(state)
-      else printData(asTyped(stateLines(state).join('\n')))
+      else printData(makeCommandsPasteable(formatWorkState(state).join('\n')))
     })
 }
 
@@ -64,7 +64,7 @@ const REASONS: Readonly<Record<string, string>> = {
 }
 
 /** The remedy that is suggested for each reason code. */
-const HELP: Readonly<Record<string, string>> = {
+const REMEDIES: Readonly<Record<string, string>> = {
   'consent/none': 'Open an invitation with: askee join LINK',
   'consent/expired':
     'To go on helping, open a new invitation from the same requester. See who that was with: askee consent list',
@@ -84,19 +84,19 @@ const HELP: Readonly<Record<string, string>> = {
 }
 
 /** Formats the work state as sentences, with its start and end, its reasons and the running tasks. */
-export function stateLines({ state, since, until, next, running, reasons }: StateView): string[] {
+export function formatWorkState({ state, since, until, next, running, reasons }: StateView): string[] {
   return [
-    `${STATES[state]} Since ${time(since)}${until === null ? '' : `, until ${time(until)}`}.`,
+    `${STATES[state]} Since ${formatLocalTime(since)}${until === null ? '' : `, until ${formatLocalTime(until)}`}.`,
     ...reasons.map(reasonLine),
     ...(state === 'waiting' && next !== null
-      ? [`It may continue at ${time(next)}, if nothing else comes up.`]
+      ? [`It may continue at ${formatLocalTime(next)}, if nothing else comes up.`]
       : []),
     ...(running.length === 0
       ? []
       : [`${count(running.length, 'task')} ${running.length === 1 ? 'runs' : 'run'} now:`]),
     ...running.map(
       ({ requester, name, purpose, since }) =>
-        `  for ${name === null ? `node ${requester}` : `"${printable(name)}"`}: "${printable(purpose)}", since ${time(since)}`,
+        `  for ${name === null ? `node ${requester}` : `"${escapeForTerminal(name)}"`}: "${escapeForTerminal(purpose)}", since ${formatLocalTime(since)}`,
     ),
   ]
 }
@@ -123,12 +123,12 @@ function reasonLine({ code, until, measured, threshold }: StateReasonView): stri
         : code === 'work/reputation'
           ? ` It has ${measured} of 1; you require ${threshold}.`
           : ` Measured ${measured}${unit}${threshold === null ? '' : `, the limit is ${threshold}${unit}`}.`
-  const end = until === null || code === 'person/paused' ? '' : ` Until ${time(until)}.`
-  const help = HELP[code] === undefined ? '' : ` ${HELP[code]}`
-  return `${REASONS[code] ?? `${printable(code)}.`}${numbers}${end}${help}`
+  const end = until === null || code === 'person/paused' ? '' : ` Until ${formatLocalTime(until)}.`
+  const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
+  return `${REASONS[code] ?? `${escapeForTerminal(code)}.`}${numbers}${end}${help}`
 }
 
 /** Formats a time in the local time zone, such as `2026-01-05 22:00`. */
-export function time(at: number): string {
+export function formatLocalTime(at: number): string {
   return new Date(at).toLocaleString('sv-SE').slice(0, 16)
 }

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { cannotRead } from '../commands/files.ts'
-import { statOf } from '../commands/input-files.ts'
-import { filesAt } from '../commands/run/task-paths.ts'
+import { unreadableFileError } from '../commands/files.ts'
+import { tryStat } from '../commands/input-files.ts'
+import { walkFiles } from '../commands/run/task-paths.ts'
 import { usageError } from '../exit.ts'
-import { printable, printNote } from '../terminal/output.ts'
+import { escapeForTerminal, printNote } from '../terminal/output.ts'
 
 /** Matches Python comments and strings, which are skipped when searching for imports. */
 const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
@@ -35,7 +35,7 @@ function importsOf(source: string): Import[] {
  * @param available the top-level modules that the runtime provides; null if unknown
  * @throws AskeeError `cli/usage` for an import that would fail in every task
  */
-export function scriptFiles(script: string, available: ReadonlySet<string> | null): string[] {
+export function findScriptAndImports(script: string, available: ReadonlySet<string> | null): string[] {
   const folder = dirname(script)
   const files = new Map([[script, true]])
   const seen = new Set<string>()
@@ -51,10 +51,10 @@ export function scriptFiles(script: string, available: ReadonlySet<string> | nul
         seen.add(name)
         continue
       }
-      const problem = `${printable(relative('.', file))} imports ${name}, which the Python runtime does not have`
+      const problem = `${escapeForTerminal(relative('.', file))} imports ${name}, which the Python runtime does not have`
       if (isRequired) {
         throw usageError(
-          `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${printable(folder)} --no-deps ${name}. Nothing was sent.`,
+          `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${escapeForTerminal(folder)} --no-deps ${name}. Nothing was sent.`,
         )
       }
       if (file === script) printNote(`warning: ${problem}`)
@@ -66,16 +66,16 @@ export function scriptFiles(script: string, available: ReadonlySet<string> | nul
 /** Returns the files of a local module. A folder without `__init__.py` counts only if no other module has its name. */
 function localModule(folder: string, name: string, isAvailable: boolean): string[] {
   const path = join(folder, name)
-  const isPackage = statOf(join(path, '__init__.py')) !== undefined
-  if (!isPackage && statOf(`${path}.py`) !== undefined) return [`${path}.py`]
-  if (!isPackage && (isAvailable || statOf(path)?.isDirectory() !== true)) return []
-  return [...filesAt(path, name)].map(({ source }) => source).filter((source) => source.endsWith('.py'))
+  const isPackage = tryStat(join(path, '__init__.py')) !== undefined
+  if (!isPackage && tryStat(`${path}.py`) !== undefined) return [`${path}.py`]
+  if (!isPackage && (isAvailable || tryStat(path)?.isDirectory() !== true)) return []
+  return [...walkFiles(path, name)].map(({ source }) => source).filter((source) => source.endsWith('.py'))
 }
 
 function readSource(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch (error) {
-    throw cannotRead(path, error)
+    throw unreadableFileError(path, error)
   }
 }

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { cannotRead } from '../commands/files.ts'
-import { entriesOf, statOf } from '../commands/input-files.ts'
-import { filesAt, type MountedFile } from '../commands/run/task-paths.ts'
+import { unreadableFileError } from '../commands/files.ts'
+import { listFolder, tryStat } from '../commands/input-files.ts'
+import { type MountedFile, walkFiles } from '../commands/run/task-paths.ts'
 import { usageError } from '../exit.ts'
-import { printable } from '../terminal/output.ts'
+import { escapeForTerminal } from '../terminal/output.ts'
 import { fetchWheel, type PinnedWheel } from '../toolchain/wheel.ts'
 
 /**
@@ -69,31 +69,33 @@ export async function findRuntime(path: string | undefined): Promise<Runtime> {
   const archive = join(dirname(module), ARCHIVE)
   const folder = ['lib', 'usr/local/lib'].map((name) => join(home, name)).find((one) => existsSync(one))
   const library = existsSync(archive)
-    ? [ARCHIVE, 'python315.zip'].flatMap((name) => [...filesAt(archive, `${LIBRARY}/${name}`)])
-    : [...(folder === undefined ? [] : filesAt(folder, LIBRARY))]
+    ? [ARCHIVE, 'python315.zip'].flatMap((name) => [...walkFiles(archive, `${LIBRARY}/${name}`)])
+    : [...(folder === undefined ? [] : walkFiles(folder, LIBRARY))]
   // Compiled modules would become output. Matplotlib needs a folder that it can write.
   const env = { PYTHONDONTWRITEBYTECODE: '1', HOME: '/tmp', MPLBACKEND: 'agg' }
   return { module, library, args: ['/usr/local/bin/python.wasm', '-c', LAUNCHER], env }
 }
 
 function moduleAt(path: string): string {
-  const found = statOf(path)
-  if (found === undefined) throw cannotRead(path, { code: 'ENOENT' })
+  const found = tryStat(path)
+  if (found === undefined) throw unreadableFileError(path, { code: 'ENOENT' })
   if (!found.isDirectory()) return path
   const candidates = [path, join(path, 'bin')]
     .filter((folder) => existsSync(folder))
     .flatMap((folder) =>
-      entriesOf(folder)
+      listFolder(folder)
         .sort()
         .map((name) => join(folder, name)),
     )
     .filter((one) => /^python.*\.wasm$/.test(basename(one)))
   const module = candidates.find((one) => MODULE_NAMES.includes(basename(one))) ?? candidates[0]
   if (module !== undefined) return module
-  throw usageError(`--runtime: ${printable(path)} has no python.wasm; name the interpreter's module itself`)
+  throw usageError(
+    `--runtime: ${escapeForTerminal(path)} has no python.wasm; name the interpreter's module itself`,
+  )
 }
 
-export async function contentsOf({ library }: Runtime): Promise<RuntimeContents> {
+export async function listRuntimeContents({ library }: Runtime): Promise<RuntimeContents> {
   const archives = new Set(
     library.filter(({ path }) => /^\/usr\/local\/lib\/[^/]+\.zip$/.test(path)).map(({ source }) => source),
   )

@@ -19,7 +19,7 @@ export function parseDuration(text: string): Milliseconds {
 }
 
 /** Writes a duration, rounded to seconds, in a form that {@link parseDuration} reads: `45s`, `1h30m`, `48h`. */
-export function durationText(duration: Milliseconds): string {
+export function formatDuration(duration: Milliseconds): string {
   let rest = Math.round(duration / 1000) * 1000
   const parts = UNITS.slice(1).map(([unit, length]) => {
     const amount = Math.floor(rest / length)
@@ -29,7 +29,7 @@ export function durationText(duration: Milliseconds): string {
   return parts.join('') || '0s'
 }
 
-/** Like {@link durationText}, with two decimals below ten seconds. */
-export function cpuTimeText(duration: Milliseconds): string {
-  return duration < 10_000 ? `${(duration / 1000).toFixed(2)}s` : durationText(duration)
+/** Like {@link formatDuration}, with two decimals below ten seconds. */
+export function formatCpuTime(duration: Milliseconds): string {
+  return duration < 10_000 ? `${(duration / 1000).toFixed(2)}s` : formatDuration(duration)
 }

@@ -45,7 +45,7 @@ const ANY_COMMAND = new RegExp(
 )
 
 /** Prefixes the commands in `text` with `npx` if this process was started that way. */
-export function asStarted(text: string, script = process.env.npm_lifecycle_script): string {
+export function withNpxPrefix(text: string, script = process.env.npm_lifecycle_script): string {
   // Newer versions of npm quote the script.
   return /^(['"]?)askee\1$/.test(script ?? '') ? text.replaceAll(ANY_COMMAND, 'npx askee ') : text
 }
@@ -53,7 +53,10 @@ export function asStarted(text: string, script = process.env.npm_lifecycle_scrip
 /**
  * Extracts `options` and their values from `argv` as a shell-quoted suffix. The default is `--data` and `--control`.
  */
-export function agentOptionsOf(argv: readonly string[], options: readonly string[] = AGENT_OPTIONS): string {
+export function extractAgentOptions(
+  argv: readonly string[],
+  options: readonly string[] = AGENT_OPTIONS,
+): string {
   const own = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
   return options
     .map((option) => {
@@ -64,23 +67,23 @@ export function agentOptionsOf(argv: readonly string[], options: readonly string
     .join('')
 }
 
-/** The options in `argv` that unlock the keys of an authority or fleet, in the format of {@link agentOptionsOf}. */
-export function authorityOptionsOf(argv: readonly string[]): string {
-  return agentOptionsOf(argv, AUTHORITY_OPTIONS)
+/** The options in `argv` that unlock the keys of an authority or fleet, in the format of {@link extractAgentOptions}. */
+export function extractAuthorityOptions(argv: readonly string[]): string {
+  return extractAgentOptions(argv, AUTHORITY_OPTIONS)
 }
 
 /** Adds `--data` and similar options from `argv` to the commands in `text`, so that a pasted command reaches the same agent. */
-export function withAgentNamed(text: string, argv: readonly string[]): string {
+export function withInheritedOptions(text: string, argv: readonly string[]): string {
   return text.replaceAll(SUGGESTION, (command, ...groups: unknown[]) => {
     const [, options = []] = INHERITED_OPTIONS[groups.findIndex((group) => group !== undefined)] ?? []
     const end = (groups[INHERITED_OPTIONS.length] as number) + command.length
     const [rest = ''] = text.slice(end).split(/\n| askee /, 1)
     const missing = options.filter((option) => !rest.includes(` ${option} `))
-    return command + agentOptionsOf(argv, missing)
+    return command + extractAgentOptions(argv, missing)
   })
 }
 
-/** Makes the commands in `text` ready to paste: applies {@link asStarted} and {@link withAgentNamed}. */
-export function asTyped(text: string, argv: readonly string[] = process.argv): string {
-  return withAgentNamed(asStarted(text), argv)
+/** Makes the commands in `text` ready to paste: applies {@link withNpxPrefix} and {@link withInheritedOptions}. */
+export function makeCommandsPasteable(text: string, argv: readonly string[] = process.argv): string {
+  return withInheritedOptions(withNpxPrefix(text), argv)
 }

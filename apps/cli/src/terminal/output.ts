@@ -1,12 +1,12 @@
 import { writeSync } from 'node:fs'
 import { fileErrorReason } from '@askee/core'
-import { EXIT } from '../exit.ts'
+import { EXIT_CODES } from '../exit.ts'
 
 const stdoutFailure = new AbortController()
 let isStdoutOptional = false
 
 /** Aborted when writing to standard output fails, so that commands that print indefinitely can stop. */
-export const stdoutFailed: AbortSignal = stdoutFailure.signal
+export const stdoutFailureSignal: AbortSignal = stdoutFailure.signal
 
 /** Writes a line to standard output. The write is synchronous, so an immediate exit cuts nothing off. */
 export function printData(text: string): void {
@@ -15,7 +15,7 @@ export function printData(text: string): void {
 
 /** Like {@link printData}, without the line break. */
 export function printText(text: string | Uint8Array): void {
-  if (stdoutFailed.aborted) return
+  if (stdoutFailureSignal.aborted) return
   const error = writeAll(1, text)
   if (error !== undefined) onStdoutError(error)
 }
@@ -52,12 +52,12 @@ function ignore(): void {}
 
 /** Reports a failed write to standard output. A closed pipe is ignored, because its reader simply wants no more. */
 function onStdoutError(error: NodeJS.ErrnoException): void {
-  if (stdoutFailed.aborted) return
+  if (stdoutFailureSignal.aborted) return
   // Node gives its child processes sockets instead of pipes, and those may also be reset.
   const isClosed = error.code === 'EPIPE' || error.code === 'ECONNRESET'
   if (!isClosed) printNote(`askee: cannot write to standard output: ${fileErrorReason(error)}`)
   process.once('exit', (code) => {
-    if (code === EXIT.ok && !isStdoutOptional && !isClosed) process.exitCode = EXIT.failure
+    if (code === EXIT_CODES.ok && !isStdoutOptional && !isClosed) process.exitCode = EXIT_CODES.failure
   })
   stdoutFailure.abort(error)
 }
@@ -83,6 +83,6 @@ export function isFancy(stream: NodeJS.WriteStream): boolean {
 }
 
 /** Escapes control and invisible characters, so that untrusted text is safe to print. */
-export function printable(text: string): string {
+export function escapeForTerminal(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Co}\p{Cn}]/gu, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`)
 }

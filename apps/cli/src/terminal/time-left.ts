@@ -8,7 +8,7 @@ const HOUR = 60 * MINUTE
  * @param now milliseconds from the start until now
  * @param spent milliseconds from the start until the last item finished
  */
-export function timeLeft(done: number, total: number, spent: number, now: number): string {
+export function formatTimeLeft(done: number, total: number, spent: number, now: number): string {
   if (done === 0 || done >= total) return ''
   // If the next item is overdue, assume a lower rate.
   const each = Math.max(spent / done, now / (done + 1))

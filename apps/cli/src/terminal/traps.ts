@@ -1,24 +1,30 @@
 import type { TaskFailureView } from '@askee/client'
 import type { ExecutionLimits } from '@askee/sandbox'
 import type { TrapCode } from '@askee/wasm'
-import { type Allowance, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TIME, MIB } from '../commands/limits.ts'
-import { cpuTimeText, durationText } from './duration.ts'
-import { printable } from './output.ts'
+import {
+  MAX_MEMORY_MB,
+  MAX_OUTPUT_KB,
+  MAX_TASK_TIME,
+  type MemoryAndTimeLimits,
+  MIB,
+} from '../commands/limits.ts'
+import { formatCpuTime, formatDuration } from './duration.ts'
+import { escapeForTerminal } from './output.ts'
 
 /** Optional details of a failed task, which make the advice more specific. */
 export interface FailureContext {
   readonly limits?: Partial<ExecutionLimits> | undefined
   /** The highest memory and time limits that the researcher's invitations ask for. */
-  readonly invited?: Allowance | undefined
+  readonly invited?: MemoryAndTimeLimits | undefined
   readonly cpuTimeMs?: number | undefined
 }
 
 const CRASHED = 'This is a bug in the program, or in how it handles this input.'
 
 /** Returns an explanation of each trap for the program's author, with the option that may fix it. */
-function meaningsOf(context: FailureContext): Record<TrapCode, string> {
+function trapExplanations(context: FailureContext): Record<TrapCode, string> {
   const { limits: { fuel, outputBytes, memoryBytes } = {}, cpuTimeMs } = context
-  const after = cpuTimeMs === undefined ? '' : `, after ${cpuTimeText(cpuTimeMs)} of CPU time`
+  const after = cpuTimeMs === undefined ? '' : `, after ${formatCpuTime(cpuTimeMs)} of CPU time`
   // The next power of ten that is at least ten times as much.
   const moreFuel = fuel === undefined ? '' : ` 1e${Math.min(18, String(fuel - 1n).length + 1)}`
   return {
@@ -41,7 +47,7 @@ function meaningsOf(context: FailureContext): Record<TrapCode, string> {
 
 /** Explains the traps, with one line for each distinct trap code. */
 export function trapLines(traps: readonly (string | null)[], context: FailureContext = {}): string[] {
-  const known = Object.entries(meaningsOf(context))
+  const known = Object.entries(trapExplanations(context))
   return known.filter(([trap]) => traps.includes(trap)).map(([trap, text]) => `${trap}: ${text}`)
 }
 
@@ -61,12 +67,12 @@ export function memoryAdvice({ limits, invited }: FailureContext): string {
 export function timeAdvice({ limits, invited, cpuTimeMs }: FailureContext): string {
   const had = limits?.wallTime ?? cpuTimeMs
   if (had === undefined) return 'Allow more time with --time.'
-  const text = `It had ${durationText(had)} of CPU time`
-  if (had >= MAX_TIME) return `${text}, which is the maximum: split its input.`
+  const text = `It had ${formatDuration(had)} of CPU time`
+  if (had >= MAX_TASK_TIME) return `${text}, which is the maximum: split its input.`
   const allowed = invited?.timeMs ?? Infinity
-  const more = Math.min(Math.max(2 * had, 60_000), MAX_TIME)
+  const more = Math.min(Math.max(2 * had, 60_000), MAX_TASK_TIME)
   return allowed > had
-    ? `${text}; to allow more: --time ${durationText(Math.min(more, allowed))}.`
+    ? `${text}; to allow more: --time ${formatDuration(Math.min(more, allowed))}.`
     : `${text}, all that your invitation asks for: split its input, or invite volunteers with --task-hours ${Math.ceil(more / 3_600_000)}.`
 }
 
@@ -89,6 +95,6 @@ export function failureAdvice({ cause, cpuTimeMs }: TaskFailureView, context: Fa
 }
 
 /** Formats why volunteers could not compute a task, followed by a remedy. */
-export function failureText(failure: TaskFailureView, context?: FailureContext): string {
-  return `${printable(failure.message)}. ${failureAdvice(failure, context)}`
+export function formatTaskFailure(failure: TaskFailureView, context?: FailureContext): string {
+  return `${escapeForTerminal(failure.message)}. ${failureAdvice(failure, context)}`
 }

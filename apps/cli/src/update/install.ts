@@ -4,7 +4,13 @@ import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
 import { count } from '../terminal/count.ts'
 import { printNote } from '../terminal/output.ts'
 import type { Installation } from './installation.ts'
-import { activateNext, prepareNext, updateFailure, type VersionFolders, versionFoldersOf } from './next.ts'
+import {
+  activateNextVersion,
+  resolveVersionFolders,
+  stageNextVersion,
+  updateFailureFile,
+  type VersionFolders,
+} from './next.ts'
 
 const POLL_INTERVAL_MS = 500
 /** How long to wait for the agent to restart. This includes the new version's trial run of up to five minutes. */
@@ -20,7 +26,7 @@ export function canInstall({ kind, command }: Installation, data: string): boole
   if (kind !== 'npm' || isRootForOtherUser(data)) return false
   try {
     // On Windows `access` ignores permissions, so try to write.
-    rmdirSync(mkdtempSync(`${versionFoldersOf(command).next}-probe-`))
+    rmdirSync(mkdtempSync(`${resolveVersionFolders(command).next}-probe-`))
     return true
   } catch {
     return false
@@ -36,17 +42,17 @@ export async function install(
   next: { readonly file: string; readonly version: string },
   agent: { readonly client: ControlClient; readonly data: string; readonly deviceKey: string },
 ): Promise<void> {
-  const folders = versionFoldersOf(command)
+  const folders = resolveVersionFolders(command)
   // An update started from the dashboard inherits the agent's private umask, but all users must be able to run the program.
   process.umask(0o022)
   printNote('preparing it')
   try {
-    await prepareNext(folders, next.file, next.version)
+    await stageNextVersion(folders, next.file, next.version)
   } finally {
     rmSync(next.file)
   }
   try {
-    updateFailure.forget(agent.data)
+    updateFailureFile.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
     if (errorCode(error) === 'client/unreachable') return await withoutAgent(folders, agent)
@@ -79,8 +85,8 @@ export async function restartOutdatedAgent(
     // The agent may belong to another installation, such as the desktop app, so ask which version it would restart in.
     if (status.upgradedTo !== version) throw olderAgent()
     // A version staged by an interrupted update is older than the one that npm has installed since.
-    rmSync(versionFoldersOf(command).next, { recursive: true, force: true })
-    updateFailure.forget(agent.data)
+    rmSync(resolveVersionFolders(command).next, { recursive: true, force: true })
+    updateFailureFile.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
     if (errorCode(error) === 'client/unreachable') return false
@@ -103,10 +109,10 @@ async function withoutAgent(
 ): Promise<void> {
   const { lockDirectory } = await import('@askee/store')
   // Without a device key file, only the user can unlock the data, so the trial run is skipped.
-  if (!existsSync(deviceKey)) return await activateNext(folders, data, null)
+  if (!existsSync(deviceKey)) return await activateNextVersion(folders, data, null)
   const release = lockDirectory(data)
   try {
-    await activateNext(folders, data, ['--data', data])
+    await activateNextVersion(folders, data, ['--data', data])
   } finally {
     release()
   }
@@ -125,7 +131,7 @@ async function waitForRestart(
       const status = await client.status()
       lastResponse = systemClock.monotonic()
       if (status.version === version) return
-      const failed = updateFailure.read(data)
+      const failed = updateFailureFile.read(data)
       if (failed !== undefined) throw failed
       if (!reasons.some(({ code }) => code === 'stop/restart')) {
         throw new AskeeError(

@@ -3,7 +3,7 @@ import { join, sep } from 'node:path'
 import { shellQuote } from '@askee/core'
 
 /** The path of the TUF root that this build includes, if any. */
-export function builtInRoot(command: string): string | undefined {
+export function bundledTufRootPath(command: string): string | undefined {
   const path = join(command, 'release-root.json')
   return existsSync(path) ? path : undefined
 }
@@ -26,14 +26,14 @@ export function installationOf(program: string): Installation {
 }
 
 /** The name of the release file for this kind of installation; undefined if none is published. */
-export function releaseFileFor({ kind }: Installation, version: string): string | undefined {
+export function releaseFileName({ kind }: Installation, version: string): string | undefined {
   if (kind === 'npm') return `askee-${version}.tgz`
   if (kind === 'debian') return `askee_${version}_${process.arch === 'arm64' ? 'arm64' : 'amd64'}.deb`
   return undefined
 }
 
-/** The command that installs a release manually. @param file the verified download, if {@link releaseFileFor} names one */
-export function installCommand({ kind }: Installation, file = ''): string {
+/** The command that installs a release manually. @param file the verified download, if {@link releaseFileName} names one */
+export function manualInstallCommand({ kind }: Installation, file = ''): string {
   // A manual installation is needed only if the folder belongs to another user.
   if (kind === 'npm')
     return `${process.platform === 'win32' ? '' : 'sudo '}npm install -g ${shellQuote(file)}`

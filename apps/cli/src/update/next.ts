@@ -39,7 +39,7 @@ export interface VersionFolders {
 }
 
 /** @param command folder of `apps/cli` in an installed package */
-export function versionFoldersOf(command: string): VersionFolders {
+export function resolveVersionFolders(command: string): VersionFolders {
   const installed = join(command, '../../..')
   const beside = (name: string): string => join(dirname(installed), name)
   return { installed, next: beside('.askee-next'), before: beside('.askee-before') }
@@ -49,7 +49,7 @@ export function versionFoldersOf(command: string): VersionFolders {
  * Unpacks a verified package beside the installed one, which stays as it is.
  * @throws AskeeError `update/does-not-run` when the new one does not start on this machine, `update/not-fetched`
  */
-export async function prepareNext(
+export async function stageNextVersion(
   { installed, next }: VersionFolders,
   file: string,
   version: string,
@@ -105,7 +105,7 @@ async function fetchDependencies(draft: string, version: string): Promise<void> 
  * @param args the arguments of `askee agent`; null skips the trial run
  * @throws AskeeError `update/does-not-run`; the installed version and the data are unchanged
  */
-export async function activateNext(
+export async function activateNextVersion(
   folders: VersionFolders,
   data: string,
   args: readonly string[] | null,
@@ -175,21 +175,21 @@ function doesNotRun(why: string): AskeeError {
 const failureSchema = z.strictObject({ message: z.string().max(2000) })
 
 /** The file in which an agent reports a failed update to the command that requested it. */
-export const updateFailure = {
+export const updateFailureFile = {
   path: (data: string): string => join(data, 'updates/failure.json'),
   write(data: string, error: unknown): void {
     writeFileSync(
-      updateFailure.path(data),
+      updateFailureFile.path(data),
       JSON.stringify({ message: (error as Error).message.slice(0, 2000) }),
     )
   },
-  forget: (data: string): void => rmSync(updateFailure.path(data), { force: true }),
+  forget: (data: string): void => rmSync(updateFailureFile.path(data), { force: true }),
   /**
    * Returns the last update's error, if it failed. The file remains until the next attempt, for the dashboard to show.
    */
   read(data: string): AskeeError | undefined {
-    if (!existsSync(updateFailure.path(data))) return undefined
-    const { message } = parse(JSON.parse(readFileSync(updateFailure.path(data), 'utf8')), failureSchema)
+    if (!existsSync(updateFailureFile.path(data))) return undefined
+    const { message } = parse(JSON.parse(readFileSync(updateFailureFile.path(data), 'utf8')), failureSchema)
     return new AskeeError('update/does-not-run', message)
   },
 }

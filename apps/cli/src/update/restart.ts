@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { errorText } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { installationOf } from './installation.ts'
-import { activateNext, updateFailure, versionFoldersOf } from './next.ts'
-import { supervise } from './supervise.ts'
+import { activateNextVersion, resolveVersionFolders, updateFailureFile } from './next.ts'
+import { runUnderSupervisor } from './supervise.ts'
 
 /**
  * Restarts the agent in this process, keeping its pid. A staged new version is activated first if it passes the trial run.
@@ -13,22 +13,23 @@ export async function restartAgent(data: string): Promise<void> {
   const program = process.argv[1] ?? ''
   const args = process.argv.slice(2)
   const installation = installationOf(program)
-  const folders = versionFoldersOf(installation.command)
+  const folders = resolveVersionFolders(installation.command)
   if (installation.kind === 'npm' && existsSync(folders.next)) {
     try {
-      await activateNext(folders, data, args.slice(1))
+      await activateNextVersion(folders, data, args.slice(1))
     } catch (error) {
       printNote(errorText(error))
       recordFailure(data, error)
     }
   }
-  becomeCommand(args)
+  execAskeeCommand(args)
 }
 
 /** Replaces this process with another `askee` command. */
-export function becomeCommand(args: readonly string[]): never {
+export function execAskeeCommand(args: readonly string[]): never {
   const program = process.argv[1] ?? ''
-  if (process.platform === 'win32' || process.execve === undefined) return supervise([program, ...args])
+  if (process.platform === 'win32' || process.execve === undefined)
+    return runUnderSupervisor([program, ...args])
   // Run the script instead of this Node executable, because the new version may include another Node.
   return process.execve(program, [program, ...args], process.env)
 }
@@ -38,7 +39,7 @@ export function becomeCommand(args: readonly string[]): never {
  */
 function recordFailure(data: string, error: unknown): void {
   try {
-    updateFailure.write(data, error)
+    updateFailureFile.write(data, error)
   } catch (writeError) {
     printNote(errorText(writeError))
   }

@@ -9,7 +9,7 @@ const RESTART_EXIT_CODE = 75
  * Emulates `execve`, which Windows lacks. This process blocks until the command ends and exits with its code, so a terminal
  * or service manager sees one continuous program. A supervised command restarts by exiting, so processes do not accumulate.
  */
-export function supervise(args: readonly string[]): never {
+export function runUnderSupervisor(args: readonly string[]): never {
   if (process.env[SUPERVISOR] === String(process.ppid)) process.exit(RESTART_EXIT_CODE)
   // The console sends Ctrl-C to both processes, and only the command should handle it.
   process.on('SIGINT', () => undefined)

@@ -2,16 +2,16 @@ import { type ControlClient, createBrowserClient } from '@askee/client'
 import { AskeeError, errorCode } from '@askee/core'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import {
-  codeFromAddress,
-  findAgent,
+  fetchResumeSecret,
   forgetToken,
   logIn,
   type ResumeSecret,
-  resumeSecretFor,
+  resumeSession,
   savedToken,
+  takeLoginCodeFromUrl,
 } from './session.ts'
 
-export type Connection =
+export type ConnectionState =
   | { readonly kind: 'connecting' }
   | { readonly kind: 'up' }
   /** The agent has been unreachable since `since`. */
@@ -24,27 +24,27 @@ const RETRY_MS = 3000
 /** Events arrive in bursts, so rendering is batched over this time. */
 const BATCH_MS = 200
 
-let connection: Connection = { kind: 'connecting' }
+let connection: ConnectionState = { kind: 'connecting' }
 let agent: ControlClient | undefined
 let resumeSecret: ResumeSecret | null = null
 let isStopped = false
 let news = 0
 const listeners = new Set<() => void>()
 
-function notify(next: Connection = connection): void {
+function notify(next: ConnectionState = connection): void {
   connection = next
   for (const listener of listeners) listener()
 }
 
 /** The control API client. Available only while connected. */
-export function client(): ControlClient {
+export function getControlClient(): ControlClient {
   if (agent === undefined) throw new Error('not connected')
   return agent
 }
 
 /** Maintains the connection to the agent. The event stream is open only while the window is visible. */
 export async function connect(): Promise<void> {
-  const code = codeFromAddress()
+  const code = takeLoginCodeFromUrl()
   if (code !== undefined) await logIn(code).catch(() => undefined)
   addEventListener('hashchange', openAgain)
   for (;;) {
@@ -65,7 +65,7 @@ export async function connect(): Promise<void> {
 
 /** Handles the tray or `askee ui` reopening this window: shows the requested screen, and logs in if necessary. */
 function openAgain(): void {
-  const code = codeFromAddress()
+  const code = takeLoginCodeFromUrl()
   if (code === undefined || connection.kind === 'up') return
   logIn(code).then(
     () => location.reload(),
@@ -75,7 +75,7 @@ function openAgain(): void {
 
 export async function stopAgent(): Promise<void> {
   isStopped = true
-  await client()
+  await getControlClient()
     .stop()
     .catch((error: unknown) => {
       // The agent may exit before its response arrives.
@@ -87,8 +87,8 @@ export async function stopAgent(): Promise<void> {
 
 /** Returns the address at which this window is logged in to the agent, or null if it is logged out. */
 async function findLogin(token: string | null): Promise<URL | Location | null> {
-  if (resumeSecret !== null) return findAgent(resumeSecret)
-  resumeSecret = token === null ? null : await resumeSecretFor(token)
+  if (resumeSecret !== null) return resumeSession(resumeSecret)
+  resumeSecret = token === null ? null : await fetchResumeSecret(token)
   return resumeSecret === null ? null : location
 }
 
@@ -128,7 +128,7 @@ async function follow(signal: AbortSignal): Promise<void> {
   throw new AskeeError('client/unreachable', 'the agent ended')
 }
 
-function lost(error: unknown): Connection {
+function lost(error: unknown): ConnectionState {
   if (errorCode(error) === 'browser/login') return { kind: 'logged-out' }
   if (isStopped) return { kind: 'stopped' }
   const since = connection.kind === 'gone' ? connection.since : Date.now()
@@ -159,12 +159,12 @@ function useAgentEvents(): void {
   }, [])
 }
 
-export function useConnection(): Connection {
+export function useConnection(): ConnectionState {
   useAgentEvents()
   return connection
 }
 
-export interface Loaded<T> {
+export interface AgentQuery<T> {
   /** The latest response. It stays available while the next one loads. */
   readonly value: T | undefined
   readonly error: unknown
@@ -173,7 +173,7 @@ export interface Loaded<T> {
 }
 
 /** Fetches data from the agent, and again after each agent event or change of `key`. */
-export function useLoaded<T>(load: (agent: ControlClient) => Promise<T>, key = ''): Loaded<T> {
+export function useAgentQuery<T>(load: (agent: ControlClient) => Promise<T>, key = ''): AgentQuery<T> {
   useAgentEvents()
   const [loaded, setLoaded] = useState<{ key: string; value?: T; error?: unknown }>({ key })
   const [asked, setAsked] = useState(0)

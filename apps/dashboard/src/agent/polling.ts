@@ -1,6 +1,6 @@
 import type { ControlClient } from '@askee/client'
 import { useEffect, useState } from 'preact/hooks'
-import { client, type Loaded, useConnection } from './connection.ts'
+import { type AgentQuery, getControlClient, useConnection } from './connection.ts'
 
 const MIN_PAUSE_MS = 1000
 /**
@@ -9,11 +9,11 @@ const MIN_PAUSE_MS = 1000
 const PAUSE_FACTOR = 4
 
 /** Polls the agent while the window is visible, one request at a time. Use it for data that events do not cover. */
-export function usePolled<T>(
+export function usePolledQuery<T>(
   load: (agent: ControlClient) => Promise<T>,
   key = '',
   mayChange: (value: T) => boolean = () => true,
-): Loaded<T> {
+): AgentQuery<T> {
   const isUp = useConnection().kind === 'up'
   const [loaded, setLoaded] = useState<{ value?: T; error?: unknown }>({})
   const [reloads, setReloads] = useState(0)
@@ -23,7 +23,7 @@ export function usePolled<T>(
       while (isWanted) {
         const started = performance.now()
         if (!document.hidden) {
-          const next = await load(client()).then(
+          const next = await load(getControlClient()).then(
             (value) => ({ value }),
             (error: unknown) => ({ error }),
           )

@@ -25,7 +25,7 @@ export function forgetToken(): void {
  * Removes a login code (`#login=CODE`, optionally with `&to=SCREEN`) from the URL, so that it does not stay in the browser history.
  * @returns the code, if there was one
  */
-export function codeFromAddress(): string | undefined {
+export function takeLoginCodeFromUrl(): string | undefined {
   const asked = new URLSearchParams(location.hash.slice(1))
   const code = asked.get('login')
   if (code === null) return undefined
@@ -40,7 +40,7 @@ export async function logIn(code: string): Promise<void> {
 }
 
 /** Fetches the resume secret of a session. Returns null if the token is no longer valid. */
-export async function resumeSecretFor(token: string): Promise<ResumeSecret | null> {
+export async function fetchResumeSecret(token: string): Promise<ResumeSecret | null> {
   const [id, secret] = (await post('/resume-secret', token))?.split('.') ?? []
   return id === undefined || secret === undefined ? null : { id, secret }
 }
@@ -51,7 +51,7 @@ export async function resumeSecretFor(token: string): Promise<ResumeSecret | nul
  * @returns a login URL; null if the agent no longer knows this page
  * @throws AskeeError `client/unreachable`, or `client/other` if another program answers
  */
-export async function findAgent({ id, secret }: ResumeSecret): Promise<URL | null> {
+export async function resumeSession({ id, secret }: ResumeSecret): Promise<URL | null> {
   const nonce = toHex(crypto.getRandomValues(new Uint8Array(16)))
   const answer = await post('/resume', `${id} ${nonce} ${await hmac(secret, `page ${nonce}`)}`)
   if (answer === null) return null

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact'
-import { Output, Section } from '../parts/basics.tsx'
-import { duration } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { ProgramOutputBlock, Section } from '../components/basics.tsx'
+import { duration } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 import { taskName } from './task-list.tsx'
 import type { Task, TaskFailure } from './work.ts'
 
 /** Maximum number of tasks listed for each failure cause. */
-const LISTED = 8
+const MAX_LISTED = 8
 
 interface Group {
   /** The failure of the task that used the most CPU time. */
@@ -30,7 +30,7 @@ export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element 
   }
   if (groups.size === 0) return null
   return (
-    <Section title={words.campaigns.failures.title}>
+    <Section title={messages.campaigns.failures.title}>
       <ul class="rows failures">
         {[...groups].map(([key, group]) => (
           <FailureGroup key={key} {...group} />
@@ -41,19 +41,19 @@ export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element 
 }
 
 function causeText({ cause, code }: TaskFailure): string {
-  const text = words.campaigns.failures
+  const text = messages.campaigns.failures
   return cause === 'exit' ? text.exit(code) : (text.causes[cause][0] ?? '')
 }
 
 function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
-  const text = words.campaigns.failures
+  const text = messages.campaigns.failures
   // The first task with each distinct error output.
   const samples = new Map<string, Task>()
   for (const task of tasks) {
     const stderr = task.failure?.stderr?.trimEnd()
     if (stderr && !samples.has(stderr)) samples.set(stderr, task)
   }
-  const listed = tasks.slice(0, LISTED).map(({ name, index }) => name ?? index + 1)
+  const listed = tasks.slice(0, MAX_LISTED).map(({ name, index }) => name ?? index + 1)
   return (
     <li>
       <b>{causeText(failure)}</b>
@@ -67,7 +67,7 @@ function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
         {failure.cause !== 'exit' && <code>{failure.code}</code>}
       </span>
       {[...samples].map(([stderr, task]) => (
-        <Output key={stderr} title={text.stderr(taskName(task))} text={stderr} />
+        <ProgramOutputBlock key={stderr} title={text.stderr(taskName(task))} text={stderr} />
       ))}
     </li>
   )
@@ -78,10 +78,10 @@ function Advice({ failure, isJob }: { failure: TaskFailure; isJob: boolean }): J
   const option = optionFor(failure)
   // A job has no command line to add an option to.
   if (isJob && option !== undefined)
-    return <span>{option.startsWith('--') ? words.jobs.split : words.jobs.tryAgain}</span>
+    return <span>{option.startsWith('--') ? messages.jobs.split : messages.jobs.tryAgain}</span>
   return (
     <span>
-      {words.campaigns.failures.causes[failure.cause][1]} {option !== undefined && <code>{option}</code>}
+      {messages.campaigns.failures.causes[failure.cause][1]} {option !== undefined && <code>{option}</code>}
     </span>
   )
 }

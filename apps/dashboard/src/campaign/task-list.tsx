@@ -1,8 +1,8 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { Choice } from '../parts/choice.tsx'
-import { duration } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { Dropdown } from '../components/dropdown.tsx'
+import { duration } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 import { TASK_STATES, type Task, type TaskState } from './work.ts'
 
 const FIRST_ROWS = 10
@@ -11,14 +11,14 @@ const MORE_ROWS = 200
 type Filter = TaskState | 'corrected' | null
 
 export function taskName({ name, index }: Task): string {
-  return name ?? words.campaigns.task(index)
+  return name ?? messages.campaigns.task(index)
 }
 
 /** Each task's state, with a filter. */
 export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
   const [filter, setFilter] = useState<Filter>(null)
   const [rows, setRows] = useState(FIRST_ROWS)
-  const text = words.campaigns
+  const text = messages.campaigns
   const filters: [Filter, string][] = [
     [null, text.all],
     ...TASK_STATES.map((state): [Filter, string] => [state, text.states[state]]),
@@ -35,7 +35,7 @@ export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
           <label class="unseen" for="filter">
             {text.list.filter}
           </label>
-          <Choice id="filter" value={filter} options={filters} onChange={setFilter} />
+          <Dropdown id="filter" value={filter} options={filters} onChange={setFilter} />
         </span>
       </div>
       {shown.length === 0 && <p class="quiet">{text.list.none}</p>}
@@ -58,7 +58,7 @@ export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
 }
 
 function noteOf({ corrected, withdrawn, provisional, cpuTimeMs }: Task): string {
-  const { list } = words.campaigns
+  const { list } = messages.campaigns
   if (corrected) return list.wasCorrected
   if (withdrawn) return list.wasWithdrawn
   if (provisional) return list.provisional

@@ -1,8 +1,8 @@
 import type { CampaignOverviewView } from '@askee/client'
 import type { JSX } from 'preact'
-import { Section } from '../parts/basics.tsx'
-import { count } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { Section } from '../components/basics.tsx'
+import { count } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 import { volunteersNeeded } from './work.ts'
 
 const REASONS = [
@@ -18,11 +18,11 @@ const REASONS = [
 ] as const
 
 /** How many volunteers can work for a running campaign, and why the others are idle. */
-export function Volunteers({ campaign }: { campaign: CampaignOverviewView }): JSX.Element {
+export function VolunteerSummary({ campaign }: { campaign: CampaignOverviewView }): JSX.Element {
   const { paused = 0, frozen = 0, limited = 0, gone, ...others } = campaign.volunteers
   // The agent counts paused volunteers among those that are gone.
   const volunteers = { ...others, paused, frozen, limited, gone: gone - paused }
-  const text = words.campaigns
+  const text = messages.campaigns
   const reasons = REASONS.filter((reason) => volunteers[reason] > 0)
   const needed = volunteersNeeded(campaign)
   const isSurplus = volunteers.ready > needed && campaign.tasks.every(({ state }) => state !== 'pending')

@@ -29,7 +29,7 @@ export interface Task extends Pick<TaskOverview, 'index' | 'provisional' | 'corr
 }
 
 /** The progress of one campaign, or of all campaigns of a job. */
-export interface Work {
+export interface CampaignGroup {
   /** The campaigns, oldest first. */
   readonly campaigns: readonly (CampaignOverviewView & CampaignProgressView)[]
   readonly tasks: readonly Task[]
@@ -46,12 +46,12 @@ const PACE_BUCKETS = 12
  * Fetches the given campaigns and merges their tasks.
  * @param names a job's result names, by campaign and task index. Tasks without a name were resubmitted and are left out
  */
-export async function loadWork(
+export async function loadCampaignGroup(
   agent: Pick<ControlClient, 'overview' | 'campaignProgress'>,
   ids: readonly string[],
   names?: Readonly<Record<string, Readonly<Record<string, string>>>>,
-): Promise<Work> {
-  const campaigns: Work['campaigns'][number][] = []
+): Promise<CampaignGroup> {
+  const campaigns: CampaignGroup['campaigns'][number][] = []
   // The overview comes first, so that the errors cover all of its results.
   for (const id of ids)
     campaigns.push({ ...(await agent.overview(id)), ...(await agent.campaignProgress(id)) })
@@ -78,16 +78,18 @@ function taskOf(
   return { ...task, name, failure, cpuTimeMs, state: isDecided && failure ? 'failed' : task.state }
 }
 
-export function mayChange({ campaigns }: Work): boolean {
+export function mayStillChange({ campaigns }: CampaignGroup): boolean {
   return campaigns.some(({ state, isComplete }) => state === 'running' || !isComplete)
 }
 
-export function countOf({ tasks }: Work, ...states: TaskState[]): number {
+export function countTasksInStates({ tasks }: CampaignGroup, ...states: TaskState[]): number {
   return tasks.filter(({ state }) => states.includes(state)).length
 }
 
 /** The campaign that represents a job in the UI: the first running one, or else the last. */
-export function currentCampaign({ campaigns }: Work): Work['campaigns'][number] | undefined {
+export function currentCampaign({
+  campaigns,
+}: CampaignGroup): CampaignGroup['campaigns'][number] | undefined {
   return campaigns.find(({ state }) => state === 'running') ?? campaigns[campaigns.length - 1]
 }
 
@@ -98,7 +100,7 @@ export function volunteersNeeded({ f, assurance }: Pick<CampaignOverviewView, 'f
 
 /** Counts the results in each time interval, from submission until now, or until the last result if all have ended. */
 export function resultsOverTime(
-  { campaigns }: Work,
+  { campaigns }: CampaignGroup,
   now: number,
 ): { bucketMs: number; bars: { at: number; results: number }[] } {
   const start = Math.min(...campaigns.map(({ submitted }) => submitted))
@@ -119,12 +121,12 @@ export function resultsOverTime(
  * Estimates the remaining time from the recent result rate, or from the average rate if no result came recently.
  * Returns undefined before the first result.
  */
-export function timeLeft(work: Work, now: number): number | undefined {
-  const open = countOf(work, 'running', 'pending')
+export function estimateTimeLeft(work: CampaignGroup, now: number): number | undefined {
+  const open = countTasksInStates(work, 'running', 'pending')
   const start = Math.min(...work.campaigns.map(({ submitted }) => submitted))
   const recent = resultsOverTime(work, now).bars.slice(-PACE_BUCKETS)
   const results = recent.reduce((sum, bar) => sum + bar.results, 0)
   if (results > 0) return (open * (now - Math.max(start, recent[0]?.at ?? start))) / results
-  const done = countOf(work, 'accepted', 'failed')
+  const done = countTasksInStates(work, 'accepted', 'failed')
   return done === 0 ? undefined : (open * (now - start)) / done
 }

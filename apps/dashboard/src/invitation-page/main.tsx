@@ -2,14 +2,14 @@
 import '../polyfills.ts'
 import { errorCode } from '@askee/core'
 import { type JSX, render } from 'preact'
-import { showLimit, shownLimits } from '../invitation/choices.ts'
+import { day, span } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+import { language } from '../i18n/language.ts'
+import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
 import { type Manifest, requestedLimits } from '../invitation/manifest.ts'
-import { day, span } from '../words/format.ts'
-import { words } from '../words/index.ts'
-import { language } from '../words/language.ts'
+import { pageMessages } from './messages.ts'
 import { type Installer, NextSteps } from './next-steps.tsx'
 import { verifyInvitation } from './verify.ts'
-import { pageWords } from './words.ts'
 
 interface PageData {
   readonly link: string
@@ -17,23 +17,26 @@ interface PageData {
 }
 
 function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }): JSX.Element {
-  const text = words.review
+  const text = messages.review
   const limits = requestedLimits(manifest)
   const rows = [
-    ...shownLimits(limits).map((name) => ({ ...words.limits[name], value: showLimit(name, limits[name]) })),
-    { name: pageWords.duration, note: pageWords.durationNote, value: span(manifest.lifetime_s * 1000) },
+    ...visibleLimitNames(limits).map((name) => ({
+      ...messages.limits[name],
+      value: formatLimit(name, limits[name]),
+    })),
+    { name: pageMessages.duration, note: pageMessages.durationNote, value: span(manifest.lifetime_s * 1000) },
   ]
   return (
     <>
       <div class="three say">
-        <h1>{manifest.name === undefined ? text.asksUnnamed : text.asks(words.quoted(manifest.name))}</h1>
+        <h1>{manifest.name === undefined ? text.asksUnnamed : text.asks(messages.quoted(manifest.name))}</h1>
         <p>
-          {text.purpose} {manifest.purpose.map(words.quoted).join(' ')}
+          {text.purpose} {manifest.purpose.map(messages.quoted).join(' ')}
         </p>
         <p>{text.nothing}</p>
       </div>
       <p class="quiet">
-        {pageWords.about} {pageWords.validUntil(day(manifest.exp * 1000))}
+        {pageMessages.about} {pageMessages.validUntil(day(manifest.exp * 1000))}
       </p>
       <NextSteps {...data} />
       <section class="part">
@@ -52,19 +55,19 @@ function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }):
           ))}
         </ul>
       </section>
-      <Paragraphs title={text.work} texts={manifest.tasks.kinds.map((kind) => words.kinds[kind])} />
+      <Paragraphs title={text.work} texts={manifest.tasks.kinds.map((kind) => messages.kinds[kind])} />
       <Paragraphs
         title={text.learn}
         texts={[...manifest.data.map((kind) => text.data[kind]), text.address]}
       />
       <section class="part">
         <h2>{text.who}</h2>
-        <p>{pageWords.signed}</p>
+        <p>{pageMessages.signed}</p>
         <p>
           {text.key}: <code>{manifest.iss}</code>
         </p>
         <p>{text.unverified}</p>
-        {manifest.domain !== undefined && <p>{text.domain(words.quoted(manifest.domain))}</p>}
+        {manifest.domain !== undefined && <p>{text.domain(messages.quoted(manifest.domain))}</p>}
       </section>
     </>
   )
@@ -83,8 +86,8 @@ function Paragraphs({ title, texts }: { title: string; texts: readonly string[] 
 
 /** Explains why an invitation failed verification, without showing its text, link or installers. */
 function Refusal({ code }: { code: string }): JSX.Element {
-  const { faults } = words.join
-  const [what, next] = code === 'invitation/replaced' ? pageWords.replaced : (faults[code] ?? [])
+  const { faults } = messages.join
+  const [what, next] = code === 'invitation/replaced' ? pageMessages.replaced : (faults[code] ?? [])
   return (
     <div class="say" role="alert">
       <h1>{what}</h1> <p>{next}</p>
@@ -104,7 +107,7 @@ function content(): JSX.Element {
 
 const main = document.querySelector('main') as HTMLElement
 document.documentElement.lang = language
-document.title = pageWords.title
+document.title = pageMessages.title
 main.textContent = ''
 render(content(), main)
 addEventListener('hashchange', () => render(content(), main))

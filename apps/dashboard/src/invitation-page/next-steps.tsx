@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { systemOf } from './system.ts'
-import { pageWords as text } from './words.ts'
+import { pageMessages as text } from './messages.ts'
+import { detectSystem } from './system.ts'
 
 const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux', node: 'Node.js' }
 
@@ -20,7 +20,7 @@ export function NextSteps({
   link: string
   installers: readonly Installer[]
 }): JSX.Element {
-  const system = systemOf(navigator)
+  const system = detectSystem(navigator)
   if (system === 'mobile') return <OnPhone />
   const native = installers.filter((installer) => installer.system === system)
   const offered = native.length > 0 ? native : installers.filter((installer) => installer.system === 'node')

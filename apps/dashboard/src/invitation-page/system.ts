@@ -1,13 +1,13 @@
-export type System = 'windows' | 'mac' | 'linux' | 'mobile'
+export type VisitorSystem = 'windows' | 'mac' | 'linux' | 'mobile'
 
 /** Detects the visitor's system. Phones, tablets (even iPads, which report macOS) and Chromebooks count as `mobile`. */
-export function systemOf({
+export function detectSystem({
   userAgent,
   maxTouchPoints,
 }: {
   userAgent: string
   maxTouchPoints: number
-}): System {
+}): VisitorSystem {
   if (/Android|iPhone|iPad|Mobile|CrOS/.test(userAgent)) return 'mobile'
   if (userAgent.includes('Macintosh')) return maxTouchPoints > 1 ? 'mobile' : 'mac'
   return userAgent.includes('Windows') ? 'windows' : 'linux'

@@ -1,7 +1,7 @@
 import { AskeeError, utf8 } from '@askee/core'
 import { sha256 } from '@noble/hashes/sha2.js'
 import { base32 } from 'multiformats/bases/base32'
-import { type Manifest, openManifest } from '../invitation/manifest.ts'
+import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
 
 const LINK = /^askee:\/\/join\/1\/([\w.-]+)(?:\?[\w%&=/.:-]*)?$/
 /** Matches a short link's first 24 characters, which encode 15 bytes of the manifest's SHA-256. */
@@ -16,7 +16,7 @@ const CODE = /^#askee:\/\/join\/1\/([a-z2-7]{24})/i
  */
 export function verifyInvitation(link: string, fragment: string, now: number): Manifest {
   const signed = LINK.exec(link)?.[1] ?? ''
-  const manifest = openManifest(signed)
+  const manifest = verifyAndParseManifest(signed)
   // Some scanners and messengers percent-encode the fragment.
   const code = fragment.replace(/%3A/gi, ':').replace(/%2F/gi, '/')
   if (/^#askee:/i.test(code)) {

@@ -1,7 +1,7 @@
 import type { Choices } from '@askee/client'
 import { LIMIT_NAMES, type LimitName, type Limits } from '@askee/consent/terms'
-import { count, megabytes, moment, span } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { count, megabytes, moment, span } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 import { type Manifest, requestedLimits } from './manifest.ts'
 
 const HOUR = 3_600_000
@@ -24,33 +24,33 @@ const CHOICES: Readonly<Record<LimitName, { steps: readonly number[]; show: (val
   minReputation: {
     // Nothing to choose: a requester has no reputation until it has computed for this node.
     steps: [],
-    show: (value) => (value === 0 ? words.review.anybody : words.review.atLeast(value)),
+    show: (value) => (value === 0 ? messages.review.anybody : messages.review.atLeast(value)),
   },
   maxDurationHours: { steps: [8, 4, 2, 1, 0.25], show: (value) => span(value * HOUR) },
 }
 
-export function showLimit(name: LimitName, value: number): string {
+export function formatLimit(name: LimitName, value: number): string {
   return CHOICES[name].show(value)
 }
 
 /** The limits to display. A minimum reputation of 0 is omitted, because it restricts nothing. */
-export function shownLimits(limits: Limits): LimitName[] {
+export function visibleLimitNames(limits: Limits): LimitName[] {
   return LIMIT_NAMES.filter((name) => name !== 'minReputation' || limits[name] > 0)
 }
 
 /** Lists an invitation's limits with the options for each. */
 export function limitChoices(manifest: Manifest, now: number): LimitChoice[] {
   const asked = requestedLimits(manifest)
-  const { until, untilNote, renewals, renewalsNote, none, times } = words.review
-  const less = (most: number, steps: readonly number[]): number[] => [
-    most,
-    ...steps.filter((step) => step < most),
+  const { until, untilNote, renewals, renewalsNote, none, times } = messages.review
+  const less = (maximum: number, steps: readonly number[]): number[] => [
+    maximum,
+    ...steps.filter((step) => step < maximum),
   ]
   return [
-    ...shownLimits(asked).map((field): LimitChoice => {
+    ...visibleLimitNames(asked).map((field): LimitChoice => {
       const { steps, show } = CHOICES[field]
       const values = less(asked[field], steps)
-      return { field, ...words.limits[field], options: values.map((one) => [one, show(one)] as const) }
+      return { field, ...messages.limits[field], options: values.map((one) => [one, show(one)] as const) }
     }),
     {
       field: 'lifetimeMs',

@@ -54,7 +54,7 @@ export function requestedLimits({ resources, tasks }: Manifest): Limits {
  * Verifies and parses a manifest. The window shows only text whose signature it has checked itself.
  * @throws AskeeError `invitation/damaged`, `invitation/version`, `invitation/forged`
  */
-export function openManifest(text: string): Manifest {
+export function verifyAndParseManifest(text: string): Manifest {
   const [head = '', body = '', signature = '', ...more] = text.split('.')
   if (text.length > MAX_CHARACTERS || more.length > 0) throw damaged()
   const payload = jsonOf(body)

@@ -22,7 +22,7 @@ async function textOf(file: Blob): Promise<string> {
  * Returns the text of the QR code in an image, or the content of a text file that contains a link.
  * @throws AskeeError `picture/too-large`, `picture/not-a-picture`, `picture/no-code`
  */
-export async function readPicture(file: Blob): Promise<string> {
+export async function readInvitationFile(file: Blob): Promise<string> {
   if (file.size > MAX_PICTURE_BYTES) throw new AskeeError('picture/too-large', `${file.size} bytes`)
   const pixels = await pixelsOf(file)
   if (pixels > MAX_PIXELS) throw new AskeeError('picture/too-large', `${pixels} pixels`)
@@ -36,7 +36,7 @@ export async function readPicture(file: Blob): Promise<string> {
     const longest = Math.max(picture.width, picture.height)
     for (const side of MAX_SIDES) {
       const scale = Math.min(1, side / longest)
-      const text = readFrame(picture, picture.width * scale, picture.height * scale, EFFORT)
+      const text = decodeQrFrame(picture, picture.width * scale, picture.height * scale, EFFORT)
       if (text !== undefined) return text
     }
     throw new AskeeError('picture/no-code', 'no code was found')
@@ -65,7 +65,7 @@ async function pixelsOf(file: Blob): Promise<number> {
 const canvas = document.createElement('canvas')
 
 /** Decodes the QR code in one frame; undefined if there is none. */
-export function readFrame(
+export function decodeQrFrame(
   frame: CanvasImageSource,
   width: number,
   height: number,

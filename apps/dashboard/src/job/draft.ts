@@ -2,14 +2,14 @@ import type { ControlClient, JobFileRole } from '@askee/client'
 import { AskeeError, errorCode } from '@askee/core'
 
 /** Chosen files, by their path in the job. */
-export type Selection = ReadonlyMap<string, File>
-export type Selections = Readonly<Record<JobFileRole, Selection>>
+export type FileSelection = ReadonlyMap<string, File>
+export type FileSelectionsByRole = Readonly<Record<JobFileRole, FileSelection>>
 
 const ROLES = ['program', 'shared', 'inputs'] as const
 const PARALLEL_UPLOADS = 4
 
 /** Adds files to a selection. Hidden files and folders are left out, as `askee run --input-dir` does. */
-export function withFiles(selection: Selection, files: readonly File[]): Selection {
+export function addFilesToSelection(selection: FileSelection, files: readonly File[]): FileSelection {
   const added = files
     .map((file) => [file.webkitRelativePath || file.name, file] as const)
     .filter(([path]) => !/(?:^|\/)\./.test(path))
@@ -17,9 +17,9 @@ export function withFiles(selection: Selection, files: readonly File[]): Selecti
 }
 
 /** A job that is being set up. It uploads the chosen files to the agent, because a browser cannot pass their paths. */
-export class Draft {
+export class JobDraft {
   #id: string | undefined
-  #uploaded: Partial<Record<JobFileRole, Selection>> = {}
+  #uploaded: Partial<Record<JobFileRole, FileSelection>> = {}
 
   /**
    * Uploads the selections that have changed since the last call.
@@ -28,7 +28,7 @@ export class Draft {
    */
   async upload(
     agent: ControlClient,
-    selections: Selections,
+    selections: FileSelectionsByRole,
     signal: AbortSignal,
     onProgress: (done: number, all: number) => void,
   ): Promise<string> {

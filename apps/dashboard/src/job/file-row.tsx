@@ -1,26 +1,27 @@
 import type { JobFileRole } from '@askee/client'
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
-import { bytes } from '../words/format.ts'
-import { words } from '../words/index.ts'
-import { type Selection, withFiles } from './draft.ts'
+import { bytes } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+import { addFilesToSelection, type FileSelection } from './draft.ts'
 
 /** Maximum number of file names shown for a selection. */
-const LISTED = 3
+const MAX_LISTED = 3
 
 /** A form row for choosing a job's program, input files or shared files. */
-export function FileRow(props: {
+export function FilePickerRow(props: {
   role: JobFileRole
-  selection: Selection
-  onChange: (selection: Selection) => void
+  selection: FileSelection
+  onChange: (selection: FileSelection) => void
 }): JSX.Element {
   const { role, selection, onChange } = props
-  const text = words.jobs
+  const text = messages.jobs
   const { title, hint } = text.roles[role]
   const isProgram = role === 'program'
-  const add = (files: File[]): void => onChange(withFiles(isProgram ? new Map() : selection, files))
+  const add = (files: File[]): void => onChange(addFilesToSelection(isProgram ? new Map() : selection, files))
   const size = bytes([...selection.values()].reduce((sum, file) => sum + file.size, 0))
-  const names = [...selection.keys()].slice(0, LISTED).join(', ') + (selection.size > LISTED ? ', …' : '')
+  const names =
+    [...selection.keys()].slice(0, MAX_LISTED).join(', ') + (selection.size > MAX_LISTED ? ', …' : '')
   return (
     <li>
       <span class="name">{title}</span>
@@ -55,7 +56,7 @@ function Picker(props: {
 }): JSX.Element {
   const { kind, title, onPick } = props
   const input = useRef<HTMLInputElement>(null)
-  const label = words.jobs.choose[kind]
+  const label = messages.jobs.choose[kind]
   const open = (): void => {
     if (input.current === null) return
     input.current.webkitdirectory = kind === 'folder'

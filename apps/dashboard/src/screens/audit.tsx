@@ -1,37 +1,37 @@
 import type { AuditVerificationView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { client, useLoaded } from '../agent/connection.ts'
-import { ActionButton, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Loading, Section, saveFile } from '../parts/basics.tsx'
-import { moment } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Loading, Section, saveFile } from '../components/basics.tsx'
+import { moment } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 
 const PAGE = 50
 
 /** Returns the translated name of an audit action. Rare actions have none, and are shown as they appear in the log. */
 function nameOf(action: string): string | undefined {
   return action.startsWith('consent.')
-    ? words.consents.acts[action.slice('consent.'.length)]
-    : words.audit.actions[action]
+    ? messages.consents.acts[action.slice('consent.'.length)]
+    : messages.audit.actions[action]
 }
 
 export function AuditScreen(): JSX.Element {
   const [before, setBefore] = useState<number>()
   const [checked, setChecked] = useState<AuditVerificationView>()
-  const status = useLoaded((agent) => agent.status())
-  const page = useLoaded(
+  const status = useAgentQuery((agent) => agent.status())
+  const page = useAgentQuery(
     (agent) => agent.auditLog({ limit: PAGE, ...(before === undefined ? {} : { before }) }),
     String(before),
   )
-  const act = useActions()
-  const text = words.audit
+  const act = useActionRunner()
+  const text = messages.audit
   if (status.value === undefined) return <Loading error={status.error} />
   const { audit } = status.value
   const save = async (index: number): Promise<void> => {
     saveFile(
       `askee-proof-${index}.json`,
-      JSON.stringify(await client().proveAudit(index), null, 2),
+      JSON.stringify(await getControlClient().proveAudit(index), null, 2),
       'application/json',
     )
   }
@@ -39,7 +39,11 @@ export function AuditScreen(): JSX.Element {
     <>
       <Headline say={text.say[audit.state]} because={text.because(audit.entries)} />
       <div class="acts">
-        <ActionButton class="button" actions={act} act={() => client().verifyAudit().then(setChecked)}>
+        <ActionButton
+          class="button"
+          actions={act}
+          act={() => getControlClient().verifyAudit().then(setChecked)}
+        >
           {text.verify}
         </ActionButton>
       </div>
@@ -71,11 +75,11 @@ export function AuditScreen(): JSX.Element {
                 <td class="number">
                   <ActionButton
                     class="link small"
-                    label={`${words.consents.proof}: ${words.consents.entry(index)}`}
+                    label={`${messages.consents.proof}: ${messages.consents.entry(index)}`}
                     actions={act}
                     act={() => save(index)}
                   >
-                    {words.consents.proof}
+                    {messages.consents.proof}
                   </ActionButton>
                 </td>
               </tr>

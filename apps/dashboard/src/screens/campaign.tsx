@@ -1,33 +1,37 @@
 import type { CampaignView } from '@askee/client'
 import { fromBase64, fromUtf8 } from '@askee/core'
 import type { JSX } from 'preact'
-import { client } from '../agent/connection.ts'
-import { usePolled } from '../agent/polling.ts'
-import { WorkDetails, WorkHeadline } from '../campaign/progress.tsx'
-import { loadWork, mayChange } from '../campaign/work.ts'
-import { ActionButton, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Loading, saveFile } from '../parts/basics.tsx'
-import { words } from '../words/index.ts'
+import { getControlClient } from '../agent/connection.ts'
+import { usePolledQuery } from '../agent/polling.ts'
+import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
+import { loadCampaignGroup, mayStillChange } from '../campaign/work.ts'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
+import { messages } from '../i18n/index.ts'
 
 const REASON = 'ended in the window'
 
 /** Shows a campaign that the command line or another client started. */
 export function CampaignScreen({ id }: { id: string }): JSX.Element {
-  const { value: work, error, reload } = usePolled((agent) => loadWork(agent, [id]), id, mayChange)
-  const act = useActions()
+  const {
+    value: work,
+    error,
+    reload,
+  } = usePolledQuery((agent) => loadCampaignGroup(agent, [id]), id, mayStillChange)
+  const act = useActionRunner()
   const campaign = work?.campaigns[0]
   if (work === undefined || campaign === undefined) return <Loading error={error} />
-  const text = words.campaigns
+  const text = messages.campaigns
   const results = campaign.tasks.filter(({ result }) => result !== null).length
   const save = async (): Promise<void> =>
     saveFile(
       `askee-${campaign.id.slice(0, 8)}.jsonl`,
-      linesOf(await client().campaign(id)),
+      linesOf(await getControlClient().campaign(id)),
       'application/jsonl',
     )
   return (
     <>
-      <WorkHeadline name={campaign.purpose} work={work} />
+      <ProgressHeadline name={campaign.purpose} work={work} />
       <div class="acts">
         {results > 0 && (
           <ActionButton class="button" actions={act} act={save}>
@@ -35,13 +39,17 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
           </ActionButton>
         )}
         {campaign.state === 'running' && (
-          <ActionButton class="plain" actions={act} act={() => client().cancelled(id, REASON).then(reload)}>
+          <ActionButton
+            class="plain"
+            actions={act}
+            act={() => getControlClient().cancelled(id, REASON).then(reload)}
+          >
             {text.end}
           </ActionButton>
         )}
       </div>
       <ErrorAlert error={act.error} />
-      <WorkDetails work={work} />
+      <ProgressDetails work={work} />
     </>
   )
 }

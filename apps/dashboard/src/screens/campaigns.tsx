@@ -1,14 +1,14 @@
 import type { CampaignSummaryView, JobSummaryView } from '@askee/client'
 import type { JSX } from 'preact'
-import { usePolled } from '../agent/polling.ts'
-import { Headline, Loading, Section } from '../parts/basics.tsx'
-import { count, moment } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { usePolledQuery } from '../agent/polling.ts'
+import { Headline, Loading, Section } from '../components/basics.tsx'
+import { count, moment } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 
 interface Entry {
   readonly link: string
   readonly name: string
-  readonly state: keyof typeof words.campaigns.state
+  readonly state: keyof typeof messages.campaigns.state
   readonly since: number
   readonly done: number
   readonly tasks: number
@@ -16,9 +16,11 @@ interface Entry {
 
 /** Lists this node's jobs, and the campaigns that are not part of a job. */
 export function CampaignsScreen(): JSX.Element {
-  const { value, error } = usePolled(async (agent) => entriesOf(await agent.jobs(), await agent.campaigns()))
+  const { value, error } = usePolledQuery(async (agent) =>
+    entriesOf(await agent.jobs(), await agent.campaigns()),
+  )
   if (value === undefined) return <Loading error={error} />
-  const text = words.campaigns
+  const text = messages.campaigns
   return (
     <>
       <Headline
@@ -27,24 +29,24 @@ export function CampaignsScreen(): JSX.Element {
       />
       <div class="acts">
         <a class="button" href="#new-job">
-          {words.nav['new-job']}
+          {messages.nav['new-job']}
         </a>
         <a class="plain" href="#invite">
-          {words.jobs.invite}
+          {messages.jobs.invite}
         </a>
       </div>
       {value.length > 0 && (
-        <Section title={words.nav.campaigns}>
+        <Section title={messages.nav.campaigns}>
           <ul class="tasks meters">
             {value.map(({ link, name, state, since, done, tasks }) => (
               <li key={link}>
                 <span>
-                  <a href={link}>{words.quoted(name)}</a>
+                  <a href={link}>{messages.quoted(name)}</a>
                   <span class="quiet">
                     {moment(since)}, {text.state[state]}
                   </span>
                 </span>
-                <progress max={Math.max(1, tasks)} value={done} aria-label={words.quoted(name)} />
+                <progress max={Math.max(1, tasks)} value={done} aria-label={messages.quoted(name)} />
                 <span class="number">
                   {count(done)} / {count(tasks)}
                 </span>

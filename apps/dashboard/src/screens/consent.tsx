@@ -1,35 +1,36 @@
 import type { ConsentInUseView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { useLoaded } from '../agent/connection.ts'
-import { openedManifest } from '../invitation/opened.ts'
-import { Headline, Loading } from '../parts/basics.tsx'
-import { words } from '../words/index.ts'
+import { useAgentQuery } from '../agent/connection.ts'
+import { Headline, Loading } from '../components/basics.tsx'
+import { messages } from '../i18n/index.ts'
+import { tryParseManifest } from '../invitation/open.ts'
 import { ConsentDetails } from './consent-details.tsx'
-import { Review } from './review.tsx'
+import { InvitationReview } from './review.tsx'
 
 /** Shows the review of an unanswered invitation, or the details of an answered one. */
 export function ConsentScreen({ id }: { id: string }): JSX.Element {
-  const consent = useLoaded((agent) => agent.consent(id), id)
+  const consent = useAgentQuery((agent) => agent.consent(id), id)
   const signed = consent.value?.manifest ?? null
-  const manifest = useMemo(() => openedManifest(signed), [signed])
+  const manifest = useMemo(() => tryParseManifest(signed), [signed])
   if (consent.value === undefined) return <Loading error={consent.error} />
-  if (!isOpen(consent.value)) return <ConsentDetails consent={consent.value} reload={consent.reload} />
+  if (!isAwaitingAnswer(consent.value))
+    return <ConsentDetails consent={consent.value} reload={consent.reload} />
   if (manifest === undefined) {
     return (
       <>
-        <Headline say={words.review.again} because={words.review.againWhy} />
+        <Headline say={messages.review.again} because={messages.review.againWhy} />
         <div class="acts">
           <a class="button" href="#join">
-            {words.now.open}
+            {messages.now.open}
           </a>
         </div>
       </>
     )
   }
-  return <Review id={consent.value.id} manifest={manifest} />
+  return <InvitationReview id={consent.value.id} manifest={manifest} />
 }
 
-export function isOpen({ phase }: Pick<ConsentInUseView, 'phase'>): boolean {
+export function isAwaitingAnswer({ phase }: Pick<ConsentInUseView, 'phase'>): boolean {
   return phase === 'invited' || phase === 'reviewed'
 }

@@ -1,39 +1,39 @@
 import type { ConsentView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useLoaded } from '../agent/connection.ts'
+import { useAgentQuery } from '../agent/connection.ts'
 import { revokeConsent } from '../agent/revocations.ts'
-import { ActionButton, type Actions, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Loading, Section } from '../parts/basics.tsx'
-import { go } from '../routes.ts'
-import { words } from '../words/index.ts'
-import { isOpen } from './consent.tsx'
+import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Loading, Section } from '../components/basics.tsx'
+import { messages } from '../i18n/index.ts'
+import { navigateTo } from '../routes.ts'
+import { isAwaitingAnswer } from './consent.tsx'
 
 export function ConsentsScreen(): JSX.Element {
-  const { value, error } = useLoaded((agent) => agent.consents('all'))
-  const act = useActions()
+  const { value, error } = useAgentQuery((agent) => agent.consents('all'))
+  const act = useActionRunner()
   if (value === undefined) return <Loading error={error} />
   const live = value.filter((consent) => consent.live || consent.phase === 'suspended')
-  const open = value.filter(isOpen)
+  const open = value.filter(isAwaitingAnswer)
   const over = value.filter((consent) => !live.includes(consent) && !open.includes(consent))
   const end = async (id: string): Promise<void> => {
     await revokeConsent(id)
-    go('consent', id)
+    navigateTo('consent', id)
   }
   return (
     <>
       <Headline
-        say={words.consents.say(value.filter((consent) => consent.live).length)}
-        because={live.length === 0 ? words.consents.none : words.consents.because}
+        say={messages.consents.say(value.filter((consent) => consent.live).length)}
+        because={live.length === 0 ? messages.consents.none : messages.consents.because}
       />
       <div class="acts">
         <a class={live.length === 0 ? 'button' : 'plain'} href="#join">
-          {words.now.open}
+          {messages.now.open}
         </a>
       </div>
       <ErrorAlert error={act.error} />
-      <List title={words.consents.live} consents={live} actions={act} end={end} />
-      <List title={words.consents.open} consents={open} />
-      <List title={words.consents.over} consents={over} />
+      <List title={messages.consents.live} consents={live} actions={act} end={end} />
+      <List title={messages.consents.open} consents={open} />
+      <List title={messages.consents.over} consents={over} />
     </>
   )
 }
@@ -41,7 +41,7 @@ export function ConsentsScreen(): JSX.Element {
 function List(props: {
   title: string
   consents: readonly ConsentView[]
-  actions?: Actions
+  actions?: ActionRunner
   end?: (id: string) => Promise<void>
 }): JSX.Element | null {
   const { title, consents, actions, end } = props
@@ -50,24 +50,24 @@ function List(props: {
     <Section title={title}>
       <ul class="tasks">
         {consents.map(({ id, name, purpose, phase, expires, live }) => {
-          const who = name === null ? words.now.somebody : words.quoted(name)
+          const who = name === null ? messages.now.somebody : messages.quoted(name)
           return (
             <li key={id}>
               <span>
                 <a href={`#consent/${id}`}>{who}</a>
-                <span class="quiet">{words.quoted(purpose)}</span>
+                <span class="quiet">{messages.quoted(purpose)}</span>
               </span>
               <span class="number quiet">
-                {live ? words.consents.until(expires) : words.consents.phases[phase]}
+                {live ? messages.consents.until(expires) : messages.consents.phases[phase]}
               </span>
               {actions !== undefined && end !== undefined && (
                 <ActionButton
                   class="plain"
-                  label={`${words.consents.end}: ${who}`}
+                  label={`${messages.consents.end}: ${who}`}
                   actions={actions}
                   act={() => end(id)}
                 >
-                  {words.consents.end}
+                  {messages.consents.end}
                 </ActionButton>
               )}
             </li>

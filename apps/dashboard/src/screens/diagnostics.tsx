@@ -1,15 +1,15 @@
 import type { StatusView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useLoaded } from '../agent/connection.ts'
-import { Command, Headline, Loading, Row, Section } from '../parts/basics.tsx'
-import { words } from '../words/index.ts'
+import { useAgentQuery } from '../agent/connection.ts'
+import { Headline, Loading, Row, Section, ShellCommand } from '../components/basics.tsx'
+import { messages } from '../i18n/index.ts'
 
 /** Shows how tasks are sandboxed on this machine. */
 export function DiagnosticsScreen(): JSX.Element {
-  const { value, error } = useLoaded((agent) => agent.status())
+  const { value, error } = useAgentQuery((agent) => agent.status())
   if (value === undefined) return <Loading error={error} />
   const { executor, deviceKey, version } = value
-  const text = words.diagnostics
+  const text = messages.diagnostics
   const missing = executor.report.filter(({ state }) => state === 'missing')
   const enforced = executor.report.filter(({ state }) => state === 'enforced')
   return (
@@ -24,7 +24,7 @@ export function DiagnosticsScreen(): JSX.Element {
         <Section title={text.missing}>
           <Layers of={missing} />
           <p class="quiet">{text.missingNote}</p>
-          <Command>askee doctor</Command>
+          <ShellCommand>askee doctor</ShellCommand>
         </Section>
       )}
       <div class="part">
@@ -33,7 +33,7 @@ export function DiagnosticsScreen(): JSX.Element {
           <Layers of={enforced} />
         </details>
       </div>
-      <Section title={words.nav.machine}>
+      <Section title={messages.nav.machine}>
         <ul class="rows">
           <Row name={text.engine}>
             {executor.engine} {executor.engineVersion}

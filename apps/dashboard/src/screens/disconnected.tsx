@@ -1,13 +1,13 @@
 import { errorCode, errorText } from '@askee/core'
 import type { JSX } from 'preact'
-import { Command, Headline } from '../parts/basics.tsx'
-import { words } from '../words/index.ts'
+import { Headline, ShellCommand } from '../components/basics.tsx'
+import { messages } from '../i18n/index.ts'
 
 /** Shown while the agent is unreachable. */
-export function Disconnected({ since, error }: { since: number; error: unknown }): JSX.Element {
+export function DisconnectedScreen({ since, error }: { since: number; error: unknown }): JSX.Element {
   return (
     <div class="screen">
-      <Headline say={words.gone.say(since)} because={words.gone.because} />
+      <Headline say={messages.gone.say(since)} because={messages.gone.because} />
       {errorCode(error) !== 'client/unreachable' && (
         <p class="error">
           <code>{errorText(error)}</code>
@@ -19,10 +19,10 @@ export function Disconnected({ since, error }: { since: number; error: unknown }
 }
 
 /** Shown after the user stopped the agent from this window. */
-export function Stopped(): JSX.Element {
+export function StoppedScreen(): JSX.Element {
   return (
     <div class="screen">
-      <Headline say={words.tray.stopped} because={words.tray.stoppedWhy} />
+      <Headline say={messages.tray.stopped} because={messages.tray.stoppedWhy} />
       <HowToStart />
     </div>
   )
@@ -31,18 +31,18 @@ export function Stopped(): JSX.Element {
 function HowToStart(): JSX.Element {
   return (
     <>
-      <p class="part">{words.gone.start}</p>
-      <Command>askee agent</Command>
+      <p class="part">{messages.gone.start}</p>
+      <ShellCommand>askee agent</ShellCommand>
     </>
   )
 }
 
 /** Shown without a valid session. */
-export function LoggedOut(): JSX.Element {
+export function LoggedOutScreen(): JSX.Element {
   return (
     <div class="screen">
-      <Headline say={words.login.say} because={words.login.because} />
-      <Command>askee ui</Command>
+      <Headline say={messages.login.say} because={messages.login.because} />
+      <ShellCommand>askee ui</ShellCommand>
     </div>
   )
 }

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact'
-import { useLoaded } from '../agent/connection.ts'
+import { useAgentQuery } from '../agent/connection.ts'
+import { BarChart } from '../components/bar-chart.tsx'
+import { Headline, Loading, Section } from '../components/basics.tsx'
+import { day, duration, energy, work } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 import { campaignsByDay } from '../impact.ts'
-import { Bars } from '../parts/bars.tsx'
-import { Headline, Loading, Section } from '../parts/basics.tsx'
-import { day, duration, energy, work } from '../words/format.ts'
-import { words } from '../words/index.ts'
 
 const DAYS = 14
 /** Assumed extra power of a busy core: about 5 W in an efficient laptop, 15 W in a fast desktop. Programs generally cannot measure it. */
@@ -12,15 +12,15 @@ const WATTS = [5, 15] as const
 
 /** What this computer did for others. */
 export function ImpactScreen(): JSX.Element {
-  const status = useLoaded((agent) => agent.status())
-  const consents = useLoaded((agent) => agent.consents())
-  const history = useLoaded((agent) => agent.consentHistory())
+  const status = useAgentQuery((agent) => agent.status())
+  const consents = useAgentQuery((agent) => agent.consents())
+  const history = useAgentQuery((agent) => agent.consentHistory())
   if (status.value === undefined) return <Loading error={status.error} />
   const { completed, credit, worked = {} } = status.value.worker
   const nameOf = (requester: string): string => {
     const own = consents.value?.filter((consent) => consent.requester === requester) ?? []
     const name = (own.find(({ live }) => live) ?? own[0])?.name ?? null
-    return name === null ? `${requester.slice(0, 12)}…` : words.quoted(name)
+    return name === null ? `${requester.slice(0, 12)}…` : messages.quoted(name)
   }
   const requesters = [...new Set([...Object.keys(worked), ...Object.keys(credit)])].sort(
     (a, b) => (worked[b] ?? 0) - (worked[a] ?? 0),
@@ -29,7 +29,7 @@ export function ImpactScreen(): JSX.Element {
   // Without the warden, CPU time has a resolution of 10 ms, so short tasks may show none.
   const hasWorked = all > 0 || completed > 0 || requesters.length > 0
   const range = energy(all, WATTS)
-  const text = words.impact
+  const text = messages.impact
   return (
     <>
       <Headline
@@ -60,7 +60,7 @@ export function ImpactScreen(): JSX.Element {
       )}
       {history.value?.some(({ act }) => act === 'used') && (
         <Section title={text.activity} note={text.activityNote}>
-          <Bars
+          <BarChart
             bars={campaignsByDay(history.value, Date.now(), DAYS).map(({ at, campaigns }) => ({
               name: day(at),
               value: campaigns,

@@ -1,27 +1,31 @@
 import type { ConsentView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { client, useLoaded } from '../agent/connection.ts'
-import { useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Section } from '../parts/basics.tsx'
-import { Invitation } from '../parts/invitation.tsx'
-import { words } from '../words/index.ts'
+import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
+import { InvitationCard } from '../components/invitation.tsx'
+import { messages } from '../i18n/index.ts'
 
 type Kind = ConsentView['kinds'][number]
 const KINDS: readonly Kind[] = ['scientific-compute', 'data-processing', 'ml-training']
 
 /** Lets a researcher create invitations, and shows their QR codes. */
 export function InviteScreen(): JSX.Element {
-  const invitations = useLoaded((agent) => agent.invitations())
+  const invitations = useAgentQuery((agent) => agent.invitations())
   const [purpose, setPurpose] = useState('')
   const [name, setName] = useState('')
   const [kinds, setKinds] = useState<readonly Kind[]>([])
-  const act = useActions()
-  const text = words.invite
+  const act = useActionRunner()
+  const text = messages.invite
   const create = async (): Promise<void> => {
     if (purpose.trim() === '' || kinds.length === 0) throw new Error(text.missing)
     if (name.trim() === '') throw new Error(text.missingName)
-    await client().createInvitation({ purpose: purpose.trim(), kinds: [...kinds], name: name.trim() })
+    await getControlClient().createInvitation({
+      purpose: purpose.trim(),
+      kinds: [...kinds],
+      name: name.trim(),
+    })
     setPurpose('')
     invitations.reload()
   }
@@ -75,7 +79,7 @@ export function InviteScreen(): JSX.Element {
                       )
                     }
                   />
-                  {words.kinds[kind]}
+                  {messages.kinds[kind]}
                 </label>
               </li>
             ))}
@@ -93,7 +97,7 @@ export function InviteScreen(): JSX.Element {
         <Section title={text.standing}>
           <div class="invitations">
             {invitations.value.map((invitation) => (
-              <Invitation key={invitation.id} invitation={invitation} />
+              <InvitationCard key={invitation.id} invitation={invitation} />
             ))}
           </div>
         </Section>

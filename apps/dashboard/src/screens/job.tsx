@@ -1,31 +1,31 @@
 import type { ControlClient, JobView } from '@askee/client'
 import type { JSX } from 'preact'
-import { client } from '../agent/connection.ts'
-import { usePolled } from '../agent/polling.ts'
-import { WorkDetails, WorkHeadline } from '../campaign/progress.tsx'
-import { loadWork, mayChange, type Work } from '../campaign/work.ts'
-import { ActionButton, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Loading, Output, saveFile } from '../parts/basics.tsx'
-import { go } from '../routes.ts'
-import { words } from '../words/index.ts'
+import { getControlClient } from '../agent/connection.ts'
+import { usePolledQuery } from '../agent/polling.ts'
+import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
+import { type CampaignGroup, loadCampaignGroup, mayStillChange } from '../campaign/work.ts'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Loading, ProgramOutputBlock, saveFile } from '../components/basics.tsx'
+import { messages } from '../i18n/index.ts'
+import { navigateTo } from '../routes.ts'
 
-async function load(agent: ControlClient, id: string): Promise<{ job: JobView; work: Work }> {
+async function load(agent: ControlClient, id: string): Promise<{ job: JobView; work: CampaignGroup }> {
   const job = await agent.job(id)
-  return { job, work: await loadWork(agent, job.campaigns, job.names) }
+  return { job, work: await loadCampaignGroup(agent, job.campaigns, job.names) }
 }
 
 /** A job that was started in the window. */
 export function JobScreen({ id }: { id: string }): JSX.Element {
-  const { value, error, reload } = usePolled(
+  const { value, error, reload } = usePolledQuery(
     (agent) => load(agent, id),
     id,
-    ({ job, work }) => job.state === 'running' || mayChange(work),
+    ({ job, work }) => job.state === 'running' || mayStillChange(work),
   )
-  const act = useActions()
+  const act = useActionRunner()
   if (value === undefined) return <Loading error={error} />
   const { job, work } = value
   const { settings } = job
-  const text = words.jobs
+  const text = messages.jobs
   const name = job.program ?? ''
   const isSent = job.campaigns.length > 0
   const isRunning = job.state === 'running'
@@ -35,30 +35,41 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
     job.collected < work.tasks.filter(({ state }) => state === 'accepted').length &&
     job.log !== ''
   const remove = async (): Promise<void> => {
-    if (!confirm(text.confirmDelete(words.quoted(name)))) return
-    await client().deleteJob(id)
-    go('campaigns')
+    if (!confirm(text.confirmDelete(messages.quoted(name)))) return
+    await getControlClient().deleteJob(id)
+    navigateTo('campaigns')
   }
   return (
     <>
       {isSent ? (
-        <WorkHeadline name={name} work={work} />
+        <ProgressHeadline name={name} work={work} />
       ) : (
         <Headline say={isRunning ? text.preparing : text.notStarted} />
       )}
       <div class="acts">
         {job.collected > 0 && (
           <ActionButton class="button" actions={act} act={() => saveResults(job)}>
-            {job.collected > job.failed ? words.campaigns.save(job.collected - job.failed) : text.saveErrors}
+            {job.collected > job.failed
+              ? messages.campaigns.save(job.collected - job.failed)
+              : text.saveErrors}
           </ActionButton>
         )}
         {!isRunning && settings !== null && (!isSent || job.collected < job.tasks) && (
-          <ActionButton class="plain" actions={act} act={() => client().startJob(id, settings).then(reload)}>
+          <ActionButton
+            class="plain"
+            actions={act}
+            act={() => getControlClient().startJob(id, settings).then(reload)}
+          >
             {text.resume}
           </ActionButton>
         )}
         {isRunning ? (
-          <ActionButton key="end" class="plain" actions={act} act={() => client().stopJob(id).then(reload)}>
+          <ActionButton
+            key="end"
+            class="plain"
+            actions={act}
+            act={() => getControlClient().stopJob(id).then(reload)}
+          >
             {text.end}
           </ActionButton>
         ) : (
@@ -70,10 +81,10 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       <ErrorAlert error={act.error} />
       {(isInterrupted || (!isSent && job.log !== '')) && (
         <div role="alert">
-          <Output title={text.log} text={job.log} />
+          <ProgramOutputBlock title={text.log} text={job.log} />
         </div>
       )}
-      <WorkDetails work={work} />
+      <ProgressDetails work={work} />
     </>
   )
 }
@@ -81,6 +92,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
 async function saveResults({ id, program }: JobView): Promise<void> {
   // Blobs, because the browser can move them out of memory.
   const parts: Blob[] = []
-  for await (const part of await client().jobResults(id)) parts.push(new Blob([new Uint8Array(part)]))
+  for await (const part of await getControlClient().jobResults(id))
+    parts.push(new Blob([new Uint8Array(part)]))
   saveFile(`${program?.replace(/\.\w+$/, '')}-results.zip`, new Blob(parts), 'application/zip')
 }

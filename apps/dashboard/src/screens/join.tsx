@@ -1,19 +1,19 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { openInvitation } from '../invitation/opened.ts'
-import { domainOrText, pageOrText } from '../invitation/pasted.ts'
-import { readPicture } from '../invitation/read-code.ts'
-import { Headline, Icon } from '../parts/basics.tsx'
-import { Camera } from '../parts/camera.tsx'
-import { explainError } from '../parts/errors.ts'
-import { go } from '../routes.ts'
-import { words } from '../words/index.ts'
+import { Headline, Icon } from '../components/basics.tsx'
+import { explainError } from '../components/errors.ts'
+import { QrScanner } from '../components/qr-scanner.tsx'
+import { messages } from '../i18n/index.ts'
+import { openInvitation } from '../invitation/open.ts'
+import { extractDomainIfUrl, markInvitationPageUrl } from '../invitation/pasted-text.ts'
+import { readInvitationFile } from '../invitation/read-code.ts'
+import { navigateTo } from '../routes.ts'
 
-type Doing = 'nothing' | 'over' | 'camera' | 'reading'
+type ScanState = 'nothing' | 'over' | 'camera' | 'reading'
 
 /** @param id a link passed in by the browser or the desktop app */
 export function JoinScreen({ id }: { id: string }): JSX.Element {
-  const [doing, setDoing] = useState<Doing>('nothing')
+  const [doing, setDoing] = useState<ScanState>('nothing')
   const [fault, setFault] = useState<readonly [what: string, next: string]>()
   const [link, setLink] = useState(id)
 
@@ -23,10 +23,10 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
     text()
       .then(open)
       .then(
-        (consent) => go('consent', consent),
+        (consent) => navigateTo('consent', consent),
         (error: unknown) => {
           setFault(
-            explainError(error) ?? [words.failed, error instanceof Error ? error.message : String(error)],
+            explainError(error) ?? [messages.failed, error instanceof Error ? error.message : String(error)],
           )
           setDoing('nothing')
         },
@@ -34,7 +34,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
   }
   const readFiles = (files: FileList | undefined): void => {
     const file = files?.[0]
-    if (file !== undefined) read(() => readPicture(file))
+    if (file !== undefined) read(() => readInvitationFile(file))
   }
   useEffect(() => {
     if (id !== '') read(async () => id)
@@ -47,9 +47,9 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
 
   return (
     <>
-      <Headline say={words.join.say} because={words.join.because} />
+      <Headline say={messages.join.say} because={messages.join.because} />
       <section
-        aria-label={words.join.drop}
+        aria-label={messages.join.drop}
         class={`drop${doing === 'over' ? ' over' : ''}${fault === undefined ? '' : ' bad'}`}
         onDragOver={(event) => {
           event.preventDefault()
@@ -67,22 +67,22 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
       >
         {fault !== undefined && <Icon name="problem" size={22} />}
         {doing === 'camera' && (
-          <Camera
+          <QrScanner
             onText={(text) => read(async () => text)}
             onFault={(code) => {
-              setFault(words.join.faults[code])
+              setFault(messages.join.faults[code])
               setDoing('nothing')
             }}
           />
         )}
-        <p role="status">{fault === undefined ? SAYS[doing] : <Fault fault={fault} />}</p>
+        <p role="status">{fault === undefined ? STATUS_TEXTS[doing] : <Fault fault={fault} />}</p>
         <div class="acts">
           <button
             type="button"
             class="button"
             onClick={() => setDoing(doing === 'camera' ? 'nothing' : 'camera')}
           >
-            {doing === 'camera' ? words.join.stopCamera : words.join.camera}
+            {doing === 'camera' ? messages.join.stopCamera : messages.join.camera}
           </button>
           <PictureButton onFiles={readFiles} />
         </div>
@@ -95,7 +95,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
         }}
       >
         <label for="link">
-          <b>{words.join.paste}</b>
+          <b>{messages.join.paste}</b>
         </label>
         <div class="paste">
           {/* An input element would drop the line breaks of a folded or quoted link. */}
@@ -114,7 +114,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
             onInput={(event) => setLink(event.currentTarget.value)}
           />
           <button type="submit" class="plain">
-            {words.join.open}
+            {messages.join.open}
           </button>
         </div>
       </form>
@@ -124,18 +124,18 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
 
 /** Opens an invitation from typed text. A web address is tried as a publishing domain or as an invitation page. */
 async function openTyped(text: string): Promise<string> {
-  const [domain, page] = [domainOrText(text), pageOrText(text)]
+  const [domain, page] = [extractDomainIfUrl(text), markInvitationPageUrl(text)]
   if (domain === text) return openInvitation(page)
   return openInvitation(domain).catch((error: unknown) =>
     page === text ? Promise.reject(error) : openInvitation(page).catch(() => Promise.reject(error)),
   )
 }
 
-const SAYS: Readonly<Record<Doing, string>> = {
-  nothing: words.join.drop,
-  over: words.join.over,
-  camera: words.join.hold,
-  reading: words.join.reading,
+const STATUS_TEXTS: Readonly<Record<ScanState, string>> = {
+  nothing: messages.join.drop,
+  over: messages.join.over,
+  camera: messages.join.hold,
+  reading: messages.join.reading,
 }
 
 function Fault({ fault: [what, next] }: { fault: readonly [string, string] }): JSX.Element {
@@ -151,14 +151,14 @@ function PictureButton({ onFiles }: { onFiles: (files: FileList | undefined) => 
   return (
     <>
       <button type="button" class="plain" onClick={() => input.current?.click()}>
-        {words.join.choose}
+        {messages.join.choose}
       </button>
       <input
         ref={input}
         type="file"
         accept="image/*"
         hidden
-        aria-label={words.join.choose}
+        aria-label={messages.join.choose}
         onChange={(event) => {
           onFiles(event.currentTarget.files ?? undefined)
           event.currentTarget.value = ''

@@ -1,24 +1,24 @@
 import type { StatusView, TrustedNodeView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import { useLoaded } from '../agent/connection.ts'
-import { Headline, Loading, Row, Section } from '../parts/basics.tsx'
-import { count } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { useAgentQuery } from '../agent/connection.ts'
+import { Headline, Loading, Row, Section } from '../components/basics.tsx'
+import { count } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
 const POLL_MS = 3000
 
 export function NetworkScreen(): JSX.Element {
-  const { value, error, reload } = useLoaded((agent) => agent.status())
+  const { value, error, reload } = useAgentQuery((agent) => agent.status())
   useEffect(() => {
     const timer = setInterval(reload, POLL_MS)
     return () => clearInterval(timer)
   }, [])
-  const known = useLoaded((agent) => agent.trust())
+  const known = useAgentQuery((agent) => agent.trust())
   if (value === undefined) return <Loading error={error} />
   const { peers, node, addresses, firstPeers = [] } = value
-  const text = words.network
+  const text = messages.network
   return (
     <>
       <Headline say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
@@ -33,7 +33,7 @@ export function NetworkScreen(): JSX.Element {
 
 /** Lists the bootstrap peers. For an unreachable one it shows a remedy and the agent's error message. */
 function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> }): JSX.Element {
-  const text = words.network.first
+  const text = messages.network.first
   return (
     <Section title={text.title} note={text.note}>
       <ul class="rows">
@@ -60,17 +60,17 @@ function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> })
 }
 
 /** Maximum rows shown. The rest are only counted. */
-const SHOWN = 50
+const MAX_ROWS = 50
 
 /** Lists the known volunteers: first those that are excluded from work, then the most recently active. */
 function Volunteers({ known }: { known: readonly TrustedNodeView[] }): JSX.Element {
-  const text = words.trust
+  const text = messages.trust
   const barred = known.filter(({ until }) => until !== null)
   const ordered = [...barred, ...known.filter(({ until }) => until === null)]
   return (
     <Section title={text.title} note={text.note}>
       <ul class="rows">
-        {ordered.slice(0, SHOWN).map(({ node, zone, seen }) => (
+        {ordered.slice(0, MAX_ROWS).map(({ node, zone, seen }) => (
           <Row
             key={node}
             name={
@@ -83,7 +83,7 @@ function Volunteers({ known }: { known: readonly TrustedNodeView[] }): JSX.Eleme
             {text.zones[zone]}
           </Row>
         ))}
-        {ordered.length > SHOWN && <Row name="…">{count(ordered.length - SHOWN)}</Row>}
+        {ordered.length > MAX_ROWS && <Row name="…">{count(ordered.length - MAX_ROWS)}</Row>}
       </ul>
     </Section>
   )

@@ -2,21 +2,21 @@ import type { JobSettings, OwnInvitationView, TrialView } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { client, useLoaded } from '../agent/connection.ts'
+import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, ProgramOutputBlock, Section } from '../components/basics.tsx'
+import { Dropdown } from '../components/dropdown.tsx'
+import { messages } from '../i18n/index.ts'
 import { splitArguments } from '../job/arguments.ts'
-import { Draft, type Selections } from '../job/draft.ts'
-import { FileRow } from '../job/file-row.tsx'
-import { ActionButton, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Output, Section } from '../parts/basics.tsx'
-import { Choice } from '../parts/choice.tsx'
-import { go } from '../routes.ts'
-import { words } from '../words/index.ts'
+import { type FileSelectionsByRole, JobDraft } from '../job/draft.ts'
+import { FilePickerRow } from '../job/file-row.tsx'
+import { navigateTo } from '../routes.ts'
 
 /** Maximum number of inputs that the user can choose from for a trial run. */
 const TRIAL_CHOICES = 500
 const START_POLL_MS = 300
 
-interface Form extends Selections {
+interface Form extends FileSelectionsByRole {
   readonly args: string
   /** The label of the chosen purpose. */
   readonly purpose: string
@@ -36,18 +36,18 @@ let lastForm: Form = {
   f: 1,
   trialInput: '',
 }
-const draft = new Draft()
+const draft = new JobDraft()
 
 /** The form for choosing a program and its inputs, trying one input locally, and starting the job. */
 export function NewJobScreen(): JSX.Element {
   const [form, setForm] = useState(lastForm)
   const [status, setStatus] = useState('')
   const [outcome, setOutcome] = useState<Outcome>()
-  const invitations = useLoaded((agent) => agent.invitations())
-  const act = useActions()
+  const invitations = useAgentQuery((agent) => agent.invitations())
+  const act = useActionRunner()
   const cancel = useRef<AbortController | undefined>(undefined)
   useEffect(() => () => cancel.current?.abort(), [])
-  const text = words.jobs
+  const text = messages.jobs
   const change = (fields: Partial<Form>): void => {
     lastForm = { ...lastForm, ...fields }
     setForm(lastForm)
@@ -60,7 +60,7 @@ export function NewJobScreen(): JSX.Element {
 
   /** Uploads the files and then runs `step`. Cancellation by the user is not reported as an error. */
   const withUpload = async (
-    selections: Selections,
+    selections: FileSelectionsByRole,
     step: (id: string, args: string[], signal: AbortSignal) => Promise<void>,
   ): Promise<void> => {
     if (act.busy) return
@@ -71,7 +71,7 @@ export function NewJobScreen(): JSX.Element {
     const { signal } = cancel.current
     setOutcome(undefined)
     try {
-      const id = await draft.upload(client(), selections, signal, (done, all) =>
+      const id = await draft.upload(getControlClient(), selections, signal, (done, all) =>
         setStatus(text.copying(done, all)),
       )
       await step(id, args, signal)
@@ -85,7 +85,7 @@ export function NewJobScreen(): JSX.Element {
     const one = new Map([...form.inputs].filter(([path]) => path === trialInput))
     return withUpload({ ...form, inputs: one }, async (id, args, signal) => {
       setStatus(`${text.trying}${isPython ? ` ${text.python}` : ''}`)
-      setOutcome({ trial: await client().tryJob(id, args, signal), input: trialInput ?? '' })
+      setOutcome({ trial: await getControlClient().tryJob(id, args, signal), input: trialInput ?? '' })
     })
   }
   const start = async (): Promise<void> => {
@@ -93,16 +93,16 @@ export function NewJobScreen(): JSX.Element {
     if (work === undefined) throw new AskeeError('job/no-invitation', '')
     await withUpload(form, async (id, args, signal) => {
       setStatus(`${text.preparing}${isPython ? ` ${text.python}` : ''}`)
-      await client().startJob(id, { ...work, args, f: form.f })
+      await getControlClient().startJob(id, { ...work, args, f: form.f })
       // A job that is refused can be corrected here. One that the user does not wait for continues.
       while (!signal.aborted) {
-        const { state, campaigns, log } = await client().job(id)
+        const { state, campaigns, log } = await getControlClient().job(id)
         if (campaigns.length > 0) break
         if (state !== 'running') return setOutcome({ refusal: log })
         await new Promise((resolve) => setTimeout(resolve, START_POLL_MS))
       }
-      if (!signal.aborted) go('job', id)
-      else if (location.hash === '#new-job') await client().deleteJob(id)
+      if (!signal.aborted) navigateTo('job', id)
+      else if (location.hash === '#new-job') await getControlClient().deleteJob(id)
     })
   }
 
@@ -111,7 +111,7 @@ export function NewJobScreen(): JSX.Element {
       <Headline say={text.say} because={text.because} />
       <ul class="part rows job-form">
         {(['program', 'inputs', 'shared'] as const).map((role) => (
-          <FileRow
+          <FilePickerRow
             key={role}
             role={role}
             selection={form[role]}
@@ -197,7 +197,9 @@ function purposesOf(
 ): Map<string, Pick<JobSettings, 'purpose' | 'kind'>> {
   return new Map(
     invitations.flatMap(({ purpose, kinds }) =>
-      kinds.map((kind) => [`${words.quoted(purpose)} (${words.kinds[kind]})`, { purpose, kind }] as const),
+      kinds.map(
+        (kind) => [`${messages.quoted(purpose)} (${messages.kinds[kind]})`, { purpose, kind }] as const,
+      ),
     ),
   )
 }
@@ -205,34 +207,36 @@ function purposesOf(
 function ChoiceRow<T extends string | number>({
   name,
   ...choice
-}: Parameters<typeof Choice<T>>[0] & { name: string }): JSX.Element {
+}: Parameters<typeof Dropdown<T>>[0] & { name: string }): JSX.Element {
   return (
     <li class="pick">
       <label class="name" for={choice.id}>
         {name}
       </label>
-      <Choice {...choice} />
+      <Dropdown {...choice} />
     </li>
   )
 }
 
 function OutcomeSection({ outcome }: { outcome: Outcome }): JSX.Element {
-  const text = words.jobs
+  const text = messages.jobs
   const section = useRef<HTMLDivElement>(null)
   useEffect(() => section.current?.scrollIntoView({ block: 'nearest' }), [outcome])
   return (
     <div role="alert" ref={section}>
       {'refusal' in outcome ? (
         <Section title={text.notStarted}>
-          <Output title={text.log} text={outcome.refusal} />
+          <ProgramOutputBlock title={text.log} text={outcome.refusal} />
         </Section>
       ) : (
         <Section title={outcome.trial.succeeded ? text.worked : text.failed} note={outcome.input}>
-          {outcome.trial.output !== '' && <Output title={text.output} text={outcome.trial.output} />}
-          {outcome.trial.files.length > 0 && (
-            <Output title={text.created} text={outcome.trial.files.join('\n')} />
+          {outcome.trial.output !== '' && (
+            <ProgramOutputBlock title={text.output} text={outcome.trial.output} />
           )}
-          <Output title={text.log} text={outcome.trial.log} />
+          {outcome.trial.files.length > 0 && (
+            <ProgramOutputBlock title={text.created} text={outcome.trial.files.join('\n')} />
+          )}
+          <ProgramOutputBlock title={text.log} text={outcome.trial.log} />
         </Section>
       )}
     </div>

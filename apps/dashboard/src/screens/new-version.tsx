@@ -1,42 +1,46 @@
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import { client, useLoaded } from '../agent/connection.ts'
-import { ActionButton, useActions } from '../parts/actions.tsx'
-import { Command, ErrorAlert, Section } from '../parts/basics.tsx'
-import { words } from '../words/index.ts'
+import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Section, ShellCommand } from '../components/basics.tsx'
+import { messages } from '../i18n/index.ts'
 
 /** Polling interval during an installation. */
 const POLL_PERIOD_MS = 2000
 
 /** Announces a new version with its notes. It is installed only when the user asks. */
-export function NewVersion(): JSX.Element | null {
-  const { value, reload } = useLoaded((agent) => agent.updates())
-  const act = useActions()
+export function NewVersionNotice(): JSX.Element | null {
+  const { value, reload } = useAgentQuery((agent) => agent.updates())
+  const act = useActionRunner()
   const isInstalling = value?.isInstalling === true
   useEffect(() => {
     if (!isInstalling) return
-    const looking = setInterval(reload, POLL_PERIOD_MS)
-    return () => clearInterval(looking)
+    const timer = setInterval(reload, POLL_PERIOD_MS)
+    return () => clearInterval(timer)
   }, [isInstalling, reload])
   const newest = value?.newest
   const problem = value?.problem ?? null
   if (newest === undefined || newest === null) return null
   return (
-    <Section title={words.now.newVersion(newest.version)}>
+    <Section title={messages.now.newVersion(newest.version)}>
       {newest.notes !== '' && <p class="notes">{newest.notes}</p>}
-      {problem !== null && <p class="error">{words.now.notInstalled(problem)}</p>}
-      {isInstalling && <p role="status">{words.now.installing}</p>}
+      {problem !== null && <p class="error">{messages.now.notInstalled(problem)}</p>}
+      {isInstalling && <p role="status">{messages.now.installing}</p>}
       {!isInstalling && newest.installs && (
         <div class="acts">
-          <ActionButton class="plain" actions={act} act={() => client().installUpdate().then(reload)}>
-            {words.now.install}
+          <ActionButton
+            class="plain"
+            actions={act}
+            act={() => getControlClient().installUpdate().then(reload)}
+          >
+            {messages.now.install}
           </ActionButton>
         </div>
       )}
       {!newest.installs && (
         <>
-          <p>{words.now.installByHand}</p>
-          <Command>askee update</Command>
+          <p>{messages.now.installByHand}</p>
+          <ShellCommand>askee update</ShellCommand>
         </>
       )}
       <ErrorAlert error={act.error} />

@@ -2,15 +2,15 @@ import type { Choices, ReviewView } from '@askee/client'
 import { AskeeError, errorText } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { client, useLoaded } from '../agent/connection.ts'
+import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
+import { TermDifferencesTable } from '../components/differences.tsx'
+import { Dropdown } from '../components/dropdown.tsx'
+import { messages } from '../i18n/index.ts'
 import { limitChoices } from '../invitation/choices.ts'
 import type { Manifest } from '../invitation/manifest.ts'
-import { ActionButton, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Section } from '../parts/basics.tsx'
-import { Choice } from '../parts/choice.tsx'
-import { Differences } from '../parts/differences.tsx'
-import { go } from '../routes.ts'
-import { words } from '../words/index.ts'
+import { navigateTo } from '../routes.ts'
 
 const TRY_MS = 10 * 60_000
 /** Delay before the Agree button is enabled, in case a link replaces the invitation just as the user clicks. */
@@ -18,35 +18,37 @@ const CLICK_GUARD_MS = 1000
 const DECLINED = 'declined in the window'
 
 /** Shows an invitation and lets the user lower each limit. Agreeing grants a consent with the limits on screen. */
-export function Review({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
-  const text = words.review
+export function InvitationReview({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
+  const text = messages.review
   const [choices, setChoices] = useState<Choices>({})
   const { review, error, latest } = useReview(id, choices)
-  const act = useActions()
-  const isSeen = useSeen()
+  const act = useActionRunner()
+  const isClickable = useClickGuard()
   const choose = (next: Choices): void => setChoices({ ...choices, ...next })
   const agree = async (more: Choices = {}): Promise<void> => {
     const shown =
-      more.lifetimeMs === undefined ? await latest() : await client().review(id, { ...choices, ...more })
-    await client().agree(id, shown.textDigest)
-    go('now')
+      more.lifetimeMs === undefined
+        ? await latest()
+        : await getControlClient().review(id, { ...choices, ...more })
+    await getControlClient().agree(id, shown.textDigest)
+    navigateTo('now')
   }
   /** Rethrows an error, as `invitation/expired` if the invitation expired while the user was reading it. */
   const explained = (error: unknown): never => {
     throw Date.now() < manifest.exp * 1000 ? error : new AskeeError('invitation/expired', errorText(error))
   }
   const decline = async (): Promise<void> => {
-    await client().refuseConsent(id, DECLINED)
-    go('consents')
+    await getControlClient().refuseConsent(id, DECLINED)
+    navigateTo('consents')
   }
-  const name = manifest.name === undefined ? undefined : words.quoted(manifest.name)
+  const name = manifest.name === undefined ? undefined : messages.quoted(manifest.name)
   const isEmpty = choices.kinds?.length === 0
   return (
     <>
       <div class="three">
         <Headline say={name === undefined ? text.asksUnnamed : text.asks(name)} />
         <p class="say">
-          {text.purpose} {manifest.purpose.map(words.quoted).join(' ')}
+          {text.purpose} {manifest.purpose.map(messages.quoted).join(' ')}
         </p>
         <p class="say">{text.nothing}</p>
       </div>
@@ -59,7 +61,7 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
         />
       )}
       {review?.differences != null && review.differences.length > 0 && (
-        <Differences of={review.differences} />
+        <TermDifferencesTable of={review.differences} />
       )}
       <Section title={text.atMost} note={text.less}>
         <Limits manifest={manifest} choices={choices} choose={choose} />
@@ -67,7 +69,7 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
       <Section title={text.work}>
         <Checkboxes
           all={manifest.tasks.kinds}
-          names={words.kinds}
+          names={messages.kinds}
           chosen={choices.kinds}
           onChange={(kinds) => choose({ kinds })}
         />
@@ -79,7 +81,7 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
         <Who manifest={manifest} isConfirmed={review?.domainConfirmed === true} />
         <details>
           <summary>{text.terms}</summary>
-          <pre class="terms">{review?.text ?? words.loading}</pre>
+          <pre class="terms">{review?.text ?? messages.loading}</pre>
           <p>
             {text.termsNote} <code>{review?.textDigest}</code>
           </p>
@@ -100,7 +102,7 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
           <>
             <ActionButton
               class="button"
-              disabled={!isSeen || act.busy}
+              disabled={!isClickable || act.busy}
               actions={act}
               act={() => agree().catch(explained)}
             >
@@ -108,7 +110,7 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
             </ActionButton>
             <ActionButton
               class="plain"
-              disabled={!isSeen || act.busy}
+              disabled={!isClickable || act.busy}
               actions={act}
               act={() => agree({ lifetimeMs: TRY_MS, maxRenewals: 0 }).catch(explained)}
             >
@@ -122,13 +124,13 @@ export function Review({ id, manifest }: { id: string; manifest: Manifest }): JS
 }
 
 /** Whether the invitation has been on screen long enough for a click to be deliberate. */
-function useSeen(): boolean {
-  const [isSeen, setSeen] = useState(false)
+function useClickGuard(): boolean {
+  const [isClickable, setClickable] = useState(false)
   useEffect(() => {
-    const timer = setTimeout(() => setSeen(true), CLICK_GUARD_MS)
+    const timer = setTimeout(() => setClickable(true), CLICK_GUARD_MS)
     return () => clearTimeout(timer)
   }, [])
-  return isSeen
+  return isClickable
 }
 
 /**
@@ -145,7 +147,7 @@ function useReview(
     if (choices.kinds?.length === 0) return
     // Send reviews in order, because only the last one can be granted.
     const before = newest.current?.catch(() => undefined) ?? Promise.resolve()
-    const asked = before.then(() => client().review(id, choices))
+    const asked = before.then(() => getControlClient().review(id, choices))
     newest.current = asked
     const isNewest = (): boolean => newest.current === asked
     asked.then(
@@ -153,7 +155,7 @@ function useReview(
       (error: unknown) => isNewest() && setAnswer({ error }),
     )
   }, [id, choices])
-  return { ...answer, latest: () => newest.current ?? client().review(id, choices) }
+  return { ...answer, latest: () => newest.current ?? getControlClient().review(id, choices) }
 }
 
 interface Chosen {
@@ -175,9 +177,9 @@ function Limits({ manifest, choices, choose }: Chosen): JSX.Element {
             <label class="name" for={`limit-${field}`}>
               {name}
             </label>
-            <span class="quiet">{isLess ? words.review.asked(asked[1]) : note}</span>
+            <span class="quiet">{isLess ? messages.review.asked(asked[1]) : note}</span>
             {options.length > 1 ? (
-              <Choice
+              <Dropdown
                 id={`limit-${field}`}
                 value={value}
                 options={options}
@@ -228,24 +230,24 @@ function Checkboxes<T extends string>(props: {
 }
 
 function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
-  const status = useLoaded((agent) => agent.status())
+  const status = useAgentQuery((agent) => agent.status())
   const tier = status.value?.executor.tier
   return (
     <>
       <ul class="rows">
         {tier !== undefined && (
-          <li>{tier === 'contained' ? words.review.files.contained : words.review.files.process}</li>
+          <li>{tier === 'contained' ? messages.review.files.contained : messages.review.files.process}</li>
         )}
-        <li>{words.review.address}</li>
-        <li>{words.review.conduct}</li>
+        <li>{messages.review.address}</li>
+        <li>{messages.review.conduct}</li>
         {/* No task can run without these two, so they cannot be declined. */}
-        <li>{words.review.data.task}</li>
-        <li>{words.review.data.machine}</li>
+        <li>{messages.review.data.task}</li>
+        <li>{messages.review.data.machine}</li>
       </ul>
       {manifest.data.includes('personal') && (
         <Checkboxes
           all={['personal'] as const}
-          names={words.review.data}
+          names={messages.review.data}
           chosen={choices.data?.filter((category) => category === 'personal')}
           onChange={(personal) =>
             choose({ data: [...manifest.data.filter((category) => category !== 'personal'), ...personal] })
@@ -268,11 +270,11 @@ function Domain(props: {
   again: () => void
 }): JSX.Element {
   const { domain, node, isConfirmed, again } = props
-  const text = words.review
-  const act = useActions()
+  const text = messages.review
+  const act = useActionRunner()
   const [answer, setAnswer] = useState<'yes' | 'no'>()
   const ask = async (): Promise<void> => {
-    const { participants } = await client().discover(domain)
+    const { participants } = await getControlClient().discover(domain)
     setAnswer(participants.some((one) => one.confirmed && one.node === node) ? 'yes' : 'no')
     again()
   }
@@ -289,7 +291,7 @@ function Domain(props: {
 }
 
 function Who({ manifest, isConfirmed }: { manifest: Manifest; isConfirmed: boolean }): JSX.Element {
-  const text = words.review
+  const text = messages.review
   return (
     <details>
       <summary>{text.who}</summary>

@@ -2,18 +2,18 @@ import type { RulesView } from '@askee/client'
 import { PROFILES, type Profile, profileOf, type Rules, totalMinutes } from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { client, useLoaded } from '../agent/connection.ts'
-import { ActionButton, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Icon, Loading, Section } from '../parts/basics.tsx'
-import { Choice } from '../parts/choice.tsx'
-import { Week } from '../parts/week.tsx'
-import { count, megabytes } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Icon, Loading, Section } from '../components/basics.tsx'
+import { Dropdown } from '../components/dropdown.tsx'
+import { WeekScheduleGrid } from '../components/week.tsx'
+import { count, megabytes } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 
 /** Debounce time before changed rules are previewed. */
 const DEBOUNCE_MS = 150
 
-type Limit = keyof typeof words.rules.limits
+type Limit = keyof typeof messages.rules.limits
 type Change = (next: Partial<Rules>) => void
 
 /** The values offered for each limit, in addition to its current one. Null means no limit. */
@@ -31,7 +31,7 @@ const CHOICES: Readonly<Record<Limit, readonly (number | null)[]>> = {
 
 /** The rule editor. @param id the rule to focus */
 export function RulesScreen({ id }: { id: string }): JSX.Element {
-  const { value, error, reload } = useLoaded((agent) => agent.rules())
+  const { value, error, reload } = useAgentQuery((agent) => agent.rules())
   if (value === undefined) return <Loading error={error} />
   return <RulesForm saved={value} reload={reload} first={id} />
 }
@@ -43,12 +43,12 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   const { saved, reload, first } = props
   const [draft, setDraft] = useState(unsaved)
   const [isSaved, setSaved] = useState(false)
-  const act = useActions()
+  const act = useActionRunner()
   const rules = draft ?? saved.rules
   const isChanged = JSON.stringify(rules) !== JSON.stringify(saved.rules)
   const tried = usePreview(isChanged ? rules : undefined)
   const { lastWeek, contradictions, origin } = tried.view ?? saved
-  const text = words.rules
+  const text = messages.rules
   useEffect(() => {
     if (!isChanged) setDraft(undefined)
   }, [isChanged])
@@ -68,7 +68,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   }
   const save = async (): Promise<void> => {
     // Reload even after an error: the rules may apply although they could not be stored.
-    await client().setRules({ rules }).finally(reload)
+    await getControlClient().setRules({ rules }).finally(reload)
     setSaved(true)
   }
   const because = [
@@ -83,7 +83,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
           <h2 id="hours-name">{text.hours}</h2>
           <span class="quiet small">{text.hoursNote}</span>
         </div>
-        <Week
+        <WeekScheduleGrid
           labelledBy="hours-name"
           hours={rules.hours}
           onChange={(hours) => change({ hours: [...hours] })}
@@ -97,7 +97,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
           ))}
           <li class="pick">
             <label for="rule-metered">{text.metered}</label>
-            <Choice
+            <Dropdown
               id="rule-metered"
               value={rules.metered}
               options={Object.entries(text.meteredChoices) as [Rules['metered'], string][]}
@@ -146,7 +146,7 @@ function usePreview(rules: Rules | undefined): { view?: RulesView; error?: unkno
     if (key === undefined) return setAnswer({})
     let isNewest = true
     const timer = setTimeout(() => {
-      client()
+      getControlClient()
         .testRules({ rules: JSON.parse(key) })
         .then(
           (view) => isNewest && setAnswer({ view }),
@@ -162,7 +162,7 @@ function usePreview(rules: Rules | undefined): { view?: RulesView; error?: unkno
 }
 
 function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.Element {
-  const text = words.rules
+  const text = messages.rules
   const chosen = profileOf(away)
   const profiles = [...(Object.keys(PROFILES) as Profile[]), ...(chosen === null ? (['own'] as const) : [])]
   return (
@@ -204,8 +204,8 @@ function LimitRow(props: { limit: Limit; rules: Rules; change: Change }): JSX.El
   const all = choices.includes(value) ? choices : [value, ...choices]
   return (
     <li class="pick">
-      <label for={`rule-${limit}`}>{words.rules.limits[limit]}</label>
-      <Choice
+      <label for={`rule-${limit}`}>{messages.rules.limits[limit]}</label>
+      <Dropdown
         id={`rule-${limit}`}
         value={value}
         options={all.map((one) => [one, valueText(limit, one)] as const)}
@@ -216,10 +216,10 @@ function LimitRow(props: { limit: Limit; rules: Rules; change: Change }): JSX.El
 }
 
 function valueText(limit: Limit, value: number | null): string {
-  if (value === null) return words.rules.off
-  if (limit === 'here') return value === 0 ? words.rules.nothing : words.rules.share(value)
+  if (value === null) return messages.rules.off
+  if (limit === 'here') return value === 0 ? messages.rules.nothing : messages.rules.share(value)
   if (limit === 'awayAfter' || limit === 'processorFor' || limit === 'networkFor') {
-    return words.rules.minutes(value)
+    return messages.rules.minutes(value)
   }
   return `${count(value)} ${limit === 'temperature' ? '°C' : limit === 'network' ? 'Mbit/s' : '%'}`
 }
@@ -233,7 +233,7 @@ function Programs({ programs, change }: { programs: readonly string[]; change: C
   return (
     <div class="fields">
       <label for="rule-programs">
-        {words.rules.programs} <span class="quiet">{words.rules.programsNote}</span>
+        {messages.rules.programs} <span class="quiet">{messages.rules.programsNote}</span>
       </label>
       <input
         type="text"
@@ -260,15 +260,15 @@ function namesIn(typed: string): string[] {
 
 /** The limits of each live consent, which no rule can exceed. */
 function PerConsent(): JSX.Element | null {
-  const consents = useLoaded((agent) => agent.consents())
+  const consents = useAgentQuery((agent) => agent.consents())
   const live = consents.value?.filter((consent) => consent.live) ?? []
   if (live.length === 0) return null
   return (
-    <Section title={words.rules.perConsent}>
+    <Section title={messages.rules.perConsent}>
       <ul class="tasks">
         {live.map(({ id, name, limits }) => (
           <li key={id}>
-            <a href={`#consent/${id}`}>{name === null ? words.now.somebody : words.quoted(name)}</a>
+            <a href={`#consent/${id}`}>{name === null ? messages.now.somebody : messages.quoted(name)}</a>
             <span class="number">
               {count(limits.cpuPercentMax)} % · {megabytes(limits.ramMbMax)} ·{' '}
               {count(limits.bandwidthMbpsMax)} Mbit/s

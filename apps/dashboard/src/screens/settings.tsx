@@ -1,28 +1,28 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { client, stopAgent, useLoaded } from '../agent/connection.ts'
-import { ActionButton, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Row } from '../parts/basics.tsx'
-import { Choice } from '../parts/choice.tsx'
-import { preference, setPreference } from '../preferences.ts'
-import { count } from '../words/format.ts'
-import { words } from '../words/index.ts'
-import { language, setLanguage } from '../words/language.ts'
-import { LANGUAGES, type Language } from '../words/languages.ts'
+import { getControlClient, stopAgent, useAgentQuery } from '../agent/connection.ts'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Row } from '../components/basics.tsx'
+import { Dropdown } from '../components/dropdown.tsx'
+import { count } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+import { language, setLanguage } from '../i18n/language.ts'
+import { LANGUAGES, type Language } from '../i18n/languages.ts'
+import { getPreference, setPreference } from '../preferences.ts'
 
-type Look = keyof typeof words.settings.looks
-type Asking = keyof typeof words.settings.askingChoices
-type Keeping = keyof typeof words.settings.keeping
-type Looking = keyof typeof words.settings.looking
+type Look = keyof typeof messages.settings.looks
+type Asking = keyof typeof messages.settings.askingChoices
+type Keeping = keyof typeof messages.settings.keeping
+type Looking = keyof typeof messages.settings.looking
 
 export function SettingsScreen(): JSX.Element {
-  const [look, setLook] = useState<Look>((preference('look') as Look | null) ?? 'system')
-  const [asking, setAsking] = useState<Asking>((preference('asking') as Asking | null) ?? 'used')
-  const { value } = useLoaded((agent) => agent.status())
-  const personality = useLoaded((agent) => agent.personality())
-  const updates = useLoaded((agent) => agent.updates())
-  const act = useActions()
-  const text = words.settings
+  const [look, setLook] = useState<Look>((getPreference('look') as Look | null) ?? 'system')
+  const [asking, setAsking] = useState<Asking>((getPreference('asking') as Asking | null) ?? 'used')
+  const { value } = useAgentQuery((agent) => agent.status())
+  const personality = useAgentQuery((agent) => agent.personality())
+  const updates = useAgentQuery((agent) => agent.updates())
+  const act = useActionRunner()
+  const text = messages.settings
   const chooseLook = (next: Look): void => {
     setLook(next)
     setPreference('look', next === 'system' ? null : next)
@@ -38,7 +38,7 @@ export function SettingsScreen(): JSX.Element {
       <ul class="part rows">
         <li class="pick">
           <label for="language">{text.language}</label>
-          <Choice
+          <Dropdown
             id="language"
             value={language}
             options={Object.entries(LANGUAGES) as [Language, string][]}
@@ -47,7 +47,7 @@ export function SettingsScreen(): JSX.Element {
         </li>
         <li class="pick">
           <label for="look">{text.look}</label>
-          <Choice
+          <Dropdown
             id="look"
             value={look}
             options={Object.entries(text.looks) as [Look, string][]}
@@ -56,7 +56,7 @@ export function SettingsScreen(): JSX.Element {
         </li>
         <li class="pick">
           <label for="asking">{text.asking}</label>
-          <Choice
+          <Dropdown
             id="asking"
             value={asking}
             options={Object.entries(text.askingChoices) as [Asking, string][]}
@@ -71,12 +71,12 @@ export function SettingsScreen(): JSX.Element {
             <label for="fragments">
               {text.fragments(`${count(personality.value.fragments.others.maxBytes / 2 ** 20)} MiB`)}
             </label>
-            <Choice
+            <Dropdown
               id="fragments"
               value={personality.value.fragments.setting}
               options={Object.entries(text.keeping) as [Keeping, string][]}
               onChange={(setting) =>
-                void act.run(() => client().exchangeFragments({ setting }).then(personality.reload))
+                void act.run(() => getControlClient().exchangeFragments({ setting }).then(personality.reload))
               }
             />
           </li>
@@ -84,11 +84,13 @@ export function SettingsScreen(): JSX.Element {
         {updates.value !== undefined && updates.value.look !== null && (
           <li class="pick">
             <label for="updates">{text.updates}</label>
-            <Choice
+            <Dropdown
               id="updates"
               value={updates.value.look}
               options={Object.entries(text.looking) as [Looking, string][]}
-              onChange={(next) => void act.run(() => client().lookForUpdates(next).then(updates.reload))}
+              onChange={(next) =>
+                void act.run(() => getControlClient().lookForUpdates(next).then(updates.reload))
+              }
             />
           </li>
         )}

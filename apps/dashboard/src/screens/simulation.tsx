@@ -1,12 +1,12 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { client } from '../agent/connection.ts'
-import { useActions } from '../parts/actions.tsx'
-import { Headline, Icon, Section, saveFile } from '../parts/basics.tsx'
-import { Choice } from '../parts/choice.tsx'
-import { applyEvent, EMPTY_SIMULATION, type SimulatedTask, type Simulation } from '../simulation.ts'
-import { count } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { getControlClient } from '../agent/connection.ts'
+import { useActionRunner } from '../components/actions.tsx'
+import { Headline, Icon, Section, saveFile } from '../components/basics.tsx'
+import { Dropdown } from '../components/dropdown.tsx'
+import { count } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+import { applyEvent, EMPTY_SIMULATION, type SimulatedTask, type SimulationState } from '../simulation.ts'
 
 const FAULTS = ['liar', 'copier', 'colluder', 'crasher', 'silent', 'slow'] as const
 const WORKLOADS = [
@@ -19,18 +19,18 @@ const WORKLOADS = [
   'word-histogram',
 ] as const
 /** Number of recent tasks shown. The counts include all tasks. */
-const SHOWN = 40
+const MAX_ROWS = 40
 
 /** Runs real agents on this machine, some of them faulty, and shows their answers and accusations live. */
 export function SimulationScreen(): JSX.Element {
-  const text = words.simulation
+  const text = messages.simulation
   const [nodes, setNodes] = useState(5)
   const [faulty, setFaulty] = useState(1)
   const [fault, setFault] = useState<string>('liar')
   const [workload, setWorkload] = useState<string>('primes')
-  const [simulation, setSimulation] = useState<Simulation>()
+  const [simulation, setSimulation] = useState<SimulationState>()
   const running = useRef<AbortController | undefined>(undefined)
-  const act = useActions()
+  const act = useActionRunner()
   useEffect(() => () => running.current?.abort(), [])
 
   const run = async (): Promise<void> => {
@@ -45,7 +45,7 @@ export function SimulationScreen(): JSX.Element {
       workloads: workload === '' ? [] : [workload],
     }
     try {
-      for await (const event of client().simulate(request, controller.signal)) {
+      for await (const event of getControlClient().simulate(request, controller.signal)) {
         state = applyEvent(state, event)
         setSimulation(state)
       }
@@ -61,7 +61,7 @@ export function SimulationScreen(): JSX.Element {
       <Headline say={say} because={because} />
       <div class="acts choices">
         <Field id="nodes" name={text.nodes}>
-          <Choice
+          <Dropdown
             id="nodes"
             value={nodes}
             options={[3, 5, 7, 9].map((value) => [value, count(value)] as const)}
@@ -69,7 +69,7 @@ export function SimulationScreen(): JSX.Element {
           />
         </Field>
         <Field id="faulty" name={text.faulty}>
-          <Choice
+          <Dropdown
             id="faulty"
             value={Math.min(faulty, (nodes - 1) / 2)}
             options={[0, 1, 2]
@@ -79,7 +79,7 @@ export function SimulationScreen(): JSX.Element {
           />
         </Field>
         <Field id="fault" name={text.fault}>
-          <Choice
+          <Dropdown
             id="fault"
             value={fault}
             options={[...FAULTS.map((name) => [name, text.faults[name]] as const), ['', text.everything]]}
@@ -87,7 +87,7 @@ export function SimulationScreen(): JSX.Element {
           />
         </Field>
         <Field id="workload" name={text.workload}>
-          <Choice
+          <Dropdown
             id="workload"
             value={workload}
             options={[...WORKLOADS.map((name) => [name, name] as const), ['', text.everything]]}
@@ -134,8 +134,8 @@ function Field({ id, name, children }: { id: string; name: string; children: JSX
   )
 }
 
-function sentence(simulation: Simulation | undefined): { say: string; because: string } {
-  const text = words.simulation
+function sentence(simulation: SimulationState | undefined): { say: string; because: string } {
+  const text = messages.simulation
   if (simulation === undefined) return { say: text.say, because: text.because }
   const { report, tasks, planned } = simulation
   if (simulation.failure !== undefined) return { say: text.failed, because: text.because }
@@ -147,8 +147,8 @@ function sentence(simulation: Simulation | undefined): { say: string; because: s
   return { say: text.found(report.accused.length), because: wrong ? text.wrong : text.right }
 }
 
-function Votes({ simulation }: { simulation: Simulation }): JSX.Element {
-  const text = words.simulation
+function Votes({ simulation }: { simulation: SimulationState }): JSX.Element {
+  const text = messages.simulation
   const { nodes, tasks, workloads } = simulation
   const accused = new Set(
     [...tasks.values()].flatMap(({ votes }) => nodes.filter((node) => votes[node] === 'accused')),
@@ -177,7 +177,7 @@ function Votes({ simulation }: { simulation: Simulation }): JSX.Element {
         </thead>
         <tbody>
           {[...tasks.values()]
-            .slice(-SHOWN)
+            .slice(-MAX_ROWS)
             .reverse()
             .map((task) => (
               <tr key={task.id}>
@@ -213,7 +213,7 @@ function Votes({ simulation }: { simulation: Simulation }): JSX.Element {
 }
 
 function Cell({ vote }: { vote: SimulatedTask['votes'][string] | undefined }): JSX.Element | null {
-  const text = words.simulation
+  const text = messages.simulation
   if (vote === undefined) return null
   if (vote === 'assigned') return <span title={text.computing}>·</span>
   return (

@@ -1,16 +1,16 @@
 import type { TrustChangeView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useLoaded } from '../agent/connection.ts'
-import { Headline, Loading, Row, Section } from '../parts/basics.tsx'
-import { count, moment } from '../words/format.ts'
-import { words } from '../words/index.ts'
+import { useAgentQuery } from '../agent/connection.ts'
+import { Headline, Loading, Row, Section } from '../components/basics.tsx'
+import { count, moment } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
 
 /** One volunteer's trust zone and the evidence for it. */
 export function VolunteerScreen({ id }: { id: string }): JSX.Element {
-  const { value, error } = useLoaded((agent) => agent.trustHistory(id), id)
+  const { value, error } = useAgentQuery((agent) => agent.trustHistory(id), id)
   if (value === undefined) return <Loading error={error} />
   const { node, zone, until, seen, changes, heard, proven } = value
-  const text = words.trust
+  const text = messages.trust
   const last = changes.at(-1)
   return (
     <>
@@ -48,15 +48,15 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
 }
 
 function causeOf(change: TrustChangeView): string {
-  return `${words.trust.causes[change.cause] ?? change.cause} ${details(change)}`.trim()
+  return `${messages.trust.causes[change.cause] ?? change.cause} ${details(change)}`.trim()
 }
 
 /** Describes a volunteer's wrong result: the task, and the nodes that disagreed with it. */
 function details({ task, purpose, against }: TrustChangeView): string {
-  const text = words.trust
+  const text = messages.trust
   const index = Number(task?.split('/')[1])
   return [
-    ...(task === null || purpose === null ? [] : [text.input(index + 1, words.quoted(purpose))]),
+    ...(task === null || purpose === null ? [] : [text.input(index + 1, messages.quoted(purpose))]),
     ...(against === null ? [] : [text.against(against)]),
   ].join(' ')
 }

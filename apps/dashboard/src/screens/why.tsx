@@ -1,48 +1,48 @@
 import type { ForecastView, StateReasonView, StateView } from '@askee/client'
 import type { JSX } from 'preact'
-import { client, useLoaded } from '../agent/connection.ts'
-import { ActionButton, type Actions, useActions } from '../parts/actions.tsx'
-import { ErrorAlert, Headline, Loading, Section } from '../parts/basics.tsx'
-import { DayChart, type Stretch } from '../parts/day-chart.tsx'
-import { count, duration } from '../words/format.ts'
-import { words } from '../words/index.ts'
-import { sentenceOf } from '../words/sentence.ts'
+import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Loading, Section } from '../components/basics.tsx'
+import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
+import { count, duration } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+import { sentenceOf } from '../i18n/status-text.ts'
 
 const ANYWAY_MS = 30 * 60_000
 
 /** Lists the reasons for the current state with their remedies, and forecasts the next work. */
-export function WhyScreen(): JSX.Element {
-  const { value, error, reload } = useLoaded((agent) => agent.state())
-  const forecast = useLoaded((agent) => agent.forecast())
-  const act = useActions()
+export function IdleReasonsScreen(): JSX.Element {
+  const { value, error, reload } = useAgentQuery((agent) => agent.state())
+  const forecast = useAgentQuery((agent) => agent.forecast())
+  const act = useActionRunner()
   if (value === undefined) return <Loading error={error} />
-  const { say, because } = sentenceOf(value, words)
+  const { say, because } = sentenceOf(value, messages)
   const start = forecast.value === undefined ? null : probableStart(value, forecast.value)
   const then = (what: () => Promise<StateView>) => (): Promise<void> => what().then(reload)
   return (
     <>
-      <Headline say={say} because={start === null ? because : `${because} ${words.why.probably(start)}`} />
+      <Headline say={say} because={start === null ? because : `${because} ${messages.why.probably(start)}`} />
       {value.reasons[0]?.source === 'rules' && value.state === 'waiting' && (
         <div class="acts">
           <ActionButton
             class="button"
             actions={act}
-            act={then(() => client().runAnyway({ forMs: ANYWAY_MS }))}
+            act={then(() => getControlClient().runAnyway({ forMs: ANYWAY_MS }))}
           >
-            {words.why.anyway}
+            {messages.why.anyway}
           </ActionButton>
         </div>
       )}
       <ErrorAlert error={act.error} />
-      <Section title={words.why.reasons}>
+      <Section title={messages.why.reasons}>
         <ul class="tasks">
           {value.reasons.map((reason) => (
             <li key={reason.code}>
               <span>
-                {words.reasons[reason.code] ?? reason.code}
+                {messages.reasons[reason.code] ?? reason.code}
                 <span class="quiet">{factsOf(reason)}</span>
               </span>
-              <Help reason={reason} actions={act} resume={then(() => client().resumeWork())} />
+              <Help reason={reason} actions={act} resume={then(() => getControlClient().resumeWork())} />
             </li>
           ))}
         </ul>
@@ -56,11 +56,11 @@ export function WhyScreen(): JSX.Element {
 function factsOf({ code, measured, threshold, since, until }: StateReasonView): string {
   const shown = (value: number | string | null): string =>
     typeof value === 'number' ? count(value) : (value ?? '')
-  const compare = words.why.measured[code] ?? words.why.compared
+  const compare = messages.why.measured[code] ?? messages.why.compared
   return [
     measured === null ? '' : compare(shown(measured), shown(threshold)),
-    words.why.since(since),
-    until === null ? '' : words.why.until(until),
+    messages.why.since(since),
+    until === null ? '' : messages.why.until(until),
   ]
     .filter((text) => text !== '')
     .join(' ')
@@ -100,14 +100,14 @@ function Help({
   resume,
 }: {
   reason: StateReasonView
-  actions: Actions
+  actions: ActionRunner
   resume: () => Promise<void>
 }): JSX.Element | null {
   const { code, source } = reason
   if (source === 'person') {
     return (
       <ActionButton class="plain" actions={actions} act={resume}>
-        {code === 'person/run-anyway' ? words.why.helps.obey : words.why.helps.resume}
+        {code === 'person/run-anyway' ? messages.why.helps.obey : messages.why.helps.resume}
       </ActionButton>
     )
   }
@@ -116,7 +116,7 @@ function Help({
   if (screen === undefined && rule === undefined) return null
   return (
     <a class="plain" href={screen === undefined ? `#rules/${rule}` : `#${screen}`}>
-      {words.why.helps[screen ?? 'rules']}
+      {messages.why.helps[screen ?? 'rules']}
     </a>
   )
 }
@@ -129,17 +129,17 @@ function probableStart({ state, reasons }: StateView, { basis, stretches }: Fore
 }
 
 function Next({ forecast: { basis, stretches } }: { forecast: ForecastView }): JSX.Element {
-  const drawn = stretches.map(({ from, to, reasons }): Stretch => {
+  const drawn = stretches.map(({ from, to, reasons }): ChartInterval => {
     const [code] = reasons
     const shape = code === undefined ? 'soon' : code === 'rules/hours' ? 'none' : 'wait'
-    const name = code === undefined ? '' : (words.reasons[code] ?? code)
+    const name = code === undefined ? '' : (messages.reasons[code] ?? code)
     return { shape, name, at: from, length: to - from }
   })
   const work = drawn.reduce((sum, { shape, length }) => (shape === 'soon' ? sum + length : sum), 0)
   return (
-    <Section title={words.why.expected} note={words.why.ofWork(duration(work))}>
+    <Section title={messages.why.expected} note={messages.why.ofWork(duration(work))}>
       <DayChart from={stretches[0]?.from ?? Date.now()} now="first" stretches={drawn} />
-      <p class="quiet small">{words.why.bases[basis]}</p>
+      <p class="quiet small">{messages.why.bases[basis]}</p>
     </Section>
   )
 }

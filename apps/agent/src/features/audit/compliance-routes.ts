@@ -10,7 +10,7 @@ import { AskeeError, type Clock } from '@askee/core'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { AuditService } from './service.ts'
 
-export interface ComplianceRouteParts {
+export interface ComplianceRouteComponents {
   readonly clock: Clock
   readonly audit: AuditService
 }
@@ -18,7 +18,7 @@ export interface ComplianceRouteParts {
 export function complianceHandlers({
   audit,
   clock,
-}: ComplianceRouteParts): Handlers<typeof complianceRoutes> {
+}: ComplianceRouteComponents): Handlers<typeof complianceRoutes> {
   const { retention, database, watch } = audit
 
   return {

@@ -21,7 +21,7 @@ import type { ConsentGate, ConsentRegistry } from '@askee/consent'
 import type { Clock, Logger, Mesh, NodeId, Random, Startable, Timers } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
-import { suspendableGate } from '../consents/suspendable-gate.ts'
+import { createSuspendableGate } from '../consents/suspendable-gate.ts'
 
 export interface AuditMonitorComponents {
   readonly log: AuditLog
@@ -123,7 +123,7 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     witness,
     evidence,
     parts: [witness, inquiry, exchange, checkpointing],
-    gate: (gate) => suspendableGate(gate, () => suspensionReason(standing, inquiry)),
+    gate: (gate) => createSuspendableGate(gate, () => suspensionReason(standing, inquiry)),
     onAlert(listener) {
       const subscriptions = [
         standing.onAlarm((alarm) => listener(alarmAlert(alarm))),

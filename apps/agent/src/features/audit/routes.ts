@@ -7,9 +7,9 @@ import { z } from 'zod'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { NodeKeys } from '../keys/service.ts'
 import type { AuditService } from './service.ts'
-import { auditHealthView, verdictOf, witnessView } from './views.ts'
+import { auditHealthView, verificationVerdict, witnessView } from './views.ts'
 
-export interface AuditRouteParts {
+export interface AuditRouteComponents {
   readonly identity: Identity
   readonly volunteer: Identity
   readonly consents: ConsentRegistry
@@ -25,8 +25,8 @@ const indexSchema = z
   .regex(/^\d{1,15}$/, 'expected the number of an entry')
   .transform(Number)
 
-export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRoutes> {
-  const { log, watch, exporter } = parts.audit
+export function auditHandlers(components: AuditRouteComponents): Handlers<typeof auditRoutes> {
+  const { log, watch, exporter } = components.audit
   const { checkpointing, standing } = watch
 
   return {
@@ -41,17 +41,18 @@ export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRout
       const shown = positions.slice(-limit)
       const entries: AuditEntryView[] = []
       for (const index of shown) {
-        if (entries.length % ENTRIES_PER_YIELD === ENTRIES_PER_YIELD - 1) await parts.audit.timers.sleep(0)
+        if (entries.length % ENTRIES_PER_YIELD === ENTRIES_PER_YIELD - 1)
+          await components.audit.timers.sleep(0)
         entries.push(entryView(readEntry(log, index)))
       }
       return { size, entries, before: positions.length > shown.length ? (shown[0] ?? null) : null }
     },
-    verifyAudit: ({ body }) => verification(parts, body.key),
+    verifyAudit: ({ body }) => verifyAuditLog(components, body.key),
     acceptAudit: async ({ body }) => {
       const { reason } = body
       standing.assertHeld()
       // Suspend first: accepting the state allows work again, and it may contain a live consent that was revoked since.
-      const suspended = parts.consents.suspendAfterRestore(
+      const suspended = components.consents.suspendAfterRestore(
         'its record comes from an older state of this node',
       )
       await standing.accept(reason)
@@ -62,7 +63,7 @@ export function auditHandlers(parts: AuditRouteParts): Handlers<typeof auditRout
     exportAudit: ({ body }) => {
       const { reason, content, from, to } = body
       const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) }
-      return exporter.make({ reason, content, exporter: parts.volunteer.id, ...range })
+      return exporter.make({ reason, content, exporter: components.volunteer.id, ...range })
     },
     proveAudit: ({ params }) => {
       const index = parse(params.index, indexSchema)
@@ -98,8 +99,8 @@ function entryView({ index, entry, event }: ShownEntry): AuditEntryView {
  * Verifies the log's integrity, and checks it against its own checkpoints, those stored by connected witnesses, and the
  * audit key that the owner wrote down earlier.
  */
-async function verification(
-  { audit, identity, nodeKeys }: AuditRouteParts,
+async function verifyAuditLog(
+  { audit, identity, nodeKeys }: AuditRouteComponents,
   recordedKey: string | undefined,
 ): Promise<AuditVerificationView> {
   const { log, watch } = audit
@@ -121,9 +122,9 @@ async function verification(
   )
   const sealed =
     recordedKey !== undefined && recordedKey === key ? { size: 0, at: null, next: key } : verified.sealed
-  const watched = witnessView(watch)
-  const verdict = verdictOf(verified.found, watched, sealed, key)
-  const { alarms, cosigned } = watched
+  const witnessed = witnessView(watch)
+  const verdict = verificationVerdict(verified.found, witnessed, sealed, key)
+  const { alarms, cosigned } = witnessed
   // The verification and its result are evidence too.
   await log.append({
     action: 'audit.verified',
@@ -154,7 +155,7 @@ async function verification(
     asked,
     answered,
     witnesses: kept.map(({ witness }) => witness),
-    ...watched,
+    ...witnessed,
   }
 }
 

@@ -42,7 +42,7 @@ export function auditHealthView(log: AuditLog, watch: AuditMonitor): AuditHealth
  * @param sealed the part of the log that the written-down key has sealed
  * @param key the current audit key
  */
-export function verdictOf(
+export function verificationVerdict(
   findings: number,
   { alarms, cosigned }: WitnessView,
   sealed: AuditVerificationView['sealed'],

@@ -3,13 +3,16 @@ import type { BehaviorView, behaviorRoutes } from '@askee/client'
 import type { TrustStore } from '@askee/trust'
 import type { Handlers } from '../../http/register-routes.ts'
 
-export interface BehaviorRouteParts {
+export interface BehaviorRouteComponents {
   /** Null if behavioral markers are disabled. */
   readonly markers: Markers | null
   readonly trust: TrustStore
 }
 
-export function behaviorHandlers({ markers, trust }: BehaviorRouteParts): Handlers<typeof behaviorRoutes> {
+export function behaviorHandlers({
+  markers,
+  trust,
+}: BehaviorRouteComponents): Handlers<typeof behaviorRoutes> {
   const behavior = (): BehaviorView[] =>
     (markers?.partners() ?? []).map(({ odd, ...partner }) => ({
       ...partner,

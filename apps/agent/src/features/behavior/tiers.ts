@@ -2,7 +2,7 @@ import type { Markers, Tier } from '@askee/behavior'
 import type { WorkerComponents } from '@askee/compute'
 import type { ConsentGate, WorkRequest } from '@askee/consent'
 import type { ContainmentTier } from '@askee/sandbox'
-import { suspendableGate } from '../consents/suspendable-gate.ts'
+import { createSuspendableGate } from '../consents/suspendable-gate.ts'
 
 /** A task with a higher memory limit runs in its own process, which frees all of its memory on exit. */
 const LARGE_TASK_BYTES = 1024 ** 3
@@ -10,7 +10,7 @@ const LARGE_TASK_BYTES = 1024 ** 3
 type Work = Pick<WorkRequest, 'requester' | 'memoryBytes'>
 
 /** A task's isolation tier: the higher of the tiers for its memory limit and for its requester's behavior. */
-function tierOf({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf'> | null): Tier {
+function isolationTier({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf'> | null): Tier {
   const code = memoryBytes > LARGE_TASK_BYTES ? 2 : 1
   const behavior = markers?.tierOf(requester) ?? 1
   return behavior > code ? behavior : code
@@ -27,9 +27,9 @@ export function isolateByTier(
   containment: () => ContainmentTier,
 ): Required<Pick<WorkerComponents, 'consents' | 'mayFollow'>> {
   return {
-    mayFollow: (work) => tierOf(work, markers) === 1,
-    consents: suspendableGate(gate, (work) =>
-      tierOf(work, markers) === 3 && containment() === 'process'
+    mayFollow: (work) => isolationTier(work, markers) === 1,
+    consents: createSuspendableGate(gate, (work) =>
+      isolationTier(work, markers) === 3 && containment() === 'process'
         ? 'somebody else speaks with the keys of its requester, and this machine does not contain tasks'
         : undefined,
     ),

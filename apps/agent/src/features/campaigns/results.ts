@@ -8,16 +8,16 @@ import { disconnectSignal } from '../../http/disconnect-signal.ts'
 import { campaignView, taskView } from '../../http/views.ts'
 
 /** The largest output that is included in the result stream. */
-const INLINE_BYTES = 64 * 1024
+const MAX_INLINE_OUTPUT_BYTES = 64 * 1024
 
 /** Streams a campaign's results as lines of JSON. Only one output is in memory at a time. */
 export function sendResults(reply: FastifyReply, requester: Requester, id: CampaignId): FastifyReply {
-  const results = resultsOf(requester, id, disconnectSignal(reply))
+  const results = streamResults(requester, id, disconnectSignal(reply))
   return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
 }
 
 /** Yields the decided tasks in order, then each further task when it is decided or corrected, then the campaign's end. */
-async function* resultsOf(
+async function* streamResults(
   requester: Requester,
   id: CampaignId,
   signal: AbortSignal,
@@ -81,7 +81,7 @@ async function resultOf(
       ...(withdrawn && { withdrawn }),
     }
   const { trap, output: digest } = result
-  const isSmall = ((await requester.outputSize(id, digest)) ?? 0) <= INLINE_BYTES
+  const isSmall = ((await requester.outputSize(id, digest)) ?? 0) <= MAX_INLINE_OUTPUT_BYTES
   const output = isSmall ? base64((await requester.output(id, digest)) ?? new Uint8Array()) : null
   return {
     type: 'accepted',
@@ -115,7 +115,7 @@ export async function sendCampaign(
     }
     yield ']}'
   }
-  return reply.type('application/json; charset=utf-8').send(Readable.from(joined(pieces())))
+  return reply.type('application/json; charset=utf-8').send(Readable.from(joinIntoChunks(pieces())))
 }
 
 async function* linesOf(results: AsyncIterable<ResultView>): AsyncGenerator<string> {
@@ -123,11 +123,11 @@ async function* linesOf(results: AsyncIterable<ResultView>): AsyncGenerator<stri
 }
 
 /** Joins small strings into larger chunks, and yields to the event loop between chunks. */
-async function* joined(pieces: AsyncIterable<string>): AsyncGenerator<string> {
+async function* joinIntoChunks(pieces: AsyncIterable<string>): AsyncGenerator<string> {
   let pending = ''
   for await (const piece of pieces) {
     pending += piece
-    if (pending.length < INLINE_BYTES) continue
+    if (pending.length < MAX_INLINE_OUTPUT_BYTES) continue
     yield pending
     pending = ''
     await setImmediate()

@@ -12,13 +12,13 @@ const MAX_STREAM_BYTES = 256 * 1024 * 1024
 /** Chunk size for sending a task's output, which can be as large as a gigabyte. */
 const OUTPUT_PIECE_BYTES = 4 * 1024 * 1024
 
-export function campaignHandlers(parts: {
+export function campaignHandlers(components: {
   requester: Requester
   blocks: BlockStore
   /** The capacity of the block store, in bytes. */
   storageBytes: number
 }): Handlers<typeof campaignRoutes> {
-  const { requester, blocks, storageBytes } = parts
+  const { requester, blocks, storageBytes } = components
   const requireBlock = async (digest: string): Promise<Uint8Array> => {
     const bytes = await blocks.get(digest as Digest)
     if (bytes === undefined) {

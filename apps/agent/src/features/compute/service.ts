@@ -26,9 +26,9 @@ import { VERSION } from '../../version.ts'
 import { type ConsentService, createConsentService } from '../consents/service.ts'
 import type { NodeKeys } from '../keys/service.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
-import { publishObservations } from '../trust/service.ts'
+import { publishTrustReports } from '../trust/service.ts'
 import type { Executors } from './executors.ts'
-import { usableMemory } from './slots.ts'
+import { usableMemoryBytes } from './slots.ts'
 
 /** Wrappers through which a simulation injects faults into an agent. Normal agents use none. */
 export interface AgentDecorators {
@@ -119,7 +119,7 @@ export function createComputeService(
     for (const { id, subject } of tokens) trust.reports.withdraw(subject, id)
   })
   requester.onEvent(trustObserver(trust, clock))
-  publishObservations(requester, trust.reports, reports, proofs)
+  publishTrustReports(requester, trust.reports, reports, proofs)
   const observe: PersonalityService['observe'] = (node, interaction) => personality.observe(node, interaction)
   requester.onEvent(trustObserver({ observe, accuse: (node) => observe(node, 'wrong') }, clock))
   const reputation = (node: NodeId): number => requesterReputation(trust, node)
@@ -151,7 +151,7 @@ export function createComputeService(
       slots: init.slots === 'by-rules' ? 1 : init.slots,
       version: VERSION,
       journal: paths.ledger,
-      memoryBytes: Math.floor(0.75 * usableMemory()),
+      memoryBytes: Math.floor(0.75 * usableMemoryBytes()),
       requesterReputation: reputation,
     },
   )

@@ -9,7 +9,7 @@ const DEFAULT_TASK_BYTES = GIB
  * @param percent the allowed share of all CPUs, above 0
  * @param taskBytes the most memory that any consent allows each task
  */
-export function slotsFor(
+export function computeSlotCount(
   percent: number,
   processors: number,
   memoryBytes: number,
@@ -22,7 +22,7 @@ export function slotsFor(
 }
 
 /** The bytes of memory available to the agent and its tasks. A container or service may be limited to less than the machine has. */
-export function usableMemory(): number {
+export function usableMemoryBytes(): number {
   // `constrainedMemory` returns 0 if no limit is known.
   return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
 }

@@ -2,7 +2,7 @@ import type { ConsentInventory, ConsentRegistry, ErasureResult } from '@askee/co
 import { AskeeError, type BlockStore, errorText, type Logger } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 
-export interface ErasureComponents {
+export interface ConsentDataEraserComponents {
   readonly consents: ConsentRegistry
   readonly holdings: ConsentInventory
   readonly blocks: BlockStore
@@ -11,31 +11,31 @@ export interface ErasureComponents {
 }
 
 /** How many blocks were erased, and how many remain because another consent or campaign needs them. */
-export interface ErasedCount {
+export interface ErasedBlockCounts {
   readonly erased: number
   readonly shared: number
 }
 
-interface UnrecordedErasure extends ErasedCount {
+interface UnrecordedErasure extends ErasedBlockCounts {
   readonly tokens: ReadonlySet<string>
 }
 
-const NOTHING: ErasedCount = { erased: 0, shared: 0 }
+const NOTHING: ErasedBlockCounts = { erased: 0, shared: 0 }
 
 /**
  * Erases the data of ended consents, even if the erasure cannot be recorded (CON-5). On a full disk the record stays in memory
  * and is written later.
  */
-export class Erasure {
-  readonly #components: ErasureComponents
+export class ConsentDataEraser {
+  readonly #components: ConsentDataEraserComponents
   readonly #unwritten = new Map<string, UnrecordedErasure>()
 
-  constructor(components: ErasureComponents) {
+  constructor(components: ConsentDataEraserComponents) {
     this.#components = components
   }
 
   /** @throws the first error of a failed erasure, which the next call retries */
-  async erase(tokens: readonly string[]): Promise<ErasedCount> {
+  async erase(tokens: readonly string[]): Promise<ErasedBlockCounts> {
     const { consents } = this.#components
     const byConsent = Map.groupBy(
       tokens,
@@ -62,14 +62,14 @@ export class Erasure {
     const ended = holdings.tokens().filter((token) => consents.hasEnded(token))
     const tokens = new Set([...ended, ...this.tokens()])
     if (tokens.size > 0) await this.erase([...tokens])
-    if (!holdings.areComplete()) await this.#eraseUnnoted()
+    if (!holdings.areComplete()) await this.#eraseOrphans()
   }
 
   /**
    * Erases the blocks that no consent accounts for, as happens after the consents were restored from an older copy.
    * Blocks of this node's own campaigns are pinned and remain.
    */
-  async #eraseUnnoted(): Promise<void> {
+  async #eraseOrphans(): Promise<void> {
     const { holdings, blocks, consents } = this.#components
     const erased = await blocks.removeAllBut(() => holdings.digests())
     const reason = 'the restored consents have no record of these blocks'
@@ -82,7 +82,7 @@ export class Erasure {
     return [...this.#unwritten.values()].flatMap(({ tokens }) => [...tokens])
   }
 
-  async #eraseOne(id: string | undefined, tokens: readonly string[]): Promise<ErasedCount> {
+  async #eraseOne(id: string | undefined, tokens: readonly string[]): Promise<ErasedBlockCounts> {
     const { holdings, blocks, executor } = this.#components
     try {
       const { erased, shared } = await holdings.erase(tokens, blocks, async (digest) =>
@@ -91,14 +91,14 @@ export class Erasure {
       const count = { erased: erased.length, shared: shared.length }
       return id === undefined ? count : this.#write(id, tokens, count)
     } catch (error) {
-      const count = erasedDespite(error)
+      const count = unrecordedCounts(error)
       if (count === undefined || id === undefined) throw error
       return this.#remember(id, tokens, count, error)
     }
   }
 
   /** Records an erasure, but only after the revocation is on disk, so that no live consent appears as erased. */
-  #write(id: string, tokens: readonly string[], count: ErasedCount): ErasedCount {
+  #write(id: string, tokens: readonly string[], count: ErasedBlockCounts): ErasedBlockCounts {
     const { consents } = this.#components
     const all = maxCounts(count, this.#unwritten.get(id) ?? NOTHING)
     try {
@@ -111,7 +111,12 @@ export class Erasure {
     }
   }
 
-  #remember(id: string, tokens: readonly string[], count: ErasedCount, error: unknown): ErasedCount {
+  #remember(
+    id: string,
+    tokens: readonly string[],
+    count: ErasedBlockCounts,
+    error: unknown,
+  ): ErasedBlockCounts {
     const before = this.#unwritten.get(id)
     const all = maxCounts(count, before ?? NOTHING)
     this.#unwritten.set(id, { ...all, tokens: new Set([...(before?.tokens ?? []), ...tokens]) })
@@ -127,13 +132,13 @@ export class Erasure {
 }
 
 /** The counts of an erasure that succeeded but could not be recorded. Undefined for any other error. */
-function erasedDespite(error: unknown): ErasedCount | undefined {
+function unrecordedCounts(error: unknown): ErasedBlockCounts | undefined {
   if (!(error instanceof AskeeError) || error.code !== 'consent/not-written') return undefined
   const { erased, shared } = error.details as ErasureResult
   return { erased: erased.length, shared: shared.length }
 }
 
 /** Merges the counts of two attempts by taking the maximum, because a retry finds fewer blocks. */
-function maxCounts(a: ErasedCount, b: ErasedCount): ErasedCount {
+function maxCounts(a: ErasedBlockCounts, b: ErasedBlockCounts): ErasedBlockCounts {
   return { erased: Math.max(a.erased, b.erased), shared: Math.max(a.shared, b.shared) }
 }

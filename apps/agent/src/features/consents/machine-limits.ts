@@ -1,6 +1,6 @@
 import { statfsSync } from 'node:fs'
 import { AskeeError } from '@askee/core'
-import { usableMemory } from '../compute/slots.ts'
+import { usableMemoryBytes } from '../compute/slots.ts'
 
 const MIB = 1_048_576
 
@@ -11,10 +11,10 @@ export interface MachineCapacity {
 }
 
 /** @param directory a folder on the disk that tasks use */
-export function machineCapacity(directory: string): MachineCapacity {
+export function readMachineCapacity(directory: string): MachineCapacity {
   const { blocks, bsize } = statfsSync(directory)
   // A tmpfs without a limit and some network disks report zero blocks, which means that the size is unknown.
-  return { memoryBytes: usableMemory(), diskBytes: blocks * bsize || Number.POSITIVE_INFINITY }
+  return { memoryBytes: usableMemoryBytes(), diskBytes: blocks * bsize || Number.POSITIVE_INFINITY }
 }
 
 /**
@@ -22,7 +22,7 @@ export function machineCapacity(directory: string): MachineCapacity {
  * effect. Invitations are not checked, since they are written for many machines.
  * @throws AskeeError `consent/above-machine`
  */
-export function assertWithinMachine(
+export function assertLimitsFitMachine(
   { memoryBytes, diskBytes }: MachineCapacity,
   { ramMbMax, storageGbMax }: { readonly ramMbMax: number; readonly storageGbMax: number },
 ): void {

@@ -17,10 +17,10 @@ import type { TrustStore } from '@askee/trust'
 import type { Handlers } from '../../http/register-routes.ts'
 import { consentView } from '../../http/views.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
-import { assertWithinMachine, machineCapacity } from './machine-limits.ts'
-import { assertReputationReached, choicesOf, signOwnManifest, termsOf } from './terms.ts'
+import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
+import { assertReputationReached, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
 
-export interface ConsentRouteParts {
+export interface ConsentRouteComponents {
   /** This node's identity, which signs its manifests. */
   readonly identity: Identity
   readonly consents: ConsentRegistry
@@ -43,12 +43,12 @@ export interface ConsentRouteParts {
 }
 
 /** Handlers of the consent routes. A consent is signed only for a text that this agent generated for review. */
-export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof consentRoutes> {
-  const { consents, executor, invitations, domains } = parts
+export function consentHandlers(components: ConsentRouteComponents): Handlers<typeof consentRoutes> {
+  const { consents, executor, invitations, domains } = components
   const checkedChoices = (id: string, body: Choices): ConsentChoices => {
-    const choices = choicesOf(body)
+    const choices = toConsentChoices(body)
     const { requester } = consents.show(id).manifest
-    assertReputationReached(choices.minReputation, requesterReputation(parts.trust, requester))
+    assertReputationReached(choices.minReputation, requesterReputation(components.trust, requester))
     return choices
   }
   // This machine's containment is part of the text that the owner agrees to.
@@ -60,48 +60,48 @@ export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof conse
     const processor = enforcesCpuLimit(description) ? 'held' : 'not-held'
     const { domain, requester } = consents.show(id).manifest
     const domainConfirmed = domain !== null && domains.isConfirmed(domain, requester)
-    const standing = domainConfirmed ? 'confirmed' : 'unconfirmed'
-    return { ...consents.review(id, choices, description.tier, processor, standing), domainConfirmed }
+    const domainStatus = domainConfirmed ? 'confirmed' : 'unconfirmed'
+    return { ...consents.review(id, choices, description.tier, processor, domainStatus), domainConfirmed }
   }
 
   return {
     consentText: ({ body }) => {
       const { requester, ...terms } = body
-      assertWithinMachine(machineCapacity(dirname(parts.runtime)), terms)
-      assertReputationReached(terms.minReputation, requesterReputation(parts.trust, requester as NodeId))
-      const { id } = consents.propose(requester as NodeId, termsOf(terms))
+      assertLimitsFitMachine(readMachineCapacity(dirname(components.runtime)), terms)
+      assertReputationReached(terms.minReputation, requesterReputation(components.trust, requester as NodeId))
+      const { id } = consents.propose(requester as NodeId, toConsentTerms(terms))
       return review(id, {})
     },
     grant: (request) => {
-      parts.assertMayGrant()
+      components.assertMayGrant()
       const { textDigest, requester, ...terms } = request.body
-      const { id } = consents.propose(requester as NodeId, termsOf(terms))
+      const { id } = consents.propose(requester as NodeId, toConsentTerms(terms))
       return consentView(consents.grant(id, textDigest))
     },
     signManifest: ({ body }) => ({
-      manifest: signOwnManifest(parts, body),
+      manifest: signOwnManifest(components, body),
     }),
     invite: ({ body }) => consentView(consents.invite(body.manifest)),
     review: ({ params, body }) => review(params.id, checkedChoices(params.id, body)),
     agree: (request) => {
-      parts.assertMayGrant()
+      components.assertMayGrant()
       const entry = consents.grant(request.params.id, request.body.textDigest)
       void invitations.meet()
       return consentView(entry)
     },
     refuseConsent: ({ params, body }) => consentView(consents.refuse(params.id, body.reason)),
     renew: (request) => {
-      parts.assertMayGrant()
+      components.assertMayGrant()
       const { params, body } = request
       return consentView(consents.renew(params.id, checkedChoices(params.id, body)))
     },
     suspend: ({ params, body }) => consentView(consents.suspend(params.id, body.reason)),
     resume: ({ params }) => {
-      parts.assertMayGrant()
+      components.assertMayGrant()
       return consentView(consents.resume(params.id))
     },
-    revoke: ({ params, body }) => parts.revoke(params.id, body.reason),
-    revokeAll: ({ body }) => parts.revoke('all', body.reason),
+    revoke: ({ params, body }) => components.revoke(params.id, body.reason),
+    revokeAll: ({ body }) => components.revoke('all', body.reason),
     consents: ({ query }) =>
       consents
         .list()
@@ -113,7 +113,7 @@ export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof conse
         query.consent === undefined ? undefined : consents.show(query.consent).id,
       )
     },
-    verifyConsent: ({ body }) => verdictOf(parts, body),
+    verifyConsent: ({ body }) => verifyConsent(components, body),
     consentToken: ({ params }) => {
       const { token, id } = consents.show(params.id)
       if (token === null) throw new AskeeError('consent/unknown', `nothing was granted under ${id}`)
@@ -122,7 +122,7 @@ export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof conse
     consent: async ({ params }) => {
       const entry = consents.show(params.id)
       const [token] = entry.tokens
-      const use = token === undefined ? undefined : await parts.worker.storageUse(token)
+      const use = token === undefined ? undefined : await components.worker.storageUse(token)
       const storage = use === undefined ? null : { usedBytes: use.used, allowedBytes: use.allowed }
       const isOpen = entry.phase === 'invited' || entry.phase === 'reviewed'
       return { ...consentView(entry), storage, manifest: isOpen ? entry.signed : null }
@@ -131,8 +131,11 @@ export function consentHandlers(parts: ConsentRouteParts): Handlers<typeof conse
 }
 
 /** Checks whether a token, or one of this node's consents, is valid, regardless of its audience. */
-async function verdictOf(parts: ConsentRouteParts, request: VerifyRequest): Promise<VerdictView> {
-  const { clock, revocations, lookup, consents } = parts
+async function verifyConsent(
+  components: ConsentRouteComponents,
+  request: VerifyRequest,
+): Promise<VerdictView> {
+  const { clock, revocations, lookup, consents } = components
   const noClaims = { id: null, grantor: null, subject: null, audience: null, expires: null }
   let claims: Omit<VerdictView, 'valid' | 'code' | 'detail'> = noClaims
   try {

@@ -3,9 +3,9 @@ import type { Worker } from '@askee/compute'
 import type { ConsentEntry, ConsentRegistry } from '@askee/consent'
 import { AskeeError, type Clock, errorCode, errorText, type Startable, type Timers } from '@askee/core'
 import { consentView } from '../../http/views.ts'
-import { Erasure, type ErasureComponents } from './erasure.ts'
+import { ConsentDataEraser, type ConsentDataEraserComponents } from './erasure.ts'
 
-export interface ConsentServiceComponents extends ErasureComponents {
+export interface ConsentServiceComponents extends ConsentDataEraserComponents {
   readonly worker: Pick<Worker, 'status' | 'untilStopped'>
   readonly clock: Clock
   readonly timers: Timers
@@ -27,7 +27,7 @@ export interface ConsentService extends Startable {
 /** Creates the service. Once started it also expires consents, records their use and erases data left by a crash. */
 export function createConsentService(components: ConsentServiceComponents): ConsentService {
   const { consents, holdings, worker, clock, timers, logger } = components
-  const erasure = new Erasure(components)
+  const erasure = new ConsentDataEraser(components)
   const cleanup: (() => void)[] = []
   let isErasing = false
   /** Whether data of an ended consent may remain, which the next sweep then erases. */

@@ -6,7 +6,7 @@ import { AskeeError } from '@askee/core'
  * blame this node.
  * @param reason returns why this work is suspended, or undefined if it is not
  */
-export function suspendableGate(
+export function createSuspendableGate(
   gate: ConsentGate,
   reason: (question: WorkRequest) => string | undefined,
 ): ConsentGate {

@@ -6,7 +6,7 @@ import { isDomainLike, readDomain } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 
 /** Converts the API's flat terms to consent terms. */
-export function termsOf(terms: Omit<Terms, 'requester'>): ConsentTerms {
+export function toConsentTerms(terms: Omit<Terms, 'requester'>): ConsentTerms {
   return {
     permissions: permissionsWith(
       terms,
@@ -21,7 +21,7 @@ export function termsOf(terms: Omit<Terms, 'requester'>): ConsentTerms {
 }
 
 /** Converts the API's choices to consent choices, dropping undefined fields so that they do not count as set. */
-export function choicesOf({ lifetimeMs, ...choices }: Choices): ConsentChoices {
+export function toConsentChoices({ lifetimeMs, ...choices }: Choices): ConsentChoices {
   const all = { ...choices, ...(lifetimeMs === undefined ? {} : { lifetime: lifetimeMs }) }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
@@ -54,7 +54,7 @@ export function signOwnManifest(
     ...(name === undefined ? {} : { name }),
     // In the form in which the domain is looked up later.
     ...(domain === undefined ? {} : { domain: isDomainLike(domain) ? readDomain(domain) : domain }),
-    terms: termsOf(terms),
+    terms: toConsentTerms(terms),
     validFor: validForMs,
   })
 }

@@ -18,7 +18,7 @@ import { disconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
 import { toInvitationError } from '../invitations/routes.ts'
 
-export interface DomainRouteParts {
+export interface DomainRouteComponents {
   /** This node's identity, which signs its announcements. */
   readonly identity: Identity
   readonly domains: Domains
@@ -29,8 +29,8 @@ export interface DomainRouteParts {
 
 type Participant = DiscoveredView['participants'][number]
 
-export function domainHandlers(parts: DomainRouteParts): Handlers<typeof domainRoutes> {
-  const { identity, domains, domainWatch, invitations, clock } = parts
+export function domainHandlers(components: DomainRouteComponents): Handlers<typeof domainRoutes> {
+  const { identity, domains, domainWatch, invitations, clock } = components
 
   return {
     announce: ({ body }) => {

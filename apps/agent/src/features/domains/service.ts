@@ -11,7 +11,7 @@ import {
 import type { AgentContext } from '../../runtime/context.ts'
 
 /** Polls the watched domains and adds their new invitations to the pending ones. */
-export function openDomainWatch(
+export function openDomainPoller(
   base: AgentContext,
   domains: Domains,
   consents: Pick<ConsentRegistry, 'list' | 'invite'>,

@@ -2,11 +2,11 @@ import type { fleetRoutes } from '@askee/client'
 import type { FleetMembership } from '@askee/fleet/membership'
 import type { Handlers } from '../../http/register-routes.ts'
 
-export interface FleetRouteParts {
+export interface FleetRouteComponents {
   readonly membership: FleetMembership
 }
 
-export function fleetHandlers({ membership }: FleetRouteParts): Handlers<typeof fleetRoutes> {
+export function fleetHandlers({ membership }: FleetRouteComponents): Handlers<typeof fleetRoutes> {
   return {
     fleet: () => membership.view(),
     joinFleet: async ({ body }) => {

@@ -17,7 +17,7 @@ const DAY: Milliseconds = 24 * 60 * 60_000
 
 export const storedActivitySchema = activitySchema
 
-export interface ActivityParts {
+export interface ActivityRecorderComponents {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -27,12 +27,19 @@ export interface ActivityParts {
 }
 
 /** How long this machine worked, waited and was paused in the last 24 hours. */
-export interface Activity extends Startable {
+export interface ActivityRecorder extends Startable {
   view(): ActivityView
 }
 
 /** Creates the activity recorder. It saves every quarter hour and on stop, so a crash loses at most 15 minutes. */
-export function createActivity({ clock, timers, logger, memory, state, worker }: ActivityParts): Activity {
+export function createActivityRecorder({
+  clock,
+  timers,
+  logger,
+  memory,
+  state,
+  worker,
+}: ActivityRecorderComponents): ActivityRecorder {
   let quarters: QuarterHourView[] = []
   let sampledAt = 0
   let processorTime = 0

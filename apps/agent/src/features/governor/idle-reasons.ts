@@ -3,14 +3,14 @@ import type { NodeId } from '@askee/core'
 import type { Report } from '@askee/governor'
 
 /** Creates an informational report that tells the user why the machine is idle. It does not itself block work. */
-export function explanation(code: string): Report {
+export function createIdleReport(code: string): Report {
   return { code, until: null, measured: null, threshold: null, action: 'wait' }
 }
 
 /** Reports why there is no live consent. Returns nothing if there is one. */
-export function consentReports(entries: readonly ConsentEntry[], now: number): readonly Report[] {
+export function explainMissingConsent(entries: readonly ConsentEntry[], now: number): readonly Report[] {
   if (entries.some(({ live }) => live)) return []
-  if (entries.some(({ phase }) => phase === 'suspended')) return [explanation('consent/suspended')]
+  if (entries.some(({ phase }) => phase === 'suspended')) return [createIdleReport('consent/suspended')]
   const ends = entries.flatMap(({ phase, claims, changed }) =>
     claims === null
       ? []
@@ -18,11 +18,11 @@ export function consentReports(entries: readonly ConsentEntry[], now: number): r
   )
   const last = ends.sort((a, b) => a.at - b.at).at(-1)
   const hasExpired = last !== undefined && !last.isRevoked && last.at <= now
-  return [explanation(hasExpired ? 'consent/expired' : 'consent/none')]
+  return [createIdleReport(hasExpired ? 'consent/expired' : 'consent/none')]
 }
 
 /** The facts about requesters that explain why there is no work. */
-export interface Requesters {
+export interface RequesterStatusSource {
   isConnected(requester: NodeId): boolean
   /** Whether the requester recently announced work that no consent covers. */
   hasUncovered(requester: NodeId): boolean
@@ -30,7 +30,10 @@ export interface Requesters {
 }
 
 /** Reports why the machine is idle although it has live consents. */
-export function workReport(entries: readonly ConsentEntry[], requesters: Requesters): Report {
+export function explainMissingWork(
+  entries: readonly ConsentEntry[],
+  requesters: RequesterStatusSource,
+): Report {
   const consents = entries
     .filter(({ live }) => live)
     .map(({ manifest: { requester }, terms }) => ({
@@ -41,12 +44,12 @@ export function workReport(entries: readonly ConsentEntry[], requesters: Request
   const usable = consents.filter(({ reputation, minimum }) => reputation >= minimum)
   const blocked = consents.find(({ requester }) => !usable.some((one) => one.requester === requester))
   if (blocked !== undefined && (usable.length === 0 || requesters.hasUncovered(blocked.requester))) {
-    if (blocked.reputation < 0) return explanation('work/requester-isolated')
+    if (blocked.reputation < 0) return createIdleReport('work/requester-isolated')
     const measured = Math.floor(blocked.reputation * 100) / 100
-    return { ...explanation('work/reputation'), measured, threshold: blocked.minimum }
+    return { ...createIdleReport('work/reputation'), measured, threshold: blocked.minimum }
   }
   const connected = usable.filter(({ requester }) => requesters.isConnected(requester))
-  if (connected.length === 0) return explanation('work/requester-away')
+  if (connected.length === 0) return createIdleReport('work/requester-away')
   const isUncovered = connected.some(({ requester }) => requesters.hasUncovered(requester))
-  return explanation(isUncovered ? 'work/uncovered' : 'work/none')
+  return createIdleReport(isUncovered ? 'work/uncovered' : 'work/none')
 }

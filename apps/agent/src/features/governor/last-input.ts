@@ -12,7 +12,7 @@ const MAX_CLOCK_SKEW: Milliseconds = 60_000
  * may lag behind, or miss a user who has not logged in.
  * @param detected when the freezer last detected input
  */
-export function lastInput(
+export function lastUserInputTime(
   detected: Timestamp | undefined,
   { at, input }: Pick<Signals, 'at' | 'input'>,
 ): Signals['input'] {

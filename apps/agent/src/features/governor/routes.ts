@@ -2,12 +2,12 @@ import type { PauseRequest, RulesRequest, rulesRoutes, workRoutes } from '@askee
 import type { Clock, Timestamp } from '@askee/core'
 import { type Rules, readRules } from '@askee/governor/rules'
 import type { Handlers } from '../../http/register-routes.ts'
-import type { Activity } from './activity.ts'
+import type { ActivityRecorder } from './activity.ts'
 import type { GovernorService } from './service.ts'
 
-export interface WorkRouteParts {
+export interface WorkRouteComponents {
   readonly governorService: GovernorService
-  readonly activity: Pick<Activity, 'view'>
+  readonly activity: Pick<ActivityRecorder, 'view'>
   readonly clock: Clock
 }
 
@@ -18,7 +18,7 @@ export function workHandlers({
   governorService,
   activity,
   clock,
-}: WorkRouteParts): Handlers<typeof workRoutes & typeof rulesRoutes> {
+}: WorkRouteComponents): Handlers<typeof workRoutes & typeof rulesRoutes> {
   return {
     state: () => governorService.state(),
     activity: () => activity.view(),

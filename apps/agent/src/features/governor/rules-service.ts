@@ -18,17 +18,17 @@ import {
   unattendedSignals,
 } from '@askee/profile'
 import type { AgentContext } from '../../runtime/context.ts'
-import { lastInput } from './last-input.ts'
-import { forecastOf, rulesView } from './rules-view.ts'
+import { lastUserInputTime } from './last-input.ts'
+import { forecastWork, rulesView } from './rules-view.ts'
 import { createSignalHistory } from './signal-history.ts'
 
 /** The interval between two readings of the machine's signals. */
 const POLL_INTERVAL: Milliseconds = 10_000
 const FIRST_POLL_TIMEOUT: Milliseconds = 5000
 
-export interface RulesServiceParts {
+export interface RulesServiceComponents {
   /** Receives the result of each evaluation of the rules. */
-  readonly onJudgement: (judgement: RuleEvaluation) => void
+  readonly onEvaluation: (evaluation: RuleEvaluation) => void
   /** Returns the bytes that this node has sent and received over transports other than TCP. */
   readonly datagrams: () => number
 }
@@ -45,9 +45,9 @@ export interface RulesService extends Startable {
   set(rules: Rules): void
   forecast(): ForecastView
   /** The first time from `at` on that the schedule allows work, or null if it never does. */
-  opening(at: Timestamp): Timestamp | null
+  nextAllowedTime(at: Timestamp): Timestamp | null
   /** Records user input. */
-  touched(at: Timestamp): void
+  recordInput(at: Timestamp): void
   /** The most recent signals. */
   signals(): Signals
   adapters(): ReturnType<SignalWatch['adapters']>
@@ -56,7 +56,7 @@ export interface RulesService extends Startable {
 /** Creates the service. On an unattended machine (`signals: 'none'`) no signals are read, and only the schedule applies. */
 export function createRulesService(
   base: AgentContext,
-  { onJudgement, datagrams }: RulesServiceParts,
+  { onEvaluation, datagrams }: RulesServiceComponents,
 ): RulesService {
   const { clock, timers, init, logger } = base
   const file = stateFile(base, 'rules', rulesSchema)
@@ -77,7 +77,7 @@ export function createRulesService(
   const evaluate = (next: Signals): void => {
     signals = next
     observed = observe(observed, signals, rules())
-    onJudgement(evaluateRules(observed, rules(), clock.now()))
+    onEvaluation(evaluateRules(observed, rules(), clock.now()))
   }
   const poll = async (): Promise<void> => {
     // An adapter may take long to answer.
@@ -87,7 +87,7 @@ export function createRulesService(
       refreshTimeZone()
       if (watch === null) return evaluate(unattendedSignals(clock.now()))
       const seen = await watch.read(rules().programs)
-      const next = { ...seen, input: lastInput(lastDetectedInput, seen) }
+      const next = { ...seen, input: lastUserInputTime(lastDetectedInput, seen) }
       history.add(next)
       evaluate(next)
     } catch (error) {
@@ -118,9 +118,9 @@ export function createRulesService(
       evaluate(signals)
       file.write(next)
     },
-    forecast: () => forecastOf(rules(), history.past(), clock.now()),
-    opening: (at) => (isWithinHours(rules().hours, at) ? at : nextTransition(rules().hours, at)),
-    touched(at) {
+    forecast: () => forecastWork(rules(), history.past(), clock.now()),
+    nextAllowedTime: (at) => (isWithinHours(rules().hours, at) ? at : nextTransition(rules().hours, at)),
+    recordInput(at) {
       lastDetectedInput = at
       evaluate({ ...signals, at: clock.now(), input: at })
     },
@@ -137,7 +137,7 @@ export function createRulesService(
         )
       } else userRules = stored
       history.start()
-      if (watch !== null) onJudgement(pendingEvaluation(clock.now()))
+      if (watch !== null) onEvaluation(pendingEvaluation(clock.now()))
       void poll()
       stopPolling = timers.every(POLL_INTERVAL, () => void poll())
     },

@@ -50,7 +50,7 @@ export function rulesView(
 }
 
 /** Forecasts the next 24 hours from the same hours a week ago, or from the rules' schedule if those were not recorded. */
-export function forecastOf(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
+export function forecastWork(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
   const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + RECORD_INTERVAL_MS)
   const isKnown = same.length * RECORD_INTERVAL_MS >= DAY - RECORD_INTERVAL_MS
   const stretches = isKnown ? replay(same.map(shiftByWeek), rules) : hoursOnly(rules.hours, now, now + DAY)

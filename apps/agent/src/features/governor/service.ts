@@ -20,8 +20,13 @@ import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
 import type { ComputeService } from '../compute/service.ts'
-import { slotsFor, usableMemory } from '../compute/slots.ts'
-import { consentReports, explanation, type Requesters, workReport } from './idle-reasons.ts'
+import { computeSlotCount, usableMemoryBytes } from '../compute/slots.ts'
+import {
+  createIdleReport,
+  explainMissingConsent,
+  explainMissingWork,
+  type RequesterStatusSource,
+} from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
 
 /** The interval for checking whether a pause has ended and, while there are listeners, whether the state has changed. */
@@ -53,7 +58,7 @@ export interface GovernorService extends Startable {
   drain(): Promise<void>
 }
 
-export interface GovernorServiceParts {
+export interface GovernorServiceComponents {
   readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes'>
   readonly freezer: Freezer | null
   readonly watch: Pick<AuditMonitor, 'standing'>
@@ -66,7 +71,7 @@ export function createGovernorService(
   base: AgentContext,
   { consents }: Pick<AgentStores, 'consents'>,
   { worker, requesterReputation }: Pick<ComputeService, 'worker' | 'requesterReputation'>,
-  { mesh, freezer, watch, mode }: GovernorServiceParts,
+  { mesh, freezer, watch, mode }: GovernorServiceComponents,
 ): GovernorService {
   const { clock, timers, init } = base
   let isDraining = false
@@ -104,17 +109,17 @@ export function createGovernorService(
     const percent = isAnyway() ? 100 : allowed
     worker.limit((percent * backOffPercent) / 100)
     if (init.slots === 'by-rules' && percent > 0) {
-      worker.setSlots(slotsFor(percent, availableParallelism(), usableMemory(), taskBytes()))
+      worker.setSlots(computeSlotCount(percent, availableParallelism(), usableMemoryBytes(), taskBytes()))
     }
   }
   const safetyReports = (): readonly Report[] => [
-    ...(watch.standing.alarms().length > 0 ? [explanation('safety/log-held')] : []),
+    ...(watch.standing.alarms().length > 0 ? [createIdleReport('safety/log-held')] : []),
     ...tooHot,
     ...underPressure,
   ]
   const rulesService = createRulesService(base, {
     datagrams: () => mesh.directBytes(),
-    onJudgement({ safety, rules, processor }) {
+    onEvaluation({ safety, rules, processor }) {
       tooHot = safety
       allowed = processor
       applyLimits()
@@ -135,7 +140,7 @@ export function createGovernorService(
 
   /** Handles user input. The freezer has already frozen the tasks, and the rules decide whether they stay frozen. */
   const onInput = (at: Timestamp): void => {
-    rulesService.touched(at)
+    rulesService.recordInput(at)
     if (governor.verdict().admitted !== 'frozen') freezer?.thaw()
   }
   const onVerdictChange = (): void => {
@@ -148,24 +153,24 @@ export function createGovernorService(
       .status()
       .leases.filter((lease) => lease.state === 'running' || lease.state === 'fetching')
     const entries = consents.list()
-    governor.report('consent', consentReports(entries, clock.now()))
+    governor.report('consent', explainMissingConsent(entries, clock.now()))
     governor.report('stop', [
-      ...(mode() === 'paranoid' ? [explanation('stop/paranoid')] : []),
-      ...(isDraining ? [{ ...explanation('stop/restart'), action: 'finish' as const }] : []),
+      ...(mode() === 'paranoid' ? [createIdleReport('stop/paranoid')] : []),
+      ...(isDraining ? [{ ...createIdleReport('stop/restart'), action: 'finish' as const }] : []),
     ])
     governor.report('safety', safetyReports())
     const peers = new Set(mesh.peers())
-    const requesters: Requesters = {
+    const requesters: RequesterStatusSource = {
       isConnected: (requester) => peers.has(requester),
       hasUncovered: (requester) => worker.hasUncovered(requester),
       reputation: requesterReputation,
     }
-    governor.report('work', [workReport(entries, requesters)])
+    governor.report('work', [explainMissingWork(entries, requesters)])
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
     return {
       ...verdict,
-      next: next === null ? null : rulesService.opening(next),
+      next: next === null ? null : rulesService.nextAllowedTime(next),
       reasons: [...reasons],
       running: leases.map(
         ({ lease, campaign, requester, purpose, kind, since, wallTime, ends: subscriptions, consent }) => {

@@ -16,7 +16,7 @@ import type { Handlers } from '../../http/register-routes.ts'
 import { consentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
 
-export interface InvitationRouteParts {
+export interface InvitationRouteComponents {
   /** This node's identity, which signs its invitations. */
   readonly identity: Identity
   readonly invitations: Invitations
@@ -27,12 +27,12 @@ export interface InvitationRouteParts {
 }
 
 /** Handlers that create and open invitations. None of them grants consent. */
-export function invitationHandlers(parts: InvitationRouteParts): Handlers<typeof invitationRoutes> {
-  const { invitations, domains, consents } = parts
+export function invitationHandlers(components: InvitationRouteComponents): Handlers<typeof invitationRoutes> {
+  const { invitations, domains, consents } = components
 
   return {
     createInvitation: ({ body }) => {
-      const manifest = signOwnManifest(parts, body)
+      const manifest = signOwnManifest(components, body)
       const { id, until } = verifyConsentManifest(manifest).manifest
       return invitationView(invitations.add({ id, manifest, until }))
     },

@@ -18,7 +18,7 @@ const ENVIRONMENT = {
   NoDefaultCurrentDirectoryInExePath: '1',
 }
 
-export interface RunRequest {
+export interface AskeeRunRequest {
   /** The executable and leading arguments that start `askee run`. */
   readonly runner: readonly string[]
   readonly folder: JobFolder
@@ -31,7 +31,7 @@ export interface RunRequest {
   readonly signal: AbortSignal
 }
 
-export interface RunOutcome {
+export interface AskeeRunOutcome {
   readonly succeeded: boolean
   /** The start of the standard output. */
   readonly output: string
@@ -43,7 +43,7 @@ export interface RunOutcome {
  * Runs `askee run` on a job's files. It starts in the folder of the shared files, so that tasks find them at their own paths.
  * @throws AskeeError `job/no-program`
  */
-export async function runCommand(request: RunRequest): Promise<RunOutcome> {
+export async function spawnAskeeRun(request: AskeeRunRequest): Promise<AskeeRunOutcome> {
   const { folder, signal } = request
   const [command = '', ...first] = request.runner
   const words = [...first, ...(await fileArguments(request)), ...request.options, '--', ...request.args]
@@ -80,7 +80,7 @@ export async function runCommand(request: RunRequest): Promise<RunOutcome> {
 /**
  * Builds the `askee run` arguments for the job's files. Paths start with a dot, so that none is parsed as an option.
  */
-async function fileArguments({ folder, outputDir }: RunRequest): Promise<string[]> {
+async function fileArguments({ folder, outputDir }: AskeeRunRequest): Promise<string[]> {
   const [program] = await folder.list('program')
   if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
   const inputFolders = new Set(

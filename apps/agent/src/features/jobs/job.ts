@@ -14,12 +14,12 @@ import type { Requester } from '@askee/compute'
 import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
-import { type RunOutcome, type RunRequest, runCommand } from './command.ts'
+import { type AskeeRunOutcome, type AskeeRunRequest, spawnAskeeRun } from './command.ts'
 import { JobFolder } from './folder.ts'
 import { RunRecordReader } from './run-record.ts'
 
 /** The file that stores a job's state. It is written when the job first starts, so a draft has none. */
-export const JOB_FILE = 'job.json'
+export const JOB_STATE_FILE = 'job.json'
 const MAX_TRIAL_FILES = 20
 
 const storedSchema = z.object({
@@ -61,7 +61,7 @@ export class Job {
 
   /** Opens a started job, and resumes it if it was running. Throws if its file is damaged. */
   static load(components: JobComponents, path: string): Job {
-    const stored = storedSchema.parse(JSON.parse(readFileSync(join(path, JOB_FILE), 'utf8')))
+    const stored = storedSchema.parse(JSON.parse(readFileSync(join(path, JOB_STATE_FILE), 'utf8')))
     const job = new Job(components, path, stored)
     // Ctrl-C and a shutdown signal the command too, so a job may have ended just before the agent.
     if (stored.settings !== null && (stored.state === 'running' || job.#runningCampaigns().length > 0)) {
@@ -152,15 +152,15 @@ export class Job {
   }
 
   async #run(
-    request: Pick<RunRequest, 'outputDir' | 'options' | 'args'>,
+    request: Pick<AskeeRunRequest, 'outputDir' | 'options' | 'args'>,
     signal?: AbortSignal,
-  ): Promise<RunOutcome> {
+  ): Promise<AskeeRunOutcome> {
     if (this.#command !== undefined) throw busyError()
     const abort = new AbortController()
     signal?.throwIfAborted()
     signal?.addEventListener('abort', () => abort.abort(), { once: true })
     const { runner } = this.#components
-    const outcome = runCommand({ ...request, runner, folder: this.folder, signal: abort.signal }).finally(
+    const outcome = spawnAskeeRun({ ...request, runner, folder: this.folder, signal: abort.signal }).finally(
       () => {
         this.#command = undefined
       },
@@ -185,7 +185,7 @@ export class Job {
 
   #save(change: Partial<Stored>): void {
     const stored = { ...this.#stored, ...change }
-    writeDurably(join(this.folder.path, JOB_FILE), utf8(JSON.stringify(stored)))
+    writeDurably(join(this.folder.path, JOB_STATE_FILE), utf8(JSON.stringify(stored)))
     this.#stored = stored
   }
 }

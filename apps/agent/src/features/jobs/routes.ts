@@ -4,11 +4,11 @@ import { disconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { JobService } from './service.ts'
 
-export interface JobRouteParts {
+export interface JobRouteComponents {
   readonly jobs: JobService
 }
 
-export function jobHandlers({ jobs }: JobRouteParts): Handlers<typeof jobRoutes> {
+export function jobHandlers({ jobs }: JobRouteComponents): Handlers<typeof jobRoutes> {
   return {
     createJob: async () => ({ id: await jobs.create() }),
     jobs: () => jobs.list(),

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import type { JobSummaryView } from '@askee/client'
 import { AskeeError, errorText, type Startable, toHex } from '@askee/core'
 import type { AgentContext } from '../../runtime/context.ts'
-import { JOB_FILE, Job, type JobComponents } from './job.ts'
+import { JOB_STATE_FILE, Job, type JobComponents } from './job.ts'
 
 /** A draft this old is deleted when the next one is created. A restart deletes all drafts. */
 const DRAFT_LIFETIME_MS = 24 * 3_600_000
@@ -32,7 +32,7 @@ export class JobService implements Startable {
       const path = join(this.#root, id)
       if (this.#jobs.has(id) || !/^[0-9a-f]{16}$/.test(id)) continue
       try {
-        if (existsSync(join(path, JOB_FILE))) this.#jobs.set(id, Job.load(this.#components, path))
+        if (existsSync(join(path, JOB_STATE_FILE))) this.#jobs.set(id, Job.load(this.#components, path))
         else await rm(path, { recursive: true, force: true })
       } catch (error) {
         this.#context.logger.warn({ path, error: errorText(error) }, 'a job cannot be read')

@@ -20,7 +20,7 @@ export interface RotationLog {
  */
 export function createRotationLog(audit: AuditSink): RotationLog {
   /** Why each new key was created, for the keys whose rotation is not logged yet. */
-  const made = new Map<string, { cause: RotationCause; ring: KeyRing }>()
+  const pendingCauses = new Map<string, { cause: RotationCause; ring: KeyRing }>()
   // Tracked per async context, because scheduled and requested rotations can overlap.
   const causes = new AsyncLocalStorage<RotationCause>()
 
@@ -28,24 +28,24 @@ export function createRotationLog(audit: AuditSink): RotationLog {
     sink: {
       async append(event) {
         const kid = event.action === 'key.published' ? String(event.content.kid) : ''
-        const pending = made.get(kid)
+        const pending = pendingCauses.get(kid)
         // An emergency key is no rotation, even when it is published again because the log was full.
-        if (pending?.cause === 'emergency') made.delete(kid)
+        if (pending?.cause === 'emergency') pendingCauses.delete(kid)
         const receipt = await audit.append(event)
-        if (pending === undefined || !made.has(kid)) return receipt
+        if (pending === undefined || !pendingCauses.has(kid)) return receipt
         const { cause, ring } = pending
         const key = ring.keys().find((one) => one.kid === kid)
         if (key !== undefined && key.previous !== null) {
           const content = { use: key.use, kid, previous: key.previous, cause }
           await audit.append({ action: 'key.rotated', subject: 'system', outcome: 'done', content })
         }
-        made.delete(kid)
+        pendingCauses.delete(kid)
         return receipt
       },
     },
     // Capture the cause now, because another operation may publish the key.
     follow: (ring) =>
-      void ring.onMade((_, kid) => made.set(kid, { cause: causes.getStore() ?? 'due', ring })),
+      void ring.onMade((_, kid) => pendingCauses.set(kid, { cause: causes.getStore() ?? 'due', ring })),
     during: (cause, work) => causes.run(cause, work),
   }
 }

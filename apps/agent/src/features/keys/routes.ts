@@ -5,7 +5,7 @@ import type { Handlers } from '../../http/register-routes.ts'
 import type { OwnerRoot } from './owner-root.ts'
 import type { NodeKeys } from './service.ts'
 
-export interface KeyRouteParts {
+export interface KeyRouteComponents {
   /** The user's key. Only it can end paranoid mode. */
   readonly volunteer: Identity
   readonly identity: Identity
@@ -29,13 +29,13 @@ export function deviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): KeysVi
   return { provider, protects: PROTECTS[provider] }
 }
 
-export function keyHandlers(parts: KeyRouteParts): Handlers<typeof keyRoutes> {
-  const { identity, nodeKeys, ownerRoot } = parts
+export function keyHandlers(components: KeyRouteComponents): Handlers<typeof keyRoutes> {
+  const { identity, nodeKeys, ownerRoot } = components
   const { conversations } = nodeKeys
   const view = async (): Promise<KeysView> => ({
     node: identity.id,
     root: ownerRoot.tie(),
-    deviceKey: deviceKeyView(parts.deviceKey),
+    deviceKey: deviceKeyView(components.deviceKey),
     keys: [
       {
         use: 'signing',
@@ -68,13 +68,13 @@ export function keyHandlers(parts: KeyRouteParts): Handlers<typeof keyRoutes> {
       return view()
     },
     backUpKeys: async ({ body }) => {
-      const backup = await parts.backUp(body.passphrase)
+      const backup = await components.backUp(body.passphrase)
       return { backup: Buffer.from(backup).toString('base64') }
     },
     certificateRequest: async ({ body }) => {
       // Loaded on demand, because most nodes use no certificate authority.
       const { requestCertificate } = await import('@askee/keys/authority')
-      const now = parts.clock.now()
+      const now = components.clock.now()
       const request = requestCertificate(identity, { ...body, now })
       return { request: Buffer.from(request).toString('base64') }
     },
@@ -89,8 +89,8 @@ export function keyHandlers(parts: KeyRouteParts): Handlers<typeof keyRoutes> {
     paranoid: async ({ body }) => {
       const { action, reason } = body
       const sequence = conversations.nextAlert()
-      const alert = { action, reason, node: parts.identity.id, sequence, at: parts.clock.now() }
-      await conversations.alert(signAlert(parts.volunteer, alert))
+      const alert = { action, reason, node: components.identity.id, sequence, at: components.clock.now() }
+      await conversations.alert(signAlert(components.volunteer, alert))
       return { mode: conversations.mode() }
     },
     adoptRoot: async ({ body }) => {

@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify'
 import type { KeyUsageMonitor } from './usage-monitor.ts'
 
 /** The POST routes that sign with the user's keys or export them, each with a description for alarms. */
-const USES: Readonly<Record<string, string>> = {
+const KEY_USING_ROUTES: Readonly<Record<string, string>> = {
   [ROUTES.grant.path]: 'a consent was given',
   [ROUTES.agree.path]: 'a consent was given',
   [ROUTES.renew.path]: 'a consent was renewed',
@@ -20,7 +20,7 @@ export function reportKeyUsage(
   { keyUsage }: { readonly keyUsage: KeyUsageMonitor },
 ): void {
   server.addHook('onResponse', async ({ method, routeOptions }, { statusCode }) => {
-    const use = method === 'POST' && statusCode < 300 ? USES[routeOptions.url ?? ''] : undefined
+    const use = method === 'POST' && statusCode < 300 ? KEY_USING_ROUTES[routeOptions.url ?? ''] : undefined
     if (use !== undefined) keyUsage.used(use)
   })
 }

@@ -30,14 +30,14 @@ const stateSchema = z.strictObject({
   alarms: z.array(z.strictObject({ at: z.number(), text: z.string() })),
 })
 export type KeyUsage = z.output<typeof stateSchema>
-export const NO_USAGE: KeyUsage = { there: 0, away: 0, hour: 0, count: 0, most: 0, alarms: [] }
+export const EMPTY_KEY_USAGE: KeyUsage = { there: 0, away: 0, hour: 0, count: 0, most: 0, alarms: [] }
 
 /**
  * Adds one use of the user's keys to the statistics, and adds an alarm if it is unusual.
  * @param use a description such as "a consent was given"
  * @param input the time of the last user input
  */
-export function learn(known: KeyUsage, use: string, at: Timestamp, input: Signals['input']): KeyUsage {
+export function recordKeyUse(known: KeyUsage, use: string, at: Timestamp, input: Signals['input']): KeyUsage {
   const hour = Math.floor(at / HOUR)
   const isSame = hour === known.hour
   const peak = isSame ? known.most : Math.max(known.most, known.count)
@@ -79,11 +79,11 @@ export function openKeyUsageMonitor(
   const { clock, logger } = base
   const file = stateFile(base, 'key-use', stateSchema)
   const read = file.read()
-  let known = read === undefined || read === 'damaged' ? NO_USAGE : read
+  let known = read === undefined || read === 'damaged' ? EMPTY_KEY_USAGE : read
   return {
     used(use) {
       const before = known.alarms
-      known = learn(known, use, clock.now(), input())
+      known = recordKeyUse(known, use, clock.now(), input())
       try {
         file.write(known)
       } catch (error) {

@@ -2,11 +2,14 @@ import type { Markers } from '@askee/behavior'
 import type { nodeRoutes } from '@askee/client'
 import type { PersonalityService } from '@askee/personality/node'
 import type { Handlers } from '../../http/register-routes.ts'
-import type { BehaviorRouteParts } from '../behavior/routes.ts'
-import { backupSummary, type NodeRouteParts } from '../node/routes.ts'
-import type { PersonalityRouteParts } from '../personality/routes.ts'
+import type { BehaviorRouteComponents } from '../behavior/routes.ts'
+import { backupSummary, type NodeRouteComponents } from '../node/routes.ts'
+import type { PersonalityRouteComponents } from '../personality/routes.ts'
 
-export interface MetricsRouteParts extends NodeRouteParts, PersonalityRouteParts, BehaviorRouteParts {}
+export interface MetricsRouteComponents
+  extends NodeRouteComponents,
+    PersonalityRouteComponents,
+    BehaviorRouteComponents {}
 
 interface Metric {
   readonly name: string
@@ -19,14 +22,16 @@ const PHASES = ['genesis', 'baseline', 'active'] as const
 const STATES = ['working', 'waiting', 'paused', 'finishing', 'unused'] as const
 
 /** Serves Prometheus metrics. They contain counts only, never purposes or names. */
-export function metricsHandler(parts: MetricsRouteParts): Handlers<typeof nodeRoutes>['metrics'] {
+export function metricsHandler(components: MetricsRouteComponents): Handlers<typeof nodeRoutes>['metrics'] {
   return (_request, reply) =>
-    reply.type('text/plain; version=0.0.4; charset=utf-8').send(metricsOf(parts).map(formatMetric).join(''))
+    reply
+      .type('text/plain; version=0.0.4; charset=utf-8')
+      .send(metricsOf(components).map(formatMetric).join(''))
 }
 
-function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
+function metricsOf(components: MetricsRouteComponents): readonly Metric[] {
   const { mesh, worker, requester, consents, executor, blocks, governorService, storageBytes, version } =
-    parts
+    components
   const { completed, failed, refused, leases, slots, credit } = worker.status()
   const { state } = governorService.state()
   const { engine, tier } = executor.describe()
@@ -73,12 +78,12 @@ function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
       'Running campaigns of this node.',
       requester.list().filter((own) => own.state === 'running').length,
     ),
-    ...behaviorMetrics(parts.markers),
+    ...behaviorMetrics(components.markers),
     one(
       'askee_nodes_trusted',
       'gauge',
       'Nodes whose results have been right for a long time.',
-      parts.trust.trusted.size,
+      components.trust.trusted.size,
     ),
     one('askee_peers', 'gauge', 'Connected peers.', mesh.peers().length),
     {
@@ -87,16 +92,16 @@ function metricsOf(parts: MetricsRouteParts): readonly Metric[] {
       help: 'Agents that this one has worked with, by its trust in them: below 0.5, at 0.5, above.',
       samples: [-1, 0, 1].map((side) => [
         { trust: ['low', 'open', 'high'][side + 1] as string },
-        parts.personality.partners().filter(({ trust }) => Math.sign(trust - 0.5) === side).length,
+        components.personality.partners().filter(({ trust }) => Math.sign(trust - 0.5) === side).length,
       ]),
     },
-    ...personalityMetrics(parts.personality),
-    ...backupMetrics(backupSummary(parts.backups)),
+    ...personalityMetrics(components.personality),
+    ...backupMetrics(backupSummary(components.backups)),
     one(
       'askee_key_alarms',
       'gauge',
       "Unusual uses of the person's keys in the last week.",
-      parts.keyUsage.alarms().length,
+      components.keyUsage.alarms().length,
     ),
     one('askee_storage_bytes', 'gauge', 'Bytes of stored blocks.', blocks.size()),
     one('askee_storage_limit_bytes', 'gauge', 'Storage limit for blocks, in bytes.', storageBytes),

@@ -7,15 +7,15 @@ import type { Libp2pMesh } from '@askee/network'
 import type { BackupService } from '@askee/recovery/node'
 import type { Executor } from '@askee/sandbox'
 import type { Handlers } from '../../http/register-routes.ts'
-import { campaignSummary, consentSummary, decimals, executorView } from '../../http/views.ts'
+import { campaignSummary, consentSummary, executorView, toDecimalStrings } from '../../http/views.ts'
 import type { AuditService } from '../audit/service.ts'
 import { auditHealthView } from '../audit/views.ts'
 import type { GovernorService } from '../governor/service.ts'
 import { deviceKeyView } from '../keys/routes.ts'
 import type { KeyUsageMonitor } from '../keys/usage-monitor.ts'
-import { pendingUpgrade } from '../updates/installed-version.ts'
+import { detectPendingUpgrade } from '../updates/installed-version.ts'
 
-export interface NodeRouteParts {
+export interface NodeRouteComponents {
   readonly mesh: Mesh & Pick<Libp2pMesh, 'exchanged' | 'listenFailures' | 'firstPeers'>
   readonly worker: Worker
   readonly requester: Requester
@@ -42,48 +42,48 @@ export function backupSummary(backups: Pick<BackupService, 'view'>): NonNullable
 }
 
 export function nodeHandlers(
-  parts: NodeRouteParts,
+  components: NodeRouteComponents,
   stop: (request: 'stop' | 'restart') => void,
 ): Omit<Handlers<typeof nodeRoutes>, 'events' | 'metrics' | 'openApi' | 'openWindow'> {
-  const { mesh } = parts
+  const { mesh } = components
 
   return {
     status: async () => {
-      const { credit, leases, worked, ...worker } = parts.worker.status()
+      const { credit, leases, worked, ...worker } = components.worker.status()
       return {
-        version: parts.version,
-        upgradedTo: pendingUpgrade(),
+        version: components.version,
+        upgradedTo: detectPendingUpgrade(),
         node: mesh.self,
-        owner: parts.volunteer.id,
-        deviceKey: deviceKeyView(parts.deviceKey),
+        owner: components.volunteer.id,
+        deviceKey: deviceKeyView(components.deviceKey),
         addresses: mesh.addresses(),
         listenProblems: mesh.listenFailures?.().map(({ message }) => message) ?? [],
         peers: mesh.peers(),
         firstPeers: [...(mesh.firstPeers?.() ?? [])],
         exchanged: mesh.exchanged(),
-        executor: executorView(parts.executor.describe()),
+        executor: executorView(components.executor.describe()),
         worker: {
           ...worker,
           leases: [...leases],
-          credit: decimals(credit),
-          processor: parts.worker.processorUse(),
+          credit: toDecimalStrings(credit),
+          processor: components.worker.processorUse(),
           worked: Object.fromEntries(worked),
         },
-        storage: { bytes: parts.blocks.size(), maxBytes: parts.storageBytes },
-        backups: backupSummary(parts.backups),
-        keyAlarms: parts.keyUsage.alarms(),
-        consents: await consentSummary(parts.consents.list(), parts.worker),
-        campaigns: campaignSummary(parts.requester.list()),
-        audit: auditHealthView(parts.audit.log, parts.audit.watch),
+        storage: { bytes: components.blocks.size(), maxBytes: components.storageBytes },
+        backups: backupSummary(components.backups),
+        keyAlarms: components.keyUsage.alarms(),
+        consents: await consentSummary(components.consents.list(), components.worker),
+        campaigns: campaignSummary(components.requester.list()),
+        audit: auditHealthView(components.audit.log, components.audit.watch),
       }
     },
     dial: async ({ body }) => ({
       node: await mesh.dial(body.address),
     }),
     restart: async () => {
-      await parts.assertStartsAgain()
-      void parts.governorService.drain().then(() => stop('restart'))
-      return parts.governorService.state()
+      await components.assertStartsAgain()
+      void components.governorService.drain().then(() => stop('restart'))
+      return components.governorService.state()
     },
     stop: (_request, reply) => {
       reply.raw.once('finish', () => stop('stop'))

@@ -4,13 +4,13 @@ import { publicKeyFromNodeId } from '@askee/keys'
 import type { PersonalityService } from '@askee/personality/node'
 import type { Handlers } from '../../http/register-routes.ts'
 
-export interface PersonalityRouteParts {
+export interface PersonalityRouteComponents {
   readonly personality: PersonalityService
 }
 
 export function personalityHandlers({
   personality,
-}: PersonalityRouteParts): Handlers<typeof personalityRoutes> {
+}: PersonalityRouteComponents): Handlers<typeof personalityRoutes> {
   return {
     personality: () => personality.view(),
     personalityOf: ({ params }) => {

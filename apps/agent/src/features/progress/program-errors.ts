@@ -11,7 +11,7 @@ const MAX_STDERR_BYTES = 2000
 const SAMPLES = 5
 
 /** Finds the accepted results whose program failed. Only a WASI program's output has an exit code and error output. */
-export class ProgramErrors {
+export class ProgramErrorFinder {
   readonly #requester: Pick<Requester, 'overview' | 'output'>
   readonly #exitCodes = new BoundedMap<Digest, number | null>(250_000)
   readonly #samples = new BoundedMap<Digest, string>(2000)

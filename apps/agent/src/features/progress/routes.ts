@@ -1,10 +1,10 @@
 import type { progressRoutes } from '@askee/client'
 import type { Requester, Worker } from '@askee/compute'
 import type { Handlers } from '../../http/register-routes.ts'
-import { ProgramErrors } from './program-errors.ts'
+import { ProgramErrorFinder } from './program-errors.ts'
 import type { ThroughputLog } from './throughput.ts'
 
-export interface ProgressRouteParts {
+export interface ProgressRouteComponents {
   readonly requester: Requester
   readonly worker: Worker
   readonly throughput: ThroughputLog
@@ -14,8 +14,8 @@ export function progressHandlers({
   requester,
   worker,
   throughput,
-}: ProgressRouteParts): Handlers<typeof progressRoutes> {
-  const errors = new ProgramErrors(requester)
+}: ProgressRouteComponents): Handlers<typeof progressRoutes> {
+  const errors = new ProgramErrorFinder(requester)
   return {
     campaignProgress: async ({ params }) => {
       const id = requester.find(params.id)

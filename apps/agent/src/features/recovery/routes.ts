@@ -2,7 +2,7 @@ import type { RecoveryView, recoveryRoutes } from '@askee/client'
 import type { BackupHosting, BackupService } from '@askee/recovery/node'
 import type { Handlers } from '../../http/register-routes.ts'
 
-export interface RecoveryRouteParts {
+export interface RecoveryRouteComponents {
   readonly backups: BackupService
   readonly backupHosting: BackupHosting
 }
@@ -11,7 +11,7 @@ export interface RecoveryRouteParts {
 export function recoveryHandlers({
   backups,
   backupHosting,
-}: RecoveryRouteParts): Handlers<typeof recoveryRoutes> {
+}: RecoveryRouteComponents): Handlers<typeof recoveryRoutes> {
   const view = (): RecoveryView => ({ ...backups.view(), keeps: backupHosting.list() })
 
   return {

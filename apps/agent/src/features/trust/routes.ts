@@ -5,19 +5,23 @@ import type { Router } from '@askee/routing'
 import type { KnownNode, TrustStore, ZoneChange } from '@askee/trust'
 import type { Handlers } from '../../http/register-routes.ts'
 
-export interface TrustRouteParts {
+export interface TrustRouteComponents {
   readonly trust: TrustStore
   readonly requester: Requester
   readonly routes: Pick<Router, 'placeOf'>
 }
 
-export function trustHandlers({ trust, requester, routes }: TrustRouteParts): Handlers<typeof trustRoutes> {
+export function trustHandlers({
+  trust,
+  requester,
+  routes,
+}: TrustRouteComponents): Handlers<typeof trustRoutes> {
   // Nodes known only from a fraud proof are not listed, because anybody can invent nodes and convict them.
   const hasWorked = ({ counts }: KnownNode): boolean => Object.keys(counts).length > 0
 
   return {
     trust: () => {
-      const viewOf = viewer(trust)
+      const viewOf = createNodeFormatter(trust)
       return trust.list().filter(hasWorked).map(viewOf)
     },
     trustHistory: ({ params }) => {
@@ -26,7 +30,7 @@ export function trustHandlers({ trust, requester, routes }: TrustRouteParts): Ha
       const changes = trust.history(known.node).map((change) => changeView(change, purposes))
       const place = routes.placeOf(known.node)
       const asked = place === undefined ? null : { ...place, reasons: [...place.reasons] }
-      return { ...viewer(trust)(known), changes, asked }
+      return { ...createNodeFormatter(trust)(known), changes, asked }
     },
     fraudProof: async ({ params }) => {
       const { node } = trust.find(params.node)
@@ -54,14 +58,14 @@ async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Arr
 }
 
 /** Returns a function that formats nodes from one snapshot of the proofs and reports. */
-function viewer(trust: TrustStore): (known: KnownNode) => TrustedNodeView {
+function createNodeFormatter(trust: TrustStore): (known: KnownNode) => TrustedNodeView {
   const proven = new Set(trust.convicted())
   const { observers, of } = trust.reports.heard()
   const none = { right: 0, wrong: 0, finished: 0, late: 0, absent: 0, declined: 0 }
   return ({ node, standing: { zone, since, until }, counts }) => {
-    const heard = of(node)
-    const { good: right, bad: wrong } = heard.accuracy
-    const reputation = trust.reputation(node, heard)
+    const peerEvidence = of(node)
+    const { good: right, bad: wrong } = peerEvidence.accuracy
+    const reputation = trust.reputation(node, peerEvidence)
     return {
       ...{ node, zone, since, until, reputation, seen: { ...none, ...counts } },
       ...(right + wrong > 0 && { heard: { observers, right, wrong } }),

@@ -17,20 +17,20 @@ export { createTrustRouting } from '@askee/compute'
  * Opens this node's trust records of the nodes that computed for it.
  * @throws AskeeError `store/*`
  */
-export function openTrust({ paths, secrets, clock, timers, logger, opened }: AgentContext): TrustStore {
+export function openTrustStore({ paths, secrets, clock, timers, logger, opened }: AgentContext): TrustStore {
   const database = openDatabase(paths.trust, TRUST_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   return createTrustStore({ database, clock, timers, logger })
 }
 
 /** The verifiers for each kind of proof that a node contradicted itself. */
-export const PROOF_KINDS: ProofKinds = {
+export const PROOF_VERIFIERS: ProofKinds = {
   'broken-commitment': verifyBrokenCommitment,
   'two-reports': verifyTwoReports,
 }
 
 /** Publishes reports and proofs about the volunteers who agreed to that. */
-export function publishObservations(
+export function publishTrustReports(
   requester: Pick<Requester, 'onEvent'>,
   agreements: Pick<TrustStore['reports'], 'agreed'>,
   reports: Pick<ReportExchange, 'news'>,

@@ -5,7 +5,7 @@ import { VERSION } from '../../version.ts'
 const manifestSchema = z.object({ version: z.string().max(64) })
 
 /** The version on disk if Askee was upgraded while this process was running. Undefined if it is the same or unreadable. */
-export function pendingUpgrade(
+export function detectPendingUpgrade(
   manifest: URL = new URL('../../../package.json', import.meta.url),
 ): string | undefined {
   try {

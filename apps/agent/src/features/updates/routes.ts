@@ -2,11 +2,11 @@ import type { updateRoutes } from '@askee/client'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { UpdateService } from './service.ts'
 
-export interface UpdateRouteParts {
+export interface UpdateRouteComponents {
   readonly releases: UpdateService
 }
 
-export function updateHandlers({ releases }: UpdateRouteParts): Handlers<typeof updateRoutes> {
+export function updateHandlers({ releases }: UpdateRouteComponents): Handlers<typeof updateRoutes> {
   return {
     updates: () => releases.view(),
     lookForUpdates: ({ body }) => {

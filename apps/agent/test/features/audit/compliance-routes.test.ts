@@ -24,7 +24,7 @@ const parts = { clock: systemClock, timers: systemTimers, random: systemRandom, 
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 
 /** Serves the compliance routes over a new audit log, wired as in the agent. */
-async function served(folder: string) {
+async function serveRoutes(folder: string) {
   const sealing = { key: systemRandom.bytes(32) }
   const database = openDatabase(join(folder, 'audit.db'), AUDIT_MIGRATIONS, sealing)
   const witnessDatabase = openDatabase(join(folder, 'witness.db'), WITNESS_MIGRATIONS, sealing)
@@ -60,7 +60,7 @@ async function served(folder: string) {
 
 it('AUD-2 AUD-1 refuses to remove audit content until the owner accepts an open alarm', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-compliance-'))
-  const { identity, log, watch, post, close } = await served(folder)
+  const { identity, log, watch, post, close } = await serveRoutes(folder)
   try {
     const used = await log.append({ action: 'consent.used', subject: 'bob', outcome: 'done', content: {} })
     const { standing, checkpointing } = watch

@@ -31,14 +31,14 @@ async function setUp() {
   const resources = { ...permissions.resources, ramMbMax: 4096 }
   const { id: consent } = grantForTest(registry, requester, { permissions: { ...permissions, resources } })
   const machine = { containment: 'contained' as ContainmentTier }
-  const held = isolateByTier(registry, volunteer.markers, () => machine.containment)
+  const gate = isolateByTier(registry, volunteer.markers, () => machine.containment)
   const series: (string | undefined)[] = []
   const executor = createFunctionExecutor((request) => {
     series.push(request.series)
     return honest(request)
   })
   const mesh = createMemoryMeshNetwork().node(self, { topics: new Map() })
-  const gated = gatedWork({ mesh, executor, ...held })
+  const gated = gatedWork({ mesh, executor, ...gate })
   /** Whether another task may reuse the process of a task with this memory limit. */
   const mayFollow = async (memoryBytes = MIB): Promise<boolean> => {
     const manifest = {
@@ -76,8 +76,8 @@ it('MON-3 isolates the tasks of a suspected impostor, and refuses them without c
 
 it('MON-3 isolates the tasks of a requester whose messages are anomalous', async () => {
   const { time, volunteer, partner, mayFollow } = await setUp()
-  const said = talk(partner, volunteer, time)
-  const [own, theirs] = said.forms
+  const exchange = talk(partner, volunteer, time)
+  const [own, theirs] = exchange.forms
   let seq = 1000
   const say = (typ: string, kind: number): void => {
     const place = { kind, seq: ++seq, ts: time.now(), checkpoint: false } as Parameters<typeof own.write>[1]

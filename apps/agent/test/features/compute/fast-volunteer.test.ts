@@ -1,18 +1,18 @@
 import type { Fuel } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
-import { PURPOSE, volunteering } from '../../support/volunteering.ts'
+import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
 const TASKS = 1000
 
-const { started, volunteer } = volunteering()
+const { started, volunteer } = createVolunteerFixture()
 
 describe('a single fast volunteer', () => {
   it('NET-5 returns a thousand results in a burst without being penalized', async () => {
     const requester = await started('requester')
     const worker = await volunteer('worker', requester, { executor: createNullExecutor })
     const id = await requester.requester.submit({
-      purpose: PURPOSE,
+      purpose: TEST_PURPOSE,
       kind: 'scientific-compute',
       module: EMPTY_MODULE,
       inputs: Array.from({ length: TASKS }, (_, i) => Uint8Array.of(i, i >> 8)),

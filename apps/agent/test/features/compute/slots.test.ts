@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { slotsFor, usableMemory } from '../../../src/features/compute/slots.ts'
+import { computeSlotCount, usableMemoryBytes } from '../../../src/features/compute/slots.ts'
 
 const GIB = 1024 ** 3
 
@@ -22,18 +22,18 @@ describe('the number of concurrent tasks', () => {
   ])(
     'GOV-3 is $slots with $processors CPUs and $memory GiB at $percent %',
     ({ percent, processors, memory, task, slots }) => {
-      expect(slotsFor(percent, processors, memory * GIB, task && task * GIB)).toBe(slots)
+      expect(computeSlotCount(percent, processors, memory * GIB, task && task * GIB)).toBe(slots)
     },
   )
 
   it('GOV-3 uses a container’s memory limit instead of the host’s memory', () => {
     const limit = vi.spyOn(process, 'constrainedMemory')
-    expect(usableMemory()).toBeLessThanOrEqual(totalmem())
+    expect(usableMemoryBytes()).toBeLessThanOrEqual(totalmem())
     limit.mockReturnValue(GIB / 2)
-    expect(usableMemory()).toBe(GIB / 2)
+    expect(usableMemoryBytes()).toBe(GIB / 2)
     for (const none of [0, 2 ** 64]) {
       limit.mockReturnValue(none)
-      expect(usableMemory()).toBe(totalmem())
+      expect(usableMemoryBytes()).toBe(totalmem())
     }
   })
 })

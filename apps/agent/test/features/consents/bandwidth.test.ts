@@ -79,14 +79,14 @@ describe('a consent between two agents over TCP', () => {
       minReputation: 0,
     })
     const report = await requester.requester.wait(campaign)
-    const took = performance.now() - begun
+    const elapsedMs = performance.now() - begun
     expect(report.tasks.map(({ result }) => [result?.trap, result?.output.byteLength])).toEqual([
       [null, MIB],
       [null, MIB],
     ])
     // Two inputs go to the worker, and their identical output comes back once.
-    const least = ((3 * MIB - BURST) * 8) / (MBIT_PER_S * 1000)
-    expect(took).toBeGreaterThan(least)
+    const minimumMs = ((3 * MIB - BURST) * 8) / (MBIT_PER_S * 1000)
+    expect(elapsedMs).toBeGreaterThan(minimumMs)
     const { storage } = await client.consent(consent)
     expect(storage?.usedBytes).toBeGreaterThan(3 * MIB)
     expect(storage?.usedBytes).toBeLessThan(4 * MIB)

@@ -19,7 +19,7 @@ const node = createIdentity(systemRandom)
 const requester = createIdentity(systemRandom)
 
 /** Sets up the state after a crash: a consent is revoked, but its data is not erased yet. */
-async function crashed() {
+async function setUpCrash() {
   const folder = mkdtempSync(join(tmpdir(), 'askee-erasure-'))
   const time = new VirtualTime()
   const database = openDatabase(join(folder, 'consents.db'), CONSENT_MIGRATIONS)
@@ -66,7 +66,7 @@ async function crashed() {
 
 describe('leftover data of an ended consent', () => {
   it('CON-5 does not prevent the agent from starting if it cannot be erased yet', async () => {
-    const { id, time, blocks, holdings, upkeep, acts, repair } = await crashed()
+    const { id, time, blocks, holdings, upkeep, acts, repair } = await setUpCrash()
     await upkeep.start()
     await time.advance(3_000)
     expect(blocks.size()).toBe(300)
@@ -80,7 +80,7 @@ describe('leftover data of an ended consent', () => {
   })
 
   it('CON-5 is erased at start-up even when the disk is too full to record the erasure', async () => {
-    const { time, database, blocks, upkeep, acts, repair } = await crashed()
+    const { time, database, blocks, upkeep, acts, repair } = await setUpCrash()
     repair()
     database.pragma('query_only = 1')
     await upkeep.start()

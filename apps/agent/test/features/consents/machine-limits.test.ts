@@ -1,14 +1,14 @@
 import { tmpdir } from 'node:os'
 import { errorCode } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { usableMemory } from '../../../src/features/compute/slots.ts'
-import { assertWithinMachine, machineCapacity } from '../../../src/features/consents/machine-limits.ts'
+import { usableMemoryBytes } from '../../../src/features/compute/slots.ts'
+import { assertLimitsFitMachine, readMachineCapacity } from '../../../src/features/consents/machine-limits.ts'
 
 const laptop = { memoryBytes: 8 * 1024 ** 3, diskBytes: 256e9 }
 
-function refusal(limits: Parameters<typeof assertWithinMachine>[1], machine = laptop): unknown {
+function refusal(limits: Parameters<typeof assertLimitsFitMachine>[1], machine = laptop): unknown {
   try {
-    assertWithinMachine(machine, limits)
+    assertLimitsFitMachine(machine, limits)
     return null
   } catch (error) {
     return error
@@ -23,8 +23,8 @@ describe('the limits in a consent that the owner writes', () => {
     expect((error as Error).message).toBe(
       "you cannot allow 16384 MiB of memory, because this computer has 8192 MiB, nor 300 GB of disk, because this computer's disk has 256 GB",
     )
-    expect(machineCapacity(tmpdir()).memoryBytes).toBe(usableMemory())
-    expect(machineCapacity(tmpdir()).diskBytes).toBeGreaterThan(1e9)
+    expect(readMachineCapacity(tmpdir()).memoryBytes).toBe(usableMemoryBytes())
+    expect(readMachineCapacity(tmpdir()).diskBytes).toBeGreaterThan(1e9)
   })
 
   it('PRO-2 may be a fraction of a gigabyte on a small disk', () => {

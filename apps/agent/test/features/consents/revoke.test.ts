@@ -56,7 +56,7 @@ async function setUp() {
 }
 
 /** Makes every write fail as on a full disk. */
-function fill(database: Database): () => void {
+function simulateFullDisk(database: Database): () => void {
   database.pragma('query_only = 1')
   return () => database.pragma('query_only = 0')
 }
@@ -82,15 +82,15 @@ describe('revoking a consent', () => {
     async (which, code) => {
       const { time, database, registry, volunteer, holdings, blocks, forgotten, upkeep, consent } =
         await setUp()
-      const told: (string | null)[] = []
-      registry.onRevoked(({ requester: whom }) => told.push(whom))
-      const empty = fill(database)
+      const notified: (string | null)[] = []
+      registry.onRevoked(({ requester: whom }) => notified.push(whom))
+      const empty = simulateFullDisk(database)
       const revoked = upkeep.revoke(which === 'all' ? 'all' : consent.id, 'enough')
       const error = await revoked.catch((reason: unknown) => reason)
       expect(errorCode(error)).toBe(code)
       expect(String(error)).toContain('3 blocks of data erased')
       expect([blocks.size(), forgotten.length]).toEqual([0, 3])
-      expect(told).toEqual(which === 'all' ? [requester.id, null] : [requester.id])
+      expect(notified).toEqual(which === 'all' ? [requester.id, null] : [requester.id])
       await time.advance(3 * SECOND)
       expect(registry.history.entries(consent.id).map(({ act }) => act)).not.toContain('erased')
       empty()
@@ -99,7 +99,7 @@ describe('revoking a consent', () => {
       await time.advance(2 * SECOND)
       const acts = registry.history.entries(consent.id).slice(-2)
       expect(acts).toMatchObject([{ act: 'revoked' }, { act: 'erased', content: { blocks: 3, shared: 0 } }])
-      expect(told).toHaveLength(which === 'all' ? 2 : 1)
+      expect(notified).toHaveLength(which === 'all' ? 2 : 1)
       // Read from disk, as another process would.
       const again = testRegistry(node.id, { clock: time, volunteer, database }).registry
       expect(again.show(consent.id).phase).toBe('revoked')
@@ -135,7 +135,7 @@ describe('revoking a consent', () => {
 
   it('CON-5 erases the data of an expired consent, even on a full disk', async () => {
     const { time, database, registry, blocks, upkeep, consent } = await setUp()
-    const empty = fill(database)
+    const empty = simulateFullDisk(database)
     await time.advance(3_600_000 + 2 * SECOND)
     await expect.poll(() => blocks.size()).toBe(0)
     empty()

@@ -1,13 +1,13 @@
 import { type ControlClient, createControlClient, type InviteRequest } from '@askee/client'
 import { type ConsentEntry, textDigest, verifyConsentManifest } from '@askee/consent'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { termsOf } from '../../../src/features/consents/terms.ts'
-import { workReport } from '../../../src/features/governor/idle-reasons.ts'
+import { toConsentTerms } from '../../../src/features/consents/terms.ts'
+import { explainMissingWork } from '../../../src/features/governor/idle-reasons.ts'
 import type { Agent } from '../../../src/index.ts'
-import { PURPOSE, volunteering } from '../../support/volunteering.ts'
+import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
 const HOUR = 3_600_000
-const ASK = { purpose: PURPOSE, kinds: ['scientific-compute'] } satisfies InviteRequest
+const ASK = { purpose: TEST_PURPOSE, kinds: ['scientific-compute'] } satisfies InviteRequest
 const LIMITS = {
   cpuPercentMax: 25,
   ramMbMax: 256,
@@ -17,7 +17,7 @@ const LIMITS = {
   minReputation: 0,
 }
 
-const { started } = volunteering()
+const { started } = createVolunteerFixture()
 let agents: { requester: Agent; volunteer: Agent }
 let requester: ControlClient
 let volunteer: ControlClient
@@ -127,10 +127,10 @@ describe('the reported reason for being idle', () => {
       const entries = minimums.map((minReputation) => ({
         live: true,
         manifest: { requester: agents.requester.node },
-        terms: termsOf({ ...ownTerms({ minReputation }), data: [] }),
+        terms: toConsentTerms({ ...ownTerms({ minReputation }), data: [] }),
       })) as ConsentEntry[]
       const requesters = { isConnected: () => true, hasUncovered: () => false, reputation: () => reputation }
-      expect(workReport(entries, requesters)).toMatchObject(reason)
+      expect(explainMissingWork(entries, requesters)).toMatchObject(reason)
     },
   )
 

@@ -16,7 +16,7 @@ import {
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
 import { askeeWarm } from '../../../../../test/e2e/askee.ts'
-import { termsOf } from '../../../src/features/consents/terms.ts'
+import { toConsentTerms } from '../../../src/features/consents/terms.ts'
 import { type FleetService, serveFleet } from '../../../src/features/fleet/index.ts'
 import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
 
@@ -29,7 +29,13 @@ function invitationLink(): string {
   const researcher = createIdentity(systemRandom)
   const { validForMs, ...terms } = inviteSchema.parse({ purpose: 'primes', kinds: ['scientific-compute'] })
   const id = toHex(systemRandom.bytes(16))
-  const asked = { id, now: Date.now(), requester: researcher.id, terms: termsOf(terms), validFor: validForMs }
+  const asked = {
+    id,
+    now: Date.now(),
+    requester: researcher.id,
+    terms: toConsentTerms(terms),
+    validFor: validForMs,
+  }
   return `askee://join/1/${signConsentManifest(researcher, asked)}`
 }
 

@@ -2,7 +2,7 @@ import type { ActivityView, StateView } from '@askee/client'
 import { createLogger, type NodeId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
-import { createActivity } from '../../../src/features/governor/activity.ts'
+import { createActivityRecorder } from '../../../src/features/governor/activity.ts'
 
 const MINUTE = 60_000
 /** Midnight of some day. */
@@ -18,7 +18,7 @@ interface Machine {
 function machineAt(time: VirtualTime, kept?: ActivityView) {
   const now: Machine = { state: 'waiting', running: [], reasons: [], used: 0 }
   const disk = { kept }
-  const activity = createActivity({
+  const activity = createActivityRecorder({
     clock: time,
     timers: time,
     logger: createLogger('silent'),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { lastInput } from '../../../src/features/governor/last-input.ts'
+import { lastUserInputTime } from '../../../src/features/governor/last-input.ts'
 
 const at = 1_800_000_000_000
 
@@ -12,5 +12,5 @@ it.each([
   ['the system does not know', at - 5, null, null],
   ['the clock was two hours fast when it was detected', at + 7_200_000, at - 900_000, at - 900_000],
 ] as const)('GOV-2 determines the last user input when %s', (_, detected, input, last) => {
-  expect(lastInput(detected, { at, input })).toBe(last)
+  expect(lastUserInputTime(detected, { at, input })).toBe(last)
 })

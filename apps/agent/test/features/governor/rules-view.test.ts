@@ -2,7 +2,7 @@ import { RECORD_INTERVAL_MS } from '@askee/governor'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 import { describe, expect, it } from 'vitest'
-import { forecastOf, rulesView } from '../../../src/features/governor/rules-view.ts'
+import { forecastWork, rulesView } from '../../../src/features/governor/rules-view.ts'
 
 const HOUR = 3_600_000
 /** A Monday at midnight, local time. */
@@ -49,12 +49,12 @@ describe('the view of the rules', () => {
 
   it('GOV-4 forecasts from the same day a week ago, or from the schedule without history', () => {
     const now = MONDAY + 8 * 24 * HOUR
-    const { basis, stretches } = forecastOf(DEFAULT_RULES, past, now)
+    const { basis, stretches } = forecastWork(DEFAULT_RULES, past, now)
     expect([basis, stretches[0]?.from, stretches.at(-1)?.to]).toEqual(['last-week', now, now + 24 * HOUR])
     const work = stretches.filter(({ reasons }) => reasons.length === 0)
     expect(work.map(({ from, to }) => Math.round((to - from) / HOUR))).toEqual([9, 7])
     const rules = { ...DEFAULT_RULES, hours: [{ from: 24 * 60, to: 30 * 60 }] }
-    expect(forecastOf(rules, [], now)).toEqual({
+    expect(forecastWork(rules, [], now)).toEqual({
       basis: 'hours',
       stretches: [
         { from: now, to: now + 6 * HOUR, reasons: [] },

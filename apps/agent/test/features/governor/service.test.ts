@@ -40,7 +40,7 @@ describe('the governor service', () => {
     const [first, second] = [new AbortController(), new AbortController()]
     const events = client.events(first.signal)
     let isTold = false
-    const told = next(events).finally(() => {
+    const nextEvent = next(events).finally(() => {
       isTold = true
     })
     // The stream starts when the agent receives the request, so an earlier pause is not in it.
@@ -48,7 +48,7 @@ describe('the governor service', () => {
       await client.pause({ until: 'tomorrow' })
       await client.resumeWork()
     }
-    const { id, type, state } = await told
+    const { id, type, state } = await nextEvent
     expect([type, state]).toEqual(['state', expect.any(String)])
     first.abort()
     await events.next().catch(() => undefined)

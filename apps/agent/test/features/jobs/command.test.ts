@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { type RunOutcome, runCommand } from '../../../src/features/jobs/command.ts'
+import { type AskeeRunOutcome, spawnAskeeRun } from '../../../src/features/jobs/command.ts'
 import { JobFolder } from '../../../src/features/jobs/folder.ts'
 
 let folder: JobFolder
@@ -20,9 +20,9 @@ afterEach(() => {
 })
 
 /** Runs a script in place of `askee run`. */
-function run(script: string, signal = new AbortController().signal): Promise<RunOutcome> {
+function run(script: string, signal = new AbortController().signal): Promise<AskeeRunOutcome> {
   const runner = [process.execPath, '--eval', script, '--']
-  return runCommand({ runner, folder, outputDir: 'trial', options: [], args: [], signal })
+  return spawnAskeeRun({ runner, folder, outputDir: 'trial', options: [], args: [], signal })
 }
 
 describe('the askee run process of a job', () => {

@@ -53,7 +53,7 @@ interface Node {
   /** The protocol and bytes of each request that this node sent. */
   readonly sent: { protocol: string; body: Uint8Array }[]
   /** The messages that this node received. */
-  readonly heard: string[]
+  readonly received: string[]
 }
 
 /** A node over real libp2p and TCP, with the keys and conversations of the agent. */
@@ -98,21 +98,21 @@ async function node(owner: Identity, first?: Node): Promise<Node> {
   await keys.start()
   stops.push(() => keys.stop())
   const { mesh } = keys.conversations
-  const heard: string[] = []
+  const received: string[] = []
   mesh.handle(SAY, LIMITS, async ({ body }) => {
     const text = fromUtf8(body)
-    heard.push(text)
+    received.push(text)
     if (text === 'no') throw new AskeeError('test/refused', 'a reason')
     return utf8(`${text} heard`)
   })
-  return { identity, keys, wire, mesh, sent, heard }
+  return { identity, keys, wire, mesh, sent, received }
 }
 
 function say(from: Node, to: Node, text: string): Promise<string> {
   return from.mesh.request(to.wire.self, SAY, utf8(text), { timeout: 60_000 }).then(fromUtf8)
 }
 
-async function told(promise: Promise<unknown>): Promise<unknown> {
+async function outcome(promise: Promise<unknown>): Promise<unknown> {
   return promise.then(
     () => 'answered',
     (error: unknown) => (error as AskeeError<string, { code?: unknown }>).details.code ?? errorCode(error),
@@ -137,25 +137,25 @@ describe('conversations of requester and worker over libp2p', () => {
       // Rotate while messages are in flight.
       await Promise.all([load(), one.keys.rotate(['sealing'])])
     }
-    expect(bob.heard).toHaveLength(n)
-    expect(new Set(bob.heard).size).toBe(n)
+    expect(bob.received).toHaveLength(n)
+    expect(new Set(bob.received).size).toBe(n)
 
     const kid = bob.keys.known(alice.wire.self, 'sealing').kid
     const hello = alice.sent.findLast(({ protocol }) => protocol === '/askee/session/open/1')
     const frame = alice.sent.findLast(({ protocol }) => protocol === SAY)
     await bob.keys.emergency('drill', ['sealing'])
     // Recorded traffic is useless: its session is gone, and so is the key of its handshake.
-    expect(await told(alice.wire.request(bob.wire.self, SAY, frame?.body as Uint8Array))).toBe(
+    expect(await outcome(alice.wire.request(bob.wire.self, SAY, frame?.body as Uint8Array))).toBe(
       'session/unknown',
     )
     const answer = await alice.wire.request(bob.wire.self, '/askee/session/open/1', hello?.body as Uint8Array)
     expect(Buffer.from(answer).toString('latin1')).toContain('error/1')
-    expect(bob.heard).toHaveLength(n)
+    expect(bob.received).toHaveLength(n)
     await eventually(() => expect(alice.keys.known(bob.wire.self, 'sealing').kid).not.toBe(kid))
     await load()
     await alice.keys.emergency('drill', ['sealing'])
     await load()
-    expect(await told(say(alice, bob, 'no'))).toBe('test/refused')
+    expect(await outcome(say(alice, bob, 'no'))).toBe('test/refused')
     for (const { sent } of [alice, bob]) {
       expect(sent.length).toBeGreaterThan(n)
       for (const { body } of sent) expect(Buffer.from(body).toString('latin1')).not.toMatch(/message \d/)
@@ -177,8 +177,8 @@ describe('conversations of requester and worker over libp2p', () => {
     for (const { kid } of before) {
       expect(bob.keys.keys().find((key) => key.kid === kid && key.state === 'active')).toBeUndefined()
     }
-    expect(await told(say(alice, bob, 'two'))).toBe('paranoid/frozen')
-    expect(await told(say(bob, alice, 'two'))).toBe('paranoid/frozen')
+    expect(await outcome(say(alice, bob, 'two'))).toBe('paranoid/frozen')
+    expect(await outcome(say(bob, alice, 'two'))).toBe('paranoid/frozen')
     // Consent messages are critical, so they continue, with two layers of encryption.
     bob.mesh.handle(REVOKE, LIMITS, async ({ body }) => body)
     expect(await alice.mesh.request(bob.wire.self, REVOKE, utf8('revoked'))).toEqual(utf8('revoked'))
@@ -187,9 +187,9 @@ describe('conversations of requester and worker over libp2p', () => {
     for (const { protocol, body } of alice.sent) {
       if (protocol === REVOKE) expect(Buffer.from(body).toString('latin1')).not.toContain('revoked')
     }
-    expect(await told(alert('leave', bob.identity, 2))).toBe('paranoid/alert-signer')
+    expect(await outcome(alert('leave', bob.identity, 2))).toBe('paranoid/alert-signer')
     await alert('leave', owner, 2)
     expect(await say(alice, bob, 'three')).toBe('three heard')
-    expect(bob.heard).toEqual(['one', 'three'])
+    expect(bob.received).toEqual(['one', 'three'])
   })
 })

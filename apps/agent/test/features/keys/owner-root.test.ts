@@ -64,11 +64,11 @@ describe('the binding to an owner root', () => {
       [certificate.subarray(1), adoption, 'codec/malformed'],
     ] as const
     for (const [given, by, code] of table) {
-      const kept = await part.keep(given, by).then(
+      const outcome = await part.keep(given, by).then(
         () => 'kept',
         (error: unknown) => errorCode(error),
       )
-      expect(kept).toBe(code)
+      expect(outcome).toBe(code)
     }
     expect(part.tie()).toBe(null)
     await expect(part.adopt('no id' as never)).rejects.toThrow()

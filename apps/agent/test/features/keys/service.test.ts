@@ -157,8 +157,10 @@ describe('the key service', () => {
     const before = CHAIN_USES.map((use) => active(keys, use))
     full.isFull = true
     await expect(keys.emergency('stolen')).rejects.toThrow('no space left')
-    const held = (await parts.store.names()).filter((name) => before.some((kid) => name.endsWith(`${kid}`)))
-    expect(held).toEqual([])
+    const remaining = (await parts.store.names()).filter((name) =>
+      before.some((kid) => name.endsWith(`${kid}`)),
+    )
+    expect(remaining).toEqual([])
     for (const [i, use] of CHAIN_USES.entries()) {
       expect(active(keys, use)).toBeDefined()
       expect(active(keys, use)).not.toBe(before[i])

@@ -1,6 +1,6 @@
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { type KeyUsage, learn, NO_USAGE } from '../../../src/features/keys/usage-monitor.ts'
+import { EMPTY_KEY_USAGE, type KeyUsage, recordKeyUse } from '../../../src/features/keys/usage-monitor.ts'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
@@ -11,41 +11,41 @@ const textsOf = ({ alarms }: KeyUsage): string[] => alarms.map(({ text }) => tex
 
 describe('the key usage monitor', () => {
   it('KEY-4 raises an alarm for a use while the user is away, even the first use', () => {
-    const once = learn(NO_USAGE, GRANT, START, START - 3 * HOUR)
+    const once = recordKeyUse(EMPTY_KEY_USAGE, GRANT, START, START - 3 * HOUR)
     expect(textsOf(once)).toEqual([
       'a consent was given while nobody had touched this computer for 180 minutes',
     ])
     // Unknown input is no evidence, and on an unattended machine no user can be away.
     for (const input of [START - MINUTE, null, 'nobody'] as const)
-      expect(textsOf(learn(NO_USAGE, GRANT, START, input))).toEqual([])
+      expect(textsOf(recordKeyUse(EMPTY_KEY_USAGE, GRANT, START, input))).toEqual([])
   })
 
   it('KEY-4 raises only one alarm for a user who always works remotely', () => {
-    let known = NO_USAGE
-    for (let day = 0; day < 5; day++) known = learn(known, GRANT, START + day * DAY, START - DAY)
+    let known = EMPTY_KEY_USAGE
+    for (let day = 0; day < 5; day++) known = recordKeyUse(known, GRANT, START + day * DAY, START - DAY)
     expect(textsOf(known)).toHaveLength(1)
-    expect(textsOf(learn(known, GRANT, START + 12 * DAY, START + 12 * DAY))).toEqual([])
+    expect(textsOf(recordKeyUse(known, GRANT, START + 12 * DAY, START + 12 * DAY))).toEqual([])
   })
 
   it('KEY-4 raises an alarm for a burst far above the previous peak', () => {
-    let known = NO_USAGE
-    for (let use = 0; use < 200; use++) known = learn(known, GRANT, START + use, START)
+    let known = EMPTY_KEY_USAGE
+    for (let use = 0; use < 200; use++) known = recordKeyUse(known, GRANT, START + use, START)
     expect(textsOf(known)).toEqual([
       'your keys were used 21 times within an hour, and never more than 0 times before',
     ])
     // The second such burst is normal.
-    for (let use = 0; use < 200; use++) known = learn(known, GRANT, START + DAY + use, START + DAY)
+    for (let use = 0; use < 200; use++) known = recordKeyUse(known, GRANT, START + DAY + use, START + DAY)
     expect(textsOf(known)).toHaveLength(1)
   })
 
   it('KEY-4 raises no false alarm in ten years of normal use', () => {
     const random = seededRandom(5)
-    let known = NO_USAGE
+    let known = EMPTY_KEY_USAGE
     let alarms = 0
     for (let hour = 0; hour < 10 * 365 * 24; hour++) {
       const at = START + hour * HOUR
       for (let use = random.below(200) === 0 ? 1 + random.below(6) : 0; use > 0; use--) {
-        const next = learn(known, GRANT, at + use * MINUTE, at)
+        const next = recordKeyUse(known, GRANT, at + use * MINUTE, at)
         alarms += next.alarms.filter((one) => !known.alarms.includes(one)).length
         known = next
       }

@@ -21,7 +21,7 @@ let prometheus: ChildProcess
 let address = ''
 
 /** Exposes the agent's metrics on a TCP port, because Prometheus cannot scrape a unix socket. */
-const door = createServer((_, response) => {
+const proxy = createServer((_, response) => {
   request({ socketPath: agent.socket, path: '/metrics' }, (metrics) => {
     response.setHeader('content-type', metrics.headers['content-type'] ?? '')
     metrics.pipe(response)
@@ -39,8 +39,8 @@ beforeAll(async () => {
     executor: 'portable',
     logLevel: 'silent',
   })
-  await once(door.listen(0, '127.0.0.1'), 'listening')
-  const { port } = door.address() as AddressInfo
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  const { port } = proxy.address() as AddressInfo
   const config = {
     global: { scrape_interval: '200ms', evaluation_interval: '200ms' },
     rule_files: [join(FILES, 'alerts.yml')],
@@ -70,7 +70,7 @@ afterAll(async () => {
   if (!isMissing) {
     prometheus.kill()
     await once(prometheus, 'exit')
-    door.close()
+    proxy.close()
     await agent.stop()
   }
   rmSync(folder, { recursive: true, force: true })

@@ -11,28 +11,28 @@ const newId = (): NodeId => createIdentity(systemRandom).id
 function setting() {
   const time = new VirtualTime()
   const { registry: consents } = testRegistry(newId(), { clock: time })
-  let tell: (event: CampaignEvent) => void = () => {}
+  let emit: (event: CampaignEvent) => void = () => {}
   const knownPeers = createKnownPeers(consents)
   knownPeers.observe({
     onEvent: (listener) => {
-      tell = listener
+      emit = listener
       return () => {}
     },
   })
   const happens = (type: 'offer' | 'assigned', node: NodeId): void =>
-    tell({ type, campaign: 'c', task: 't', node } as unknown as CampaignEvent)
+    emit({ type, campaign: 'c', task: 't', node } as unknown as CampaignEvent)
   return { time, consents, happens, ...knownPeers }
 }
 
 describe('known peers', () => {
   it('MSG-1 include peers with a live consent and peers that were assigned a task', () => {
     const { consents, isKnown, isAdmitted, happens } = setting()
-    const [granted, invited, worker, stranger] = [newId(), newId(), newId(), newId()]
+    const [granted, invited, worker, unknownPeer] = [newId(), newId(), newId(), newId()]
     grantForTest(consents, granted)
     consents.propose(invited, TEST_TERMS)
-    happens('offer', stranger)
+    happens('offer', unknownPeer)
     happens('assigned', worker)
-    const peers = [granted, invited, worker, stranger]
+    const peers = [granted, invited, worker, unknownPeer]
     expect(peers.filter(isKnown)).toEqual([granted, worker])
     // Any peer can get a task, so workers never displace peers with a consent.
     expect(peers.filter(isAdmitted)).toEqual([granted])

@@ -7,7 +7,7 @@ import { agentPaths } from '@askee/data-directory'
 import { afterAll, expect, it } from 'vitest'
 import { openPersonality } from '../../../../../packages/personality/src/node/service.ts'
 import { DEFAULT_INIT } from '../../../src/index.ts'
-import { openContext } from '../../../src/runtime/context.ts'
+import { openAgentContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 import { openStores } from '../../../src/runtime/stores.ts'
 
@@ -27,7 +27,7 @@ async function started(name: string) {
   const dataDirectory = join(folder, name)
   const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
   const environment = { ...systemEnvironment, clock: time, timers: time }
-  const base = await openContext(environment, init, agentPaths(dataDirectory), opened)
+  const base = await openAgentContext(environment, init, agentPaths(dataDirectory), opened)
   const mesh = network.node(base.secrets.node.id, { topics: new Map() })
   await mesh.start()
   /** The number of greetings that this node has sent. */

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
 import { until } from '../../../../../test/e2e/mesh.ts'
 import type { Agent } from '../../../src/index.ts'
-import { volunteering } from '../../support/volunteering.ts'
+import { createVolunteerFixture } from '../../support/volunteering.ts'
 
-const { started, volunteer } = volunteering()
+const { started, volunteer } = createVolunteerFixture()
 const PARTS = { executor: createNullExecutor }
 
 type Started = Agent & { readonly client: ControlClient }

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
 import { until } from '../../../../../test/e2e/mesh.ts'
 import type { Agent } from '../../../src/index.ts'
-import { volunteering } from '../../support/volunteering.ts'
+import { createVolunteerFixture } from '../../support/volunteering.ts'
 
-const { agents, started } = volunteering()
+const { agents, started } = createVolunteerFixture()
 
 async function start(
   name: string,

@@ -21,12 +21,12 @@ import {
 } from '../../../../../packages/recovery/src/node/accept-restored.ts'
 
 /** Called after each rename, which is how the store commits a complete file. */
-const renames = vi.hoisted(() => ({ heard: (): void => {} }))
+const renames = vi.hoisted(() => ({ onRename: (): void => {} }))
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>()
   const renameSync: typeof fs.renameSync = (from, to) => {
     fs.renameSync(from, to)
-    renames.heard()
+    renames.onRename()
   }
   return { ...fs, default: fs, renameSync }
 })
@@ -94,7 +94,7 @@ const codeOf = (work: Promise<unknown>): Promise<unknown> =>
   )
 
 /** The phases of the consents that an agent would start with, or the error that stops it. */
-async function openIn(paths: AgentPaths): Promise<string | readonly string[]> {
+async function consentPhases(paths: AgentPaths): Promise<string | readonly string[]> {
   try {
     return await withConsents(paths, (registry) => registry.list().map(({ phase }) => phase))
   } catch (error) {
@@ -105,7 +105,7 @@ async function openIn(paths: AgentPaths): Promise<string | readonly string[]> {
 /**
  * Sets up a database with two consents that was restored from a copy. One consent was revoked after the copy was made.
  */
-async function rolledBack() {
+async function setUpRollback() {
   const paths = home()
   const ids = await withConsents(paths, (registry) =>
     ['primes', 'stars'].map((purpose) => grantForTest(registry, requester.id, { purposes: [purpose] }).id),
@@ -148,7 +148,7 @@ describe('a data directory with a restored copy', () => {
   it.each(['older', 'plain', 'unknown'])(
     'STO-1 CON-5 never revives a consent after a crash while accepting a database that is %s',
     async (finding) => {
-      const { paths } = await rolledBack()
+      const { paths } = await setUpRollback()
       if (finding === 'unknown') rmSync(paths.generations)
       if (finding === 'plain') {
         const { sealing } = await openSecrets(software, paths, systemRandom)
@@ -159,7 +159,7 @@ describe('a data directory with a restored copy', () => {
       }
       // A snapshot of the disk after each rename by the store.
       const images: AgentPaths[] = []
-      renames.heard = () => {
+      renames.onRename = () => {
         const image = home()
         cpSync(paths.directory, image.directory, { recursive: true })
         rmSync(join(image.directory, 'lock'), { recursive: true, force: true })
@@ -169,10 +169,10 @@ describe('a data directory with a restored copy', () => {
         const accepted = await accept(paths, true)
         expect(accepted?.databases).toContainEqual({ name: 'consents.db', finding })
       } finally {
-        renames.heard = () => {}
+        renames.onRename = () => {}
       }
       expect(images.length).toBeGreaterThan(5)
-      const found = await Promise.all([...images, paths].map((image) => openIn(image)))
+      const found = await Promise.all([...images, paths].map((image) => consentPhases(image)))
       expect(found.filter((phases) => typeof phases !== 'string' && phases.includes('granted'))).toEqual([])
       expect(found.filter((phases) => typeof phases === 'string').length).toBeGreaterThan(1)
       expect(found.at(-1)).toEqual(['suspended', 'suspended'])
@@ -180,7 +180,7 @@ describe('a data directory with a restored copy', () => {
   )
 
   it('STO-1 CON-5 suspends possibly revoked consents when the user accepts the copy', async () => {
-    const { paths, ids } = await rolledBack()
+    const { paths, ids } = await setUpRollback()
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
     expect(await accept(paths, false)).toBeNull()
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
@@ -237,7 +237,7 @@ describe('a data directory with a restored copy', () => {
   })
 
   it('STO-1 cannot be accepted if the copy is damaged or belongs to another store', async () => {
-    const { paths } = await rolledBack()
+    const { paths } = await setUpRollback()
     const bytes = readFileSync(paths.consents)
     bytes.fill(1, 8192, 8300)
     writeFileSync(paths.consents, bytes)

@@ -14,7 +14,7 @@ import {
 import { openLeaderLease } from '../../../../../packages/recovery/src/node/leader-lease.ts'
 import { leaseFile } from '../../../../../packages/recovery/src/node/lease-file.ts'
 import { DEFAULT_INIT } from '../../../src/index.ts'
-import { openContext } from '../../../src/runtime/context.ts'
+import { openAgentContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-tenure-'))
@@ -29,10 +29,10 @@ const [place, second] = [join(folder, 'place'), join(folder, 'second')]
 const appointment = { id: 'first', at: 1, lease: LEASE, places: [place] }
 
 /** Opens the leader lease of a data directory as a starting agent does. */
-async function tenureOf(name: string) {
+async function openLease(name: string) {
   const dataDirectory = join(folder, name)
   const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
-  const base = await openContext(systemEnvironment, init, agentPaths(dataDirectory), opened)
+  const base = await openAgentContext(systemEnvironment, init, agentPaths(dataDirectory), opened)
   const file = backupStateFile(base)
   const since = base.clock.now()
   if (file.read() === undefined)
@@ -53,10 +53,10 @@ async function tenureOf(name: string) {
 /**
  * Resolves once the agent is waiting for the user to confirm that no standby runs. Earlier confirmations are ignored.
  */
-const unsure = (name: string) => expect.poll(() => existsSync(join(folder, name, 'unsure'))).toBe(true)
+const untilWaiting = (name: string) => expect.poll(() => existsSync(join(folder, name, 'unsure'))).toBe(true)
 
 it('REC-1 the primary stops signing while it cannot renew its lease at the backup targets', async () => {
-  const first = await tenureOf('agent')
+  const first = await openLease('agent')
   await first.leaderLease.begin()
   expect(await first.found()).toBeUndefined()
   await first.leaderLease.appoint(appointment)
@@ -66,7 +66,7 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
 
   // After a short stop, the next agent continues the lease.
   await first.leaderLease.close()
-  const second = await tenureOf('agent')
+  const second = await openLease('agent')
   await second.leaderLease.begin(AbortSignal.timeout(LEASE))
   expect(second.sign()).toBe(64)
 
@@ -78,7 +78,7 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
   await second.leaderLease.close()
   rmdirSync(place)
   renameSync(`${place}-gone`, place)
-  const third = await tenureOf('agent')
+  const third = await openLease('agent')
   await expect(third.leaderLease.begin(AbortSignal.timeout(LEASE))).rejects.toThrow('aborted')
   await third.leaderLease.begin()
   expect(third.sign()).toBe(64)
@@ -86,7 +86,7 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
 })
 
 it('REC-1 the primary keeps signing without backup targets once its standby is dismissed', async () => {
-  const { leaderLease, found, sign } = await tenureOf('other')
+  const { leaderLease, found, sign } = await openLease('other')
   await leaderLease.appoint({ ...appointment, places: [second] })
   await expect.poll(() => found(second)).toBeDefined()
   await leaderLease.dismiss()
@@ -97,19 +97,19 @@ it('REC-1 the primary keeps signing without backup targets once its standby is d
 })
 
 it('REC-1 ignores a confirmation that no standby runs if it was given before the current wait', async () => {
-  const first = await tenureOf('alone')
+  const first = await openLease('alone')
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
   await first.leaderLease.close()
   first.restart()
-  const { leaderLease, sign, found } = await tenureOf('alone')
+  const { leaderLease, sign, found } = await openLease('alone')
   renameSync(place, `${place}-away`)
-  const word = join(folder, 'alone', 'alone')
-  writeFileSync(word, '')
+  const confirmation = join(folder, 'alone', 'alone')
+  writeFileSync(confirmation, '')
   await expect(leaderLease.begin(AbortSignal.timeout(LEASE))).rejects.toThrow('aborted')
   const waiting = leaderLease.begin()
-  await unsure('alone')
-  writeFileSync(word, '')
+  await untilWaiting('alone')
+  writeFileSync(confirmation, '')
   await waiting
   expect(sign()).toBe(64)
   renameSync(`${place}-away`, place)
@@ -117,15 +117,15 @@ it('REC-1 ignores a confirmation that no standby runs if it was given before the
 })
 
 it('REC-1 a delayed dismissal of a standby does not overwrite a newer dismissal', async () => {
-  const first = await tenureOf('changed')
+  const first = await openLease('changed')
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
   await first.leaderLease.close()
   first.restart()
-  const { leaderLease, found } = await tenureOf('changed')
+  const { leaderLease, found } = await openLease('changed')
   renameSync(place, `${place}-away`)
   const beginning = leaderLease.begin()
-  await unsure('changed')
+  await untilWaiting('changed')
   writeFileSync(join(folder, 'changed', 'alone'), '')
   await beginning
   // It tried to write to the target, which is offline.
@@ -142,7 +142,7 @@ it('REC-1 a delayed dismissal of a standby does not overwrite a newer dismissal'
 it.each(['backups-standby', 'backups', 'standby'])(
   'REC-1 waits for the user to confirm that no standby runs if no target is reachable and files are damaged (%s)',
   async (name) => {
-    const first = await tenureOf(name)
+    const first = await openLease(name)
     await first.leaderLease.appoint(appointment)
     await expect.poll(() => first.found()).toEqual(appointment)
     await first.leaderLease.close()
@@ -150,10 +150,10 @@ it.each(['backups-standby', 'backups', 'standby'])(
     for (const file of name.split('-'))
       writeFileSync(join(folder, name, 'remembered', `${file}.sealed`), 'damaged')
 
-    const { leaderLease, sign } = await tenureOf(name)
+    const { leaderLease, sign } = await openLease(name)
     await expect(leaderLease.begin(AbortSignal.timeout(LEASE / 4))).rejects.toThrow('aborted')
     const beginning = leaderLease.begin()
-    await unsure(name)
+    await untilWaiting(name)
     // askee recovery dismiss --alone
     writeFileSync(join(folder, name, 'alone'), '')
     await beginning
@@ -161,7 +161,7 @@ it.each(['backups-standby', 'backups', 'standby'])(
     expect(existsSync(join(folder, name, 'alone'))).toBe(false)
     await leaderLease.close()
     // The confirmation is stored, so the next start does not wait.
-    const next = await tenureOf(name)
+    const next = await openLease(name)
     await next.leaderLease.begin(AbortSignal.timeout(LEASE))
     // The target is added again and still records the appointment, which no standby may follow.
     rmSync(place, { recursive: true })

@@ -11,7 +11,7 @@ import { afterAll, expect, it } from 'vitest'
 import { openLeaderLease } from '../../../../../packages/recovery/src/node/leader-lease.ts'
 import { openBackupService } from '../../../../../packages/recovery/src/node/service.ts'
 import { DEFAULT_INIT } from '../../../src/index.ts'
-import { openContext } from '../../../src/runtime/context.ts'
+import { openAgentContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 import { openStores } from '../../../src/runtime/stores.ts'
 
@@ -28,19 +28,19 @@ let now = 1000 * DAY
 const clock: Clock = { now: () => now, monotonic: () => now }
 
 /** A backup service whose periodic check runs on demand. */
-async function backupsOf(name: string) {
-  let look = (): void => {}
+async function openBackups(name: string) {
+  let runCheck = (): void => {}
   const timers: Timers = {
     ...systemTimers,
     every(_period, callback) {
-      look = callback
+      runCheck = callback
       return () => {}
     },
   }
   const dataDirectory = join(folder, name)
   const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
   const environment = { ...systemEnvironment, clock, timers }
-  const base = await openContext(environment, init, agentPaths(dataDirectory), opened)
+  const base = await openAgentContext(environment, init, agentPaths(dataDirectory), opened)
   const records = await openStores(base)
   const failures: AuditEvent[] = []
   const audit = decorate(records.audit, {
@@ -65,9 +65,9 @@ async function backupsOf(name: string) {
     backups,
     failures,
     times: () => backups.view().places.map(({ last }) => last?.at),
-    async lookAfter(span: number) {
+    async checkAfter(span: number) {
       now += span
-      look()
+      runCheck()
       // Operations are queued, so this one resolves after the check.
       await expect(backups.forget('/none')).rejects.toMatchObject({ code: 'recovery/unknown-place' })
     },
@@ -75,7 +75,7 @@ async function backupsOf(name: string) {
 }
 
 it('REC-1 counts a folder and a symbolic link to it as one backup target', async () => {
-  const { backups } = await backupsOf('with-link')
+  const { backups } = await openBackups('with-link')
   const [disk, link] = [join(folder, 'disk'), join(folder, 'link')]
   mkdirSync(disk)
   symlinkSync(disk, link)
@@ -87,7 +87,7 @@ it('REC-1 counts a folder and a symbolic link to it as one backup target', async
 })
 
 it('REC-1 REC-2 backs up to all targets at the same time, skipping one whose disk is unmounted', async () => {
-  const { backups, failures, times, lookAfter } = await backupsOf('with-disks')
+  const { backups, failures, times, checkAfter } = await openBackups('with-disks')
   const [first, second] = [join(folder, 'first'), join(folder, 'second')]
   await expect(backups.use(first)).rejects.toMatchObject({ code: 'recovery/place' })
   expect(backups.view().places).toEqual([])
@@ -99,7 +99,7 @@ it('REC-1 REC-2 backs up to all targets at the same time, skipping one whose dis
   expect(times()).toEqual([now - DAY / 12, now - DAY / 24])
   await backups.start()
   // Only the first target is due.
-  await lookAfter((DAY / 48) * 45)
+  await checkAfter((DAY / 48) * 45)
   expect(times()).toEqual([now, now])
   const restored = { problem: null, drill: { problem: null } }
   expect(backups.view()).toMatchObject({ places: [restored, restored], alarms: [] })
@@ -108,8 +108,8 @@ it('REC-1 REC-2 backs up to all targets at the same time, skipping one whose dis
   rmSync(second, { recursive: true })
   mkdirSync(second)
   const before = now
-  await lookAfter(8 * DAY)
-  await lookAfter(DAY)
+  await checkAfter(8 * DAY)
+  await checkAfter(DAY)
   expect(times()).toEqual([now, before])
   expect(readdirSync(second)).toEqual([])
   const question = expect.stringContaining('Is the disk mounted?')
@@ -125,7 +125,7 @@ it('REC-1 REC-2 backs up to all targets at the same time, skipping one whose dis
 })
 
 it('REC-1 resumes a first backup that failed', async () => {
-  const { node, backups, failures, times, lookAfter } = await backupsOf('with-a-peer')
+  const { node, backups, failures, times, checkAfter } = await openBackups('with-a-peer')
   const holder = network.node(createIdentity(systemRandom).id, { topics: new Map() })
   await holder.start()
   const keeper = createBackupHost({ mesh: holder, folder: join(folder, 'kept') })
@@ -134,15 +134,15 @@ it('REC-1 resumes a first backup that failed', async () => {
   const full = expect.stringContaining('has no more room')
   const [address = ''] = holder.addresses()
   await expect(backups.use(address)).rejects.toMatchObject({ message: full })
-  const kept = keeper.list()[0]?.bytes
+  const storedBytes = keeper.list()[0]?.bytes
   await keeper.allow(node, 1e9)
   // The next attempt is in an hour.
-  await lookAfter(DAY / 48)
+  await checkAfter(DAY / 48)
   expect(backups.view()).toMatchObject({
     places: [{ place: address, last: null, problem: full }],
     alarms: [],
   })
-  expect([failures.length, keeper.list()[0]?.bytes]).toEqual([1, kept])
+  expect([failures.length, keeper.list()[0]?.bytes]).toEqual([1, storedBytes])
   await backups.backUp()
   expect(times()).toEqual([now])
   await backups.stop()
@@ -152,7 +152,7 @@ it('REC-2 raises an alarm when the list of targets is damaged, until a target is
   const { remembered } = agentPaths(join(folder, 'forgetful'))
   mkdirSync(remembered, { recursive: true, mode: 0o700 })
   writeFileSync(join(remembered, 'backups.sealed'), 'no sealed file')
-  const { backups } = await backupsOf('forgetful')
+  const { backups } = await openBackups('forgetful')
   expect(backups.view().alarms).toEqual([expect.stringContaining('name the places again')])
   const disk = join(folder, 'disk-again')
   mkdirSync(disk)

@@ -1,10 +1,10 @@
 import type { CampaignEvent } from '@askee/compute'
 import type { NodeId } from '@askee/core'
 import { expect, it } from 'vitest'
-import { publishObservations } from '../../../src/features/trust/service.ts'
+import { publishTrustReports } from '../../../src/features/trust/service.ts'
 
 it('CON-1 TRU-2 publishes proof of a volunteer’s broken commitment only if the volunteer agreed to reporting', () => {
-  const told: (readonly Uint8Array[])[] = []
+  const published: (readonly Uint8Array[])[] = []
   const agreed = new Set(['anna' as NodeId])
   let happen: (event: CampaignEvent) => void = () => {}
   const requester = {
@@ -13,12 +13,12 @@ it('CON-1 TRU-2 publishes proof of a volunteer’s broken commitment only if the
       return () => {}
     },
   }
-  const tell = async (_: string, documents: readonly Uint8Array[]) => void told.push(documents)
-  publishObservations(requester, { agreed: () => agreed }, { news: () => {} }, { tell })
+  const tell = async (_: string, documents: readonly Uint8Array[]) => void published.push(documents)
+  publishTrustReports(requester, { agreed: () => agreed }, { news: () => {} }, { tell })
   for (const [byte, node] of ['anna', 'bert'].entries()) {
     const evidence = [Uint8Array.of(byte)]
     const accusation = { node: node as NodeId, offence: 'broken-commitment', task: 'c/0', evidence }
     happen({ type: 'accused', campaign: 'c', accusation } as never)
   }
-  expect(told).toEqual([[Uint8Array.of(0)]])
+  expect(published).toEqual([[Uint8Array.of(0)]])
 })

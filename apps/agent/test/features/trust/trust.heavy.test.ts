@@ -5,9 +5,9 @@ import type { Executor } from '@askee/sandbox'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { describe, expect, it } from 'vitest'
 import { askee } from '../../../../../test/e2e/askee.ts'
-import { PURPOSE, volunteering } from '../../support/volunteering.ts'
+import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
-const { folder, started, volunteer } = volunteering()
+const { folder, started, volunteer } = createVolunteerFixture()
 
 /** Runs the task but returns a wrong result. */
 function forger(honest: Executor): Executor {
@@ -29,7 +29,7 @@ describe("a requester's trust in its volunteers", () => {
     await volunteer('emil', doubter, {})
     const { moduleName, plan, resources } = WORKLOADS.get('softmax-regression') as Workload
     const campaign = await doubter.requester.submit({
-      purpose: PURPOSE,
+      purpose: TEST_PURPOSE,
       kind: 'scientific-compute',
       module: await loadModule(moduleName),
       inputs: (plan('small').next().value as Uint8Array[]).slice(0, 1),

@@ -14,9 +14,9 @@ import { revealAnswerSchema } from '../../../../../packages/compute/src/protocol
 import { encodeProof } from '../../../../../packages/trust/src/proofs/proof.ts'
 import { openReport, signReport } from '../../../../../packages/trust/src/reports/report.ts'
 import { type Agent, type AgentDecorators, agentPaths, DEFAULT_INIT } from '../../../src/index.ts'
-import { PURPOSE, volunteering } from '../../support/volunteering.ts'
+import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
-const { folder, agents, started, volunteer } = volunteering()
+const { folder, agents, started, volunteer } = createVolunteerFixture()
 
 const secretsOf = (name: string) =>
   openSecrets(DEFAULT_INIT.deviceKey, agentPaths(join(folder, name)), systemRandom)
@@ -60,7 +60,7 @@ function lyingExecutor(): Executor {
 
 function submit({ requester }: Agent, tasks: number): Promise<CampaignId> {
   return requester.submit({
-    purpose: PURPOSE,
+    purpose: TEST_PURPOSE,
     kind: 'scientific-compute',
     module: EMPTY_MODULE,
     inputs: Array.from({ length: tasks }, (_, i) => Uint8Array.of(i, tasks)),
@@ -85,7 +85,7 @@ describe("a requester's trust in its volunteers", () => {
     expect(seen).toMatchObject({ right: 0 })
     expect(until).toBeGreaterThan(Date.now() + 6 * 24 * 3_600_000)
     // The referee's own result convicted it, not the votes of others.
-    expect(changes.at(-1)).toMatchObject({ cause: 'wrong-result', purpose: PURPOSE, against: 0 })
+    expect(changes.at(-1)).toMatchObject({ cause: 'wrong-result', purpose: TEST_PURPOSE, against: 0 })
     const honest = nodes.find(({ zone }) => zone === 'trusted')
     expect((await client.trustHistory(honest?.node ?? '')).asked).toMatchObject({ others: 2, failures: 0 })
 
@@ -115,13 +115,13 @@ describe("a requester's trust in its volunteers", () => {
     const honest: Agent[] = []
     for (const name of ['carl', 'dora'])
       honest.push(await volunteer(name, requester, { executor: createNullExecutor }))
-    const told = new Set<string>()
+    const reported = new Set<string>()
     other.mesh.subscribe('/askee/topic/reports/1', ({ body }) => {
-      for (const node of openReport(body).nodes.keys()) told.add(node)
+      for (const node of openReport(body).nodes.keys()) reported.add(node)
     })
     await requester.requester.wait(await submit(requester, 5))
     // The terms that they accepted mention reporting.
-    await expect.poll(() => honest.every(({ node }) => told.has(node))).toBe(true)
+    await expect.poll(() => honest.every(({ node }) => reported.has(node))).toBe(true)
     const later = await started('later', other.mesh.addresses())
     for (const { socket } of [requester, other, later]) {
       const zone = () =>

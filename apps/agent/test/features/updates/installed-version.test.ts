@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
-import { pendingUpgrade } from '../../../src/features/updates/installed-version.ts'
+import { detectPendingUpgrade } from '../../../src/features/updates/installed-version.ts'
 import { VERSION } from '../../../src/version.ts'
 
 it('OPS-2 detects that another version was installed over the running one', () => {
@@ -11,13 +11,13 @@ it('OPS-2 detects that another version was installed over the running one', () =
   const file = join(folder, 'package.json')
   const seen = (text: string): string | undefined => {
     writeFileSync(file, text)
-    return pendingUpgrade(pathToFileURL(file))
+    return detectPendingUpgrade(pathToFileURL(file))
   }
   try {
     expect(seen('{ "version": "9.9.9" }')).toBe('9.9.9')
     expect(seen(JSON.stringify({ version: VERSION }))).toBeUndefined()
     for (const broken of ['', '{}', '{ "version": 1 }']) expect(seen(broken)).toBeUndefined()
-    expect(pendingUpgrade()).toBeUndefined()
+    expect(detectPendingUpgrade()).toBeUndefined()
   } finally {
     rmSync(folder, { recursive: true })
   }

@@ -1,12 +1,12 @@
 import { Command } from 'commander'
-import { asTyped } from '../../terminal/hints.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
 /** `askee audit accept`: clears an alarm by starting a new log from the current state. */
-export function acceptCommand(): Command {
-  return agentOptions(new Command('accept'))
+export function acceptAlarmCommand(): Command {
+  return addAgentOptions(new Command('accept'))
     .description(
       "accept this machine's state although peers know a newer one: starts a new log, signed by the owner, and tells peers which log it follows",
     )
@@ -21,7 +21,7 @@ export function acceptCommand(): Command {
       printData(`a new log begins: ${audit.began.log}`)
       if (suspended.length > 0) {
         printData(
-          asTyped(
+          makeCommandsPasteable(
             'these consents are suspended, because you may have revoked one since; resume each with askee consent resume:',
           ),
         )

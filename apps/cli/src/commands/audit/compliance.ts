@@ -1,11 +1,11 @@
 import type { ComplianceView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { Command, Option } from 'commander'
-import { EXIT } from '../../exit.ts'
-import { asTyped } from '../../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
+import { EXIT_CODES } from '../../exit.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, integer, repeated } from '../options.ts'
 
 type RegionName = 'EU' | 'US' | 'other'
@@ -16,7 +16,7 @@ const regionOption = (): Option =>
     .default('EU')
 
 export function complianceCommand(): Command {
-  return agentOptions(new Command('compliance'))
+  return addAgentOptions(new Command('compliance'))
     .description('list violations of GDPR, HIPAA or SOC 2 rules in the log; exit code 1 if there are any')
     .option('--profile <name>', 'gdpr, hipaa or soc2; may be repeated (default: all)', repeated, [])
     .addOption(regionOption())
@@ -25,12 +25,12 @@ export function complianceCommand(): Command {
       const checked = await controlClient(options).auditCompliance({ profiles, region })
       if (options.json === true) printJson(checked)
       else printData(complianceText(checked))
-      if (checked.profiles.some(({ findings }) => findings.length > 0)) process.exitCode = EXIT.failure
+      if (checked.profiles.some(({ findings }) => findings.length > 0)) process.exitCode = EXIT_CODES.failure
     })
 }
 
 export function purgeCommand(): Command {
-  return agentOptions(new Command('purge'))
+  return addAgentOptions(new Command('purge'))
     .description('delete the contents that a profile does not allow you to keep; entries and proofs stay')
     .requiredOption('--profile <name>', 'gdpr, hipaa or soc2')
     .addOption(regionOption())
@@ -52,7 +52,9 @@ export function purgeCommand(): Command {
 }
 
 function proofHint(index: number): string {
-  return asTyped(`The proof, for others: askee audit export FILE --removal ${index} --reason TEXT`)
+  return makeCommandsPasteable(
+    `The proof, for others: askee audit export FILE --removal ${index} --reason TEXT`,
+  )
 }
 
 const UNKNOWN_SUBJECT_HINT =
@@ -61,12 +63,12 @@ const UNKNOWN_SUBJECT_HINT =
 type SubjectOptions = AgentOptions & { reason: string }
 
 function subjectCommand(name: string): Command {
-  return agentOptions(new Command(name))
+  return addAgentOptions(new Command(name))
     .argument('<subject>', 'a consent or a node, by its full id')
     .requiredOption('--reason <text>', 'the reason, recorded in the log')
 }
 
-export function holdCommand(): Command {
+export function legalHoldCommand(): Command {
   return subjectCommand('hold')
     .description('legal hold: nothing about the subject is purged or erased until its release')
     .action(async (subject: string, { reason, ...options }: SubjectOptions) => {
@@ -77,20 +79,20 @@ export function holdCommand(): Command {
         return
       }
       printData(
-        `hold ${hold}: nothing about ${printable(subject)} is purged or erased until its release. Recorded in entry ${receipt.index}`,
+        `hold ${hold}: nothing about ${escapeForTerminal(subject)} is purged or erased until its release. Recorded in entry ${receipt.index}`,
       )
       printNote(
-        asTyped(
-          `Other holds stay in force. To release this one, give its number: askee audit release ${shellQuote(printable(subject))} --hold ${hold} --reason TEXT`,
+        makeCommandsPasteable(
+          `Other holds stay in force. To release this one, give its number: askee audit release ${shellQuote(escapeForTerminal(subject))} --hold ${hold} --reason TEXT`,
         ),
       )
       // If the hold is the only entry about the subject, its id is probably mistyped.
       if ((await client.auditLog({ about: subject, limit: 2 })).entries.length < 2)
-        printNote(asTyped(UNKNOWN_SUBJECT_HINT))
+        printNote(makeCommandsPasteable(UNKNOWN_SUBJECT_HINT))
     })
 }
 
-export function releaseCommand(): Command {
+export function releaseHoldCommand(): Command {
   return subjectCommand('release')
     .description('release one legal hold; other holds on the same subject stay in force')
     .requiredOption(
@@ -103,7 +105,7 @@ export function releaseCommand(): Command {
       if (options.json === true) printJson({ receipt })
       else {
         printData(
-          `hold ${hold} released; unless another hold exists, ${printable(subject)} can be purged or erased again. Recorded in entry ${receipt.index}`,
+          `hold ${hold} released; unless another hold exists, ${escapeForTerminal(subject)} can be purged or erased again. Recorded in entry ${receipt.index}`,
         )
       }
     })
@@ -119,7 +121,7 @@ export function eraseCommand(): Command {
         printData(
           `${erased.contents === 1 ? '1 content' : `${erased.contents} contents`} erased, this request among them: nobody can read them again. Recorded in entry ${erased.receipt.index}`,
         )
-        if (erased.contents < 2) printNote(asTyped(UNKNOWN_SUBJECT_HINT))
+        if (erased.contents < 2) printNote(makeCommandsPasteable(UNKNOWN_SUBJECT_HINT))
         else printNote(proofHint(erased.receipt.index))
       }
     })

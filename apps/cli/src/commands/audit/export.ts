@@ -5,9 +5,9 @@ import type { ControlClient } from '@askee/client'
 import { AskeeError, errorCode, fileError, fileErrorReason, type NodeId, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { asStarted } from '../../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { withNpxPrefix } from '../../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient, integer } from '../options.ts'
 
@@ -22,7 +22,7 @@ interface ExportOptions extends AgentOptions {
 }
 
 export function exportCommand(): Command {
-  return agentOptions(new Command('export'))
+  return addAgentOptions(new Command('export'))
     .description(
       'write a signed file with entries, proofs and contents, for others to verify; the log records the export',
     )
@@ -67,7 +67,9 @@ export function exportCommand(): Command {
       else {
         printData(`${path}: ${file.byteLength} bytes, SHA-256 ${digest}`)
         printNote(
-          asStarted(`Anybody can check it, without an agent: askee audit verify-export ${shellQuote(path)}`),
+          withNpxPrefix(
+            `Anybody can check it, without an agent: askee audit verify-export ${shellQuote(path)}`,
+          ),
         )
       }
     })
@@ -201,13 +203,13 @@ function exportText(verified: VerifiedExport): string {
   const counts = contentsOf(entries)
   return [
     `log of       ${node}`,
-    `exported     ${new Date(at).toISOString()} for ${printable(exporter)}: ${printable(reason)}`,
+    `exported     ${new Date(at).toISOString()} for ${escapeForTerminal(exporter)}: ${escapeForTerminal(reason)}`,
     `${to - from === 1 ? `entry        ${from}` : `entries      ${from} to ${to - 1}`}: ${counts.readable} readable, ${counts.erased} erased, ${counts.purged} purged, ${counts.withheld} withheld`,
     `checkpoint   ${checkpoint.size} entries, cosigned by ${checkpoint.cosignatures.length}`,
     `custody      export ${number}${previous.length === 0 ? '' : `, after ${previous.map((one) => `${one.number} (entry ${one.index}, ${one.digest.slice(0, 16)}…)`).join(', ')}`}${unproven === 0 ? '' : `; NOT PROVEN: the ${unproven} before it, made while an alarm was open`}`,
     ...removals.map(
       ({ index, at, kind, because, count, ranges }) =>
-        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${formatRanges(ranges)}; ${printable(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
+        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${formatRanges(ranges)}; ${escapeForTerminal(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
     ),
     `SHA-256      ${digest}`,
     'intact: nothing was changed, left out or added',

@@ -1,6 +1,12 @@
 import { Command } from 'commander'
-import { acceptCommand } from './accept.ts'
-import { complianceCommand, eraseCommand, holdCommand, purgeCommand, releaseCommand } from './compliance.ts'
+import { acceptAlarmCommand } from './accept.ts'
+import {
+  complianceCommand,
+  eraseCommand,
+  legalHoldCommand,
+  purgeCommand,
+  releaseHoldCommand,
+} from './compliance.ts'
 import { exportCommand, verifyExportCommand } from './export.ts'
 import { logCommand } from './log.ts'
 import { removalsCommand } from './removals.ts'
@@ -12,15 +18,15 @@ export function auditCommand(): Command {
   for (const command of [
     logCommand(),
     verifyCommand(),
-    acceptCommand(),
+    acceptAlarmCommand(),
     proveCommand(),
     exportCommand(),
     verifyExportCommand(),
     complianceCommand(),
     purgeCommand(),
     removalsCommand(),
-    holdCommand(),
-    releaseCommand(),
+    legalHoldCommand(),
+    releaseHoldCommand(),
     eraseCommand(),
   ]) {
     audit.addCommand(command)

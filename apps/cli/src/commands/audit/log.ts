@@ -1,12 +1,12 @@
 import { type AuditEntryView, type AuditPage, MAX_AUDIT_PAGE } from '@askee/client'
 import { Command } from 'commander'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, integer } from '../options.ts'
 
 export function logCommand(): Command {
-  return agentOptions(new Command('log'))
+  return addAgentOptions(new Command('log'))
     .description('show the newest entries, oldest first')
     .option('--about <subject>', 'only entries about this consent or node, by its full id')
     .option(
@@ -46,14 +46,14 @@ function entriesTable(entries: readonly AuditEntryView[]): string {
       new Date(at).toISOString(),
       action,
       outcome,
-      printable(subject ?? '—'),
+      escapeForTerminal(subject ?? '—'),
       content === null
         ? // Only `removals` and `verify` can confirm that a purge removed it.
           state === 'purged'
           ? 'gone'
           : state
         : shortened(
-            printable(
+            escapeForTerminal(
               Object.entries(content)
                 .map(([key, value]) => `${key} ${value}`)
                 .join(', '),

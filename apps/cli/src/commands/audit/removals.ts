@@ -1,15 +1,15 @@
 import type { RemovalsView } from '@askee/client'
 import { Command } from 'commander'
-import { printable, printData, printJson } from '../../terminal/output.ts'
+import { escapeForTerminal, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
 /** Maximum length of the list of entry numbers in the table; `--json` does not truncate it. */
 const MAX_SHOWN = 60
 
 export function removalsCommand(): Command {
-  return agentOptions(new Command('removals'))
+  return addAgentOptions(new Command('removals'))
     .description(
       'list purges and erasures, each with its reason and the entry that proves it; to export that proof: askee audit export FILE --removal ENTRY',
     )
@@ -26,7 +26,7 @@ function removalsText(removals: RemovalsView): string {
     String(index),
     new Date(at).toISOString(),
     kind,
-    printable(because),
+    escapeForTerminal(because),
     String(count),
     positions.length <= MAX_SHOWN ? positions : `${positions.slice(0, MAX_SHOWN)}…`,
     left === 0 ? 'gone' : `${left} STILL READABLE: it was interrupted, run it again`,

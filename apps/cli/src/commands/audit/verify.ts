@@ -1,15 +1,15 @@
 import type { AuditVerificationView } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
-import { EXIT, usageError } from '../../exit.ts'
-import { asTyped } from '../../terminal/hints.ts'
-import { printable, printData, printJson } from '../../terminal/output.ts'
+import { EXIT_CODES, usageError } from '../../exit.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
 export function verifyCommand(): Command {
-  return agentOptions(new Command('verify'))
+  return addAgentOptions(new Command('verify'))
     .description(
       'check the log against its checkpoints and against those that connected witnesses keep; exit code 1 if something was changed, 4 if nothing outside of this machine confirms the log',
     )
@@ -29,14 +29,14 @@ export function verifyCommand(): Command {
           'The running agent is older than this command and did not check the key. Stop it and start it again: askee agent',
         )
       if (options.json === true) printJson(verified)
-      else printData(asTyped(verificationText(verified)))
-      if (verified.verdict === 'changed') process.exitCode = EXIT.failure
-      if (verified.verdict === 'unwitnessed') process.exitCode = EXIT.unwitnessed
+      else printData(makeCommandsPasteable(formatVerification(verified)))
+      if (verified.verdict === 'changed') process.exitCode = EXIT_CODES.failure
+      if (verified.verdict === 'unwitnessed') process.exitCode = EXIT_CODES.unwitnessed
     })
 }
 
 export function proveCommand(): Command {
-  return agentOptions(new Command('prove'))
+  return addAgentOptions(new Command('prove'))
     .description('print one entry with its inclusion proof and the signed checkpoint, as JSON')
     .argument('<index>', 'the number of the entry')
     .action(async (index: string, options: AgentOptions) => {
@@ -45,7 +45,7 @@ export function proveCommand(): Command {
     })
 }
 
-export function verificationText(verified: AuditVerificationView): string {
+export function formatVerification(verified: AuditVerificationView): string {
   const { entries, checkpoints, contents, findings, alarms, contradicted, cosigned } = verified
   const { readable, erased, purged, lost } = contents
   return [
@@ -54,9 +54,9 @@ export function verificationText(verified: AuditVerificationView): string {
     ...(verified.seals === 0 ? [] : [`seals        ${verified.seals} of earlier audit keys`]),
     `witnesses    ${witnessesText(verified)}`,
     ...alarms.map(
-      ({ code, text, witness }) => `ALARM        ${code}, ${witness ?? 'here'}: ${printable(text)}`,
+      ({ code, text, witness }) => `ALARM        ${code}, ${witness ?? 'here'}: ${escapeForTerminal(text)}`,
     ),
-    ...contradicted.map(({ node, text }) => `peer         ${node}: ${printable(text)}`),
+    ...contradicted.map(({ node, text }) => `peer         ${node}: ${escapeForTerminal(text)}`),
     ...(findings.length === 0 ? [] : [findingsTable(findings)]),
     ...(verified.found > findings.length ? [`and ${verified.found - findings.length} more findings`] : []),
     verdictText(verified),
@@ -146,6 +146,6 @@ function findingsTable(findings: AuditVerificationView['findings']): string {
       { title: 'to', align: 'right' },
       { title: 'what', align: 'left' },
     ],
-    findings.map(({ code, from, to, text }) => [code, String(from), String(to), printable(text)]),
+    findings.map(({ code, from, to, text }) => [code, String(from), String(to), escapeForTerminal(text)]),
   )
 }

@@ -2,9 +2,9 @@ import { Command } from 'commander'
 import {
   initCommand,
   issueCommand,
-  listsCommand,
   recoverCommand,
   renewCommand,
+  revocationListsCommand,
   revokeCommand,
 } from './issue.ts'
 import { verifyCommand } from './verify.ts'
@@ -18,7 +18,7 @@ export function authorityCommand(): Command {
     initCommand(),
     issueCommand(),
     revokeCommand(),
-    listsCommand(),
+    revocationListsCommand(),
     renewCommand(),
     recoverCommand(),
   ]

@@ -2,10 +2,10 @@ import type { AuthorityInit } from '@askee/agent/authority'
 import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { Argument, Command, Option } from 'commander'
-import { asTyped } from '../../terminal/hints.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from '../device-key.ts'
-import { readNamedFile, writeNamedFile } from '../files.ts'
+import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
+import { readNamedFile, writeFileArgument } from '../files.ts'
 import { listOf } from '../options.ts'
 
 export interface AuthorityOptions extends DeviceKeyOptions {
@@ -17,7 +17,7 @@ const REASONS = ['compromised', 'superseded', 'ended', 'withdrawn'] as const
 
 /** Creates a command with the directory argument and the options that unlock an authority's keys. */
 export function commandWithAuthorityKeys(name: string, description: string): Command {
-  return deviceKeyOptions(new Command(name))
+  return addDeviceKeyOptions(new Command(name))
     .description(description)
     .argument('<directory>', 'directory of the authority')
     .option(
@@ -27,10 +27,10 @@ export function commandWithAuthorityKeys(name: string, description: string): Com
     .option('--json', 'print one JSON value and nothing else on standard output')
 }
 
-export function authorityInitOf(directory: string, options: AuthorityOptions): AuthorityInit {
+export function toAuthorityInit(directory: string, options: AuthorityOptions): AuthorityInit {
   process.umask(0o077)
   const passphrase = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
-  return { directory, deviceKey: deviceKeyChoice(options, passphrase) }
+  return { directory, deviceKey: toDeviceKeyChoice(options, passphrase) }
 }
 
 /** `askee authority init`: creates the root and intermediate certificates and their revocation lists. */
@@ -44,7 +44,7 @@ export function initCommand(): Command {
     .action(async (directory: string, options: AuthorityOptions & { name: string; takeKeys?: true }) => {
       const { initAuthority } = await import('@askee/agent/authority')
       const keys = options.takeKeys === true ? 'take' : 'new'
-      await initAuthority({ ...authorityInitOf(directory, options), name: options.name, keys })
+      await initAuthority({ ...toAuthorityInit(directory, options), name: options.name, keys })
       if (options.json === true) return printJson({ directory })
       printData(`authority made in ${directory}`)
       printNote(
@@ -72,11 +72,11 @@ export function issueCommand(): Command {
       ) => {
         const { openAuthority, verifyIssued } = await import('@askee/agent/authority')
         const asked = await readNamedFile(request)
-        const { pem, serial } = await openAuthority(authorityInitOf(directory, options), (authority) =>
+        const { pem, serial } = await openAuthority(toAuthorityInit(directory, options), (authority) =>
           authority.issue(asked, options.allow),
         )
         const { node, capabilities, notAfter } = await verifyIssued(directory, pem)
-        await writeNamedFile(file, pem)
+        await writeFileArgument(file, pem)
         if (options.json === true) return printJson({ node, serial, capabilities, notAfter, file })
         printData(
           `certificate ${serial} of ${node} until ${new Date(notAfter).toISOString()}: ${capabilities.join(', ')}`,
@@ -103,7 +103,7 @@ export function revokeCommand(): Command {
       ) => {
         const { openAuthority } = await import('@askee/agent/authority')
         const origin = options.anySerial === true ? 'any' : 'own'
-        await openAuthority(authorityInitOf(directory, options), (open) =>
+        await openAuthority(toAuthorityInit(directory, options), (open) =>
           open.revoke(serial, reason, origin),
         )
         if (options.json === true) return printJson({ serial, reason })
@@ -132,7 +132,7 @@ export function renewCommand(): Command {
         const { renewIntermediate } = await import('@askee/agent/authority')
         const { revokeOld } = options
         const renewed = await renewIntermediate({
-          ...authorityInitOf(directory, options),
+          ...toAuthorityInit(directory, options),
           ...(revokeOld === undefined ? {} : { revokeOld }),
         })
         if (options.json === true) return printJson({ directory, ...renewed })
@@ -142,7 +142,7 @@ export function renewCommand(): Command {
         printNote(`Publish ${name}.pem and ${name}-list.pem too.`)
         if (old.isRevoked) return printNote('Its nodes need new certificates; root-list.pem says so.')
         printNote(
-          asTyped(
+          makeCommandsPasteable(
             `In four days its certificates will have expired. Then run: askee authority revoke ${shellQuote(directory)} ${old.serial} superseded`,
           ),
         )
@@ -151,11 +151,11 @@ export function renewCommand(): Command {
 }
 
 /** `askee authority lists`: reissues the revocation lists, which expire after a day. */
-export function listsCommand(): Command {
+export function revocationListsCommand(): Command {
   return commandWithAuthorityKeys('lists', 'reissue the revocation lists; they are valid for a day').action(
     async (directory: string, options: AuthorityOptions) => {
       const { openAuthority } = await import('@askee/agent/authority')
-      await openAuthority(authorityInitOf(directory, options), (authority) => authority.publishLists())
+      await openAuthority(toAuthorityInit(directory, options), (authority) => authority.publishLists())
       if (options.json === true) return printJson({ directory })
       printData(`lists written into ${directory}, valid for a day`)
     },
@@ -177,7 +177,7 @@ export function recoverCommand(): Command {
     .action(async (directory: string, options: AuthorityOptions & { acceptLoss?: true }) => {
       const { recoverAuthority } = await import('@askee/agent/authority')
       const loss = options.acceptLoss === true ? 'accept' : 'refuse'
-      const { root, intermediate } = await recoverAuthority({ ...authorityInitOf(directory, options), loss })
+      const { root, intermediate } = await recoverAuthority({ ...toAuthorityInit(directory, options), loss })
       if (options.json === true) return printJson({ directory, root, intermediate })
       printData(`authority in ${directory} is recovered, with these certificates revoked:`)
       printData(`  ${root.revoked} of intermediates (list ${root.number})`)

@@ -1,8 +1,8 @@
 import { Argument, Command, Option } from 'commander'
 import { printData } from '../../terminal/output.ts'
 import { repeated } from '../options.ts'
-import { SCRIPTS } from './scripts.ts'
-import { suggest } from './suggest.ts'
+import { COMPLETION_SCRIPTS } from './scripts.ts'
+import { suggestCompletions } from './suggest.ts'
 
 const SETUP = `
 To load it in every new shell:
@@ -15,15 +15,20 @@ To load it in every new shell:
 export function completionCommand(program: Command): Command {
   return new Command('completion')
     .description('print the script that completes commands and options in your shell')
-    .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(SCRIPTS)))
+    .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(COMPLETION_SCRIPTS)))
     .addOption(new Option('--word <text>', 'print the candidates for this word instead').hideHelp())
     .addOption(new Option('--before <text>', 'a word before it; repeatable').argParser(repeated).hideHelp())
     .addHelpText('after', SETUP)
-    .action((shell: keyof typeof SCRIPTS, { word, before = [] }: { word?: string; before?: string[] }) => {
-      if (word === undefined) return printData(SCRIPTS[shell])
-      const { fallback, candidates } = suggest(program, before, word)
-      printData(
-        [fallback, ...candidates.map(({ value, description }) => `${value}\t${description}`)].join('\n'),
-      )
-    })
+    .action(
+      (
+        shell: keyof typeof COMPLETION_SCRIPTS,
+        { word, before = [] }: { word?: string; before?: string[] },
+      ) => {
+        if (word === undefined) return printData(COMPLETION_SCRIPTS[shell])
+        const { fallback, candidates } = suggestCompletions(program, before, word)
+        printData(
+          [fallback, ...candidates.map(({ value, description }) => `${value}\t${description}`)].join('\n'),
+        )
+      },
+    )
 }

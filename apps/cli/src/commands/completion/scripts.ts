@@ -3,7 +3,7 @@
  * after an update. That command prints the fallback on its first line, then one candidate and description on each line,
  * separated by a tab.
  */
-export const SCRIPTS = {
+export const COMPLETION_SCRIPTS = {
   bash: `# Completion for askee. In ~/.bashrc: eval "$(askee completion bash)"
 _askee() {
   local word=$2 before=() i fallback value rest

@@ -1,5 +1,5 @@
 import type { Argument, Command, Option } from 'commander'
-import { pathKindOf, placeholderOf } from '../../paths.ts'
+import { optionPlaceholder, pathKindOfPlaceholder } from '../../paths.ts'
 
 export interface Suggestions {
   /** What the shell completes if there are no candidates. */
@@ -21,7 +21,7 @@ interface Position {
  * @param before the words between the program's name and the current word
  * @param word the current word, up to the cursor
  */
-export function suggest(program: Command, before: readonly string[], word: string): Suggestions {
+export function suggestCompletions(program: Command, before: readonly string[], word: string): Suggestions {
   const isHelp = before[0] === 'help'
   const { command, option, ...position } = locate(program, isHelp ? before.slice(1) : before)
   const help = command.createHelp()
@@ -81,7 +81,7 @@ function findOption(command: Command, flag: string): Option | undefined {
 
 function valuesOf(target: Option | Argument | undefined, prefix = ''): Suggestions {
   if (target === undefined) return { fallback: 'nothing', candidates: [] }
-  const kind = pathKindOf('flags' in target ? placeholderOf(target.flags) : target.name())
+  const kind = pathKindOfPlaceholder('flags' in target ? optionPlaceholder(target.flags) : target.name())
   return {
     fallback: kind === undefined ? 'nothing' : kind === 'directory' ? 'directories' : 'files',
     candidates: (target.argChoices ?? []).map((choice) => ({ value: prefix + choice, description: '' })),

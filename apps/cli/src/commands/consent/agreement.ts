@@ -1,13 +1,13 @@
 import { createInterface } from 'node:readline/promises'
 import type { Choices, ControlClient, ReviewView } from '@askee/client'
 import { AskeeError } from '@askee/core'
-import { asTyped } from '../../terminal/hints.ts'
-import { printable, printNote } from '../../terminal/output.ts'
-import { beyondOffer } from './limits.ts'
-import { tightLimits } from './tight.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { excessLimitWarnings } from './limits.ts'
+import { restrictiveTermsWarnings } from './restrictive-terms.ts'
 
 /** The consent terms that the user is asked to accept. */
-export interface Question extends Pick<ReviewView, 'text' | 'differences'> {
+export interface ConsentPrompt extends Pick<ReviewView, 'text' | 'differences'> {
   /** Warnings that are shown below the terms. */
   readonly notes: readonly string[]
   /** The message that is shown if the user declines. */
@@ -15,7 +15,11 @@ export interface Question extends Pick<ReviewView, 'text' | 'differences'> {
 }
 
 /** Builds the prompt for a stored invitation, narrowed by the user's choices. */
-export async function questionOf(client: ControlClient, id: string, choices: Choices): Promise<Question> {
+export async function buildConsentPrompt(
+  client: ControlClient,
+  id: string,
+  choices: Choices,
+): Promise<ConsentPrompt> {
   const { text, differences, domainConfirmed } = await client.review(id, choices)
   const { limits, domain, data } = await client.consent(id)
   return {
@@ -25,13 +29,13 @@ export async function questionOf(client: ControlClient, id: string, choices: Cho
       ...(domain === null || domainConfirmed
         ? []
         : [
-            `Nothing confirms that ${domain} is theirs. Ask that domain: ${asTyped(`askee discover ${domain}`)}`,
+            `Nothing confirms that ${domain} is theirs. Ask that domain: ${makeCommandsPasteable(`askee discover ${domain}`)}`,
           ]),
       // A choice above the reviewed limit was capped by the offer.
-      ...beyondOffer(choices, limits),
-      ...tightLimits({ ...limits, data }),
+      ...excessLimitWarnings(choices, limits),
+      ...restrictiveTermsWarnings({ ...limits, data }),
     ],
-    declined: `declined; nothing was granted. The offer stays open and can be granted later; to refuse it for good: ${asTyped(`askee consent refuse ${id}`)}`,
+    declined: `declined; nothing was granted. The offer stays open and can be granted later; to refuse it for good: ${makeCommandsPasteable(`askee consent refuse ${id}`)}`,
   }
 }
 
@@ -41,7 +45,10 @@ export async function questionOf(client: ControlClient, id: string, choices: Cho
  * earlier wording of the terms, the result covers only the statements of that wording
  * @throws AskeeError `cli/consent-required`
  */
-export async function agreement(question: Question, accepted: string | undefined): Promise<string> {
+export async function askForAgreement(
+  question: ConsentPrompt,
+  accepted: string | undefined,
+): Promise<string> {
   const { agreedDigest, textDigest } = await import('@askee/consent')
   const { text, notes, differences, declined } = question
   const hash = textDigest(text)
@@ -49,12 +56,12 @@ export async function agreement(question: Question, accepted: string | undefined
   for (const note of notes) printNote(note)
   for (const { field, before, after, effect } of differences ?? []) {
     printNote(
-      `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${printable(before)} → ${printable(after)}`,
+      `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeForTerminal(before)} → ${escapeForTerminal(after)}`,
     )
   }
   if (differences !== null && differences.length > 0) {
     printNote(
-      `What you allow now stays valid alongside these terms until you end it: ${asTyped('askee consent list')}`,
+      `What you allow now stays valid alongside these terms until you end it: ${makeCommandsPasteable('askee consent list')}`,
     )
   }
   printNote(`Hash of these terms: ${hash}\n`)

@@ -2,11 +2,11 @@ import type { RevokedView } from '@askee/client'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { asTyped } from '../../terminal/hints.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { controlClient } from '../options.ts'
-import { time } from '../why.ts'
-import { type AgentOptions, agentOptions } from './options.ts'
+import { formatLocalTime } from '../why.ts'
+import { type AgentOptions, addAgentOptions } from './options.ts'
 
 interface ReasonOptions extends AgentOptions {
   reason: string
@@ -14,7 +14,7 @@ interface ReasonOptions extends AgentOptions {
 
 /** `askee consent revoke`: ends a consent immediately and permanently, and notifies the mesh. */
 export function revokeCommand(): Command {
-  return agentOptions(new Command('revoke'))
+  return addAgentOptions(new Command('revoke'))
     .description('end a consent now: kill its work, erase its data and tell the mesh')
     .argument('[consent]', 'its id, or a prefix of it')
     .option('--all', 'every consent that you ever granted on this machine')
@@ -22,27 +22,27 @@ export function revokeCommand(): Command {
     .action(async (id: string | undefined, options: ReasonOptions & { all?: boolean }) => {
       if ((id === undefined) === (options.all !== true)) throw usageError('give a consent, or --all')
       const client = controlClient(options)
-      const revoked = await tellingOfDelay(
+      const revoked = await withDelayNote(
         id === undefined ? client.revokeAll(options.reason) : client.revoke(id, options.reason),
       )
       if (options.json === true) printJson(revoked)
-      else printData(revokedText(revoked))
+      else printData(formatRevocation(revoked))
     })
 }
 
 /** `askee consent suspend`: stops all work under a consent until it is resumed. */
 export function suspendCommand(): Command {
-  return agentOptions(new Command('suspend'))
+  return addAgentOptions(new Command('suspend'))
     .description('stop all work under a consent until you resume it')
     .argument('<consent>', 'its id, or a prefix of it')
     .option('--reason <text>', 'kept in the history on this machine', 'suspended by its owner')
     .action(async (id: string, options: ReasonOptions) => {
-      const consent = await tellingOfDelay(controlClient(options).suspend(id, options.reason))
+      const consent = await withDelayNote(controlClient(options).suspend(id, options.reason))
       if (options.json === true) printJson(consent)
       else {
         printData(`suspended (consent ${consent.id})`)
         printNote(
-          asTyped(
+          makeCommandsPasteable(
             'Its tasks were stopped and run again after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
           ),
         )
@@ -52,7 +52,7 @@ export function suspendCommand(): Command {
 
 /** `askee consent refuse`: declines an invitation permanently, so that its manifest can no longer be granted. */
 export function refuseCommand(): Command {
-  return agentOptions(new Command('refuse'))
+  return addAgentOptions(new Command('refuse'))
     .description(
       'refuse an invitation for good (consent list --all shows them); the requester can sign a new one',
     )
@@ -66,24 +66,24 @@ export function refuseCommand(): Command {
 }
 
 export function resumeCommand(): Command {
-  return agentOptions(new Command('resume'))
+  return addAgentOptions(new Command('resume'))
     .description('allow work again under a suspended consent')
     .argument('<consent>', 'its id, or a prefix of it')
     .action(async (id: string, options: AgentOptions) => {
       const consent = await controlClient(options).resume(id)
       if (options.json === true) printJson(consent)
-      else printData(`resumed until ${time(consent.expires)} (consent ${consent.id})`)
+      else printData(`resumed until ${formatLocalTime(consent.expires)} (consent ${consent.id})`)
     })
 }
 
 /** The delay before the user is told that tasks are still exiting. Only a busy machine takes this long. */
-const TELL_AFTER_MS = 3_000
+const DELAY_NOTE_AFTER_MS = 3_000
 
 /** Awaits `ending`, and prints a note if it is slow. Tasks at idle priority can take long to exit under high load. */
-async function tellingOfDelay<T>(ending: Promise<T>): Promise<T> {
+async function withDelayNote<T>(ending: Promise<T>): Promise<T> {
   const timer = setTimeout(
     () => printNote('no new task starts under it; waiting for the last process to exit'),
-    TELL_AFTER_MS,
+    DELAY_NOTE_AFTER_MS,
   )
   try {
     return await ending
@@ -92,7 +92,7 @@ async function tellingOfDelay<T>(ending: Promise<T>): Promise<T> {
   }
 }
 
-export function revokedText({
+export function formatRevocation({
   consents,
   stoppedTasks,
   killMs,

@@ -4,15 +4,20 @@ import { AskeeError, fromUtf8 } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
 import { readNamedFile } from '../files.ts'
-import { controlClient, decimal, repeated } from '../options.ts'
-import { agreement, type Question, questionOf } from './agreement.ts'
-import { choicesOf, type LimitOptions, namedLimits, withLimits } from './limits.ts'
-import { type AgentOptions, agentOptions } from './options.ts'
-import { tightLimits } from './tight.ts'
+import { controlClient, decimalParser, repeated } from '../options.ts'
+import { askForAgreement, buildConsentPrompt, type ConsentPrompt } from './agreement.ts'
+import {
+  addConsentTermOptions,
+  type ConsentTermOptions,
+  choicesFromOptions,
+  limitsFromOptions,
+} from './limits.ts'
+import { type AgentOptions, addAgentOptions } from './options.ts'
+import { restrictiveTermsWarnings } from './restrictive-terms.ts'
 
-interface GrantOptions extends AgentOptions, LimitOptions {
+interface GrantOptions extends AgentOptions, ConsentTermOptions {
   requester?: string
   manifest?: string
   purpose?: string[]
@@ -21,7 +26,7 @@ interface GrantOptions extends AgentOptions, LimitOptions {
 
 /** `askee consent grant`: shows the terms, and grants a consent if the user agrees. */
 export function grantCommand(): Command {
-  return withLimits(agentOptions(new Command('grant')))
+  return addConsentTermOptions(addAgentOptions(new Command('grant')))
     .description('show the terms and ask; if you agree, the requester may use this machine within them')
     .option('--manifest <file>', 'the terms as the requester signed them; other options narrow them')
     .option('--requester <node id>', 'without a manifest: the node that may send work')
@@ -36,14 +41,14 @@ export function grantCommand(): Command {
 
 /** `askee consent renew`: extends a consent with the same or narrower terms. */
 export function renewCommand(): Command {
-  return withLimits(agentOptions(new Command('renew')))
+  return addConsentTermOptions(addAgentOptions(new Command('renew')))
     .description(
       'continue a consent from now, with the same terms or narrower ones; wider terms need a new grant',
     )
     .argument('<consent>', 'its id, or a prefix of it')
-    .action(async (id: string, options: AgentOptions & LimitOptions) => {
-      const consent = await controlClient(options).renew(id, choicesOf(options))
-      for (const note of tightLimits(choicesOf(options))) printNote(note)
+    .action(async (id: string, options: AgentOptions & ConsentTermOptions) => {
+      const consent = await controlClient(options).renew(id, choicesFromOptions(options))
+      for (const note of restrictiveTermsWarnings(choicesFromOptions(options))) printNote(note)
       if (options.json === true) printJson(consent)
       else
         printData(
@@ -54,16 +59,16 @@ export function renewCommand(): Command {
 
 /** `askee consent offer`: signs a manifest that volunteers can review and grant. */
 export function offerCommand(): Command {
-  return withLimits(agentOptions(new Command('offer')))
+  return addConsentTermOptions(addAgentOptions(new Command('offer')))
     .description('sign what you ask of volunteers; they review it with askee consent grant --manifest')
     .requiredOption('--purpose <text>', 'the purpose of the work')
     .option('--name <text>', 'the name that volunteers see')
     .option('--domain <domain>', 'your domain')
-    .option('--valid-hours <hours>', 'how long the offer is valid', decimal(0.01, 8784), 168)
+    .option('--valid-hours <hours>', 'how long the offer is valid', decimalParser(0.01, 8784), 168)
     .action(
       async (
         options: AgentOptions &
-          LimitOptions & { purpose: string; name?: string; domain?: string; validHours: number },
+          ConsentTermOptions & { purpose: string; name?: string; domain?: string; validHours: number },
       ) => {
         const { requester: _, ...terms } = ownTerms({ ...options, purpose: [options.purpose], requester: '' })
         const manifest = await controlClient(options).signManifest({
@@ -72,7 +77,7 @@ export function offerCommand(): Command {
           ...(options.domain === undefined ? {} : { domain: options.domain }),
           validForMs: Math.round(options.validHours * 3_600_000),
         })
-        for (const note of tightLimits(terms)) printNote(note)
+        for (const note of restrictiveTermsWarnings(terms)) printNote(note)
         if (options.json === true) printJson({ manifest })
         else printData(manifest)
       },
@@ -85,12 +90,12 @@ async function grant(options: GrantOptions): Promise<void> {
     options.manifest === undefined
       ? await ownReview(client, options)
       : await manifestReview(client, options.manifest, options)
-  const consent = await review.grant(await agreement(review, options.acceptTerms))
+  const consent = await review.grant(await askForAgreement(review, options.acceptTerms))
   if (options.json === true) printJson(consent)
   else printData(`granted until ${date(consent.expires)} (consent ${consent.id})`)
 }
 
-interface Review extends Question {
+interface Review extends ConsentPrompt {
   /**
    * Grants the consent.
    * @param textDigest the hash of the consent text that the user accepted
@@ -116,7 +121,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   return {
     text: await client.consentText(terms),
     differences: null,
-    notes: [...tightLimits(terms), ...(purpose.length > 1 ? [ONE_PURPOSE] : [])],
+    notes: [...restrictiveTermsWarnings(terms), ...(purpose.length > 1 ? [ONE_PURPOSE] : [])],
     grant: (textDigest) => client.grant({ ...terms, textDigest }),
     declined: 'declined; nothing was granted',
   }
@@ -126,10 +131,10 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
 async function manifestReview(client: ControlClient, file: string, options: GrantOptions): Promise<Review> {
   const manifest = fromUtf8(await readNamedFile(file)).trim()
   const { id } = await client.invite(manifest).catch((error: unknown) => {
-    throw manifestError(file, error)
+    throw explainManifestError(file, error)
   })
-  const question = await questionOf(client, id, {
-    ...choicesOf(options),
+  const question = await buildConsentPrompt(client, id, {
+    ...choicesFromOptions(options),
     ...(options.purpose === undefined ? {} : { purposes: options.purpose }),
   })
   return { ...question, grant: (textDigest) => client.agree(id, textDigest) }
@@ -144,11 +149,11 @@ async function isNodeId(text: string): Promise<boolean> {
   }
 }
 
-const NOT_AS_SIGNED = ['consent/malformed', 'consent/signature', 'consent/type', 'consent/header']
+const INVALID_MANIFEST_CODES = ['consent/malformed', 'consent/signature', 'consent/type', 'consent/header']
 
 /** Adds the file name and a remedy to the error for an invalid manifest. Returns other errors unchanged. */
-export function manifestError(file: string, error: unknown): unknown {
-  if (!(error instanceof AskeeError) || !NOT_AS_SIGNED.includes(error.code)) return error
+export function explainManifestError(file: string, error: unknown): unknown {
+  if (!(error instanceof AskeeError) || !INVALID_MANIFEST_CODES.includes(error.code)) return error
   return new AskeeError(
     error.code,
     `${file} is not a valid signed manifest (askee consent offer makes them): ${error.message}. Ask the requester for it again; nothing was granted`,
@@ -157,15 +162,17 @@ export function manifestError(file: string, error: unknown): unknown {
   )
 }
 
-function ownTerms(options: LimitOptions & { requester: string; purpose: readonly string[] }): TermsRequest {
-  const { kinds, data } = choicesOf(options)
+function ownTerms(
+  options: ConsentTermOptions & { requester: string; purpose: readonly string[] },
+): TermsRequest {
+  const { kinds, data } = choicesFromOptions(options)
   return {
     requester: options.requester,
-    purpose: printable(options.purpose.join('; ')),
+    purpose: escapeForTerminal(options.purpose.join('; ')),
     kinds: kinds ?? ['scientific-compute'],
     lifetimeMs: Math.round((options.hours ?? 24) * 3_600_000),
     ...eachLimit((name) => LIMITS[name].usual),
-    ...namedLimits(options),
+    ...limitsFromOptions(options),
     maxRenewals: options.renewals ?? 3,
     ...(data === undefined ? {} : { data }),
   }

@@ -12,10 +12,10 @@ import {
   type TaskKind,
 } from '@askee/consent/terms'
 import { type Command, Option } from 'commander'
-import { decimal, integer, listOf, within } from '../options.ts'
+import { decimalParser, integer, listOf, schemaNumberParser } from '../options.ts'
 
 /** The parsed options for a consent's terms. The numeric limits are not listed here, because `LIMITS` defines them. */
-export interface LimitOptions {
+export interface ConsentTermOptions {
   kinds?: TaskKind[]
   hours?: number
   about?: DataCategory[]
@@ -25,14 +25,20 @@ export interface LimitOptions {
 /** Returns the command-line option for a limit, or null if the limit has none. */
 function optionOf(name: LimitName): Option | null {
   const { option, unit, what, schema } = LIMITS[name]
-  return option === null ? null : new Option(`--${option} <${unit}>`, what).argParser(within(schema))
+  return option === null
+    ? null
+    : new Option(`--${option} <${unit}>`, what).argParser(schemaNumberParser(schema))
 }
 
 /** Adds the options that limit what a consent allows; none has a default. */
-export function withLimits(command: Command): Command {
+export function addConsentTermOptions(command: Command): Command {
   command
     .option('--kinds <list>', `kinds of work: ${TASK_KINDS.join(', ')}`, listOf(TASK_KINDS))
-    .option('--hours <hours>', 'how long the consent lasts, counted from the grant', decimal(0.01, 8784))
+    .option(
+      '--hours <hours>',
+      'how long the consent lasts, counted from the grant',
+      decimalParser(0.01, 8784),
+    )
   for (const name of LIMIT_NAMES) {
     const option = optionOf(name)
     if (option !== null) command.addOption(option)
@@ -47,14 +53,14 @@ export function withLimits(command: Command): Command {
 }
 
 /** Returns the limits that the user set on the command line. */
-export function namedLimits(options: LimitOptions): Partial<Limits> {
-  const said = options as Record<string, number | undefined>
-  const all = eachLimit((name) => said[optionOf(name)?.attributeName() ?? ''])
+export function limitsFromOptions(options: ConsentTermOptions): Partial<Limits> {
+  const values = options as Record<string, number | undefined>
+  const all = eachLimit((name) => values[optionOf(name)?.attributeName() ?? ''])
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 
 /** Returns all terms that the user set on the command line, including the limits. */
-export function choicesOf(options: LimitOptions): Choices {
+export function choicesFromOptions(options: ConsentTermOptions): Choices {
   const { kinds, about, renewals, hours } = options
   const all = {
     kinds: kinds && [...new Set(kinds)],
@@ -63,16 +69,16 @@ export function choicesOf(options: LimitOptions): Choices {
     lifetimeMs: hours === undefined ? undefined : Math.round(hours * 3_600_000),
   }
   const named = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
-  return { ...namedLimits(options), ...named }
+  return { ...limitsFromOptions(options), ...named }
 }
 
 /** Returns a warning for each chosen limit that exceeds the manifest's, because a manifest can only be narrowed. */
-export function beyondOffer(choices: Choices, offered: ConsentView['limits']): string[] {
+export function excessLimitWarnings(choices: Choices, offered: ConsentView['limits']): string[] {
   return LIMIT_NAMES.flatMap((name) => {
     const { option, unit } = LIMITS[name]
-    const [chosen, most] = [choices[name], offered[name]]
-    return option === null || chosen === undefined || chosen <= most
+    const [chosen, maximum] = [choices[name], offered[name]]
+    return option === null || chosen === undefined || chosen <= maximum
       ? []
-      : [`--${option} ${chosen} is more than the manifest asks for; it stays at ${most} ${unit}`]
+      : [`--${option} ${chosen} is more than the manifest asks for; it stays at ${maximum} ${unit}`]
   })
 }

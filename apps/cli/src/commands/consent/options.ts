@@ -8,7 +8,7 @@ export interface AgentOptions {
 }
 
 /** Adds the options `--data`, `--control` and `--json`. */
-export function agentOptions(command: Command): Command {
+export function addAgentOptions(command: Command): Command {
   return command
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')

@@ -3,14 +3,14 @@ import type { ConsentInUseView, ConsentView, HistoryEntryView } from '@askee/cli
 import { AskeeError, fromUtf8, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { printable, printData, printJson } from '../../terminal/output.ts'
+import { escapeForTerminal, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient } from '../options.ts'
-import { type AgentOptions, agentOptions } from './options.ts'
+import { type AgentOptions, addAgentOptions } from './options.ts'
 
 export function listCommand(): Command {
-  return agentOptions(new Command('list'))
+  return addAgentOptions(new Command('list'))
     .description('list the consents of this machine')
     .option('--all', 'also list unanswered invitations')
     .action(async (options: AgentOptions & { all?: boolean }) => {
@@ -19,7 +19,7 @@ export function listCommand(): Command {
         printJson(consents)
         return
       }
-      printData(consents.length === 0 ? nothingListed(options) : consentTable(consents))
+      printData(consents.length === 0 ? nothingListed(options) : formatConsentTable(consents))
     })
 }
 
@@ -29,7 +29,7 @@ function nothingListed({ all }: { all?: boolean }): string {
     : 'no consents: nothing was granted on this machine (--all shows invitations too)'
 }
 
-export function consentTable(
+export function formatConsentTable(
   consents: readonly Pick<ConsentView, 'id' | 'live' | 'phase' | 'expires' | 'requester' | 'purpose'>[],
 ): string {
   return formatTable(
@@ -47,7 +47,7 @@ export function consentTable(
       c.phase,
       untilCell(c),
       c.requester,
-      printable(c.purpose),
+      escapeForTerminal(c.purpose),
     ]),
   )
 }
@@ -60,7 +60,7 @@ function untilCell({ phase, expires }: Pick<ConsentView, 'phase' | 'expires'>): 
 }
 
 export function showCommand(): Command {
-  return agentOptions(new Command('show'))
+  return addAgentOptions(new Command('show'))
     .description('show one consent with all its terms')
     .argument('<consent>', 'its id, or a prefix of it')
     .option('--token', 'print only its token, for others to check with askee consent verify')
@@ -76,7 +76,7 @@ export function showCommand(): Command {
 }
 
 export function historyCommand(): Command {
-  return agentOptions(new Command('history'))
+  return addAgentOptions(new Command('history'))
     .description('list every grant, renewal, refusal, use and revocation, with its place in the audit log')
     .argument('[consent]', 'its id, or a prefix of it; default: all')
     .action(async (id: string | undefined, options: AgentOptions) => {
@@ -87,7 +87,7 @@ export function historyCommand(): Command {
 }
 
 export function verifyCommand(): Command {
-  return agentOptions(new Command('verify'))
+  return addAgentOptions(new Command('verify'))
     .description(
       'check a consent: signatures, time, and revocations known to this node; exit code 1 if it is not valid',
     )
@@ -111,7 +111,7 @@ export function verifyCommand(): Command {
         code === 'consent/type'
           ? `. If ${what} is a manifest: askee consent grant --manifest ${shellQuote(what)} shows and checks it`
           : ''
-      throw new AskeeError(code, `${printable(verdict.detail ?? '')}${hint}`)
+      throw new AskeeError(code, `${escapeForTerminal(verdict.detail ?? '')}${hint}`)
     })
 }
 
@@ -129,9 +129,9 @@ function consentText(c: ConsentInUseView): string {
   return [
     `consent     ${c.id}`,
     `phase       ${c.phase}${c.live ? ', live' : ''}`,
-    `requester   ${c.requester}${c.name === null ? '' : ` ("${printable(c.name)}", self-declared)`}`,
+    `requester   ${c.requester}${c.name === null ? '' : ` ("${escapeForTerminal(c.name)}", self-declared)`}`,
     `terms by    ${c.author === c.requester ? 'the requester' : 'the owner of this machine'}`,
-    `purpose     ${printable(c.purpose)}`,
+    `purpose     ${escapeForTerminal(c.purpose)}`,
     `kinds       ${c.kinds.join(', ')}`,
     `about       ${c.data.join(', ')}`,
     `limits      ${limits.cpuPercentMax} % processor, ${limits.ramMbMax} MiB, ${limits.storageGbMax} GB, ${limits.bandwidthMbpsMax} Mbit/s, ${limits.maxDurationHours} h a task${limits.minReputation === 0 ? '' : `, requester's reputation at least ${limits.minReputation}`}`,
@@ -160,7 +160,7 @@ function historyTable(entries: readonly HistoryEntryView[]): string {
       consent.slice(0, 8),
       outcome === 'done' ? act : `${act} (${outcome})`,
       receipt === null ? '—' : String(receipt.index),
-      printable(
+      escapeForTerminal(
         Object.entries(content)
           .filter(([key]) => key !== 'manifest')
           .map(([key, value]) => `${key} ${value}`)

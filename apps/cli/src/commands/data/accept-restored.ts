@@ -4,9 +4,9 @@ import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { asTyped } from '../../terminal/hints.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from '../device-key.ts'
+import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { defaultDataDirectory } from '../options.ts'
 
 interface AcceptOptions extends DeviceKeyOptions {
@@ -27,7 +27,7 @@ const FINDINGS: Readonly<Record<FoundDatabase['finding'], string>> = {
 
 /** `askee data accept-restored`: the only way to make an agent start with databases that were restored from a copy. */
 export function acceptRestoredCommand(): Command {
-  return deviceKeyOptions(new Command('accept-restored'))
+  return addDeviceKeyOptions(new Command('accept-restored'))
     .description('accept the databases that you restored from a backup')
     .option('--data <directory>', 'data directory', defaultDataDirectory())
     .option(
@@ -42,7 +42,7 @@ export function acceptRestoredCommand(): Command {
       const { acceptRestored } = await import('@askee/agent')
       const accepted = await acceptRestored({
         dataDirectory: options.data,
-        deviceKey: deviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
+        deviceKey: toDeviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
         reason: options.reason,
         confirm: async (found) => {
           printNote(question(found))
@@ -51,7 +51,7 @@ export function acceptRestoredCommand(): Command {
       })
       if (accepted === null) throw new AskeeError('cli/declined', 'declined; everything is as it was')
       if (options.json === true) printJson(accepted)
-      else printData(asTyped(answer(accepted)))
+      else printData(makeCommandsPasteable(answer(accepted)))
     })
 }
 

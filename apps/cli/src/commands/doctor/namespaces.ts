@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs'
 import { shellQuote } from '@askee/core'
 
 /** Returns the value of a kernel setting; null if this kernel does not have it. */
-export type ReadSetting = (name: string) => string | null
+export type KernelSettingReader = (name: string) => string | null
 
-const readSetting: ReadSetting = (name) => {
+const readSetting: KernelSettingReader = (name) => {
   try {
     return readFileSync(`/proc/sys/${name.replaceAll('.', '/')}`, 'latin1').trim()
   } catch {
@@ -16,7 +16,7 @@ const readSetting: ReadSetting = (name) => {
  * Returns instructions for allowing the warden to create user namespaces, based on which setting forbids them.
  * @param warden the real path of the warden's executable
  */
-export function namespaceRemedy(warden: string, read: ReadSetting = readSetting): string {
+export function namespaceRemedy(warden: string, read: KernelSettingReader = readSetting): string {
   const off = [
     ['user.max_user_namespaces', 10_000],
     ['kernel.unprivileged_userns_clone', 1],

@@ -1,13 +1,13 @@
 import { namespaceRemedy } from './namespaces.ts'
 
 /** The remedy for resource limits that the portable executor cannot enforce. */
-const BY_SYSTEM_CALLS =
+const PORTABLE_LIMITS_REMEDY =
   process.platform === 'linux'
     ? 'mount /proc where the agent runs'
     : 'install Askee again with its optional packages: it needs koffi for the system calls'
 
 /** The remedy for layers that V8 cannot provide. */
-const BY_WASMTIME =
+const V8_REMEDY =
   'not possible with V8; wasmtime has this layer: npm run build:native in the checkout builds it'
 
 /** Remedies for missing containment layers, by prefix of the layer's name. The terms are those of docs/security/containment.md. */
@@ -31,13 +31,13 @@ const REMEDIES: readonly (readonly [string, string])[] = [
   ],
   ['landlock', 'a kernel with Landlock (5.13 and later) that has it among its active security modules'],
   ['seccomp', 'a kernel with seccomp filters (CONFIG_SECCOMP_FILTER)'],
-  ['no-new-code', BY_WASMTIME],
-  ['compiling-apart', BY_WASMTIME],
-  ['one-thread', BY_WASMTIME],
-  ['no-clock', BY_WASMTIME],
-  ['duty-cycle', BY_SYSTEM_CALLS],
-  ['memory-watch', BY_SYSTEM_CALLS],
-  ['freeze', BY_SYSTEM_CALLS],
+  ['no-new-code', V8_REMEDY],
+  ['compiling-apart', V8_REMEDY],
+  ['one-thread', V8_REMEDY],
+  ['no-clock', V8_REMEDY],
+  ['duty-cycle', PORTABLE_LIMITS_REMEDY],
+  ['memory-watch', PORTABLE_LIMITS_REMEDY],
+  ['freeze', PORTABLE_LIMITS_REMEDY],
   ['syscall-filter', 'nothing to do: this system has none'],
   ['autogroup', 'nothing to do: the kernel allows one change in 100 ms, the next task tries again'],
 ]
@@ -51,7 +51,7 @@ export interface RemedyContext {
 }
 
 /** Returns instructions for enabling a containment layer that the executor reports as missing. */
-export function remedyFor(layer: string, { warden, missing }: RemedyContext): string {
+export function missingLayerRemedy(layer: string, { warden, missing }: RemedyContext): string {
   if (warden !== null && layer === 'kernel isolation') {
     return 'the warden is installed, but not in use: the line "why" gives the reason'
   }

@@ -13,7 +13,7 @@ export interface SignalSupport {
  * Checks which signals are available on this machine.
  * @param agent the running agent's signals, if any. They are preferred, because the agent may run in another session
  */
-export async function signalSupport(agent: SignalsView | null): Promise<SignalSupport> {
+export async function checkSignalSupport(agent: SignalsView | null): Promise<SignalSupport> {
   const { input, battery, temperature, metered, memory } = agent?.sources.length ? agent : await readSignals()
   const signals = { battery, temperature, 'metered network': metered, 'other programs': memory }
   return {
@@ -34,7 +34,7 @@ const INPUT_TEXT: Readonly<Record<SignalSupport['input'], string>> = {
   nobody: 'nobody is logged in at a screen',
 }
 
-export function signalLines({ input, unknown }: SignalSupport): string[] {
+export function formatSignalSupport({ input, unknown }: SignalSupport): string[] {
   const rules = `rules       not enforced, because this computer does not report them: ${unknown.join(', ')}`
   return [`idleness    ${INPUT_TEXT[input]}`, ...(unknown.length > 0 ? [rules] : [])]
 }

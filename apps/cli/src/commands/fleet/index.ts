@@ -1,8 +1,8 @@
 import { Command } from 'commander'
 import { joinCommand, leaveCommand, showCommand, syncCommand } from './machine.ts'
 import {
-  codeCommand,
   initCommand,
+  joinCodeCommand,
   machinesCommand,
   moveCommand,
   policyCommand,
@@ -18,7 +18,7 @@ export function fleetCommand(): Command {
   for (const command of [
     initCommand(),
     serveCommand(),
-    codeCommand(),
+    joinCodeCommand(),
     policyCommand(),
     machinesCommand(),
     removeCommand(),

@@ -3,17 +3,17 @@ import { createInterface } from 'node:readline/promises'
 import type { FleetView } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
-import { EXIT } from '../../exit.ts'
-import { asTyped } from '../../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { EXIT_CODES } from '../../exit.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient } from '../options.ts'
-import { time } from '../why.ts'
+import { formatLocalTime } from '../why.ts'
 
 /** `askee fleet join`: after confirmation, lets a fleet's operator set this machine's rules and consents. */
 export function joinCommand(): Command {
-  return agentOptions(new Command('join'))
+  return addAgentOptions(new Command('join'))
     .description('join a fleet: its operator decides from then on when this machine works, and for whom')
     .argument('<code>', 'from its operator: askee-fleet-…, or a file that holds it')
     .option('--yes', 'do not ask')
@@ -30,11 +30,11 @@ export function joinCommand(): Command {
 
 async function confirmJoin(name: string, at: string): Promise<void> {
   printNote(
-    `The fleet "${printable(name)}" (${printable(at)}) will decide for this machine:
+    `The fleet "${escapeForTerminal(name)}" (${escapeForTerminal(at)}) will decide for this machine:
 - when and how hard it works: its rules replace yours;
 - for whom it works: it accepts invitations in your name, as they are offered.
 It learns this machine's name and id, the version of Askee, and whether it works.
-You can still pause the work, end each consent, and leave: ${asTyped('askee fleet leave')}
+You can still pause the work, end each consent, and leave: ${makeCommandsPasteable('askee fleet leave')}
 `,
   )
   if (!process.stdin.isTTY) {
@@ -55,7 +55,7 @@ You can still pause the work, end each consent, and leave: ${asTyped('askee flee
 }
 
 export function showCommand(): Command {
-  return agentOptions(new Command('show'))
+  return addAgentOptions(new Command('show'))
     .description(
       'say which fleet this machine belongs to, and which parts of its policy are not in effect here',
     )
@@ -63,7 +63,7 @@ export function showCommand(): Command {
 }
 
 export function syncCommand(): Command {
-  return agentOptions(new Command('sync'))
+  return addAgentOptions(new Command('sync'))
     .description(
       'ask for a new policy now, which a machine also does every minute; exit code 1 if the service does not answer',
     )
@@ -73,12 +73,13 @@ export function syncCommand(): Command {
       const after = await client.syncFleet()
       show(after, options)
       // The agent reports a failed request as a problem, not as an error.
-      if (after.fleet !== null && after.fleet.seen === before.fleet?.seen) process.exitCode = EXIT.failure
+      if (after.fleet !== null && after.fleet.seen === before.fleet?.seen)
+        process.exitCode = EXIT_CODES.failure
     })
 }
 
 export function leaveCommand(): Command {
-  return agentOptions(new Command('leave'))
+  return addAgentOptions(new Command('leave'))
     .description('leave the fleet, and end the consents that its policy gave; the rules stay')
     .action(async (options: AgentOptions) => show(await controlClient(options).leaveFleet(), options))
 }
@@ -88,9 +89,11 @@ function show(view: FleetView, { json }: AgentOptions): void {
   else if (view.fleet === null) printData('This machine belongs to no fleet.')
   else {
     const { name, at, policy, seen, problems } = view.fleet
-    printData(`fleet    ${printable(name)} (${printable(at)})`)
-    printData(`policy   ${policy === null ? 'none yet' : `${policy.number}, signed ${time(policy.at)}`}`)
-    printData(`asked    ${seen === null ? 'never answered' : time(seen)}`)
-    for (const problem of problems) printNote(printable(problem))
+    printData(`fleet    ${escapeForTerminal(name)} (${escapeForTerminal(at)})`)
+    printData(
+      `policy   ${policy === null ? 'none yet' : `${policy.number}, signed ${formatLocalTime(policy.at)}`}`,
+    )
+    printData(`asked    ${seen === null ? 'never answered' : formatLocalTime(seen)}`)
+    for (const problem of problems) printNote(escapeForTerminal(problem))
   }
 }

@@ -2,14 +2,20 @@ import type { FleetMachine, FleetPolicy } from '@askee/agent/fleet'
 import { createLogger, shellQuote } from '@askee/core'
 import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
-import { asStarted, authorityOptionsOf } from '../../terminal/hints.ts'
-import { makeStdoutOptional, printable, printData, printJson, printNote } from '../../terminal/output.ts'
+import { extractAuthorityOptions, withNpxPrefix } from '../../terminal/hints.ts'
+import {
+  escapeForTerminal,
+  makeStdoutOptional,
+  printData,
+  printJson,
+  printNote,
+} from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { waitForStop } from '../agent.ts'
-import { type AuthorityOptions, authorityInitOf, commandWithAuthorityKeys } from '../authority/issue.ts'
-import { addresses, integer, repeated } from '../options.ts'
-import { textIn } from '../rules.ts'
-import { time } from '../why.ts'
+import { type AuthorityOptions, commandWithAuthorityKeys, toAuthorityInit } from '../authority/issue.ts'
+import { integer, multiaddrParser, repeated } from '../options.ts'
+import { readRulesFile } from '../rules.ts'
+import { formatLocalTime } from '../why.ts'
 
 const DEFAULT_PORT = 7443
 
@@ -21,13 +27,13 @@ export function initCommand(): Command {
     .action(async (directory: string, options: AuthorityOptions & { name: string; at: string }) => {
       const { initFleet } = await import('@askee/agent/fleet')
       const { name, at } = options
-      await initFleet({ ...authorityInitOf(directory, options), name, at })
+      await initFleet({ ...toAuthorityInit(directory, options), name, at })
       if (options.json === true) return printJson({ directory, name, at })
       const folder = shellQuote(directory)
-      printData(`fleet ${printable(name)} made in ${directory}`)
+      printData(`fleet ${escapeForTerminal(name)} made in ${directory}`)
       printNote(
-        asStarted(
-          `Start its service: askee fleet serve ${folder}${authorityOptionsOf(process.argv)}\nLet machines in: askee fleet code ${folder} --machines 5`,
+        withNpxPrefix(
+          `Start its service: askee fleet serve ${folder}${extractAuthorityOptions(process.argv)}\nLet machines in: askee fleet code ${folder} --machines 5`,
         ),
       )
     })
@@ -48,7 +54,7 @@ export function serveCommand(): Command {
       const listen = options.listen ?? `0.0.0.0:${at.slice(at.lastIndexOf(':') + 1)}`
       const end = listen.lastIndexOf(':')
       const host = listen.slice(0, end).replace(/^\[|\]$/g, '')
-      const init = { ...authorityInitOf(directory, options), host, port: Number(listen.slice(end + 1)) }
+      const init = { ...toAuthorityInit(directory, options), host, port: Number(listen.slice(end + 1)) }
       const service = await serveFleet(init, createLogger('info', {}))
       if (options.json === true) printJson({ port: service.port })
       else printData(`The fleet's service listens on ${host}:${service.port}. Machines reach it at ${at}.`)
@@ -59,7 +65,7 @@ export function serveCommand(): Command {
 }
 
 /** `askee fleet code`: creates a join code. */
-export function codeCommand(): Command {
+export function joinCodeCommand(): Command {
   return new Command('code')
     .description('print a join code for machines; anyone who has it can join')
     .argument('<directory>', 'directory of the fleet')
@@ -89,7 +95,7 @@ export function policyCommand(): Command {
     .option(
       '--peer <multiaddr>',
       'the machines stay connected to this node, for example a relay; repeatable',
-      addresses('/dns4/relay.example.org/tcp/4001/p2p/12D3KooW…'),
+      multiaddrParser('/dns4/relay.example.org/tcp/4001/p2p/12D3KooW…'),
     )
     .option('--nobody', 'the machines work for nobody')
     .option('--show', 'print the current policy, and sign nothing')
@@ -115,10 +121,10 @@ export function policyCommand(): Command {
         const { publishPolicy } = await import('@askee/agent/fleet')
         for (const link of links) readLink(link)
         const { readRules } = await import('@askee/governor/rules')
-        const rules = options.rules === undefined ? null : await textIn(options.rules)
+        const rules = options.rules === undefined ? null : await readRulesFile(options.rules)
         const { rulesWarnings } = await import('../rules-lines.ts')
         if (rules !== null) for (const warning of rulesWarnings(readRules(rules))) printNote(warning)
-        const { number } = await publishPolicy(authorityInitOf(directory, options), {
+        const { number } = await publishPolicy(toAuthorityInit(directory, options), {
           rules,
           invitations: links,
           peers: options.peer ?? [],
@@ -126,7 +132,7 @@ export function policyCommand(): Command {
         if (options.json === true) return printJson({ number })
         printData(`policy ${number} is signed`)
         printNote(
-          asStarted(`Machines have it within a minute: askee fleet machines ${shellQuote(directory)}`),
+          withNpxPrefix(`Machines have it within a minute: askee fleet machines ${shellQuote(directory)}`),
         )
       },
     )
@@ -139,17 +145,19 @@ async function showPolicy(directory: string, { json }: AuthorityOptions): Promis
   const { openFleet } = await import('@askee/agent/fleet')
   const policy = openFleet(directory).policy()?.policy ?? null
   if (json === true) return printJson(policy)
-  printData(policy === null ? 'No policy is signed yet.' : policyLines(policy).join('\n'))
+  printData(policy === null ? 'No policy is signed yet.' : formatPolicy(policy).join('\n'))
 }
 
-export function policyLines({ number, at, rules, invitations, peers }: FleetPolicy): string[] {
+export function formatPolicy({ number, at, rules, invitations, peers }: FleetPolicy): string[] {
   return [
-    `policy ${number}, signed ${time(at)}`,
+    `policy ${number}, signed ${formatLocalTime(at)}`,
     ...(invitations.length === 0
       ? ['--nobody']
       : invitations.map((link) => `--invitation ${shellQuote(link)}`)),
     ...peers.map((peer) => `--peer ${shellQuote(peer)}`),
-    ...(rules === null ? [] : ['--rules, a file with:', ...rules.trimEnd().split('\n').map(printable)]),
+    ...(rules === null
+      ? []
+      : ['--rules, a file with:', ...rules.trimEnd().split('\n').map(escapeForTerminal)]),
   ]
 }
 
@@ -164,9 +172,10 @@ export function machinesCommand(): Command {
       const machines = openFleet(directory).machines()
       if (options.json === true) return printJson(machines)
       if (machines.length === 0) return printData('No machine has joined yet.')
-      printData(machinesText(machines))
+      printData(formatMachines(machines))
       for (const { node, report } of machines) {
-        for (const problem of report?.problems ?? []) printNote(`${node.slice(-8)}: ${printable(problem)}`)
+        for (const problem of report?.problems ?? [])
+          printNote(`${node.slice(-8)}: ${escapeForTerminal(problem)}`)
       }
     })
 }
@@ -206,19 +215,19 @@ export function moveCommand(): Command {
     })
 }
 
-export function machinesText(machines: readonly FleetMachine[]): string {
+export function formatMachines(machines: readonly FleetMachine[]): string {
   return formatTable(
     ['machine', 'id', 'seen', 'version', 'state', 'why', 'policy'].map((title) => ({
       title,
       align: 'left' as const,
     })),
     machines.map(({ node, seen, report, removed }) => [
-      printable(report?.host ?? '?'),
+      escapeForTerminal(report?.host ?? '?'),
       node.slice(-8),
-      seen === null ? 'never' : time(seen),
-      printable(report?.version ?? '?'),
-      removed ? 'removed' : printable(report?.state ?? '?'),
-      removed ? '' : printable(report?.reason ?? ''),
+      seen === null ? 'never' : formatLocalTime(seen),
+      escapeForTerminal(report?.version ?? '?'),
+      removed ? 'removed' : escapeForTerminal(report?.state ?? '?'),
+      removed ? '' : escapeForTerminal(report?.reason ?? ''),
       String(report?.policy ?? 0),
     ]),
   )

@@ -7,8 +7,8 @@ import { AskeeError, fileErrorReason } from '@askee/core'
 import { InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printNote } from '../../terminal/output.ts'
-import { writeNamedFile } from '../files.ts'
-import { GENERATOR, pageHtml, posterHtml } from './html.ts'
+import { writeFileArgument } from '../files.ts'
+import { GENERATOR_META_TAG, renderPageHtml, renderPosterHtml } from './html.ts'
 import { assertInstaller, collectInstallers } from './installers.ts'
 
 /** The page's script, styles and icon, which are built with the window. */
@@ -23,7 +23,7 @@ export interface PageOptions {
 }
 
 /** Parses the public URL of the invitation page, and adds a trailing slash if it names a folder. */
-export function pageUrl(text: string): string {
+export function parsePageUrl(text: string): string {
   const url = URL.parse(text)
   if (
     url?.protocol !== 'https:' ||
@@ -55,7 +55,7 @@ export async function preparePage({ page, url, installer = [] }: PageOptions): P
   })
   const existing = ['index.html', 'poster.html'].map((name) => join(page, name)).filter(existsSync)
   for (const file of existing) {
-    if (!(await readFile(file, 'utf8')).includes(GENERATOR))
+    if (!(await readFile(file, 'utf8')).includes(GENERATOR_META_TAG))
       throw usageError(`${file} exists and is not from Askee. Name a folder of its own with --page`)
   }
   if (existing.length > 0)
@@ -77,14 +77,14 @@ export async function writePage(
   const code = `${url}#${invitation.code.toLowerCase()}`
   const installers = await collectInstallers(page, installer)
   const files = {
-    'index.html': pageHtml(invitation.link, installers),
-    'poster.html': posterHtml(invitation, url, codeSvg(code)),
+    'index.html': renderPageHtml(invitation.link, installers),
+    'poster.html': renderPosterHtml(invitation, url, codeSvg(code)),
     'code.svg': codeSvg(code),
     'code.png': codePng(code),
   }
   for (const name of await readdir(ASSETS))
-    await writeNamedFile(join(page, name), await readFile(join(ASSETS, name)))
-  for (const [name, content] of Object.entries(files)) await writeNamedFile(join(page, name), content)
+    await writeFileArgument(join(page, name), await readFile(join(ASSETS, name)))
+  for (const [name, content] of Object.entries(files)) await writeFileArgument(join(page, name), content)
   if (installers.length === 0) {
     printNote(
       'warning: the page has no installer to offer, so visitors must ask you for one. Add one for each system with --installer FILE or --installer URL.',

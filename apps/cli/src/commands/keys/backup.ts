@@ -1,13 +1,13 @@
 import { stat } from 'node:fs/promises'
 import { AskeeError, errorCode, shellQuote } from '@askee/core'
 import { Command } from 'commander'
-import { asStarted } from '../../terminal/hints.ts'
+import { withNpxPrefix } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
-import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from '../device-key.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
+import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient, defaultDataDirectory } from '../options.ts'
-import { writeNew } from './root/share-files.ts'
+import { writeNewPrivateFile } from './root/share-files.ts'
 
 /** The size limit of a key backup, so that a large file given by mistake is not read completely. */
 const MAX_BACKUP_BYTES = 1024 * 1024
@@ -19,7 +19,7 @@ const PASSPHRASE_OPTION = [
 
 /** `askee keys backup`: writes the long-lived secrets to a passphrase-protected file. */
 export function backupCommand(): Command {
-  return agentOptions(new Command('backup'))
+  return addAgentOptions(new Command('backup'))
     .description('write identities and the keys of the databases into a file that only a passphrase opens')
     .argument('<file>', 'file to create; an existing one is not overwritten')
     .requiredOption(...PASSPHRASE_OPTION)
@@ -28,7 +28,7 @@ export function backupCommand(): Command {
       const passphrase = await readSecretFile(options.passphraseFile)
       const client = controlClient(options)
       const bytes = await client.backUpKeys(passphrase)
-      await writeNew(file, bytes)
+      await writeNewPrivateFile(file, bytes)
       const { node } = await client.keys()
       if (options.json === true) return printJson({ file, node, bytes: bytes.byteLength })
       printData(`keys of ${node} written to ${file}`)
@@ -45,7 +45,7 @@ interface RestoreOptions extends DeviceKeyOptions {
 
 /** `askee keys restore`: restores the keys of a lost machine, without a running agent. */
 export function restoreCommand(): Command {
-  return deviceKeyOptions(new Command('restore'))
+  return addDeviceKeyOptions(new Command('restore'))
     .description('restore the keys of a data directory from a backup; never overwrites keys')
     .argument('<file>', 'written by askee keys backup')
     .requiredOption(...PASSPHRASE_OPTION)
@@ -58,16 +58,16 @@ export function restoreCommand(): Command {
     .action(async (file: string, options: RestoreOptions) => {
       process.umask(0o077)
       const device = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
-      const deviceKey = deviceKeyChoice(options, device)
+      const deviceKey = toDeviceKeyChoice(options, device)
       const backup = await readBackup(file)
       const { restoreBackup, unlockWithPassphraseFile } = await import('@askee/agent')
       const change = `askee keys passphrase --backup ${shellQuote(file)} --passphrase-file ${shellQuote(options.passphraseFile)} --new-passphrase-file FILE`
       const node = await unlockWithPassphraseFile(
         options.passphraseFile,
         (passphrase) => restoreBackup({ dataDirectory: options.data, deviceKey, backup, passphrase }),
-        (warning) => printNote(asStarted(`warning: ${warning} Change it: ${change}`)),
+        (warning) => printNote(withNpxPrefix(`warning: ${warning} Change it: ${change}`)),
       ).catch((error: unknown) => {
-        throw errorCode(error) === 'keys/locked-file' ? notABackup(file) : error
+        throw errorCode(error) === 'keys/locked-file' ? invalidBackupError(file) : error
       })
       if (options.json === true) return printJson({ node, data: options.data })
       printData(`keys of ${node} restored into ${options.data}`)
@@ -77,7 +77,7 @@ export function restoreCommand(): Command {
     })
 }
 
-export function notABackup(file: string): AskeeError {
+export function invalidBackupError(file: string): AskeeError {
   return new AskeeError('keys/locked-file', `${file} is damaged, or is not a key backup`, { path: file })
 }
 

@@ -4,7 +4,7 @@ import { AskeeError } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printNote } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 import { printKeys } from './list.ts'
 
@@ -14,7 +14,7 @@ function useArgument(): Argument {
 
 /** `askee keys rotate`: rotates keys ahead of schedule. */
 export function rotateCommand(): Command {
-  return agentOptions(new Command('rotate'))
+  return addAgentOptions(new Command('rotate'))
     .description('make new keys now; the old ones still decrypt messages in transit for 24 hours')
     .addArgument(useArgument())
     .action(async (use: KeyChainUse | undefined, options: AgentOptions) => {
@@ -25,7 +25,7 @@ export function rotateCommand(): Command {
 
 /** `askee keys emergency`: revokes and replaces keys immediately. */
 export function emergencyCommand(): Command {
-  return agentOptions(new Command('emergency'))
+  return addAgentOptions(new Command('emergency'))
     .description('for stolen keys: void them at once, tell the mesh, and make new ones')
     .addArgument(useArgument())
     .requiredOption('--reason <text>', 'what happened; recorded in the audit log of this machine')

@@ -1,14 +1,14 @@
 import type { KeysView, PeerKeysView } from '@askee/client'
 import { Command } from 'commander'
-import { asTyped } from '../../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
 /** `askee keys list`: shows this node's keys, or the cached keys of a peer. */
 export function listCommand(): Command {
-  return agentOptions(new Command('list'))
+  return addAgentOptions(new Command('list'))
     .description('list the keys of this node with their states, or the known keys of another node')
     .option('--node <id>', 'another node: show the keys that this node would encrypt to now')
     .option('--ask', 'with --node: ask that node first')
@@ -42,7 +42,7 @@ export function printKeys(view: KeysView, options: AgentOptions): void {
   )
   printNote(
     view.root === null
-      ? asTyped('under no owner root (askee keys root create)')
+      ? makeCommandsPasteable('under no owner root (askee keys root create)')
       : `under the owner root ${view.root.root} since ${date(view.root.certifiedAt)}`,
   )
   printNote(`locked by ${view.deviceKey.provider}: ${view.deviceKey.protects}`)
@@ -55,7 +55,7 @@ function printPeer(view: PeerKeysView, options: AgentOptions): void {
   }
   const rows = view.keys.map(({ use, kid, expires, code }) => [
     use,
-    printable(kid ?? '—'),
+    escapeForTerminal(kid ?? '—'),
     code ?? 'usable',
     expires === null ? '' : date(expires),
   ])

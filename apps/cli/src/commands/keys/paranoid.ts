@@ -2,7 +2,7 @@ import type { ParanoidView } from '@askee/client'
 import { Argument, Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printData, printJson } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
 const SAYS: Readonly<Record<ParanoidView['mode'], string>> = {
@@ -13,7 +13,7 @@ const SAYS: Readonly<Record<ParanoidView['mode'], string>> = {
 
 /** `askee keys paranoid`: shows or switches paranoid mode. */
 export function paranoidCommand(): Command {
-  return agentOptions(new Command('paranoid'))
+  return addAgentOptions(new Command('paranoid'))
     .description(
       'during an attack: void all keys, stop all conversations that are not critical, and encrypt the rest twice',
     )

@@ -2,9 +2,9 @@ import { realpath } from 'node:fs/promises'
 import { errorCode, fileError, systemRandom } from '@askee/core'
 import { Command, Option } from 'commander'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { cannotRead } from '../files.ts'
+import { unreadableFileError } from '../files.ts'
 import { defaultDataDirectory } from '../options.ts'
-import { notABackup, readBackup } from './backup.ts'
+import { invalidBackupError, readBackup } from './backup.ts'
 
 interface PassphraseOptions {
   data: string
@@ -25,14 +25,14 @@ export function passphraseCommand(): Command {
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (options: PassphraseOptions) => {
       const { data, backup, newPassphraseFile } = options
-      await changePassphraseOf(options)
+      await changeKeyPassphrase(options)
       if (options.json === true) return printJson({ changed: backup ?? data })
       printData(`the passphrase of ${backup ?? data} is now the one in ${newPassphraseFile}`)
       printNote('Copies made before now still open with the old passphrase.')
     })
 }
 
-export async function changePassphraseOf(options: PassphraseOptions): Promise<void> {
+export async function changeKeyPassphrase(options: PassphraseOptions): Promise<void> {
   if (options.backup !== undefined) return changeBackup(options.backup, options)
   const { changeDevicePassphrase } = await import('@askee/agent')
   await changeDevicePassphrase({ ...options, directory: options.data })
@@ -44,12 +44,16 @@ async function changeBackup(file: string, options: PassphraseOptions): Promise<v
   const next = await readSecretFile(options.newPassphraseFile)
   const backup = await readBackup(file)
   // Replacing a symbolic link would leave the backup behind it under the old passphrase.
-  const path = await realpath(file).catch((error: unknown) => Promise.reject(cannotRead(file, error)))
+  const path = await realpath(file).catch((error: unknown) =>
+    Promise.reject(unreadableFileError(file, error)),
+  )
   await unlockWithPassphraseFile(
     options.passphraseFile,
     (passphrase) => changeBackupPassphrase({ path, backup, passphrase, next, random: systemRandom }),
     () => {},
   ).catch((error: unknown) => {
-    throw errorCode(error) === 'keys/locked-file' ? notABackup(file) : (fileError(error, file) ?? error)
+    throw errorCode(error) === 'keys/locked-file'
+      ? invalidBackupError(file)
+      : (fileError(error, file) ?? error)
   })
 }

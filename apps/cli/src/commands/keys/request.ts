@@ -2,12 +2,12 @@ import { writeFile } from 'node:fs/promises'
 import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { Command } from 'commander'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, integer, listOf } from '../options.ts'
 
 /** `askee keys request`: writes a certificate request for this node. */
 export function requestCommand(): Command {
-  return agentOptions(new Command('request'))
+  return addAgentOptions(new Command('request'))
     .description('write a signed request for a certificate of this node, valid for five minutes')
     .argument('<file>', 'file to write, for askee authority issue')
     .requiredOption(

@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import { acceptCommand, partnersCommand } from './partners.ts'
+import { dismissAlarmCommand, partnersCommand } from './partners.ts'
 import { watchCommand } from './watch.ts'
 
 /** `askee monitor`: reports anomalies in website telemetry and in the behavior of partner nodes. */
@@ -8,5 +8,5 @@ export function monitorCommand(): Command {
     .description('report odd behavior of your web sites and of the nodes that you work with')
     .addCommand(watchCommand())
     .addCommand(partnersCommand())
-    .addCommand(acceptCommand())
+    .addCommand(dismissAlarmCommand())
 }

@@ -2,24 +2,27 @@ import type { BehaviorView } from '@askee/client'
 import { Command } from 'commander'
 import { printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { utcMinute } from '../../terminal/utc-minute.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { formatUtcMinute } from '../../terminal/utc-minute.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
 /** `askee monitor partners`: shows whether any partner node is suspected of being an impostor. */
 export function partnersCommand(): Command {
-  return agentOptions(new Command('partners'))
+  return addAgentOptions(new Command('partners'))
     .description('show whether your partner nodes behave as usual, or somebody else may have their keys')
     .action(async (options: AgentOptions) => {
       const partners = await controlClient(options).behavior()
       if (options.json === true) printJson(partners)
-      else printData(partners.length === 0 ? 'this node has worked with nobody yet' : partnersTable(partners))
+      else
+        printData(
+          partners.length === 0 ? 'this node has worked with nobody yet' : formatPartnersTable(partners),
+        )
     })
 }
 
 /** `askee monitor accept`: dismisses an impostor alarm. */
-export function acceptCommand(): Command {
-  return agentOptions(new Command('accept'))
+export function dismissAlarmCommand(): Command {
+  return addAgentOptions(new Command('accept'))
     .description('dismiss a false alarm about a node, after you checked with its owner over another channel')
     .argument('<node>', 'its id, or a part of it that is unique among the suspects')
     .action(async (node: string, options: AgentOptions) => {
@@ -29,13 +32,13 @@ export function acceptCommand(): Command {
     })
 }
 
-export function partnersTable(partners: readonly BehaviorView[]): string {
+export function formatPartnersTable(partners: readonly BehaviorView[]): string {
   const columns = ['node', 'known since', 'behavior'].map((title) => ({ title, align: 'left' as const }))
   return formatTable(
     columns,
     partners.map((partner) => [
       partner.peer,
-      partner.since === null ? '' : utcMinute(partner.since),
+      partner.since === null ? '' : formatUtcMinute(partner.since),
       behaviorText(partner),
     ]),
   )
@@ -44,9 +47,9 @@ export function partnersTable(partners: readonly BehaviorView[]): string {
 function behaviorText({ phase, alarm, odd }: BehaviorView): string {
   if (alarm === null) {
     const own = phase === 'active' ? 'its own' : 'being learned, for a day'
-    return odd === null ? own : `${own}; unusual messages since ${utcMinute(odd.since)}`
+    return odd === null ? own : `${own}; unusual messages since ${formatUtcMinute(odd.since)}`
   }
-  const since = `since ${utcMinute(alarm.at)}`
+  const since = `since ${formatUtcMinute(alarm.at)}`
   return alarm.cause === 'copy'
     ? `TWO machines act as this node ${since}: its files were copied, or restored from an older copy`
     : `somebody ELSE has its keys ${since}, or it lost its files`

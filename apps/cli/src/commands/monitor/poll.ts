@@ -7,8 +7,14 @@ import {
 } from '@askee/behavior/monitor'
 import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { count } from '../../terminal/count.ts'
-import { printable, printData, printJson, printNote, stdoutFailed } from '../../terminal/output.ts'
-import { damageLines, type SourceReport, sourceLines, sourceReport } from './report.ts'
+import {
+  escapeForTerminal,
+  printData,
+  printJson,
+  printNote,
+  stdoutFailureSignal,
+} from '../../terminal/output.ts'
+import { createSourceReport, formatParseErrors, formatSourceReport, type SourceReport } from './report.ts'
 import { defaultStatePath, readState, writeState } from './state.ts'
 
 export interface WatchOptions {
@@ -32,7 +38,7 @@ const POLL_INTERVAL_MS = 5_000
 const POLLS_PER_SAVE = 12
 
 /** Polls a folder of telemetry and prints changes until a signal arrives or standard output closes. */
-export async function watch(folder: string, options: WatchOptions): Promise<void> {
+export async function watchTelemetryFolder(folder: string, options: WatchOptions): Promise<void> {
   const path = options.state ?? defaultStatePath(folder)
   const saved = readState(path)
   const monitor = createMonitor(options.weights && { weights: options.weights }, saved?.monitor)
@@ -47,7 +53,7 @@ export async function watch(folder: string, options: WatchOptions): Promise<void
     })
     files = read.files
     monitor.judge(now)
-    const sources = monitor.profiles().map((profile) => sourceReport(profile, now))
+    const sources = monitor.profiles().map((profile) => createSourceReport(profile, now))
     return { events, tooLate, sources, damages: read.damages }
   }
   const print = options.json === true ? printJson : printPoll
@@ -63,7 +69,7 @@ export async function watch(folder: string, options: WatchOptions): Promise<void
   const states = new Map<string, string>()
   changed(first, states)
   let lastError = ''
-  for (let polls = 1; await hasSlept(AbortSignal.any([stopped.signal, stdoutFailed])); polls++) {
+  for (let polls = 1; await hasSlept(AbortSignal.any([stopped.signal, stdoutFailureSignal])); polls++) {
     try {
       const next = changed(await poll(), states)
       if (next.sources.length + next.damages.length > 0) print(next)
@@ -71,7 +77,7 @@ export async function watch(folder: string, options: WatchOptions): Promise<void
     } catch (error) {
       // The folder may return, for example when its disk is mounted again.
       if (errorCode(error)?.startsWith('file/') !== true) throw error
-      if (lastError !== errorText(error)) printNote(printable(errorText(error)))
+      if (lastError !== errorText(error)) printNote(escapeForTerminal(errorText(error)))
       lastError = errorText(error)
     }
     if (polls % POLLS_PER_SAVE === 0) save()
@@ -100,8 +106,8 @@ async function hasSlept(signal: AbortSignal): Promise<boolean> {
 }
 
 function printPoll({ events, tooLate, sources, damages }: Poll): void {
-  for (const damage of damages) for (const line of damageLines(damage)) printNote(line)
+  for (const damage of damages) for (const line of formatParseErrors(damage)) printNote(line)
   if (tooLate > 0) printNote(`${count(tooLate, 'event')} arrived too late: that period was already judged`)
   if (sources.length === 0) printData(events === 0 ? 'no events' : 'no change')
-  for (const source of sources) for (const line of sourceLines(source)) printData(line)
+  for (const source of sources) for (const line of formatSourceReport(source)) printData(line)
 }

@@ -9,8 +9,8 @@ import {
 } from '@askee/behavior/monitor'
 import type { Timestamp } from '@askee/core'
 import { count } from '../../terminal/count.ts'
-import { printable } from '../../terminal/output.ts'
-import { utcMinute } from '../../terminal/utc-minute.ts'
+import { escapeForTerminal } from '../../terminal/output.ts'
+import { formatUtcMinute } from '../../terminal/utc-minute.ts'
 
 /** The JSON report for one telemetry source. Times are milliseconds since 1970. */
 export interface SourceReport {
@@ -23,7 +23,7 @@ export interface SourceReport {
   readonly odd: readonly AnomalyEpisode[]
 }
 
-export function sourceReport(profile: AgentBehavioralProfile, now: Timestamp): SourceReport {
+export function createSourceReport(profile: AgentBehavioralProfile, now: Timestamp): SourceReport {
   const { agent, tier, events, last, episodes } = profile
   const isOdd = episodes.at(-1)?.isOver === false
   const calm = isSilent(profile, now) ? 'silent' : 'usual'
@@ -32,18 +32,18 @@ export function sourceReport(profile: AgentBehavioralProfile, now: Timestamp): S
 }
 
 /** Formats a source's current state, the reasons for it, and its earlier episodes. */
-export function sourceLines({ source, state, last, odd }: SourceReport): string[] {
-  const name = printable(source)
+export function formatSourceReport({ source, state, last, odd }: SourceReport): string[] {
+  const name = escapeForTerminal(source)
   const open = odd.at(-1)
   const before = (state === 'odd' ? odd.slice(0, -1) : odd).map(
     (one) =>
-      `  was odd ${utcMinute(one.since)} to ${utcMinute(one.until)}: ${reasons(one.evidence).join('; ')}`,
+      `  was odd ${formatUtcMinute(one.since)} to ${formatUtcMinute(one.until)}: ${reasons(one.evidence).join('; ')}`,
   )
   switch (state) {
     case 'learning':
       return [`${name}: too new to judge; the baseline needs an hour of events`]
     case 'silent':
-      return [`${name}: silent since ${utcMinute(last)}`, ...before]
+      return [`${name}: silent since ${formatUtcMinute(last)}`, ...before]
     case 'usual':
       return [`${name}: as usual`, ...before]
     case 'odd':
@@ -54,7 +54,7 @@ export function sourceLines({ source, state, last, odd }: SourceReport): string[
 function oddLines(name: string, { since, until, tier, evidence }: AnomalyEpisode): string[] {
   const how = tier === 3 ? 'very odd' : 'odd'
   return [
-    `${name}: ${how} since ${utcMinute(since)}, last at ${utcMinute(until)}`,
+    `${name}: ${how} since ${formatUtcMinute(since)}, last at ${formatUtcMinute(until)}`,
     ...reasons(evidence).map((reason) => `  ${reason}`),
   ]
 }
@@ -72,20 +72,23 @@ function reasons(evidence: Evidence): string[] {
   }
   if (mixture >= MIN_REASON_SCORE && mostly !== null) {
     lines.push(
-      `${percent(mostly.share)} are ${printable(mostly.type)}, usually ${percent(mostly.usualShare)}`,
+      `${percent(mostly.share)} are ${escapeForTerminal(mostly.type)}, usually ${percent(mostly.usualShare)}`,
     )
   }
-  if (newTypes.length > 0) lines.push(`never seen before: ${newTypes.slice(0, 5).map(printable).join(', ')}`)
+  if (newTypes.length > 0)
+    lines.push(`never seen before: ${newTypes.slice(0, 5).map(escapeForTerminal).join(', ')}`)
   return lines
 }
 
 /** Formats the lines of a file that could not be parsed. */
-export function damageLines({ file, count: all, first }: FileErrors): string[] {
+export function formatParseErrors({ file, count: all, first }: FileErrors): string[] {
   const lines = first.map(
-    ({ line, why }) => `${printable(file)}${line === 0 ? '' : `:${line}`}: ${printable(why)}`,
+    ({ line, why }) => `${escapeForTerminal(file)}${line === 0 ? '' : `:${line}`}: ${escapeForTerminal(why)}`,
   )
   const rest = all - first.length
-  return rest === 0 ? lines : [...lines, `${printable(file)}: and ${count(rest, 'more line')} like these`]
+  return rest === 0
+    ? lines
+    : [...lines, `${escapeForTerminal(file)}: and ${count(rest, 'more line')} like these`]
 }
 
 function percent(share: number): string {

@@ -21,8 +21,8 @@ export function watchCommand(): Command {
     )
     .option('--json', 'print one object; without --once, one line of JSON for each change')
     .action(async (folder: string, options: WatchOptions) => {
-      const { watch } = await import('./poll.ts')
-      await watch(folder, options)
+      const { watchTelemetryFolder } = await import('./poll.ts')
+      await watchTelemetryFolder(folder, options)
     })
 }
 

@@ -6,9 +6,9 @@ import type {
   PersonalityView,
 } from '@askee/client'
 import { count } from '../../terminal/count.ts'
-import { printable, printData, printJson } from '../../terminal/output.ts'
+import { escapeForTerminal, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { utcMinute } from '../../terminal/utc-minute.ts'
+import { formatUtcMinute } from '../../terminal/utc-minute.ts'
 import type { AgentOptions } from '../consent/options.ts'
 
 export function showPersonality(view: PersonalityView, { json }: AgentOptions): void {
@@ -28,16 +28,18 @@ function personalityLines(view: PersonalityView): string[] {
   const listed = (items: readonly string[]): string => items.join(', ')
   return [
     ...identityLines(view),
-    ...(place === null ? [] : [`place        ${printable(place)}`]),
+    ...(place === null ? [] : [`place        ${escapeForTerminal(place)}`]),
     `traits       ${listed(Object.entries(traits).map(([name, value]) => `${name} ${value.toFixed(2)}`))}`,
-    `quirks       ${listed(Object.entries(quirks).map(([name, kind]) => `${printable(name)} ${printable(kind)}`))}`,
-    ...(recovery === null ? [] : [`came back    ${utcMinute(recovery.since)}: ${recoveryText(recovery)}`]),
+    `quirks       ${listed(Object.entries(quirks).map(([name, kind]) => `${escapeForTerminal(name)} ${escapeForTerminal(kind)}`))}`,
+    ...(recovery === null
+      ? []
+      : [`came back    ${formatUtcMinute(recovery.since)}: ${recoveryText(recovery)}`]),
     `fragments    ${active ? 'exchanged' : 'not exchanged'}: ${SETTING_EXPLANATIONS[setting]}`,
     ...own
       .filter(({ at }) => at !== null)
       .map(
         ({ kind, holders, wanted }) =>
-          `  ${printable(kind)} is kept by ${holders.length} of ${wanted} computers`,
+          `  ${escapeForTerminal(kind)} is kept by ${holders.length} of ${wanted} computers`,
       ),
     `  ${count(others.count, 'fragment')} of others here: ${Math.ceil(others.bytes / 1024)} KiB of at most ${others.maxBytes / 1024 ** 2} MiB of memory`,
   ]
@@ -59,18 +61,26 @@ function recoveryText({
 
 /** Formats a personality's ID and creation time. */
 function identityLines({ id, birth }: Pick<PersonalityView, 'id' | 'birth'>): string[] {
-  return [`personality  ${printable(id)}`, `born         ${birth === null ? 'not known' : utcMinute(birth)}`]
+  return [
+    `personality  ${escapeForTerminal(id)}`,
+    `born         ${birth === null ? 'not known' : formatUtcMinute(birth)}`,
+  ]
 }
 
 /** Formats the personality that another agent announced. */
-export function announcedLines({ hash, remembers, behavior, ...named }: AnnouncedPersonalityView): string[] {
+export function formatAnnouncedPersonality({
+  hash,
+  remembers,
+  behavior,
+  ...named
+}: AnnouncedPersonalityView): string[] {
   const known =
     remembers === null
       ? 'nothing, or does not say'
-      : `${count(remembers.interactions, 'interaction')} since ${utcMinute(remembers.since)}`
+      : `${count(remembers.interactions, 'interaction')} since ${formatUtcMinute(remembers.since)}`
   return [
     ...identityLines(named),
-    `hash         ${printable(hash)}`,
+    `hash         ${escapeForTerminal(hash)}`,
     `remembers    ${known}`,
     ...(behavior === null
       ? []
@@ -80,14 +90,14 @@ export function announcedLines({ hash, remembers, behavior, ...named }: Announce
   ]
 }
 
-export function partnerTable(partners: readonly PartnerView[]): string {
+export function formatPartnerTable(partners: readonly PartnerView[]): string {
   const titles = ['node', 'since', 'seen', 'comfort', 'trust', 'interactions']
   return formatTable(
     titles.map((title) => ({ title, align: 'left' as const })),
     partners.map(({ node, since, seen, comfort, trust, counts }) => [
       node,
-      utcMinute(since),
-      utcMinute(seen),
+      formatUtcMinute(since),
+      formatUtcMinute(seen),
       comfort.toFixed(2),
       trust.toFixed(2),
       String(Object.values(counts).reduce((sum, one) => sum + one, 0)),
@@ -95,16 +105,17 @@ export function partnerTable(partners: readonly PartnerView[]): string {
   )
 }
 
-export function partnerLines(partner: PartnerHistoryView): string[] {
+export function formatPartnerHistory(partner: PartnerHistoryView): string[] {
   const { node, personality, since, seen, comfort, trust, history } = partner
   return [
     `node         ${node}`,
     `personality  ${personality ?? 'not announced'}`,
-    `known        ${utcMinute(since)} to ${utcMinute(seen)}`,
+    `known        ${formatUtcMinute(since)} to ${formatUtcMinute(seen)}`,
     `comfort      ${comfort.toFixed(2)} of 1`,
     `trust        ${trust.toFixed(2)} of 1`,
     ...history.map(
-      ({ at, interaction, count: times }) => `${utcMinute(at)}  ${printable(interaction)} × ${times}`,
+      ({ at, interaction, count: times }) =>
+        `${formatUtcMinute(at)}  ${escapeForTerminal(interaction)} × ${times}`,
     ),
   ]
 }

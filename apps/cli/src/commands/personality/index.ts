@@ -1,9 +1,14 @@
 import type { ContinentRequest, FragmentExchangeRequest } from '@askee/client'
 import { Argument, Command } from 'commander'
 import { printData, printJson } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
-import { announcedLines, partnerLines, partnerTable, showPersonality } from './format.ts'
+import {
+  formatAnnouncedPersonality,
+  formatPartnerHistory,
+  formatPartnerTable,
+  showPersonality,
+} from './format.ts'
 import { restoreCommand, sharesCommand } from './shares.ts'
 
 /** `askee personality`: shows this agent's traits, its partners, and which nodes store its fragments. */
@@ -25,7 +30,7 @@ export function personalityCommand(): Command {
 }
 
 function showCommand(): Command {
-  return agentOptions(new Command('show'))
+  return addAgentOptions(new Command('show'))
     .description("show this agent's traits and fragments, or what another node announced")
     .argument('[node]', 'id of another node')
     .action(async (node: string | undefined, options: AgentOptions) => {
@@ -33,12 +38,12 @@ function showCommand(): Command {
       if (node === undefined) return showPersonality(await client.personality(), options)
       const other = await client.personalityOf(node)
       if (options.json === true) return printJson(other)
-      printData(announcedLines(other).join('\n'))
+      printData(formatAnnouncedPersonality(other).join('\n'))
     })
 }
 
 function partnersCommand(): Command {
-  return agentOptions(new Command('partners'))
+  return addAgentOptions(new Command('partners'))
     .description("list this agent's partners, most recent first; with a node, show their interactions")
     .argument('[node]', 'its id, or a unique part of it')
     .action(async (node: string | undefined, options: AgentOptions) => {
@@ -46,12 +51,12 @@ function partnersCommand(): Command {
       if (node !== undefined) {
         const partner = await client.partner(node)
         if (options.json === true) return printJson(partner)
-        printData(partnerLines(partner).join('\n'))
+        printData(formatPartnerHistory(partner).join('\n'))
         return
       }
       const partners = await client.partners()
       if (options.json === true) return printJson(partners)
-      printData(partners.length === 0 ? 'this agent has no partners yet' : partnerTable(partners))
+      printData(partners.length === 0 ? 'this agent has no partners yet' : formatPartnerTable(partners))
     })
 }
 
@@ -59,7 +64,7 @@ const SETTINGS: readonly FragmentExchangeRequest['setting'][] = ['on', 'off', 'w
 
 function fragmentsCommand(): Command {
   const setting = new Argument('<setting>', 'with-consent: only while one of your consents is live (default)')
-  return agentOptions(new Command('fragments'))
+  return addAgentOptions(new Command('fragments'))
     .description(
       'set whether this computer exchanges fragments: it stores those of others, and they store its own',
     )
@@ -80,7 +85,7 @@ const CONTINENTS: readonly NonNullable<ContinentRequest['place']>[] = [
 ]
 
 function placeCommand(): Command {
-  return agentOptions(new Command('place'))
+  return addAgentOptions(new Command('place'))
     .description("set the agent's continent; it is never sent to others")
     .addArgument(new Argument('<continent>').choices([...CONTINENTS, 'none']))
     .action(async (chosen: string, options: AgentOptions) => {

@@ -1,9 +1,9 @@
 import { Command } from 'commander'
-import { asTyped } from '../../terminal/hints.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { assertEmptyFolder, readShareFile, writeShareFiles } from '../keys/root/share-files.ts'
-import { type SharesOptions, sharesOption } from '../keys/root/shares.ts'
+import { addShareOption, type SharesOptions } from '../keys/root/shares.ts'
 import { controlClient, integer } from '../options.ts'
 import { showPersonality } from './format.ts'
 
@@ -14,7 +14,7 @@ interface SplitOptions extends AgentOptions {
 
 /** `askee personality shares`: splits the personality into secret shares, for restoring it on another machine. */
 export function sharesCommand(): Command {
-  return agentOptions(new Command('shares'))
+  return addAgentOptions(new Command('shares'))
     .description('split the personality into shares; enough of them bring it back on another machine')
     .argument('<folder>', 'folder for the shares; give each to a different keeper, then delete it here')
     .option('--shares <n>', 'number of shares', integer(2, 16), 5)
@@ -48,7 +48,7 @@ Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, 
 
 /** `askee personality restore`: replaces this agent's new personality with the one recovered from shares. */
 export function restoreCommand(): Command {
-  return sharesOption(agentOptions(new Command('restore')))
+  return addShareOption(addAgentOptions(new Command('restore')))
     .description(
       'bring a lost personality back on this machine; the agent here must be running and have no partners yet',
     )
@@ -57,7 +57,7 @@ export function restoreCommand(): Command {
       const shares = files.map(({ share }) => share)
       showPersonality(await controlClient(options).restorePersonality(shares), options)
       printNote(
-        asTyped(
+        makeCommandsPasteable(
           'For one day the agent asks its former partners about it. askee personality shows what they remember.',
         ),
       )

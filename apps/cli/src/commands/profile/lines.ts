@@ -2,16 +2,16 @@ import type { SignalsView, StatusView } from '@askee/client'
 import type { Timestamp } from '@askee/core'
 import type { Hardware } from '@askee/profile'
 import { count } from '../../terminal/count.ts'
-import type { Speed } from './speed.ts'
+import type { TaskSpeed } from './speed.ts'
 
 /** What `askee profile --json` prints. */
-export interface Profile {
+export interface MachineProfile {
   readonly hardware: Hardware
   /** The running agent's signals, or this process's own readings if no agent runs. */
   readonly signals: SignalsView
   /** The executor that runs tasks here, with its containment tier; null if none works. */
   readonly executor: Pick<StatusView['executor'], 'name' | 'engine' | 'engineVersion' | 'tier'> | null
-  readonly speed: Speed | null
+  readonly speed: TaskSpeed | null
   /** Why the executor or the speed measurement failed. */
   readonly problem: string | null
   readonly agent: 'running' | 'not-running'
@@ -20,7 +20,7 @@ export interface Profile {
 const UNKNOWN = 'not known'
 
 /** Formats the profile for the terminal, one labeled value on each line. */
-export function profileLines(profile: Profile, now: Timestamp): string[] {
+export function formatProfile(profile: MachineProfile, now: Timestamp): string[] {
   const { hardware, signals, executor, speed, problem } = profile
   const { processor, storage, graphics, networks, system } = hardware
   const rows: readonly (readonly [string, string])[] = [
@@ -74,7 +74,7 @@ function line([name, text]: readonly [string, string]): string {
   return `${name.padEnd(13)}${text}`
 }
 
-function speedText(speed: Profile['speed'], problem: string | null): string {
+function speedText(speed: MachineProfile['speed'], problem: string | null): string {
   if (speed === null) return `${UNKNOWN}: ${problem}`
   const { fuelPerSecond, seconds } = speed
   return `${(fuelPerSecond / 1e9).toFixed(1)} billion fuel a second on one processor, in a task of ${seconds.toFixed(1)} s`

@@ -11,7 +11,7 @@ const WORKLOAD = 'lucas-lehmer'
 /** The benchmark's time limit in milliseconds. It is long, because tasks run at the lowest priority. */
 const WALL_TIME = 300_000
 
-export interface Speed {
+export interface TaskSpeed {
   /** The fuel that one CPU executes per second. */
   readonly fuelPerSecond: number
   /** The CPU time of the benchmark. */
@@ -23,7 +23,7 @@ export interface Speed {
  * @param executor an executor that is already started
  * @throws AskeeError `profile/speed` if the benchmark does not complete
  */
-export async function measureSpeed(executor: Executor): Promise<Speed> {
+export async function measureSpeed(executor: Executor): Promise<TaskSpeed> {
   const start = await run(executor, 'small')
   const whole = await run(executor, 'full')
   const seconds = (whole.cpuTime - start.cpuTime) / 1000

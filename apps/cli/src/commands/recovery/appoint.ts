@@ -1,33 +1,33 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { AskeeError, shellQuote, systemTimers } from '@askee/core'
 import { Command } from 'commander'
-import { asTyped } from '../../terminal/hints.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printNote } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
-import { controlClient, decimal, defaultDataDirectory } from '../options.ts'
-import { show } from './places.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
+import { controlClient, decimalParser, defaultDataDirectory } from '../options.ts'
+import { printRecoveryStatus } from './targets.ts'
 
 interface AppointOptions extends AgentOptions {
   minutes: number
 }
 
 /** `askee recovery appoint`: enables failover on the primary. */
-export function appointCommand(): Command {
-  return agentOptions(new Command('appoint'))
+export function appointStandbyCommand(): Command {
+  return addAgentOptions(new Command('appoint'))
     .description('appoint a standby: another machine takes this node over automatically if this one fails')
     .option(
       '--minutes <n>',
       'how long this machine may be cut off from the backup places before it stops all activity',
-      decimal(0.1, 60),
+      decimalParser(0.1, 60),
       2,
     )
     .action(async (options: AppointOptions) => {
       const view = await controlClient(options).appointStandby(Math.round(options.minutes * 60_000))
-      show(view, options)
+      printRecoveryStatus(view, options)
       if (options.json === true) return
       const places = (view.standby?.places ?? []).map(shellQuote).join(' ')
       printNote(
-        asTyped(
+        makeCommandsPasteable(
           `Save the key that askee recovery key prints in a file on the other machine. Then run there: askee recovery standby ${places} --key-file FILE`,
         ),
       )
@@ -39,12 +39,13 @@ interface DismissOptions extends AgentOptions {
 }
 
 /** `askee recovery dismiss`: ends the standby appointment. */
-export function dismissCommand(): Command {
-  return agentOptions(new Command('dismiss'))
+export function dismissStandbyCommand(): Command {
+  return addAgentOptions(new Command('dismiss'))
     .description('dismiss the standby, so that no other machine takes this node over')
     .option('--alone', 'for a waiting agent: confirm that no standby is running or has taken over')
     .action(async (options: DismissOptions) => {
-      if (options.alone !== true) return show(await controlClient(options).dismissStandby(), options)
+      if (options.alone !== true)
+        return printRecoveryStatus(await controlClient(options).dismissStandby(), options)
       const { agentPaths } = await import('@askee/agent')
       const { alone } = agentPaths(options.data ?? defaultDataDirectory())
       writeFileSync(alone, '')

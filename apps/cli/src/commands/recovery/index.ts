@@ -1,16 +1,16 @@
 import { Command } from 'commander'
-import { appointCommand, dismissCommand } from './appoint.ts'
+import { appointStandbyCommand, dismissStandbyCommand } from './appoint.ts'
 import { keyCommand } from './key.ts'
-import {
-  backupCommand,
-  drillCommand,
-  forgetCommand,
-  keepForCommand,
-  statusCommand,
-  useCommand,
-} from './places.ts'
 import { restoreCommand } from './restore.ts'
 import { standbyCommand } from './standby.ts'
+import {
+  addTargetCommand,
+  backupCommand,
+  drillCommand,
+  hostBackupsCommand,
+  removeTargetCommand,
+  statusCommand,
+} from './targets.ts'
 
 /** `askee recovery`: backup, restore and failover. */
 export function recoveryCommand(): Command {
@@ -18,16 +18,16 @@ export function recoveryCommand(): Command {
     'back up everything that this agent has, and restore it after a disk is lost',
   )
   for (const command of [
-    useCommand(),
-    forgetCommand(),
-    keepForCommand(),
+    addTargetCommand(),
+    removeTargetCommand(),
+    hostBackupsCommand(),
     keyCommand(),
     statusCommand(),
     backupCommand(),
     drillCommand(),
     restoreCommand(),
-    appointCommand(),
-    dismissCommand(),
+    appointStandbyCommand(),
+    dismissStandbyCommand(),
     standbyCommand(),
   ]) {
     recovery.addCommand(command)

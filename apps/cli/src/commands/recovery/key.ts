@@ -1,7 +1,7 @@
 import { systemRandom } from '@askee/core'
 import { Command } from 'commander'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../consent/options.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { assertEmptyFolder, writeShareFiles } from '../keys/root/share-files.ts'
 import { controlClient, integer } from '../options.ts'
 
@@ -13,7 +13,7 @@ interface KeyOptions extends AgentOptions {
 
 /** `askee recovery key`: prints the recovery key or splits it into shares. */
 export function keyCommand(): Command {
-  return agentOptions(new Command('key'))
+  return addAgentOptions(new Command('key'))
     .description('print the key that opens the backups, to be written on paper')
     .option('--shares-to <folder>', 'write shares of the key instead, one for each keeper')
     .option('--shares <n>', 'number of shares', integer(2, 16), 5)

@@ -4,16 +4,16 @@ import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { agentOptionsOf, asStarted, asTyped } from '../../terminal/hints.ts'
-import { printable, printData, printJson, printNote } from '../../terminal/output.ts'
-import { type DeviceKeyOptions, deviceKeyChoice, deviceKeyOptions } from '../device-key.ts'
+import { extractAgentOptions, makeCommandsPasteable, withNpxPrefix } from '../../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { readNamedFile } from '../files.ts'
 import { readShareFile } from '../keys/root/share-files.ts'
 import { defaultDataDirectory, repeated } from '../options.ts'
-import { targetToRestore } from './places.ts'
+import { resolveRestoreTarget } from './targets.ts'
 
 /** Maximum number of suspended consents that are listed individually. */
-const SHOWN = 8
+const MAX_LISTED = 8
 
 interface RestoreOptions extends DeviceKeyOptions {
   data: string
@@ -25,7 +25,7 @@ interface RestoreOptions extends DeviceKeyOptions {
 
 /** `askee recovery restore`: restores a lost agent on this machine. */
 export function restoreCommand(): Command {
-  return deviceKeyOptions(new Command('restore'))
+  return addDeviceKeyOptions(new Command('restore'))
     .description('bring back the agent of a lost machine from its newest backup')
     .argument(
       '<place...>',
@@ -47,17 +47,18 @@ export function restoreCommand(): Command {
     .action(async (names: string[], options: RestoreOptions) => {
       process.umask(0o077)
       const device = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
-      const deviceKey = deviceKeyChoice(options, device)
-      const key = await keyOf(options)
+      const deviceKey = toDeviceKeyChoice(options, device)
+      const key = await readRecoveryKey(options)
       const { restoreAll } = await import('@askee/agent')
-      const places = [...new Set(await Promise.all(names.map((name) => targetToRestore(name, key))))]
+      const places = [...new Set(await Promise.all(names.map((name) => resolveRestoreTarget(name, key))))]
       const restored = await restoreAll({ dataDirectory: options.data, deviceKey, key, places })
       if (options.json === true) return printJson({ ...restored, data: options.data })
-      for (const problem of restored.problems) printNote(asStarted(`warning: ${printable(problem)}`))
+      for (const problem of restored.problems)
+        printNote(withNpxPrefix(`warning: ${escapeForTerminal(problem)}`))
       const { node, at, suspended } = restored
       printData(`${node} is back in ${options.data}, as it was at ${new Date(at).toISOString()}`)
-      for (const line of suspendedLines(suspended)) printNote(asTyped(line))
-      const unlock = agentOptionsOf(process.argv, [
+      for (const line of formatResumeInstructions(suspended)) printNote(makeCommandsPasteable(line))
+      const unlock = extractAgentOptions(process.argv, [
         '--device-key',
         '--pkcs11-module',
         '--pkcs11-token',
@@ -65,7 +66,7 @@ export function restoreCommand(): Command {
       ])
       const passphrase = device.file === undefined ? '' : ` --passphrase-file ${shellQuote(device.file)}`
       printNote(
-        asStarted(
+        withNpxPrefix(
           `Never run it on two machines. If the old one still works, stop its agent first. Then: askee agent --data ${shellQuote(options.data)}${unlock}${passphrase}`,
         ),
       )
@@ -73,16 +74,16 @@ export function restoreCommand(): Command {
 }
 
 /** The lines that tell the user which consents to resume after a restore. */
-export function suspendedLines(ids: readonly string[]): string[] {
+export function formatResumeInstructions(ids: readonly string[]): string[] {
   if (ids.length === 0) return []
   return [
     `${count(ids.length, 'consent is', 'consents are')} suspended, because you may have revoked one since. Once the agent runs, resume those that you still want:`,
-    ...ids.slice(0, SHOWN).map((id) => `  askee consent resume ${id.slice(0, 8)}`),
-    ...(ids.length > SHOWN ? ['  and those that askee consent list shows'] : []),
+    ...ids.slice(0, MAX_LISTED).map((id) => `  askee consent resume ${id.slice(0, 8)}`),
+    ...(ids.length > MAX_LISTED ? ['  and those that askee consent list shows'] : []),
   ]
 }
 
-export async function keyOf({
+export async function readRecoveryKey({
   keyFile,
   share,
 }: Pick<RestoreOptions, 'keyFile' | 'share'>): Promise<Identity> {

@@ -2,15 +2,15 @@ import { existsSync, readdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { systemClock } from '@askee/core'
 import { Command } from 'commander'
-import { EXIT, usageError } from '../../exit.ts'
+import { EXIT_CODES, usageError } from '../../exit.ts'
 import { normalizePathArguments } from '../../paths.ts'
-import { asStarted, asTyped } from '../../terminal/hints.ts'
-import { printable, printNote } from '../../terminal/output.ts'
-import { becomeCommand } from '../../update/restart.ts'
-import { agentCommand, type RunOptions, stopSignal } from '../agent.ts'
-import { deviceKeyChoice } from '../device-key.ts'
-import { targetToRestore } from './places.ts'
-import { keyOf, suspendedLines } from './restore.ts'
+import { makeCommandsPasteable, withNpxPrefix } from '../../terminal/hints.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { execAskeeCommand } from '../../update/restart.ts'
+import { type AgentCommandOptions, agentCommand, createStopSignal } from '../agent.ts'
+import { toDeviceKeyChoice } from '../device-key.ts'
+import { formatResumeInstructions, readRecoveryKey } from './restore.ts'
+import { resolveRestoreTarget } from './targets.ts'
 
 interface StandbyOptions {
   keyFile: string
@@ -35,32 +35,38 @@ export function standbyCommand(): Command {
         throw usageError(`expected places and then options of the agent, received ${stray ?? rest[0]}`)
       }
       normalizePathArguments(agent)
-      const options = agent.opts<RunOptions>()
+      const options = agent.opts<AgentCommandOptions>()
       // A service manager reruns this command after a takeover, and then it only starts the agent.
       if (!existsSync(options.data) || readdirSync(options.data).length === 0) {
         const lifeline = options.lifeline === true ? process.stdin : undefined
-        const signal = stopSignal(lifeline)
+        const signal = createStopSignal(lifeline)
         const { standBy } = await import('@askee/agent')
-        const key = await keyOf({ keyFile, share: [] })
+        const key = await readRecoveryKey({ keyFile, share: [] })
         const restored = await standBy({
           dataDirectory: options.data,
-          deviceKey: deviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
+          deviceKey: toDeviceKeyChoice(options, {
+            option: '--passphrase-file',
+            file: options.passphraseFile,
+          }),
           key,
-          places: await Promise.all(places.map((name) => targetToRestore(name, key))),
+          places: await Promise.all(places.map((name) => resolveRestoreTarget(name, key))),
           name: hostname(),
           signal,
           tell: (news) =>
-            printNote(asStarted(`${new Date(systemClock.now()).toISOString()} ${printable(news)}`)),
+            printNote(
+              withNpxPrefix(`${new Date(systemClock.now()).toISOString()} ${escapeForTerminal(news)}`),
+            ),
         }).catch((error: unknown) => {
-          if (signal.aborted) process.exit(EXIT.ok)
+          if (signal.aborted) process.exit(EXIT_CODES.ok)
           lifeline?.destroy()
           throw error
         })
-        for (const problem of restored.problems) printNote(asStarted(`warning: ${printable(problem)}`))
+        for (const problem of restored.problems)
+          printNote(withNpxPrefix(`warning: ${escapeForTerminal(problem)}`))
         const { node, at, suspended } = restored
         printNote(`${node} runs here now, as it was at ${new Date(at).toISOString()}`)
-        for (const line of suspendedLines(suspended)) printNote(asTyped(line))
+        for (const line of formatResumeInstructions(suspended)) printNote(makeCommandsPasteable(line))
       }
-      becomeCommand(['agent', ...rest])
+      execAskeeCommand(['agent', ...rest])
     })
 }

@@ -2,23 +2,30 @@ import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
-import { printable, printNote } from '../../terminal/output.ts'
-import { type AcceptedResult, collectCampaign, type Output } from '../collect-campaign.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { type AcceptedResult, collectCampaign, type OutputChunks } from '../collect-campaign.ts'
 import type { RunOptions } from './options.ts'
-import { type Ending, endingOf, failureOf, removeOutput, unlessAccepted, writeEnding } from './outputs.ts'
-import type { Entry, RunRecord } from './record.ts'
+import {
+  applyOkExitCodes,
+  decodeOutcome,
+  describeFailure,
+  removeOutput,
+  type TaskOutcome,
+  writeOutcome,
+} from './outputs.ts'
+import type { RunRecord, RunRecordEntry } from './record.ts'
 
 /** Matches the messages that language runtimes print when an allocation fails. */
 const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
 
 /** Writes each accepted result of a run's campaigns to the output folder, exactly once. */
-export class Collector {
+export class ResultCollector {
   readonly #kind: PreparedTask['kind']
   readonly #directory: string | undefined
   readonly #record: RunRecord
   readonly #okExit: readonly number[] | undefined
   /** The outcome of each task by result name. It is filled only if there is no output folder. */
-  readonly endings = new Map<string, Ending>()
+  readonly endings = new Map<string, TaskOutcome>()
   /** The CPU time of a task that ran out of fuel, if a volunteer reported it. */
   outOfFuelAfter: number | undefined
   /** Whether any failed program reported that it ran out of memory. */
@@ -41,7 +48,7 @@ export class Collector {
    */
   async follow(client: ControlClient, campaign: string, names: ReadonlyMap<number, string>): Promise<void> {
     /** Returns a task's result name and record entry, or undefined if its result is not needed or already written. */
-    const entryFor = (index: number, correction?: string): readonly [string, Entry] | undefined => {
+    const entryFor = (index: number, correction?: string): readonly [string, RunRecordEntry] | undefined => {
       const name = names.get(index) ?? ''
       const entry = this.#record.entries.get(name)
       if (entry?.campaign !== campaign) return undefined
@@ -49,7 +56,7 @@ export class Collector {
         entry.failure === undefined || (correction !== undefined && correction !== entry.corrected)
       return isDue ? [name, entry] : undefined
     }
-    const take = async (result: AcceptedResult, pieces: Output): Promise<void> => {
+    const take = async (result: AcceptedResult, pieces: OutputChunks): Promise<void> => {
       const { index, cpuTimeMs } = result
       const corrected = result.corrected && result.digest
       if (entryFor(index, corrected) === undefined) return
@@ -77,17 +84,19 @@ export class Collector {
   #discard(name: string, verb: 'corrected' | 'withdrew'): void {
     if (this.#directory !== undefined) removeOutput(this.#directory, name)
     this.endings.delete(name)
-    printNote(`${verb} ${printable(name)}: the earlier result came from a volunteer that was caught lying`)
+    printNote(
+      `${verb} ${escapeForTerminal(name)}: the earlier result came from a volunteer that was caught lying`,
+    )
   }
 
   /**
    * Decodes a task's output. Returns an error message if the output is malformed.
    * @returns the ending, or why the output is malformed
    */
-  async #decode(result: AcceptedResult, pieces: Output): Promise<Ending | string> {
+  async #decode(result: AcceptedResult, pieces: OutputChunks): Promise<TaskOutcome | string> {
     const output = await buffer(pieces)
     try {
-      return await endingOf(this.#kind, { output, trap: result.trap })
+      return await decodeOutcome(this.#kind, { output, trap: result.trap })
     } catch (error) {
       // With f = 0 a single volunteer can send anything, which must not abort the collection of other results.
       if (errorCode(error) === 'wasi/output') return (error as Error).message
@@ -99,16 +108,17 @@ export class Collector {
    * Stores a task's outcome. Returns why the task failed, or null if it succeeded.
    * @returns why the task failed, or null
    */
-  #store(name: string, ending: Ending): string | null {
-    this.lackedMemory ||= unlessAccepted(failureOf(ending), this.#okExit) !== null && lacksMemory(ending)
-    if (this.#directory !== undefined) return writeEnding(this.#directory, name, ending, this.#okExit)
+  #store(name: string, ending: TaskOutcome): string | null {
+    this.lackedMemory ||=
+      applyOkExitCodes(describeFailure(ending), this.#okExit) !== null && reportsOutOfMemory(ending)
+    if (this.#directory !== undefined) return writeOutcome(this.#directory, name, ending, this.#okExit)
     this.endings.set(name, ending)
-    return failureOf(ending)
+    return describeFailure(ending)
   }
 }
 
 /** Whether the program exited with an error, and the end of its standard error reports a failed allocation. */
-export function lacksMemory({ output: { exitCode, stderr } }: Ending): boolean {
+export function reportsOutOfMemory({ output: { exitCode, stderr } }: TaskOutcome): boolean {
   return (
     exitCode !== null && exitCode !== 0 && OUT_OF_MEMORY.test(Buffer.from(stderr.subarray(-4096)).toString())
   )

@@ -4,16 +4,16 @@ import { systemClock } from '@askee/core'
 import type { SharedData } from '@askee/sandbox'
 import type { ProgramFile } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
-import { printable } from '../../terminal/output.ts'
+import { escapeForTerminal } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
-import { expandInputs, statOf } from '../input-files.ts'
-import { changedError, MAX_INPUT_BYTES } from '../inputs.ts'
+import { expandInputs, tryStat } from '../input-files.ts'
+import { fileChangedError, MAX_INPUT_BYTES } from '../inputs.ts'
 import { MIB } from '../limits.ts'
-import { readerOf } from './inputs.ts'
-import { filesAt, type MountedFile, sameNameError, taskPathOf } from './task-paths.ts'
+import { createInputReader } from './inputs.ts'
+import { duplicateTaskPathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
 /** Common files up to this total size are embedded in each task's input, which volunteers of every version accept. */
-export const INLINE_FILE_BYTES = 64 * 1024
+export const MAX_INLINE_FILE_BYTES = 64 * 1024
 /**
  * With more files than this, they get no alias under their base name, to keep the task's folder and the image small.
  */
@@ -64,12 +64,12 @@ export class CommonFiles {
     const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
     const piped: ProgramFile[] = []
     for (const typed of [...named, ...folders]) {
-      const [source, path] = [resolve(typed), taskPathOf(typed)]
+      const [source, path] = [resolve(typed), toTaskPath(typed)]
       if (isAbsolute(typed) || typed.startsWith('..'))
         this.#moved.push([typed.endsWith(sep) ? typed.slice(0, -1) : typed, path || '.'])
-      const isPipe = statOf(source)?.isFIFO() === true
-      if (isPipe && this.#add(path, source)) piped.push({ path, bytes: readerOf(source)() })
-      for (const file of isPipe ? [] : filesAt(source, path, this.skips))
+      const isPipe = tryStat(source)?.isFIFO() === true
+      if (isPipe && this.#add(path, source)) piped.push({ path, bytes: createInputReader(source)() })
+      for (const file of isPipe ? [] : walkFiles(source, path, this.skips))
         if (this.#add(file.path, file.source)) files.push(file)
       this.#paths.set(source, path || '.')
     }
@@ -78,9 +78,9 @@ export class CommonFiles {
     const all = [...files, ...this.#baseNames(new Set(named.map((path) => resolve(path))))]
     const isSmall =
       all.reduce((sum, { path, size }) => sum + path.length + size, 0) <=
-      (init.inlineBytes ?? INLINE_FILE_BYTES)
+      (init.inlineBytes ?? MAX_INLINE_FILE_BYTES)
     this.inline = [
-      ...(isSmall ? all : []).map(({ path, source }) => ({ path, bytes: readerOf(source)() })),
+      ...(isSmall ? all : []).map(({ path, source }) => ({ path, bytes: createInputReader(source)() })),
       ...piped,
     ]
     this.#shared = [...(isSmall ? [] : all), ...(init.library ?? [])]
@@ -92,7 +92,7 @@ export class CommonFiles {
    */
   #add(path: string, source: string): boolean {
     const known = this.#sources.get(path)
-    if (known !== undefined && known !== source) throw sameNameError(path)
+    if (known !== undefined && known !== source) throw duplicateTaskPathError(path)
     this.#sources.set(path, source)
     if (!this.#paths.has(source)) this.#paths.set(source, path)
     return known === undefined
@@ -133,10 +133,10 @@ export class CommonFiles {
   assertUnchanged(): void {
     const now = systemClock.now()
     const changed = this.#shared.find(({ source }) => {
-      const modified = Math.floor(statOf(source)?.mtimeMs ?? now)
+      const modified = Math.floor(tryStat(source)?.mtimeMs ?? now)
       return modified > this.#created && modified <= now
     })
-    if (changed !== undefined) throw changedError(changed.source)
+    if (changed !== undefined) throw fileChangedError(changed.source)
   }
 
   /** Returns the path at which a task sees a local file or folder, or undefined if it is not sent. */
@@ -158,7 +158,7 @@ export class CommonFiles {
    */
   legacyInline(): ProgramFile[] | undefined {
     if (this.#hasFolders || this.files.length === 0 || this.bytes > MAX_INPUT_BYTES) return undefined
-    return this.files.map(({ source }) => ({ path: basename(source), bytes: readerOf(source)() }))
+    return this.files.map(({ source }) => ({ path: basename(source), bytes: createInputReader(source)() }))
   }
 
   /**
@@ -181,7 +181,7 @@ export class CommonFiles {
     if (size > MAX_SHARED_BYTES) {
       const largest = files.reduce((a, b) => (b.size > a.size ? b : a))
       throw usageError(
-        `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${printable(largest.source)}`,
+        `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeForTerminal(largest.source)}`,
       )
     }
     const parts = [...firsts].map(([path, i]) => ({
@@ -194,7 +194,7 @@ export class CommonFiles {
 }
 
 /** Returns a digest that covers the names and contents of all files in the image. */
-export function digestOfImage(image: SharedData): Promise<string> {
+export function hashSharedImage(image: SharedData): Promise<string> {
   return withProgress(async (progress) => {
     const hash = createHash('sha256')
     for (let at = 0; at < image.size; at += MIB) {

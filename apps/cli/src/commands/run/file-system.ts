@@ -3,7 +3,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** How a file system compares and restricts file names. */
-export interface NameRules {
+export interface FileNameRules {
   readonly ignoresCase: boolean
   /** Whether composed and decomposed spellings of a letter such as é name the same file. */
   readonly normalizesUnicode: boolean
@@ -14,7 +14,7 @@ export interface NameRules {
 /**
  * Detects a folder's naming rules by creating test files, because they depend on the disk, not on the operating system.
  */
-export function probeNameRules(directory: string): NameRules {
+export function probeNameRules(directory: string): FileNameRules {
   const stem = join(directory, `.askee-probe-${randomUUID()}`)
   const finds = (written: string, read: string): boolean => {
     try {
@@ -34,7 +34,7 @@ export function probeNameRules(directory: string): NameRules {
 }
 
 /** Normalizes a name, so that two names are equal if the file system treats them as the same file. */
-export function foldName(name: string, { ignoresCase, normalizesUnicode }: NameRules): string {
+export function normalizeFileName(name: string, { ignoresCase, normalizesUnicode }: FileNameRules): string {
   const cased = ignoresCase ? name.toUpperCase().toLowerCase() : name
   return normalizesUnicode ? cased.normalize('NFC') : cased
 }
@@ -43,7 +43,7 @@ export function foldName(name: string, { ignoresCase, normalizesUnicode }: NameR
 const RESERVED = /[<>:"\\|?*\p{Cc}]|[. ]$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$))./giu
 
 /** Percent-encodes the characters of a path segment that the file system refuses: `:` becomes `%3A`. */
-export function escapeReserved(segment: string, { hasReservedNames }: NameRules): string {
+export function escapeReserved(segment: string, { hasReservedNames }: FileNameRules): string {
   if (!hasReservedNames) return segment
   return segment.replace(
     RESERVED,

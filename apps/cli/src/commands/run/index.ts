@@ -2,28 +2,28 @@ import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { errorCode, errorText } from '@askee/core'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
-import { asTyped } from '../../terminal/hints.ts'
-import { printable, printNote } from '../../terminal/output.ts'
-import { assuranceOf, campaignOptions } from '../campaign-options.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { addCampaignOptions, selectAssurance } from '../campaign-options.ts'
+import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign-terms.ts'
 import { readModule } from '../files.ts'
 import { SMALL_BYTES } from '../inputs.ts'
-import { assertInvited, type InvitedWork, invitedWork } from '../invited-work.ts'
 import {
-  type Allowance,
-  FIXED_ALLOWANCE,
-  FIXED_DEFAULTS,
-  limitsOf,
+  DEFAULT_LIMIT_OPTIONS,
+  DEFAULT_MEMORY_AND_TIME,
   MAX_MEMORY_MB,
   MAX_OUTPUT_KB,
+  type MemoryAndTimeLimits,
   MIB,
+  toExecutionLimits,
 } from '../limits.ts'
 import { controlClient, executorOption, repeated } from '../options.ts'
-import { limitsFor, readChecker } from '../send-campaign.ts'
+import { capLimitsToModule, readChecker } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
-import { CommonFiles, INLINE_FILE_BYTES } from './common-files.ts'
-import { listTasks } from './dry-run.ts'
-import { Invocation, parseVariable } from './invocation.ts'
-import { findJobs, isParameterTheInput, type Job } from './jobs.ts'
+import { CommonFiles, MAX_INLINE_FILE_BYTES } from './common-files.ts'
+import { printTaskCommands } from './dry-run.ts'
+import { parseEnvOption, TaskCommandBuilder } from './invocation.ts'
+import { generateJobs, isParameterUsedAsInput, type Job } from './jobs.ts'
 import { type RunPlan, runOnMesh } from './mesh.ts'
 import type { RunOptions } from './options.ts'
 import { findProgram } from './program.ts'
@@ -32,7 +32,7 @@ import { DEFAULT_PLACEHOLDER } from './template.ts'
 
 const HOUR_MS = 3_600_000
 /** The memory and time limits that a new invitation asks for by default. */
-const USUAL_ALLOWANCE: Allowance = {
+const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
   memoryBytes: INVITATION_LIMITS.ramMbMax * MIB,
   timeMs: INVITATION_LIMITS.maxDurationHours * HOUR_MS,
 }
@@ -68,7 +68,7 @@ export function runCommand(): Command {
     )
     .option('--decimal-comma', 'pass a cell such as 0,5 as 0.5')
     .option('--no-decimal-comma', 'pass such a cell as it is')
-    .option('--env <setting>', 'NAME=VALUE: an environment variable; can be repeated', parseVariable)
+    .option('--env <setting>', 'NAME=VALUE: an environment variable; can be repeated', parseEnvOption)
     .option('--files <file...>', 'files and folders that every task can read; sent to each volunteer once')
     .option(
       '--output-dir <directory>',
@@ -89,7 +89,7 @@ export function runCommand(): Command {
     .option('--dry-run', 'list the commands of the tasks, and run none')
     .addOption(executorOption())
     .action(run)
-  return campaignOptions(running, 'invitation')
+  return addCampaignOptions(running, 'invitation')
 }
 
 function exitCodes(list: string, earlier: readonly number[] = []): number[] {
@@ -104,10 +104,10 @@ async function run(program: string, args: readonly string[], options: RunOptions
   if (placeholder === '') throw usageError('--placeholder is empty')
   // Node replaces the bytes of other encodings, so the program would get another argument.
   const damaged = args.find((word) => word.includes('\u{fffd}'))
-  if (damaged !== undefined) throw usageError(`the argument ${printable(damaged)} is not in UTF-8`)
+  if (damaged !== undefined) throw usageError(`the argument ${escapeForTerminal(damaged)} is not in UTF-8`)
   if (options.all === true && options.local !== true) throw usageError('--all needs --local')
   const { env = {}, outputDir } = options
-  const { jobs, parameters } = await findJobs(options, [...args, ...Object.values(env)])
+  const { jobs, parameters } = await generateJobs(options, [...args, ...Object.values(env)])
   const started = await findProgram(program, options)
   const module = await readModule(started.module)
   const common = await CommonFiles.find({
@@ -116,20 +116,20 @@ async function run(program: string, args: readonly string[], options: RunOptions
     library: started.library,
     outputDir,
     // The many tasks of a sweep are sent fastest while their inputs fit into the request.
-    inlineBytes: parameters.length > 0 ? SMALL_BYTES / 2 : INLINE_FILE_BYTES,
+    inlineBytes: parameters.length > 0 ? SMALL_BYTES / 2 : MAX_INLINE_FILE_BYTES,
   })
-  const invocation = new Invocation({
+  const invocation = new TaskCommandBuilder({
     program: started,
     args,
     env,
     placeholder,
     parameters,
-    isParameterTheInput: isParameterTheInput(options, parameters),
+    isParameterUsedAsInput: isParameterUsedAsInput(options, parameters),
     common,
   })
   invocation.reportMissingFiles(jobs[0] as Job)
   const shared = await common.image()
-  if (options.dryRun === true) return listTasks(invocation, jobs)
+  if (options.dryRun === true) return printTaskCommands(invocation, jobs)
   const isPlain =
     args.length + started.code.length === 0 &&
     [options.files, options.env].every((one) => one === undefined) &&
@@ -143,42 +143,52 @@ async function run(program: string, args: readonly string[], options: RunOptions
   }
   if (options.local === true) {
     const { runLocally } = await import('./local.ts')
-    return runLocally({ ...(await prepare(source, options, USUAL_ALLOWANCE)), shared }, invocation, jobs)
+    return runLocally(
+      { ...(await prepare(source, options, DEFAULT_INVITATION_LIMITS)), shared },
+      invocation,
+      jobs,
+    )
   }
   const client = controlClient(options)
-  const work = await invitedWork(client, options)
+  const work = await resolveCampaignTerms(client, options)
   const checker = await readChecker(options)
-  const runWith = async (given: RunOptions, defaults: Allowance, areCeilings: boolean): Promise<void> => {
+  const runWith = async (
+    given: RunOptions,
+    defaults: MemoryAndTimeLimits,
+    areCeilings: boolean,
+  ): Promise<void> => {
     const prepared = await prepare(source, given, defaults)
-    assertInvited(work, prepared.limits)
+    assertWithinInvitationLimits(work, prepared.limits)
     await runOnMesh(client, { ...prepared, program, shared, work, checker, areCeilings }, invocation, jobs)
   }
   try {
-    await runWith(options, await allowanceOf(work), true)
+    await runWith(options, await defaultLimits(work), true)
   } catch (error) {
     if (shared !== undefined && errorCode(error) === 'control/not-found')
       throw usageError(
-        asTyped('the agent runs an older version, which cannot share files. Restart it: askee agent'),
+        makeCommandsPasteable(
+          'the agent runs an older version, which cannot share files. Restart it: askee agent',
+        ),
       )
     if (!/unrecognized key|"strict"\|"adaptive"/i.test(errorText(error))) throw error
     printNote(
-      asTyped(
+      makeCommandsPasteable(
         'warning: the agent runs an older version, so the default limits are lower. Restart it: askee agent',
       ),
     )
     const deadlineMinutes = options.deadlineMinutes ?? LEGACY_DEADLINE_MINUTES
     const assurance = options.assurance === 'audited' ? 'strict' : options.assurance
     const { referee: _, refereeBudget: __, ...known } = options
-    await runWith({ ...known, deadlineMinutes, assurance }, FIXED_ALLOWANCE, false)
+    await runWith({ ...known, deadlineMinutes, assurance }, DEFAULT_MEMORY_AND_TIME, false)
   }
 }
 
 /** Returns the default memory and time limits: those of the invitation, capped at the maximum for this kind of task. */
-async function allowanceOf({ invited, kind }: InvitedWork): Promise<Allowance> {
-  if (invited === undefined) return USUAL_ALLOWANCE
+async function defaultLimits({ invited, kind }: CampaignTerms): Promise<MemoryAndTimeLimits> {
+  if (invited === undefined) return DEFAULT_INVITATION_LIMITS
   const memoryBytes = Math.min(invited.memoryBytes, MAX_MEMORY_MB * MIB)
   // Every kind allows the usual time, and loading the package is slow.
-  if (invited.timeMs <= USUAL_ALLOWANCE.timeMs) return { memoryBytes, timeMs: invited.timeMs }
+  if (invited.timeMs <= DEFAULT_INVITATION_LIMITS.timeMs) return { memoryBytes, timeMs: invited.timeMs }
   const { KIND_DEADLINES } = await import('@askee/compute')
   return { memoryBytes, timeMs: Math.min(invited.timeMs, KIND_DEADLINES[kind]) }
 }
@@ -197,25 +207,28 @@ interface Source {
 async function prepare(
   { path: program, module, isPlain, isShared, isInterpreter }: Source,
   options: RunOptions,
-  defaults: Allowance,
+  defaults: MemoryAndTimeLimits,
 ): Promise<Pick<RunPlan, 'task' | 'limits' | 'options'>> {
   // Adaptive campaigns rely on a single volunteer only for outputs up to this size.
   // Volunteers that take shared data take large outputs too.
   const usualKb =
-    options.assurance === 'adaptive' ? FIXED_DEFAULTS.outputKb : isShared ? MAX_OUTPUT_KB : undefined
+    options.assurance === 'adaptive' ? DEFAULT_LIMIT_OPTIONS.outputKb : isShared ? MAX_OUTPUT_KB : undefined
   const outputKb = options.outputKb ?? usualKb
-  const limits = limitsOf({ ...options, outputKb }, defaults)
-  const isChecked = assuranceOf(options) === 'checked'
+  const limits = toExecutionLimits({ ...options, outputKb }, defaults)
+  const isChecked = selectAssurance(options) === 'checked'
   const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
   let prepared = await prepareModule(program, module, { ...form, memoryBytes: limits.memoryBytes })
   if (
     prepared.kind === 'task' &&
     options.memoryMb === undefined &&
-    limits.memoryBytes > FIXED_ALLOWANCE.memoryBytes
+    limits.memoryBytes > DEFAULT_MEMORY_AND_TIME.memoryBytes
   ) {
     // Volunteers of earlier versions must allow all the memory of a module that is no WASI program. It keeps the larger
     // limit only if it declares that it needs it.
-    const smaller = prepareModule(program, module, { ...form, memoryBytes: FIXED_ALLOWANCE.memoryBytes })
+    const smaller = prepareModule(program, module, {
+      ...form,
+      memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes,
+    })
     prepared = (await smaller.catch(() => undefined)) ?? prepared
   }
   // A checker sees only the standard input and output.
@@ -235,5 +248,5 @@ async function prepare(
       `${program} can use a network (${task.networkFunctions.join(', ')}); as a task it has no network access`,
     )
   }
-  return { task, limits: limitsFor(task.admission, limits), options }
+  return { task, limits: capLimitsToModule(task.admission, limits), options }
 }

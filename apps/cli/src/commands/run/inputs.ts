@@ -2,18 +2,18 @@ import { existsSync, fstatSync, readFileSync, realpathSync, type Stats } from 'n
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { printable, printNote } from '../../terminal/output.ts'
-import { cannotRead } from '../files.ts'
-import { entriesOf, expandInputs, statOf } from '../input-files.ts'
-import { assertInputSize, sizeOf } from '../inputs.ts'
-import { SUFFIXES } from './outputs.ts'
-import { type Entry, RunRecord } from './record.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { unreadableFileError } from '../files.ts'
+import { expandInputs, listFolder, tryStat } from '../input-files.ts'
+import { assertInputSize, inputFileSize } from '../inputs.ts'
+import { RESULT_SUFFIXES } from './outputs.ts'
+import { RunRecord, type RunRecordEntry } from './record.ts'
 import { isResultsTable } from './results-table.ts'
 
 /** The path that stands for standard input, also on Windows, which has no such file. */
 const STANDARD_INPUT = '/dev/stdin'
 const RESULT_PATH = new RegExp(
-  String.raw`(?:${SUFFIXES.map((suffix) => `\\${suffix}`).join('|')})(?:[/\\].*)?$`,
+  String.raw`(?:${RESULT_SUFFIXES.map((suffix) => `\\${suffix}`).join('|')})(?:[/\\].*)?$`,
   's',
 )
 
@@ -46,27 +46,29 @@ export async function findInputs({ each, inputDir, outputDir }: InputOptions): P
   const onFolder = (path: string): void => void folders.push(path)
   const found =
     each === undefined
-      ? (inputDir ?? []).flatMap((directory) => filesIn(directory, onFolder))
+      ? (inputDir ?? []).flatMap((directory) => listInputFiles(directory, onFolder))
       : await expandInputs(each, onFolder)
   const named = new Set(
     (found.length > 0 ? found : folders).map((path) => (path === STANDARD_INPUT ? path : resolve(path))),
   )
   const output = outputDir === undefined ? undefined : realFolder(outputDir)
-  const isResult = resultTest(named, output)
+  const isResult = createResultFilter(named, output)
   const others = folders.filter((path) => realFolder(path) !== output && !isResult(resolve(path)))
   if (found.length === 0) return folderInputs(others)
   reportFolders(others)
   return [...named]
     .filter((path) => !isResult(path) && !isResultsTable(path))
     .sort()
-    .map((path) => ({ path, read: readerOf(path) }))
+    .map((path) => ({ path, read: createInputReader(path) }))
 }
 
 function folderInputs(folders: readonly string[]): InputFile[] {
   const [first] = folders
   if (first === undefined) throw usageError('--each names only the output folder')
   if (folders.length === 1)
-    printNote(`the folder ${printable(first)} is one task; --input-dir makes one task for each of its files`)
+    printNote(
+      `the folder ${escapeForTerminal(first)} is one task; --input-dir makes one task for each of its files`,
+    )
   return [...new Set(folders.map((path) => resolve(path)))]
     .sort()
     .map((path) => ({ path, isFolder: true, read: () => new Uint8Array() }))
@@ -77,8 +79,11 @@ function folderInputs(folders: readonly string[]): InputFile[] {
  * command does not treat them as new inputs.
  * @param output the real path of the output folder
  */
-function resultTest(named: ReadonlySet<string>, output: string | undefined): (path: string) => boolean {
-  let entries: ReadonlyMap<string, Entry> | undefined
+function createResultFilter(
+  named: ReadonlySet<string>,
+  output: string | undefined,
+): (path: string) => boolean {
+  let entries: ReadonlyMap<string, RunRecordEntry> | undefined
   return (path) => {
     if (output === undefined || !RESULT_PATH.test(path)) return false
     const real = realFolder(dirname(path)) + basename(path)
@@ -100,25 +105,25 @@ function realFolder(path: string): string {
 
 function reportFolders(folders: readonly string[]): void {
   if (folders.length === 0) return
-  const names = folders.slice(0, 10).map(printable).join(', ') + (folders.length > 10 ? ' …' : '')
+  const names = folders.slice(0, 10).map(escapeForTerminal).join(', ') + (folders.length > 10 ? ' …' : '')
   printNote(
     `warning: skipped ${count(folders.length, 'folder')}: ${names}. Folders are tasks only where --each names no file; --each 'FOLDER/**/*.*' takes the files below a folder.`,
   )
 }
 
 /** Lists the files in a folder. Hidden files are skipped, as with a shell's `*`. */
-function filesIn(directory: string, onFolder: (path: string) => void): string[] {
+function listInputFiles(directory: string, onFolder: (path: string) => void): string[] {
   const files: string[] = []
-  for (const name of entriesOf(directory)) {
+  for (const name of listFolder(directory)) {
     if (name.startsWith('.')) continue
     const path = join(directory, name)
-    const found = statOf(path)
+    const found = tryStat(path)
     if (found?.isDirectory() === true) onFolder(path)
     else if (found?.isFile() === false)
-      printNote(`warning: skipped ${printable(path)}: it is not a regular file`)
+      printNote(`warning: skipped ${escapeForTerminal(path)}: it is not a regular file`)
     else files.push(path)
   }
-  if (files.length === 0) throw usageError(`the folder ${printable(directory)} has no file in it`)
+  if (files.length === 0) throw usageError(`the folder ${escapeForTerminal(directory)} has no file in it`)
   return files
 }
 
@@ -137,23 +142,23 @@ function standardInput(): InputFile {
       `warning: standard input is a pipe, and is not read. To use it as the input: --each ${STANDARD_INPUT}`,
     )
   }
-  const bytes = found?.isFile() === true ? readerOf(STANDARD_INPUT)() : new Uint8Array()
+  const bytes = found?.isFile() === true ? createInputReader(STANDARD_INPUT)() : new Uint8Array()
   return { path: null, read: () => bytes }
 }
 
 /**
  * Returns a function that reads an input file. It is synchronous, which is several times faster for many small files.
  */
-export function readerOf(path: string): () => Uint8Array {
+export function createInputReader(path: string): () => Uint8Array {
   let piped: Uint8Array | undefined
   return () => {
     if (piped !== undefined) return piped
-    const isPipe = path === STANDARD_INPUT || sizeOf(path) === null
+    const isPipe = path === STANDARD_INPUT || inputFileSize(path) === null
     let bytes: Uint8Array
     try {
       bytes = readFileSync(path === STANDARD_INPUT ? 0 : path)
     } catch (error) {
-      throw cannotRead(path, error)
+      throw unreadableFileError(path, error)
     }
     assertInputSize(path, bytes.byteLength)
     if (isPipe) piped = bytes

@@ -3,25 +3,31 @@ import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
 import type { PreparedTask, ProgramFile, ProgramInput } from '@askee/wasi'
 import { InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
-import { printable, printNote } from '../../terminal/output.ts'
-import { statOf } from '../input-files.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { tryStat } from '../input-files.ts'
 import { assertInputSize } from '../inputs.ts'
 import type { CommonFiles } from './common-files.ts'
-import { readerOf } from './inputs.ts'
-import type { Cell, Job } from './jobs.ts'
+import { createInputReader } from './inputs.ts'
+import type { Job, ParameterValue } from './jobs.ts'
 import type { Program } from './program.ts'
-import { filesAt, sameNameError, taskPathOf } from './task-paths.ts'
-import { type Field, fieldsOf, fillTemplate, parseTemplate, type Template } from './template.ts'
+import { duplicateTaskPathError, toTaskPath, walkFiles } from './task-paths.ts'
+import {
+  fillTemplate,
+  listTemplateFields,
+  parseTemplate,
+  type Template,
+  type TemplateField,
+} from './template.ts'
 
 /** The command-line template of a run's tasks, before its placeholders are filled in. */
-export interface InvocationInit {
+export interface TaskCommandBuilderInit {
   readonly program: Pick<Program, 'args' | 'env' | 'script'>
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
   /** The text in the arguments that stands for the input's file name. */
   readonly placeholder: string
   readonly parameters: readonly string[]
-  readonly isParameterTheInput: boolean
+  readonly isParameterUsedAsInput: boolean
   readonly common: CommonFiles
 }
 
@@ -39,7 +45,7 @@ export interface TaskCommand {
 }
 
 /** Parses one `--env NAME=VALUE`. A name alone takes its value from this process, as in GNU parallel. */
-export function parseVariable(
+export function parseEnvOption(
   text: string,
   earlier: Readonly<Record<string, string>> = {},
 ): Record<string, string> {
@@ -50,21 +56,21 @@ export function parseVariable(
 }
 
 /** Turns jobs into the commands and inputs of tasks. */
-export class Invocation {
+export class TaskCommandBuilder {
   /** The path of the script, or the program's name if there is no script. */
   readonly name: string
   readonly common: CommonFiles
   readonly parameters: readonly string[]
-  readonly #init: InvocationInit
+  readonly #init: TaskCommandBuilderInit
   readonly #args: readonly Template[]
   readonly #env: readonly (readonly [string, Template])[]
-  readonly #inputFields: readonly Field[]
+  readonly #inputFields: readonly TemplateField[]
 
   /** @throws AskeeError `cli/usage` if a placeholder names an unknown parameter */
-  constructor(init: InvocationInit) {
+  constructor(init: TaskCommandBuilderInit) {
     const parse = (word: string): Template =>
       parseTemplate(init.common.translate(word), init.placeholder, init.parameters).map((part) =>
-        typeof part !== 'string' && part.source === 'input' && init.isParameterTheInput
+        typeof part !== 'string' && part.source === 'input' && init.isParameterUsedAsInput
           ? { ...part, source: 0 }
           : part,
       )
@@ -74,7 +80,7 @@ export class Invocation {
     this.parameters = init.parameters
     this.#args = init.args.map(parse)
     this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(value)])
-    this.#inputFields = fieldsOf([...this.#args, ...this.#env.map(([, value]) => value)]).filter(
+    this.#inputFields = listTemplateFields([...this.#args, ...this.#env.map(([, value]) => value)]).filter(
       ({ source }) => source === 'input',
     )
   }
@@ -91,7 +97,7 @@ export class Invocation {
     // `{}` alone is the base name. Beside `{.}` or `{/}` it is the path, so that all mean what they do in GNU parallel.
     const hasModifiers = this.#inputFields.some(({ modifier }) => modifier !== '')
     const name =
-      input.path === null ? 'stdin' : (hasModifiers && taskPathOf(input.path)) || basename(input.path)
+      input.path === null ? 'stdin' : (hasModifiers && toTaskPath(input.path)) || basename(input.path)
     const attached = new Map<string, string>()
     const isInputName = (path: string, file: string): boolean =>
       this.#inputFields.length > 0 && file !== input.path && [name, posix.basename(name)].includes(path)
@@ -109,7 +115,7 @@ export class Invocation {
     )
     if (input.isFolder === true && inputPaths.length === 0) {
       throw usageError(
-        `${printable(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
+        `${escapeForTerminal(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
       )
     }
     return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached }
@@ -121,7 +127,7 @@ export class Invocation {
    * @returns the cell as the program sees it
    */
   #attach(
-    { text, file }: Cell,
+    { text, file }: ParameterValue,
     index: number,
     attached: Map<string, string>,
     isInputName: (path: string, file: string) => boolean,
@@ -131,10 +137,12 @@ export class Invocation {
     if (shared !== undefined) return shared
     const typed = posix.normalize(text.replaceAll(sep, '/')).replace(/\/$/, '')
     const isInner = !isAbsolute(text) && !typed.startsWith('../')
-    const usual = isInner ? typed : taskPathOf(file)
+    const defaultPath = isInner ? typed : toTaskPath(file)
     const isTaken =
-      (attached.get(usual) ?? file) !== file || this.common.has(usual) || isInputName(usual, file)
-    const path = isTaken ? `${index + 1}/${usual}` : usual
+      (attached.get(defaultPath) ?? file) !== file ||
+      this.common.has(defaultPath) ||
+      isInputName(defaultPath, file)
+    const path = isTaken ? `${index + 1}/${defaultPath}` : defaultPath
     attached.set(path, file)
     return isInner && !isTaken ? text.replaceAll(sep, '/') : path
   }
@@ -152,10 +160,10 @@ export class Invocation {
     const { args, env, isPiped, inputPaths, attached } = this.commandOf(job)
     const { path: source, isFolder } = job.input
     const clash = inputPaths.find((path) => (this.common.sourceOf(path) ?? source) !== source)
-    if (clash !== undefined) throw sameNameError(clash)
+    if (clash !== undefined) throw duplicateTaskPathError(clash)
     const folders = isFolder === true ? inputPaths.map((path) => [path, source as string] as const) : []
     const brought = [...folders, ...attached].flatMap(([path, from]) => [
-      ...filesAt(from, path, this.common.skips),
+      ...walkFiles(from, path, this.common.skips),
     ])
     assertInputSize(
       `the task ${job.label || relative('.', source ?? '')} (name files that all tasks need with --files)`,
@@ -163,7 +171,7 @@ export class Invocation {
     )
     const own = [
       ...(isFolder === true ? [] : inputPaths.map((path) => ({ path, bytes }))),
-      ...brought.map(({ path, source: from }) => ({ path, bytes: readerOf(from)() })),
+      ...brought.map(({ path, source: from }) => ({ path, bytes: createInputReader(from)() })),
     ]
     const seed = createHash('sha256').update(bytes)
     if (job.cells.length > 0) seed.update(JSON.stringify([job.cells.map(({ text }) => text), job.repeat]))
@@ -186,18 +194,18 @@ export class Invocation {
     for (const word of args) {
       const path = posix.normalize(word.replace(/^--?[\w-]+=/, ''))
       const isThere = this.common.has(path) || own.some((one) => `${path}/`.startsWith(`${one}/`))
-      if (isThere || statOf(resolve(path))?.isFile() !== true || path.startsWith('/dev/')) continue
+      if (isThere || tryStat(resolve(path))?.isFile() !== true || path.startsWith('/dev/')) continue
       printNote(
-        `warning: the tasks do not have the file ${printable(path)}. If the program reads it, add it with --files`,
+        `warning: the tasks do not have the file ${escapeForTerminal(path)}. If the program reads it, add it with --files`,
       )
     }
   }
 }
 
 /** Returns the function that encodes a task's input. A module that is not a WASI program gets the input's bytes. */
-export async function inputEncoder(
+export async function createInputEncoder(
   kind: PreparedTask['kind'],
-  invocation: Invocation,
+  invocation: TaskCommandBuilder,
 ): Promise<(job: Job, bytes: Uint8Array, common?: readonly ProgramFile[]) => Uint8Array> {
   if (kind === 'task') return (_, bytes) => bytes
   const { encodeProgramInput } = await import('@askee/wasi')

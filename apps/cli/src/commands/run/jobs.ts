@@ -1,13 +1,13 @@
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { printable, printNote } from '../../terminal/output.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
 import { readNamedFile } from '../files.ts'
-import { statOf } from '../input-files.ts'
+import { tryStat } from '../input-files.ts'
 import { findInputs, type InputFile, type InputOptions } from './inputs.ts'
 import { MAX_JOBS, type Sweep } from './sweep.ts'
-import { foldColumn, parseTable, type Table } from './table.ts'
-import { fieldsOf, namesIn, parseTemplate } from './template.ts'
+import { normalizeColumnName, parseTable, type Table } from './table.ts'
+import { findPlaceholderNames, listTemplateFields, parseTemplate } from './template.ts'
 
 /** Matches text that looks like a path: it has a separator or an extension, and is not a number. */
 const LIKE_A_PATH = /^(?![-+]?[\d.,]+(?:e[-+]?\d+)?$).*(?:[/\\]|\.\w{1,8}$)/i
@@ -25,15 +25,15 @@ export interface JobOptions extends InputOptions {
 }
 
 /** The value of one parameter. */
-export interface Cell {
+export interface ParameterValue {
   readonly text: string
   /** The file or folder that the text names, as an absolute path. */
   readonly file?: string | undefined
 }
 
 /** One row of the table, one value of a sweep, or a combination of them. */
-interface Choice {
-  readonly cells: readonly Cell[]
+interface Combination {
+  readonly cells: readonly ParameterValue[]
   /** A unique label that is used in the result's name. It is empty if the run has no parameters. */
   readonly label: string
   /** The number of earlier combinations with the same values. It gives each repeat a different random seed. */
@@ -41,7 +41,7 @@ interface Choice {
 }
 
 /** The input and parameter values of one task. */
-export interface Job extends Choice {
+export interface Job extends Combination {
   readonly input: InputFile
   /** The task's position in the run, starting at 1. */
   readonly number: number
@@ -58,24 +58,30 @@ export interface JobList {
  * @param words the program's arguments and environment values, whose placeholders show which parameters are used
  * @throws AskeeError `cli/usage`
  */
-export async function findJobs(options: JobOptions, words: readonly string[]): Promise<JobList> {
+export async function generateJobs(options: JobOptions, words: readonly string[]): Promise<JobList> {
   const { params, sweep: sweeps = [], placeholder } = options
   const inputs = await findInputs(options)
   const table =
-    params === undefined ? undefined : parseTable(await readNamedFile(params), params, namesIn(words))
+    params === undefined
+      ? undefined
+      : parseTable(await readNamedFile(params), params, findPlaceholderNames(words))
   const columns = table?.columns ?? []
   if (
     params !== undefined &&
-    !namesIn(words).some((name) => columns.map(foldColumn).includes(foldColumn(name)))
+    !findPlaceholderNames(words).some((name) =>
+      columns.map(normalizeColumnName).includes(normalizeColumnName(name)),
+    )
   )
     checkHeader(params, columns)
   const clash = sweeps.find(({ name }) => columns.includes(name))
   if (clash !== undefined) throw usageError(`${clash.name} is both a column of the table and a --sweep`)
   const parameters = [...columns, ...sweeps.map(({ name }) => name)]
   const used = new Set(
-    fieldsOf(words.map((word) => parseTemplate(word, placeholder, parameters))).map(({ source }) => source),
+    listTemplateFields(words.map((word) => parseTemplate(word, placeholder, parameters))).map(
+      ({ source }) => source,
+    ),
   )
-  if (used.has('input') && isParameterTheInput(options, parameters)) used.add(0)
+  if (used.has('input') && isParameterUsedAsInput(options, parameters)) used.add(0)
   const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
   if (parameters.length > 0 && total > MAX_JOBS)
     throw usageError(`that would be ${total} tasks; one run with parameters has at most ${MAX_JOBS}`)
@@ -83,9 +89,9 @@ export async function findJobs(options: JobOptions, words: readonly string[]): P
   const factors = sweeps.map(({ name, values }, i) => {
     const isUsed = used.has(columns.length + i)
     if (!isUsed) printNote(`warning: no argument has {${name}}, so it changes only the tasks' random numbers`)
-    const files = isUsed ? filesNamed(`--sweep ${name}`, values, ['.']) : []
+    const files = isUsed ? findReferencedFiles(`--sweep ${name}`, values, ['.']) : []
     const rows = values.map((text, k) => [{ text, file: files[k] }])
-    return labelled(rows, ([cell]) => `${name}=${labelText(cell)}`)
+    return assignLabels(rows, ([cell]) => `${name}=${labelText(cell)}`)
   })
   if (table !== undefined) factors.unshift(choicesOf(table, options, used))
   const choices = factors.reduce(product, [{ cells: [], label: '', repeat: 0 }])
@@ -98,14 +104,14 @@ export async function findJobs(options: JobOptions, words: readonly string[]): P
 /**
  * Whether `{}` stands for the parameter, as after `:::` in GNU parallel: true with one parameter and no input files.
  */
-export function isParameterTheInput(
+export function isParameterUsedAsInput(
   { each, inputDir }: InputOptions,
   parameters: readonly string[],
 ): boolean {
   return parameters.length === 1 && each === undefined && inputDir === undefined
 }
 
-function product(outer: readonly Choice[], inner: readonly Choice[]): Choice[] {
+function product(outer: readonly Combination[], inner: readonly Combination[]): Combination[] {
   return outer.flatMap((a) =>
     inner.map((b) => ({
       cells: [...a.cells, ...b.cells],
@@ -115,10 +121,10 @@ function product(outer: readonly Choice[], inner: readonly Choice[]): Choice[] {
   )
 }
 
-function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>): Choice[] {
+function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>): Combination[] {
   const { columns } = table
   if (columns.every((_, i) => !used.has(i))) {
-    const example = `{${printable(columns[0] ?? '')}}`
+    const example = `{${escapeForTerminal(columns[0] ?? '')}}`
     printNote(
       `warning: no argument names a column, as ${example} would; the tasks differ only in their random numbers`,
     )
@@ -126,13 +132,13 @@ function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>
   const byColumn = columns.map((_, i) =>
     used.has(i) ? usedColumn(table, i, options) : table.rows.map(({ cells }) => ({ text: cells[i] ?? '' })),
   )
-  const rows = table.rows.map((_, row) => byColumn.map((cells) => cells[row] as Cell))
+  const rows = table.rows.map((_, row) => byColumn.map((cells) => cells[row] as ParameterValue))
   // Results are named by the fewest leading columns that identify a row, so that a new row renames no other.
   const distinct = (width: number): number =>
     new Set(rows.map((cells) => cells.slice(0, width).map(labelText).join('\0'))).size
   const all = distinct(columns.length)
   const width = columns.findIndex((_, i) => distinct(i + 1) === all) + 1
-  return labelled(rows, (cells) => {
+  return assignLabels(rows, (cells) => {
     const texts = cells.slice(0, width).map(labelText)
     if (width === 1 && /^[\p{L}\p{N}]/u.test(texts[0] ?? '')) return texts[0] as string
     return texts.map((text, i) => `${labelText({ text: columns[i] ?? '' })}=${text}`).join(',')
@@ -140,10 +146,14 @@ function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>
 }
 
 /** Returns the cells of a column that the command uses, with the files they name. Refuses ambiguous numbers. */
-function usedColumn({ columns, rows, delimiter }: Table, index: number, options: JobOptions): Cell[] {
+function usedColumn(
+  { columns, rows, delimiter }: Table,
+  index: number,
+  options: JobOptions,
+): ParameterValue[] {
   const { params = '', decimalComma } = options
   const where = (row: number): string =>
-    `${printable(params)}, line ${rows[row]?.line}, column ${printable(columns[index] ?? '')}`
+    `${escapeForTerminal(params)}, line ${rows[row]?.line}, column ${escapeForTerminal(columns[index] ?? '')}`
   const texts = rows.map(({ cells }) => cells[index] ?? '')
   const withComma = texts.findIndex((text) => DECIMAL_COMMA.test(text))
   if (withComma >= 0 && decimalComma === undefined) {
@@ -156,17 +166,20 @@ function usedColumn({ columns, rows, delimiter }: Table, index: number, options:
   const formatted = texts.findIndex((text) => FORMATTED.test(text))
   if (formatted >= 0 && decimalComma !== false) {
     throw usageError(
-      `${where(formatted)}: a program would misread ${printable(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
+      `${where(formatted)}: a program would misread ${escapeForTerminal(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
     )
   }
-  const files = filesNamed(`column ${printable(columns[index] ?? '')}`, texts, ['.', dirname(params)])
+  const files = findReferencedFiles(`column ${escapeForTerminal(columns[index] ?? '')}`, texts, [
+    '.',
+    dirname(params),
+  ])
   const cells = texts.map((text, row) => ({
     text: decimalComma === true && DECIMAL_COMMA.test(text) ? text.replace(',', '.') : text,
     file: files[row],
   }))
   const missing = cells.findIndex(({ text, file }) => file === undefined && LIKE_A_PATH.test(text))
   if (missing >= 0 && cells.some(({ text, file }) => file !== undefined && LIKE_A_PATH.test(text))) {
-    const name = printable(texts[missing] ?? '')
+    const name = escapeForTerminal(texts[missing] ?? '')
     throw usageError(`${where(missing)}: there is no file ${name}, but other cells of the column name files`)
   }
   const empty = texts.indexOf('')
@@ -177,13 +190,15 @@ function usedColumn({ columns, rows, delimiter }: Table, index: number, options:
 /** Refuses a table whose first row looks like data, because that row would silently be taken as the header. */
 function checkHeader(params: string, columns: readonly string[]): void {
   const isFile = (cell: string): boolean =>
-    statOf(fileNamed(cell, ['.', dirname(params)]) ?? '')?.isFile() === true
+    tryStat(findReferencedFile(cell, ['.', dirname(params)]) ?? '')?.isFile() === true
   const value = columns.find((cell) => !Number.isNaN(Number(cell)) || isFile(cell))
   if (value !== undefined)
     throw usageError(
-      `${printable(params)} starts with the value ${printable(value)}: add a first line with the names of the columns`,
+      `${escapeForTerminal(params)} starts with the value ${escapeForTerminal(value)}: add a first line with the names of the columns`,
     )
-  printNote(`${printable(params)}: the columns are ${printable(columns.join(', '))}; that line is no task`)
+  printNote(
+    `${escapeForTerminal(params)}: the columns are ${escapeForTerminal(columns.join(', '))}; that line is no task`,
+  )
 }
 
 /**
@@ -191,17 +206,17 @@ function checkHeader(params: string, columns: readonly string[]): void {
  * them. A bare word such as `test` counts as a path only if all values exist. A folder counts only if it is inside one
  * of `folders`.
  */
-function filesNamed(
+function findReferencedFiles(
   parameter: string,
   texts: readonly string[],
   folders: readonly string[],
 ): (string | undefined)[] {
-  const found = texts.map((text) => fileNamed(text, folders))
+  const found = texts.map((text) => findReferencedFile(text, folders))
   const isEach = found.every((path, i) => path !== undefined || texts[i] === '')
   const isOutside = (path: string): boolean =>
     !folders.some((folder) => path.startsWith(join(resolve(folder), sep)))
   const outerFolders = new Set(
-    found.filter((path) => path !== undefined && isOutside(path) && statOf(path)?.isDirectory()),
+    found.filter((path) => path !== undefined && isOutside(path) && tryStat(path)?.isDirectory()),
   )
   const files = found.map((path, i) =>
     (isEach || LIKE_A_PATH.test(texts[i] ?? '')) && !outerFolders.has(path) ? path : undefined,
@@ -209,41 +224,46 @@ function filesNamed(
   const [folder] = outerFolders
   if (folder !== undefined)
     printNote(
-      `warning: ${parameter} names the folder ${printable(folder)}, which is not below the current one and is not sent. --files would send it`,
+      `warning: ${parameter} names the folder ${escapeForTerminal(folder)}, which is not below the current one and is not sent. --files would send it`,
     )
   const brought = [...new Set(files.filter((path) => path !== undefined))]
   const example = brought.find(isOutside) ?? brought[0]
   if (example !== undefined)
-    printNote(`${parameter} brings ${count(brought.length, 'path')} along, such as ${printable(example)}`)
+    printNote(
+      `${parameter} brings ${count(brought.length, 'path')} along, such as ${escapeForTerminal(example)}`,
+    )
   return files
 }
 
 /** Looks up a parameter value as a path in each of `folders`. Values such as `.` and `/` are never treated as paths. */
-function fileNamed(text: string, folders: readonly string[]): string | undefined {
+function findReferencedFile(text: string, folders: readonly string[]): string | undefined {
   if (!/[^./\\]/.test(text)) return undefined
   return folders
     .map((folder) => resolve(folder, text))
     .find((path) => {
-      const found = statOf(path)
+      const found = tryStat(path)
       return found?.isFile() === true || found?.isDirectory() === true
     })
 }
 
-function labelText(cell: Cell | undefined): string {
+function labelText(cell: ParameterValue | undefined): string {
   const text = cell?.file === undefined ? (cell?.text ?? '') : basename(cell.file)
   return text.replace(/[/\\\p{Cc}]/gu, '_')
 }
 
 /** Labels each row, and makes duplicate labels unique with a suffix: `a`, `a~2`. */
-function labelled(rows: readonly Cell[][], labelOf: (cells: readonly Cell[]) => string): Choice[] {
+function assignLabels(
+  rows: readonly ParameterValue[][],
+  labelOf: (cells: readonly ParameterValue[]) => string,
+): Combination[] {
   const counts = new Map<string, number>()
   return rows.map((cells) => {
-    const usual = labelOf(cells)
-    const repeat = counts.get(usual) ?? 0
+    const baseLabel = labelOf(cells)
+    const repeat = counts.get(baseLabel) ?? 0
     let n = repeat
-    while (n > 0 && counts.has(`${usual}~${n + 1}`)) n++
-    const label = n === 0 ? usual : `${usual}~${n + 1}`
-    counts.set(label, 1).set(usual, n + 1)
+    while (n > 0 && counts.has(`${baseLabel}~${n + 1}`)) n++
+    const label = n === 0 ? baseLabel : `${baseLabel}~${n + 1}`
+    counts.set(label, 1).set(baseLabel, n + 1)
     return { cells, label, repeat }
   })
 }

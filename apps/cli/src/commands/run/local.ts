@@ -1,26 +1,33 @@
 import { AskeeError } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
-import { EXIT } from '../../exit.ts'
-import { cpuTimeText } from '../../terminal/duration.ts'
-import { printable, printNote, printNoteText, printText } from '../../terminal/output.ts'
+import { EXIT_CODES } from '../../exit.ts'
+import { formatCpuTime } from '../../terminal/duration.ts'
+import { escapeForTerminal, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { memoryAdvice, timeAdvice, trapLines } from '../../terminal/traps.ts'
 import { converted, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
 import { withExecutor } from '../local-executor.ts'
-import { lacksMemory } from './collect.ts'
-import { type Invocation, inputEncoder } from './invocation.ts'
+import { reportsOutOfMemory } from './collect.ts'
+import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
 import type { RunPlan } from './mesh.ts'
-import { type Ending, endingOf, failureOf, okExitLines, unlessAccepted, writeEnding } from './outputs.ts'
+import {
+  applyOkExitCodes,
+  decodeOutcome,
+  describeFailure,
+  suggestOkExitOption,
+  type TaskOutcome,
+  writeOutcome,
+} from './outputs.ts'
 import { RunRecord } from './record.ts'
 import { writeResultsTable } from './results-table.ts'
-import { type RunTask, readTasks, reserveResults } from './tasks.ts'
+import { type RunTask, readTasks, reserveResultNames } from './tasks.ts'
 
 type LocalPlan = Pick<RunPlan, 'task' | 'limits' | 'shared' | 'options'>
 
 interface LocalResult {
-  readonly ending: Ending
+  readonly ending: TaskOutcome
   readonly fuel: bigint
   readonly cpuTimeMs: number
 }
@@ -28,7 +35,7 @@ interface LocalResult {
 /** `askee run --local`: runs the first task on this machine, or all with `--all`, and prints what the program wrote. */
 export async function runLocally(
   plan: LocalPlan,
-  invocation: Invocation,
+  invocation: TaskCommandBuilder,
   jobs: readonly Job[],
 ): Promise<void> {
   const { outputDir, okExit, all, executor: policy } = plan.options
@@ -37,7 +44,7 @@ export async function runLocally(
   // All tasks are named, so that the first gets the name that it has in a run on the mesh.
   const tasks: RunTask[] =
     outputDir === undefined ? [] : await readTasks(jobs, invocation, plan, record, outputDir)
-  const encode = await inputEncoder(plan.task.kind, invocation)
+  const encode = await createInputEncoder(plan.task.kind, invocation)
   const module = await instrumented(plan)
   const outcomes: { failure: string | null; cpuTimeMs: number }[] = []
   await withExecutor(policy, async (executor) => {
@@ -45,12 +52,12 @@ export async function runLocally(
       const named = tasks[i]
       const input = encode(job, job.input.read())
       // The entry matches no task, so a verified result replaces this one.
-      if (named !== undefined) reserveResults([named], record, outputDir)
+      if (named !== undefined) reserveResultNames([named], record, outputDir)
       const result = await execute(executor, plan, module, input)
       const failure =
         named === undefined || outputDir === undefined
-          ? failureOf(result.ending)
-          : writeEnding(outputDir, named.name, result.ending, okExit)
+          ? describeFailure(result.ending)
+          : writeOutcome(outputDir, named.name, result.ending, okExit)
       outcomes.push({ failure, cpuTimeMs: result.cpuTimeMs })
       report(plan, job, result, failure, jobs.length - chosen.length)
     }
@@ -70,11 +77,11 @@ function report(
 ): void {
   printText(ending.output.stdout)
   printNoteText(ending.output.stderr)
-  if (failure !== failureOf(ending)) printNote(failure ?? '')
+  if (failure !== describeFailure(ending)) printNote(failure ?? '')
   for (const line of trapLines([ending.trap], { limits, cpuTimeMs })) printNote(line)
-  const isSuccess = unlessAccepted(failure, okExit) === null
-  if (!isSuccess) for (const line of okExitLines([failure], okExit)) printNote(line)
-  if (!isSuccess && lacksMemory(ending))
+  const isSuccess = applyOkExitCodes(failure, okExit) === null
+  if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) printNote(line)
+  if (!isSuccess && reportsOutOfMemory(ending))
     printNote(`The program reports a lack of memory. ${memoryAdvice({ limits })}`)
   if (skipped > 0) printNote(`--local runs only the first of the ${skipped + 1} inputs; --all runs every one`)
   const name =
@@ -82,8 +89,8 @@ function report(
     (input.read().byteLength > 0
       ? 'standard input'
       : 'no input (name files with --each, or give one with < FILE)')
-  printNote(`${printable(name)} (${cpuTimeText(cpuTimeMs)} of CPU time): ${fuel} units of fuel`)
-  process.exitCode ||= isSuccess ? EXIT.ok : ending.output.exitCode || EXIT.failure
+  printNote(`${escapeForTerminal(name)} (${formatCpuTime(cpuTimeMs)} of CPU time): ${fuel} units of fuel`)
+  process.exitCode ||= isSuccess ? EXIT_CODES.ok : ending.output.exitCode || EXIT_CODES.failure
 }
 
 async function instrumented({ task, limits }: LocalPlan): Promise<Uint8Array> {
@@ -115,7 +122,7 @@ async function execute(
     let isRunning = true
     const show = async (): Promise<void> => {
       const { cpuTime } = await execution.usage()
-      if (isRunning) progress.update(() => `running: ${cpuTimeText(cpuTime)} of CPU time`)
+      if (isRunning) progress.update(() => `running: ${formatCpuTime(cpuTime)} of CPU time`)
     }
     const timer = setInterval(() => void show().catch(() => undefined), 1000)
     return execution.outcome.finally(() => {
@@ -126,7 +133,7 @@ async function execute(
   if (outcome.kind === 'completed') {
     const { cpuTime } = await execution.usage()
     return {
-      ending: await endingOf(task.kind, outcome.result),
+      ending: await decodeOutcome(task.kind, outcome.result),
       fuel: outcome.result.fuel,
       cpuTimeMs: cpuTime,
     }

@@ -1,34 +1,41 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ControlClient, totalConfidence } from '@askee/client'
-import { EXIT } from '../../exit.ts'
+import { EXIT_CODES } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { printable, printNote, printNoteText, printText } from '../../terminal/output.ts'
+import { escapeForTerminal, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { memoryAdvice, trapLines } from '../../terminal/traps.ts'
-import { assertStorage, INLINE_BYTES, SMALL_BYTES } from '../inputs.ts'
-import { reasonLines } from '../results.ts'
+import { assertInputsFitStorage, MAX_INLINE_TOTAL_BYTES, SMALL_BYTES } from '../inputs.ts'
+import { formatUndecidedReasons } from '../results.ts'
 import {
-  awaitedOf,
   type CampaignPlan,
-  MAX_TASKS,
+  MAX_CAMPAIGN_TASKS,
   reportOtherCampaigns,
   sendCampaign,
+  toAwaitedCampaigns,
 } from '../send-campaign.ts'
-import { waitReporting } from '../waiting.ts'
-import { Collector } from './collect.ts'
-import type { Invocation } from './invocation.ts'
+import { waitWithProgress } from '../waiting.ts'
+import { ResultCollector } from './collect.ts'
+import type { TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
 import type { RunOptions } from './options.ts'
-import { changeOf, hasOutput, markFailed, markSucceeded, okExitLines, unlessAccepted } from './outputs.ts'
-import { type Entry, RunRecord } from './record.ts'
-import { throughRestarts } from './restarts.ts'
+import {
+  applyOkExitCodes,
+  detectResultChange,
+  hasOutput,
+  markFailed,
+  markSucceeded,
+  suggestOkExitOption,
+} from './outputs.ts'
+import { RunRecord, type RunRecordEntry } from './record.ts'
+import { retryAcrossAgentRestarts } from './restarts.ts'
 import { writeResultsTable } from './results-table.ts'
 import {
-  assertNoForeignFailed,
-  hasOtherLimits,
+  assertFailedPathIsFree,
+  haveLimitsChanged,
   type RunTask,
   readTasks,
-  reserveResults,
+  reserveResultNames,
   touchResults,
 } from './tasks.ts'
 
@@ -42,7 +49,7 @@ export interface RunPlan extends CampaignPlan {
 export async function runOnMesh(
   client: ControlClient,
   plan: RunPlan,
-  invocation: Invocation,
+  invocation: TaskCommandBuilder,
   jobs: readonly Job[],
 ): Promise<void> {
   const { outputDir, check, okExit } = plan.options
@@ -73,7 +80,7 @@ class MeshRun {
   readonly #plan: RunPlan
   readonly #record: RunRecord
   readonly #tasks: readonly RunTask[]
-  readonly #collector: Collector
+  readonly #collector: ResultCollector
   /** For each running campaign, the names of the awaited results by task index. */
   readonly #awaited = new Map<string, Map<number, string>>()
   /** The earlier campaigns that contain tasks which this run resubmits. */
@@ -92,18 +99,19 @@ class MeshRun {
     this.#plan = plan
     this.#record = record
     this.#tasks = tasks
-    this.#collector = new Collector(plan.task.kind, plan.options, record)
+    this.#collector = new ResultCollector(plan.task.kind, plan.options, record)
   }
 
   /** Collects the results that finished since an earlier run, and determines which tasks must be submitted. */
   async resume(): Promise<void> {
     const { outputDir, okExit } = this.#plan.options
     if (outputDir !== undefined) {
-      this.#record.save(this.#tasks.flatMap((task) => this.#repaired(task, outputDir)))
+      this.#record.save(this.#tasks.flatMap((task) => this.#reconcile(task, outputDir)))
       for (const task of this.#tasks) {
         const { failure, written } = this.entryOf(task) ?? {}
-        if (failure === undefined) assertNoForeignFailed(outputDir, task.name)
-        const change = unlessAccepted(failure, okExit) === null && changeOf(outputDir, task.name, written)
+        if (failure === undefined) assertFailedPathIsFree(outputDir, task.name)
+        const change =
+          applyOkExitCodes(failure, okExit) === null && detectResultChange(outputDir, task.name, written)
         if (change) this.changed.set(task.name, change)
       }
     }
@@ -115,7 +123,7 @@ class MeshRun {
       const state = campaigns.get(entry?.campaign ?? '')?.state
       if (entry === undefined || state === undefined) continue
       if (entry.failure === undefined && state === 'running') {
-        if (hasOtherLimits(entry, this.#plan)) continue
+        if (haveLimitsChanged(entry, this.#plan)) continue
         needed.add(entry.campaign)
       }
       // Results that are already written are awaited too, because a campaign may correct them until it ends.
@@ -133,7 +141,7 @@ class MeshRun {
       const entry = this.entryOf(task)
       if (entry?.failure === undefined)
         return this.#awaited.get(entry?.campaign ?? '')?.has(entry?.index ?? 0) !== true
-      return unlessAccepted(entry.failure, okExit) !== null && hasOtherLimits(entry, this.#plan)
+      return applyOkExitCodes(entry.failure, okExit) !== null && haveLimitsChanged(entry, this.#plan)
     })
     for (const { name } of this.#unsent) {
       const entry = this.#record.entries.get(name)
@@ -142,18 +150,18 @@ class MeshRun {
   }
 
   /** Reconciles a task's record entry with the files in the output folder. Returns the entry if it has changed. */
-  #repaired(task: RunTask, outputDir: string): [string, Entry][] {
+  #reconcile(task: RunTask, outputDir: string): [string, RunRecordEntry][] {
     const { name, source, sourceDigest } = task
     const entry = this.entryOf(task)
     if (entry === undefined) return []
     const { failure, ...unfinished } = entry
     if (typeof failure === 'string') {
       const hasResult = existsSync(join(outputDir, `${name}.out`))
-      if (unlessAccepted(failure, this.#plan.options.okExit) === null) {
+      if (applyOkExitCodes(failure, this.#plan.options.okExit) === null) {
         if (!hasResult) markSucceeded(outputDir, name)
       } else if (hasResult && entry.limits !== undefined) {
         // `--ok-exit` has changed. Earlier versions, which recorded no limits, stored every output as a result: it stays.
-        assertNoForeignFailed(outputDir, name)
+        assertFailedPathIsFree(outputDir, name)
         markFailed(outputDir, name)
       }
     }
@@ -172,12 +180,12 @@ class MeshRun {
     const { limits, options } = this.#plan
     const { memoryBytes, outputBytes, wallTime } = limits
     const recorded = { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime }
-    await assertStorage(
+    await assertInputsFitStorage(
       this.#client,
       this.#unsent.filter(({ length }) => length > SMALL_BYTES),
     )
-    reserveResults(this.#unsent, this.#record, options.outputDir)
-    for (const batch of batchesOf(this.#unsent)) {
+    reserveResultNames(this.#unsent, this.#record, options.outputDir)
+    for (const batch of splitIntoBatches(this.#unsent)) {
       const campaign = await sendCampaign(this.#client, this.#plan, batch)
       try {
         assertUnchanged()
@@ -206,11 +214,11 @@ class MeshRun {
       this.#plan.options.outputDir === undefined
         ? ', but only this command receives its results: --output-dir would keep them'
         : ', and the same command resumes it'
-    const awaited = { ...awaitedOf([...this.#awaited.keys()], this.#plan), again }
+    const awaited = { ...toAwaitedCampaigns([...this.#awaited.keys()], this.#plan), again }
     const followAll = async (): Promise<void> => {
       await Promise.all([...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names)))
     }
-    await throughRestarts(client, () => waitReporting(client, awaited, followAll))
+    await retryAcrossAgentRestarts(client, () => waitWithProgress(client, awaited, followAll))
     // The confidence is informational, so a failure to fetch it is ignored.
     const confidences = await Promise.all(
       awaited.ids.map((id) =>
@@ -224,8 +232,8 @@ class MeshRun {
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
       const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))
-      const nameOf = (index: number): string => printable(names.get(index) ?? '')
-      for (const line of reasonLines(own, awaited.context, nameOf)) printNote(line.trim())
+      const nameOf = (index: number): string => escapeForTerminal(names.get(index) ?? '')
+      for (const line of formatUndecidedReasons(own, awaited.context, nameOf)) printNote(line.trim())
     }
   }
 
@@ -241,26 +249,27 @@ class MeshRun {
     }
     const ended = this.#tasks.map((task) => ({
       name: task.name,
-      failure: unlessAccepted(this.entryOf(task)?.failure, options.okExit),
+      failure: applyOkExitCodes(this.entryOf(task)?.failure, options.okExit),
     }))
     const failed = ended.filter(({ failure }) => typeof failure === 'string')
     const undecided = ended.filter(({ failure }) => failure === undefined).length
-    for (const { name, failure } of failed.slice(0, 10)) printNote(`${printable(name)}: ${failure}`)
+    for (const { name, failure } of failed.slice(0, 10)) printNote(`${escapeForTerminal(name)}: ${failure}`)
     if (failed.length > 10) printNote(`… and ${failed.length - 10} more that failed`)
     const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
     const failures = failed.map(({ failure }) => failure ?? null)
     for (const line of trapLines(failures, context)) printNote(line)
     if (lackedMemory) printNote(`The program reports a lack of memory. ${memoryAdvice(context)}`)
-    for (const line of okExitLines(failures, options.okExit)) printNote(line)
+    for (const line of suggestOkExitOption(failures, options.okExit)) printNote(line)
     const { outputDir } = options
     if (outputDir !== undefined && failed.some(({ name }) => existsSync(join(outputDir, `${name}.out`))))
       printNote(
         'warning: an earlier version wrote NAME.out for failed tasks too. Those files are left as they are',
       )
     const changed = this.changed.size
-    for (const [name, change] of [...this.changed].slice(0, 10)) printNote(`${printable(name)}.out ${change}`)
+    for (const [name, change] of [...this.changed].slice(0, 10))
+      printNote(`${escapeForTerminal(name)}.out ${change}`)
     if (changed > 10) printNote(`… and ${changed - 10} more that were changed`)
-    const where = outputDir === undefined ? '' : ` in ${printable(outputDir)}`
+    const where = outputDir === undefined ? '' : ` in ${escapeForTerminal(outputDir)}`
     const counts = [
       `${ended.length - undecided - failed.length - changed} of ${count(ended.length, 'result')}${where}`,
     ]
@@ -272,29 +281,29 @@ class MeshRun {
     if (undecided > 0) counts.push('the same command retries the others')
     if (this.#confidence !== undefined) printNote(this.#confidence)
     printNote(counts.join('; '))
-    if (failed.length + undecided + changed > 0) process.exitCode = EXIT.failure
+    if (failed.length + undecided + changed > 0) process.exitCode = EXIT_CODES.failure
   }
 
   /** Returns the task's record entry, or undefined if there is none for the same program, arguments and input. */
-  entryOf(task: RunTask): Entry | undefined {
+  entryOf(task: RunTask): RunRecordEntry | undefined {
     const entry = this.#record.entries.get(task.name)
     return entry !== undefined && task.isTaskOf(entry) ? entry : undefined
   }
 }
 
 /** Splits tasks into batches that respect a campaign's limits on task count and inline input size. */
-function batchesOf(tasks: readonly RunTask[]): RunTask[][] {
+function splitIntoBatches(tasks: readonly RunTask[]): RunTask[][] {
   const batches: RunTask[][] = []
-  let room = 0
+  let remainingBytes = 0
   for (const task of tasks) {
     const inline = task.length <= SMALL_BYTES ? task.length : 0
     const last = batches.at(-1)
-    if (last !== undefined && last.length < MAX_TASKS && inline <= room) last.push(task)
+    if (last !== undefined && last.length < MAX_CAMPAIGN_TASKS && inline <= remainingBytes) last.push(task)
     else {
       batches.push([task])
-      room = INLINE_BYTES
+      remainingBytes = MAX_INLINE_TOTAL_BYTES
     }
-    room -= inline
+    remainingBytes -= inline
   }
   return batches
 }

@@ -2,23 +2,23 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { dirname, join } from 'node:path'
 import { digestOf, fileErrorReason } from '@askee/core'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
-import { printable } from '../../terminal/output.ts'
-import type { Entry } from './record.ts'
+import { escapeForTerminal } from '../../terminal/output.ts'
+import type { RunRecordEntry } from './record.ts'
 
 /** The suffixes of the files and folders that make up one result. */
-export const SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
+export const RESULT_SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
 
 /** How a task ended, and what its program wrote. */
-export interface Ending {
+export interface TaskOutcome {
   readonly output: ProgramOutput
   readonly trap: string | null
 }
 
 /** Decodes an accepted output. */
-export async function endingOf(
+export async function decodeOutcome(
   kind: PreparedTask['kind'],
   result: { readonly output: Uint8Array; readonly trap: string | null },
-): Promise<Ending> {
+): Promise<TaskOutcome> {
   const { trap, output } = result
   if (kind === 'program') return { output: (await import('@askee/wasi')).readOutput(output), trap }
   const nothing = new Uint8Array()
@@ -26,13 +26,13 @@ export async function endingOf(
 }
 
 /** The trap or the nonzero exit code of a program; null if it succeeded. */
-export function failureOf({ trap, output }: Ending): string | null {
+export function describeFailure({ trap, output }: TaskOutcome): string | null {
   if (trap !== null) return trap
   return output.exitCode === 0 ? null : `exit code ${output.exitCode}`
 }
 
 /** Returns the failure, or null if it is an exit code that `--ok-exit` accepts. */
-export function unlessAccepted<T extends string | null | undefined>(
+export function applyOkExitCodes<T extends string | null | undefined>(
   failure: T,
   okExit: readonly number[] = [],
 ): T | null {
@@ -40,7 +40,7 @@ export function unlessAccepted<T extends string | null | undefined>(
 }
 
 /** Suggests an `--ok-exit` option for the exit codes among the failures. Returns nothing if there are none. */
-export function okExitLines(
+export function suggestOkExitOption(
   failures: readonly (string | null | undefined)[],
   okExit: readonly number[] = [],
 ): string[] {
@@ -60,10 +60,10 @@ const NAME_ERRORS = ['EEXIST', 'EISDIR', 'ENAMETOOLONG', 'ENOTDIR', 'EINVAL', 'E
  * created files to `NAME.files`. `NAME.out` is written last, atomically, and only on success; see {@link markFailed}.
  * @returns why the task failed, or null. An exit code is returned even if `okExit` accepts it
  */
-export function writeEnding(
+export function writeOutcome(
   directory: string,
   name: string,
-  ending: Ending,
+  ending: TaskOutcome,
   okExit?: readonly number[],
 ): string | null {
   const { stdout, stderr, files } = ending.output
@@ -72,12 +72,12 @@ export function writeEnding(
   mkdirSync(dirname(path), { recursive: true })
   const problem = writeFiles(`${path}.files`, files)
   // A file that could not be written fails the task, even if `--ok-exit` accepts its exit code.
-  const failure = ending.trap ?? ([failureOf(ending), problem].filter(Boolean).join('; ') || null)
+  const failure = ending.trap ?? ([describeFailure(ending), problem].filter(Boolean).join('; ') || null)
   if (stderr.byteLength > 0) writeFileSync(`${path}.err`, stderr)
   const part = join(dirname(path), `.askee-${process.pid}.part`)
   try {
     writeFileSync(part, stdout)
-    if (unlessAccepted(failure, okExit) === null) renameSync(part, `${path}.out`)
+    if (applyOkExitCodes(failure, okExit) === null) renameSync(part, `${path}.out`)
     else markFailed(directory, name, part)
   } catch (error) {
     rmSync(part, { force: true })
@@ -130,7 +130,7 @@ function writeFiles(folder: string, files: readonly ProgramFile[]): string | nul
       writeFileSync(target, file.bytes, { flag: 'wx' })
     } catch (error) {
       if (!NAME_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error
-      problem ??= `its file ${printable(file.path)} was not written: ${fileErrorReason(error)}`
+      problem ??= `its file ${escapeForTerminal(file.path)} was not written: ${fileErrorReason(error)}`
     }
   }
   return problem
@@ -138,11 +138,11 @@ function writeFiles(folder: string, files: readonly ProgramFile[]): string | nul
 
 /** Returns the paths of a result's files and folders that exist on disk. */
 export function outputPaths(directory: string, name: string): string[] {
-  return SUFFIXES.map((suffix) => join(directory, name + suffix)).filter((path) => existsSync(path))
+  return RESULT_SUFFIXES.map((suffix) => join(directory, name + suffix)).filter((path) => existsSync(path))
 }
 
 /** Returns the path of `NAME.failed` if it exists but was not written by `askee run`, and so belongs to the user. */
-export function foreignFailedPath(directory: string, name: string): string | undefined {
+export function findUserOwnedFailedPath(directory: string, name: string): string | undefined {
   const path = join(directory, `${name}.failed`)
   return existsSync(path) && !isFailedFolder(path) ? path : undefined
 }
@@ -153,7 +153,11 @@ export function hasOutput(directory: string, name: string): boolean {
 }
 
 /** Describes how a result on disk has changed since it was written. Returns undefined if it is unchanged. */
-export function changeOf(directory: string, name: string, written: Entry['written']): string | undefined {
+export function detectResultChange(
+  directory: string,
+  name: string,
+  written: RunRecordEntry['written'],
+): string | undefined {
   if (written === undefined) return undefined
   const path = join(directory, name)
   try {
@@ -162,12 +166,12 @@ export function changeOf(directory: string, name: string, written: Entry['writte
     return `cannot be read: ${fileErrorReason(error)}`
   }
   return written.hasFiles && !existsSync(`${path}.files`)
-    ? `has lost its folder ${printable(name)}.files`
+    ? `has lost its folder ${escapeForTerminal(name)}.files`
     : undefined
 }
 
 export function removeOutput(directory: string, name: string): void {
-  const foreign = foreignFailedPath(directory, name)
+  const foreign = findUserOwnedFailedPath(directory, name)
   for (const path of outputPaths(directory, name))
     if (path !== foreign) rmSync(path, { recursive: true, force: true })
 }

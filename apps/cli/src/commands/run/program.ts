@@ -1,9 +1,9 @@
 import { basename, dirname, extname, posix, relative, resolve, sep } from 'node:path'
-import { scriptFiles } from '../../python/imports.ts'
-import { contentsOf, findRuntime, type Runtime } from '../../python/runtime.ts'
+import { findScriptAndImports } from '../../python/imports.ts'
+import { findRuntime, listRuntimeContents, type Runtime } from '../../python/runtime.ts'
 import { readNamedFile } from '../files.ts'
 import type { RunOptions } from './options.ts'
-import { filesAt, type MountedFile, taskPathOf } from './task-paths.ts'
+import { type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
 /** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */
 export interface Program extends Runtime {
@@ -24,12 +24,12 @@ export async function findProgram(
   // A mistyped name must not start a download.
   await readNamedFile(path)
   const runtime = await findRuntime(options.runtime)
-  const { modules } = await contentsOf(runtime)
+  const { modules } = await listRuntimeContents(runtime)
   const named = (options.files ?? []).map((file) => basename(file, '.py'))
-  const files = isPython ? scriptFiles(path, modules && new Set([...modules, ...named])) : [path]
-  const script = taskPathOf(path)
+  const files = isPython ? findScriptAndImports(path, modules && new Set([...modules, ...named])) : [path]
+  const script = toTaskPath(path)
   const code = files.flatMap((file) => [
-    ...filesAt(
+    ...walkFiles(
       resolve(file),
       posix.join(posix.dirname(script), relative(dirname(path), file).replaceAll(sep, '/')),
     ),

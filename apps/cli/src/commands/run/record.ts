@@ -3,8 +3,8 @@ import { join, sep } from 'node:path'
 import { fileErrorReason } from '@askee/core'
 import { z } from 'zod'
 import { usageError } from '../../exit.ts'
-import { printable } from '../../terminal/output.ts'
-import { statOf } from '../input-files.ts'
+import { escapeForTerminal } from '../../terminal/output.ts'
+import { tryStat } from '../input-files.ts'
 
 /**
  * The append-only record file, with one JSON entry a line. The last entry for a name wins, so commands can share it.
@@ -46,7 +46,7 @@ const entrySchema = z.object({
 const lineSchema = z.tuple([z.string(), entrySchema])
 
 /** The record of one task, stored under the name of its result. */
-export type Entry = z.output<typeof entrySchema>
+export type RunRecordEntry = z.output<typeof entrySchema>
 
 /**
  * Records a run's tasks by result name, so that repeating the command resumes it. It is stored in the output folder, if
@@ -54,7 +54,7 @@ export type Entry = z.output<typeof entrySchema>
  */
 export class RunRecord {
   readonly #log: string | undefined
-  readonly #entries = new Map<string, Entry>()
+  readonly #entries = new Map<string, RunRecordEntry>()
   #bytesRead = 0
 
   /**
@@ -68,7 +68,9 @@ export class RunRecord {
       mkdirSync(directory, { recursive: true })
       appendFileSync(this.#log, '')
     } catch (error) {
-      throw usageError(`results cannot be written to ${printable(directory)}: ${fileErrorReason(error)}`)
+      throw usageError(
+        `results cannot be written to ${escapeForTerminal(directory)}: ${fileErrorReason(error)}`,
+      )
     }
     const legacy = join(directory, LEGACY_FILE)
     if (existsSync(legacy))
@@ -77,18 +79,18 @@ export class RunRecord {
   }
 
   /** Reads the entries of an output folder, without creating the folder or a record file. */
-  static read(directory: string): ReadonlyMap<string, Entry> {
+  static read(directory: string): ReadonlyMap<string, RunRecordEntry> {
     const isUsed = [LOG, LEGACY_FILE].some((name) => existsSync(join(directory, name)))
     return new RunRecord(isUsed ? directory : undefined).entries
   }
 
   /** The entries by result name, in the order in which they were last written. */
-  get entries(): ReadonlyMap<string, Entry> {
+  get entries(): ReadonlyMap<string, RunRecordEntry> {
     return this.#entries
   }
 
   /** Records the entries in one write. */
-  save(entries: readonly (readonly [name: string, entry: Entry])[]): void {
+  save(entries: readonly (readonly [name: string, entry: RunRecordEntry])[]): void {
     if (entries.length === 0) return
     if (this.#log === undefined) {
       for (const [name, entry] of entries) this.#entries.set(name, entry)
@@ -102,7 +104,7 @@ export class RunRecord {
   /** Reads what was appended since the last call, by this command or another one. */
   refresh(): void {
     if (this.#log === undefined) return
-    const added = (statOf(this.#log)?.size ?? 0) - this.#bytesRead
+    const added = (tryStat(this.#log)?.size ?? 0) - this.#bytesRead
     if (added <= 0) return
     const bytes = Buffer.alloc(added)
     const file = openSync(this.#log, 'r')

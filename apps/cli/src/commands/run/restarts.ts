@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ControlClient } from '@askee/client'
 import { errorCode } from '@askee/core'
-import { asTyped } from '../../terminal/hints.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printNote } from '../../terminal/output.ts'
 
 /** How long to wait for the agent to come back, which is enough for an upgrade or a reboot. */
@@ -13,7 +13,7 @@ const GONE = ['client/cut', 'client/unreachable']
  * Runs `follow`, and runs it again whenever an agent restart interrupts it. Campaigns survive such restarts.
  * @throws AskeeError `client/unreachable` if the agent does not come back
  */
-export async function throughRestarts(
+export async function retryAcrossAgentRestarts(
   client: Pick<ControlClient, 'status'>,
   follow: () => Promise<void>,
 ): Promise<void> {
@@ -23,7 +23,7 @@ export async function throughRestarts(
     } catch (error) {
       if (!GONE.includes(errorCode(error) ?? '')) throw error
       printNote(
-        asTyped(
+        makeCommandsPasteable(
           'The agent has stopped. This command continues if you restart it within five minutes: askee agent',
         ),
       )

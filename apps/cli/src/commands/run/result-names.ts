@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
-import { statOf } from '../input-files.ts'
-import { escapeReserved, foldName, type NameRules } from './file-system.ts'
-import { SUFFIXES } from './outputs.ts'
-import type { Entry } from './record.ts'
+import { tryStat } from '../input-files.ts'
+import { escapeReserved, type FileNameRules, normalizeFileName } from './file-system.ts'
+import { RESULT_SUFFIXES } from './outputs.ts'
+import type { RunRecordEntry } from './record.ts'
 
 /** Maximum length of one segment of a result name: the file system's 255 bytes, minus the longest suffix. */
-const MAX_SEGMENT_BYTES = 255 - Math.max(...SUFFIXES.map((suffix) => suffix.length))
+const MAX_SEGMENT_BYTES = 255 - Math.max(...RESULT_SUFFIXES.map((suffix) => suffix.length))
 
-export interface UnnamedInput {
+export interface ResultNamingInput {
   /** The absolute path of the input. */
   readonly path: string
   readonly sourceDigest?: string
   /** Whether a record entry has the same program, arguments and input content as this task. */
-  readonly isTaskOf: (entry: Entry) => boolean
+  readonly isTaskOf: (entry: RunRecordEntry) => boolean
 }
 
 export interface ResultName {
@@ -31,22 +31,22 @@ export interface ResultName {
  * common folder of all inputs. No two names collide on this file system.
  * @param directory the real path of the output folder
  */
-export function nameResults(
-  inputs: readonly UnnamedInput[],
+export function assignResultNames(
+  inputs: readonly ResultNamingInput[],
   directory: string,
-  entries: ReadonlyMap<string, Entry>,
-  rules: NameRules,
+  entries: ReadonlyMap<string, RunRecordEntry>,
+  rules: FileNameRules,
 ): ResultName[] {
   const table = new NameTable(directory, entries, rules)
-  const common = commonFolder(inputs.map(({ path }) => path))
+  const common = commonParentFolder(inputs.map(({ path }) => path))
   const names = inputs.map(({ path }) => table.recorded(path))
-  const fill = (find: (input: UnnamedInput) => ResultName | undefined): void => {
+  const fill = (find: (input: ResultNamingInput) => ResultName | undefined): void => {
     for (const [i, input] of inputs.entries()) names[i] ??= find(input)
   }
   // The same file under another path, or the same content after the file or the output folder was moved.
   fill(({ path, sourceDigest, isTaskOf }) =>
     table.adopt(path, (entry, source) => {
-      const [old, now] = [source && statOf(source), statOf(path)]
+      const [old, now] = [source && tryStat(source), tryStat(path)]
       if (old) return old.ino === now?.ino && old.dev === now.dev
       return isTaskOf(entry) || (sourceDigest !== undefined && entry.sourceDigest === sourceDigest)
     }),
@@ -60,7 +60,7 @@ export function nameResults(
 }
 
 /** The deepest folder that contains all of the absolute paths. */
-export function commonFolder(paths: readonly string[]): string {
+export function commonParentFolder(paths: readonly string[]): string {
   let common = dirname(paths[0] ?? '')
   for (const path of paths)
     while (!path.startsWith(join(common, sep)) && dirname(common) !== common) common = dirname(common)
@@ -69,9 +69,9 @@ export function commonFolder(paths: readonly string[]): string {
 
 /** The names that are in use in an output folder. */
 class NameTable {
-  readonly #rules: NameRules
+  readonly #rules: FileNameRules
   /** The record entries that no input of this run has claimed yet, by normalized name. */
-  readonly #unclaimed = new Map<string, { name: string; entry: Entry; source: string | undefined }>()
+  readonly #unclaimed = new Map<string, { name: string; entry: RunRecordEntry; source: string | undefined }>()
   readonly #bySource = new Map<string, ResultName>()
   /** The input path of each result, by normalized name. */
   readonly #sources = new Map<string, string>()
@@ -83,7 +83,7 @@ class NameTable {
   /** The base folders whose subfolder structure is mirrored in the output folder. */
   readonly #trees = new Set<string>()
 
-  constructor(directory: string, entries: ReadonlyMap<string, Entry>, rules: NameRules) {
+  constructor(directory: string, entries: ReadonlyMap<string, RunRecordEntry>, rules: FileNameRules) {
     this.#rules = rules
     // If several names collide on this file system, the files belong to the entry that was written last.
     const owners = new Map([...entries].map((pair) => [this.#fold(pair[0]), pair]))
@@ -93,7 +93,7 @@ class NameTable {
       // Deleting all files of a result frees its name.
       if (
         entry.failure === undefined ||
-        SUFFIXES.some((suffix) => existsSync(join(directory, name + suffix)))
+        RESULT_SUFFIXES.some((suffix) => existsSync(join(directory, name + suffix)))
       )
         this.#reserve(name)
       if (source === undefined) continue
@@ -116,9 +116,12 @@ class NameTable {
   }
 
   /** Claims an unclaimed entry that `isSame` accepts and whose name is a suffix of `path`. The longest name wins. */
-  adopt(path: string, isSame: (entry: Entry, source: string | undefined) => boolean): ResultName | undefined {
+  adopt(
+    path: string,
+    isSame: (entry: RunRecordEntry, source: string | undefined) => boolean,
+  ): ResultName | undefined {
     if (this.#unclaimed.size === 0) return undefined
-    for (const tail of tailsOf(path).reverse()) {
+    for (const tail of pathSuffixes(path).reverse()) {
       const found =
         this.#unclaimed.get(this.#fold(tail)) ?? this.#unclaimed.get(this.#fold(this.#legal(tail)))
       if (found !== undefined && isSame(found.entry, found.source))
@@ -128,15 +131,15 @@ class NameTable {
   }
 
   create(path: string, common: string): ResultName {
-    const usual = relative(this.#baseOf(path) ?? common, path)
-    const name = this.#legal(usual)
-    if (this.#isFree(name)) return this.#claim(path, name, name === usual ? undefined : usual)
+    const defaultName = relative(this.#baseOf(path) ?? common, path)
+    const name = this.#legal(defaultName)
+    if (this.#isFree(name)) return this.#claim(path, name, name === defaultName ? undefined : defaultName)
     // Add one more parent folder to distinguish inputs with the same name. If that is taken too, add a digest.
-    const longer = tailsOf(path).find((tail) => tail.length > usual.length)
+    const longer = pathSuffixes(path).find((tail) => tail.length > defaultName.length)
     const other = [longer && this.#legal(longer)].find(
-      (one) => one && !usual.includes(sep) && this.#isFree(one),
+      (one) => one && !defaultName.includes(sep) && this.#isFree(one),
     )
-    return this.#claim(path, other ?? this.#legal(`${basename(path)}~${shortDigest(path)}`), usual)
+    return this.#claim(path, other ?? this.#legal(`${basename(path)}~${shortDigest(path)}`), defaultName)
   }
 
   #baseOf(path: string): string | undefined {
@@ -156,21 +159,21 @@ class NameTable {
 
   #reserve(name: string): void {
     const folded = this.#fold(name)
-    for (const suffix of SUFFIXES) this.#results.add(folded + suffix)
-    for (const folder of foldersOf(folded)) this.#folders.add(folder)
+    for (const suffix of RESULT_SUFFIXES) this.#results.add(folded + suffix)
+    for (const folder of parentFolders(folded)) this.#folders.add(folder)
   }
 
   #isFree(name: string): boolean {
     const folded = this.#fold(name)
     return (
-      SUFFIXES.every(
+      RESULT_SUFFIXES.every(
         (suffix) => !this.#results.has(folded + suffix) && !this.#folders.has(folded + suffix),
-      ) && foldersOf(folded).every((folder) => !this.#results.has(folder))
+      ) && parentFolders(folded).every((folder) => !this.#results.has(folder))
     )
   }
 
   #fold(name: string): string {
-    return foldName(name, this.#rules)
+    return normalizeFileName(name, this.#rules)
   }
 
   #legal(name: string): string {
@@ -182,13 +185,13 @@ class NameTable {
 }
 
 /** Returns the suffixes of a path. For `/a/b/c` they are `c`, `b/c` and `a/b/c`. */
-function tailsOf(path: string): string[] {
+function pathSuffixes(path: string): string[] {
   const segments = path.split(sep).slice(1)
   return segments.map((_, i) => segments.slice(-1 - i).join(sep))
 }
 
 /** Returns the parent folders of a name. For `a/b/c` they are `a` and `a/b`. */
-function foldersOf(name: string): string[] {
+function parentFolders(name: string): string[] {
   const segments = name.split(sep)
   return segments.slice(1).map((_, i) => segments.slice(0, i + 1).join(sep))
 }

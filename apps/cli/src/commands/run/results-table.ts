@@ -1,10 +1,10 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import { digestOf } from '@askee/core'
-import { printable, printNote } from '../../terminal/output.ts'
-import { unlessAccepted } from './outputs.ts'
-import type { Entry } from './record.ts'
-import { taskPathOf } from './task-paths.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { applyOkExitCodes } from './outputs.ts'
+import type { RunRecordEntry } from './record.ts'
+import { toTaskPath } from './task-paths.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
 /**
@@ -22,7 +22,7 @@ export interface TableRow {
   /** The name of the task's result. */
   readonly name: string
   /** The task's record entry; undefined if the task was not submitted. */
-  readonly entry: Pick<Entry, 'failure' | 'cpuTimeMs'> | undefined
+  readonly entry: Pick<RunRecordEntry, 'failure' | 'cpuTimeMs'> | undefined
 }
 
 /** Whether the file is an unmodified `results.csv` that a run generated. */
@@ -51,18 +51,20 @@ export function writeResultsTable(
     ...['status', 'exit_code', 'cpu_seconds', 'output', 'error'].map(own),
   ]
   const lines = rows.map(({ job, name, entry }) => [
-    ...(hasInputs ? [taskPathOf(job.input.path ?? '')] : []),
+    ...(hasInputs ? [toTaskPath(job.input.path ?? '')] : []),
     ...job.cells.map(({ text }) => text),
     ...outcomeCells(name.replaceAll(sep, '/'), entry, okExit),
   ])
   const text = [header, ...lines].map((cells) => `${cells.map(csvCell).join(',')}\n`).join('')
   // Excel reads UTF-8 only after a byte order mark.
   const bytes = Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
-  const usual = join(directory, 'results.csv')
-  let path = usual
+  const defaultPath = join(directory, 'results.csv')
+  let path = defaultPath
   for (let n = 2; existsSync(path) && !isResultsTable(path); n++) path = join(directory, `results-${n}.csv`)
-  if (path !== usual)
-    printNote(`warning: ${printable(usual)} is yours or was edited, so the table is ${printable(path)}`)
+  if (path !== defaultPath)
+    printNote(
+      `warning: ${escapeForTerminal(defaultPath)} is yours or was edited, so the table is ${escapeForTerminal(path)}`,
+    )
   const part = join(directory, `.askee-${process.pid}.part`)
   appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`)
   writeFileSync(part, bytes)
@@ -78,7 +80,7 @@ function outcomeCells(
   const { failure, cpuTimeMs } = entry
   const exitCode = failure === null ? '0' : (/^exit code (-?\d+)/.exec(failure)?.[1] ?? '')
   const seconds = cpuTimeMs === undefined ? '' : (cpuTimeMs / 1000).toFixed(3)
-  return unlessAccepted(failure, okExit) === null
+  return applyOkExitCodes(failure, okExit) === null
     ? ['ok', exitCode, seconds, `${name}.out`, '']
     : ['failed', exitCode, seconds, `${name}.failed/stdout`, failure ?? '']
 }

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { printable, printNote } from '../../terminal/output.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
 
 const DELIMITERS = [',', ';', '\t', '|']
 /** The number of leading records that are sampled to detect the delimiter and the header. */
@@ -26,7 +26,7 @@ export interface Table {
 }
 
 /** Normalizes a column name, ignoring case, Unicode form, spaces, underscores and hyphens. */
-export function foldColumn(name: string): string {
+export function normalizeColumnName(name: string): string {
   return name
     .normalize('NFC')
     .toLowerCase()
@@ -42,26 +42,26 @@ export function foldColumn(name: string): string {
  */
 export function parseTable(bytes: Uint8Array, name: string, wanted: readonly string[] = []): Table {
   const refuse = (problem: string, line?: number): Error =>
-    usageError(`${printable(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
+    usageError(`${escapeForTerminal(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
   const decoded = decode(Buffer.from(bytes), name)
   const text = decoded.replace(DELIMITER_LINE, '')
-  const names = new Set(wanted.map(foldColumn))
-  const delimiter = DELIMITER_LINE.exec(decoded)?.[1] ?? delimiterOf(text, names)
+  const names = new Set(wanted.map(normalizeColumnName))
+  const delimiter = DELIMITER_LINE.exec(decoded)?.[1] ?? detectDelimiter(text, names)
   let records: Row[]
   try {
-    records = recordsOf(text, delimiter)
+    records = parseRecords(text, delimiter)
   } catch (error) {
     if (!(error instanceof CsvError)) throw error
     const line = text.slice(0, text.lastIndexOf('"')).split('\n').length
     throw error.code === 'CSV_QUOTE_NOT_CLOSED'
       ? refuse('a quotation mark is not closed', line)
-      : refuse(printable(error.message), Number(error.lines))
+      : refuse(escapeForTerminal(error.message), Number(error.lines))
   }
   const start = headerIndex(records.slice(0, SAMPLE_RECORDS), names)
   const [header, ...body] = records.slice(start)
   if (header === undefined) throw refuse('the table is empty')
   if (start > 0)
-    printNote(`${printable(name)}: the header is line ${header.line}; the lines above it are skipped`)
+    printNote(`${escapeForTerminal(name)}: the header is line ${header.line}; the lines above it are skipped`)
   const isHeader = ({ cells }: Row): boolean => header.cells.every((cell, i) => cell === cells[i])
   const rows = body.filter((row) => !isHeader(row))
   if (rows.length === 0) throw refuse('the header has no rows below it', header.line)
@@ -74,7 +74,8 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
   const used = [...header.cells.keys()].filter((i) => header.cells[i] || rows.some(({ cells }) => cells[i]))
   const columns = used.map((i, position) => header.cells[i] || `column${position + 1}`)
   const repeated = columns.find((column, i) => columns.indexOf(column) < i)
-  if (repeated !== undefined) throw refuse(`two columns are called ${printable(repeated)}`, header.line)
+  if (repeated !== undefined)
+    throw refuse(`two columns are called ${escapeForTerminal(repeated)}`, header.line)
   return {
     columns,
     rows: rows.map(({ line, cells }) => ({ line, cells: used.map((i) => cells[i] ?? '') })),
@@ -84,7 +85,7 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
 
 function decode(bytes: Buffer, name: string): string {
   if (WORKBOOKS.includes(bytes.toString('hex', 0, 4)))
-    throw usageError(`${printable(name)} is a workbook: save its sheet as "CSV UTF-8"`)
+    throw usageError(`${escapeForTerminal(name)} is a workbook: save its sheet as "CSV UTF-8"`)
   const start = bytes.toString('hex', 0, 2)
   const utf16 = /^(fffe|..00)$/.test(start)
     ? 'utf-16le'
@@ -94,12 +95,12 @@ function decode(bytes: Buffer, name: string): string {
   const encoding = utf16 ?? (isUtf8(bytes) ? 'utf-8' : 'windows-1252')
   if (encoding === 'windows-1252')
     printNote(
-      `warning: ${printable(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
+      `warning: ${escapeForTerminal(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
     )
   // The decoder drops the byte order mark. Old programs end a file with Ctrl-Z.
   const text = new TextDecoder(encoding).decode(bytes)
   if (text.includes('\0'))
-    throw usageError(`${printable(name)} is not a text file: save the table as "CSV UTF-8"`)
+    throw usageError(`${escapeForTerminal(name)} is not a text file: save the table as "CSV UTF-8"`)
   return text.endsWith('\x1a') ? text.slice(0, -1) : text
 }
 
@@ -107,7 +108,7 @@ function decode(bytes: Buffer, name: string): string {
  * Parses the non-empty records of a table.
  * @param limit if set, only this many lines are read and parse errors are ignored
  */
-function recordsOf(text: string, delimiter: string, limit?: number): Row[] {
+function parseRecords(text: string, delimiter: string, limit?: number): Row[] {
   const rows: Row[] = []
   parse(text.replace(/\r\n?/g, '\n'), {
     delimiter,
@@ -127,9 +128,9 @@ function recordsOf(text: string, delimiter: string, limit?: number): Row[] {
 }
 
 /** Detects the delimiter: the one that yields the most expected column names, or else the most rows of equal width. */
-function delimiterOf(text: string, wanted: ReadonlySet<string>): string {
+function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
   const scored = DELIMITERS.map((delimiter) => {
-    const records = recordsOf(text, delimiter, SAMPLE_RECORDS)
+    const records = parseRecords(text, delimiter, SAMPLE_RECORDS)
     const [header, ...rows] = records.slice(headerIndex(records, wanted))
     const width = header?.cells.length ?? 0
     const alike = width > 1 ? 1 + rows.filter(({ cells }) => cells.length === width).length : 0
@@ -145,12 +146,12 @@ function delimiterOf(text: string, wanted: ReadonlySet<string>): string {
  */
 function headerIndex(records: readonly Row[], wanted: ReadonlySet<string>): number {
   const filled = ({ cells }: Row): number => cells.filter((cell) => cell !== '').length
-  const most = Math.max(0, ...records.map((row) => matches(row, wanted)))
-  const candidates = records.filter((row) => matches(row, wanted) === most)
+  const maxMatches = Math.max(0, ...records.map((row) => matches(row, wanted)))
+  const candidates = records.filter((row) => matches(row, wanted) === maxMatches)
   const widest = Math.max(0, ...candidates.map(filled))
   return Math.max(0, records.indexOf(candidates.find((row) => filled(row) * 2 > widest) as Row))
 }
 
 function matches({ cells }: Row, wanted: ReadonlySet<string>): number {
-  return new Set(cells.map(foldColumn).filter((cell) => wanted.has(cell))).size
+  return new Set(cells.map(normalizeColumnName).filter((cell) => wanted.has(cell))).size
 }

@@ -1,9 +1,9 @@
 import { realpathSync } from 'node:fs'
 import { basename, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
-import { printable, printNote } from '../../terminal/output.ts'
-import { cannotRead } from '../files.ts'
-import { entriesOf, statOf } from '../input-files.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { unreadableFileError } from '../files.ts'
+import { listFolder, tryStat } from '../input-files.ts'
 
 /** A local file, with the path at which a task sees it. */
 export interface MountedFile {
@@ -17,7 +17,7 @@ export interface MountedFile {
  * Returns the path at which a task sees a local file or folder: its path relative to the current folder, or its base
  * name if it is outside. Volunteers thus never learn the names of parent folders.
  */
-export function taskPathOf(source: string): string {
+export function toTaskPath(source: string): string {
   const path = relative('.', source)
   const isOutside = isAbsolute(path) || path.split(sep)[0] === '..'
   return isOutside ? basename(resolve(source)) : path.replaceAll(sep, '/')
@@ -29,26 +29,28 @@ export function taskPathOf(source: string): string {
  * @param skips whether to leave out a file or folder below `source`
  * @throws AskeeError `cli/usage` if a file or folder cannot be read
  */
-export function* filesAt(
+export function* walkFiles(
   source: string,
   path: string,
   skips: (source: string) => boolean = () => false,
   above: readonly string[] = [],
 ): Generator<MountedFile> {
-  const found = statOf(source)
-  if (found === undefined) throw cannotRead(source, { code: 'ENOENT' })
+  const found = tryStat(source)
+  if (found === undefined) throw unreadableFileError(source, { code: 'ENOENT' })
   if (found.isFile()) yield { path, source, size: found.size }
-  else if (!found.isDirectory()) printNote(`warning: skipped ${printable(source)}: it is not a regular file`)
+  else if (!found.isDirectory())
+    printNote(`warning: skipped ${escapeForTerminal(source)}: it is not a regular file`)
   if (!found.isDirectory()) return
   const real = realpathSync(source)
   if (above.includes(real))
-    return printNote(`warning: skipped ${printable(source)}: it links to a folder above it`)
-  for (const name of entriesOf(source).sort()) {
+    return printNote(`warning: skipped ${escapeForTerminal(source)}: it links to a folder above it`)
+  for (const name of listFolder(source).sort()) {
     const child = join(source, name)
-    if (!skips(child)) yield* filesAt(child, path === '' ? name : `${path}/${name}`, skips, [...above, real])
+    if (!skips(child))
+      yield* walkFiles(child, path === '' ? name : `${path}/${name}`, skips, [...above, real])
   }
 }
 
-export function sameNameError(path: string): Error {
-  return usageError(`two files of one task are called ${printable(path)}: rename one`)
+export function duplicateTaskPathError(path: string): Error {
+  return usageError(`two files of one task are called ${escapeForTerminal(path)}: rename one`)
 }

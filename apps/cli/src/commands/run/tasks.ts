@@ -4,25 +4,25 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { digestOf, systemClock } from '@askee/core'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { printable, printNote } from '../../terminal/output.ts'
+import { escapeForTerminal, printNote } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
-import { statOf } from '../input-files.ts'
-import { changedError, INLINE_BYTES, type Input, SMALL_BYTES } from '../inputs.ts'
-import { FIXED_DEFAULTS, requestedOf } from '../limits.ts'
+import { tryStat } from '../input-files.ts'
+import { fileChangedError, MAX_INLINE_TOTAL_BYTES, SMALL_BYTES, type TaskInput } from '../inputs.ts'
+import { DEFAULT_LIMIT_OPTIONS, explicitLimits } from '../limits.ts'
 import type { CampaignPlan } from '../send-campaign.ts'
-import { digestOfImage } from './common-files.ts'
+import { hashSharedImage } from './common-files.ts'
 import { probeNameRules } from './file-system.ts'
-import { type Invocation, inputEncoder } from './invocation.ts'
+import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
-import { foreignFailedPath, outputPaths, removeOutput } from './outputs.ts'
-import type { Entry, RunRecord } from './record.ts'
-import { commonFolder, nameResults } from './result-names.ts'
+import { findUserOwnedFailedPath, outputPaths, removeOutput } from './outputs.ts'
+import type { RunRecord, RunRecordEntry } from './record.ts'
+import { assignResultNames, commonParentFolder } from './result-names.ts'
 
 /** The result name that is used for a run without input files. */
 const UNNAMED = 'output'
 
 /** One task of a run. */
-export interface RunTask extends Input {
+export interface RunTask extends TaskInput {
   readonly job: Job
   readonly name: string
   /**
@@ -34,24 +34,24 @@ export interface RunTask extends Input {
   readonly insteadOf?: string | undefined
   readonly key: string
   /** Whether a record entry has the same program, arguments, input and assurance as this task. */
-  readonly isTaskOf: (entry: Entry) => boolean
+  readonly isTaskOf: (entry: RunRecordEntry) => boolean
 }
 
 /** Builds the tasks of a run by reading each input and assigning its result name. */
 export async function readTasks(
   jobs: readonly Job[],
-  invocation: Invocation,
+  invocation: TaskCommandBuilder,
   plan: Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'options'>,
   record: RunRecord,
   outputDir: string | undefined,
 ): Promise<RunTask[]> {
-  const encode = await inputEncoder(plan.task.kind, invocation)
+  const encode = await createInputEncoder(plan.task.kind, invocation)
   const keysOf = keyMaker(plan)
-  const image = plan.shared && (await digestOfImage(plan.shared))
-  const isLegacy = ({ key, keepsPaths }: Entry): boolean => key !== '' && keepsPaths !== true
+  const image = plan.shared && (await hashSharedImage(plan.shared))
+  const isLegacy = ({ key, keepsPaths }: RunRecordEntry): boolean => key !== '' && keepsPaths !== true
   const hasHistory = record.entries.values().some(isLegacy) && invocation.parameters.length === 0
   const legacyFiles = hasHistory ? invocation.common.legacyInline() : undefined
-  let kept = 0
+  let cachedBytes = 0
   const tasks = await withProgress(async (progress) =>
     jobs.map((job, i) => {
       progress.update(() => `${i} of ${count(jobs.length, 'input')} read`)
@@ -61,14 +61,14 @@ export async function readTasks(
       const readAgain = async function* (): AsyncGenerator<Uint8Array> {
         const again = encode(job, job.input.read())
         if (digestOf(again) !== digest)
-          throw changedError(job.input.path ?? `a file of the task ${job.label}`)
+          throw fileChangedError(job.input.path ?? `a file of the task ${job.label}`)
         yield again
       }
-      if (length <= SMALL_BYTES) kept += length
-      const content = length <= SMALL_BYTES && kept <= INLINE_BYTES ? bytes : readAgain
+      if (length <= SMALL_BYTES) cachedBytes += length
+      const content = length <= SMALL_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
       const { key, isTaskOf } = keysOf(image === undefined ? digest : `${digest},${image}`)
       let legacy: ReturnType<typeof keysOf> | undefined
-      const isLegacyTaskOf = (entry: Entry): boolean => {
+      const isLegacyTaskOf = (entry: RunRecordEntry): boolean => {
         if (legacyFiles === undefined || !isLegacy(entry)) return false
         legacy ??= keysOf(digestOf(encode(job, job.input.read(), legacyFiles)))
         return legacy.isTaskOf(entry)
@@ -81,23 +81,23 @@ export async function readTasks(
         length,
         content,
         key,
-        isTaskOf: (entry: Entry) => isTaskOf(entry) || isLegacyTaskOf(entry),
+        isTaskOf: (entry: RunRecordEntry) => isTaskOf(entry) || isLegacyTaskOf(entry),
       }
     }),
   )
   if (outputDir === undefined) {
     const paths = jobs.map((job) => namingPathOf(job, resolve()))
-    const common = commonFolder(paths)
+    const common = commonParentFolder(paths)
     return tasks.map((task, i) => ({ ...task, source: '', name: relative(common, paths[i] ?? '') }))
   }
   const directory = realpathSync(outputDir)
   const unnamed = tasks.map((task) => ({ ...task, path: namingPathOf(task.job, directory) }))
-  const names = nameResults(unnamed, directory, record.entries, probeNameRules(directory))
+  const names = assignResultNames(unnamed, directory, record.entries, probeNameRules(directory))
   const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
   for (const { name, insteadOf, owner } of renamed.slice(0, 10)) {
-    const whose = owner === undefined ? ', or the disk refuses that name' : `, ${printable(owner)}`
+    const whose = owner === undefined ? ', or the disk refuses that name' : `, ${escapeForTerminal(owner)}`
     printNote(
-      `warning: ${printable(join(outputDir, `${insteadOf}.out`))} belongs to another input${whose}; this result is ${printable(join(outputDir, `${name}.out`))}`,
+      `warning: ${escapeForTerminal(join(outputDir, `${insteadOf}.out`))} belongs to another input${whose}; this result is ${escapeForTerminal(join(outputDir, `${name}.out`))}`,
     )
   }
   if (renamed.length > 10) printNote(`… and ${renamed.length - 10} more results with another name`)
@@ -139,8 +139,8 @@ function keyMaker({
   ].filter((part) => part !== undefined)
   const names = ['fuel', 'outputKb', 'memoryMb'] as const
   const legacyLimits = [
-    names.map((name) => options[name] ?? FIXED_DEFAULTS[name]),
-    names.map((name) => FIXED_DEFAULTS[name]),
+    names.map((name) => options[name] ?? DEFAULT_LIMIT_OPTIONS[name]),
+    names.map((name) => DEFAULT_LIMIT_OPTIONS[name]),
   ]
   const hash = (...parts: unknown[]): string =>
     createHash('sha256')
@@ -157,8 +157,11 @@ function keyMaker({
 }
 
 /** Whether an unfinished or failed task must be resubmitted because the user has changed its limits. */
-export function hasOtherLimits({ limits: sent, failure }: Entry, { limits, options }: CampaignPlan): boolean {
-  const { memoryBytes, timeMs } = requestedOf(options)
+export function haveLimitsChanged(
+  { limits: sent, failure }: RunRecordEntry,
+  { limits, options }: CampaignPlan,
+): boolean {
+  const { memoryBytes, timeMs } = explicitLimits(options)
   // Earlier versions did not record the limits. Their default fuel and output were far lower than today's.
   // Of the limits, only memory can cause an exit code.
   if (sent === undefined)
@@ -175,7 +178,7 @@ export function hasOtherLimits({ limits: sent, failure }: Entry, { limits, optio
  * Reserves the tasks' result names, and removes stale results.
  * @throws AskeeError `cli/usage`, before changing anything, if that would remove a file that no run has written
  */
-export function reserveResults(
+export function reserveResultNames(
   tasks: readonly RunTask[],
   record: RunRecord,
   outputDir: string | undefined,
@@ -183,7 +186,7 @@ export function reserveResults(
   if (outputDir === undefined) return
   const known = tasks.filter(({ name }) => record.entries.has(name))
   for (const { name } of tasks) {
-    assertNoForeignFailed(outputDir, name)
+    assertFailedPathIsFree(outputDir, name)
     const [foreign] = record.entries.has(name) ? [] : outputPaths(outputDir, name)
     if (foreign !== undefined) throw foreignError(foreign)
   }
@@ -209,14 +212,14 @@ export function reserveResults(
 }
 
 /** @throws AskeeError `cli/usage` if `NAME.failed` belongs to the user, and a failed task would overwrite it */
-export function assertNoForeignFailed(outputDir: string, name: string): void {
-  const foreign = foreignFailedPath(outputDir, name)
+export function assertFailedPathIsFree(outputDir: string, name: string): void {
+  const foreign = findUserOwnedFailedPath(outputDir, name)
   if (foreign !== undefined) throw foreignError(foreign)
 }
 
 function foreignError(path: string): Error {
   return usageError(
-    `${printable(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
+    `${escapeForTerminal(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
   )
 }
 
@@ -235,7 +238,7 @@ function setAside(paths: readonly string[], outputDir: string): void {
   }
   const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
   printNote(
-    `warning: moved ${printable(first)}${others} to ${printable(folder)}: that result may belong to another input with the same name`,
+    `warning: moved ${escapeForTerminal(first)}${others} to ${escapeForTerminal(folder)}: that result may belong to another input with the same name`,
   )
 }
 
@@ -244,13 +247,13 @@ function setAside(paths: readonly string[], outputDir: string): void {
  * @param shared the files on which every result depends
  */
 export function touchResults(tasks: readonly RunTask[], shared: readonly string[], outputDir: string): void {
-  const modified = (path: string | null): number => (path === null ? Infinity : (statOf(path)?.mtimeMs ?? 0))
+  const modified = (path: string | null): number => (path === null ? Infinity : (tryStat(path)?.mtimeMs ?? 0))
   const newestShared = shared.reduce((newest, path) => Math.max(newest, modified(path)), 0)
   const now = new Date(systemClock.now() + 1)
   for (const { name, job } of tasks) {
     const result = join(outputDir, `${name}.out`)
     if (!existsSync(result) || modified(result) > Math.max(newestShared, modified(job.input.path))) continue
-    const foreign = foreignFailedPath(outputDir, name)
+    const foreign = findUserOwnedFailedPath(outputDir, name)
     for (const one of outputPaths(outputDir, name)) if (one !== foreign) utimesSync(one, now, now)
   }
 }

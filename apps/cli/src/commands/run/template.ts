@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 import { usageError } from '../../exit.ts'
-import { printable } from '../../terminal/output.ts'
-import { foldColumn } from './table.ts'
+import { escapeForTerminal } from '../../terminal/output.ts'
+import { normalizeColumnName } from './table.ts'
 
 export const DEFAULT_PLACEHOLDER = '{}'
 /** Matches a placeholder such as `{name}`, with an optional modifier. Doubled braces escape it. */
@@ -20,24 +20,24 @@ const MODIFIERS = {
 } as const
 
 /** A placeholder in an argument, which is filled in for each task. */
-export interface Field {
+export interface TemplateField {
   /** What fills the placeholder: the input's name, the task's number, or the parameter with this index. */
   readonly source: 'input' | 'number' | number
   readonly modifier: keyof typeof MODIFIERS
 }
 
 /** An argument or environment value, parsed into literal text and placeholders. */
-export type Template = readonly (string | Field)[]
+export type Template = readonly (string | TemplateField)[]
 
 /** The values that fill the placeholders of one task. */
-export interface FieldValues {
+export interface TemplateValues {
   readonly input: string
   readonly number: number
   readonly parameters: readonly string[]
 }
 
 /** Returns the names that appear in braces in the arguments. They probably refer to columns of the table. */
-export function namesIn(words: readonly string[]): string[] {
+export function findPlaceholderNames(words: readonly string[]): string[] {
   return words.flatMap((word) =>
     [...word.matchAll(FIELD)].flatMap(([, , name]) => (/^(?:\d*|#)$/.test(name ?? '') ? [] : (name ?? []))),
   )
@@ -50,7 +50,7 @@ export function namesIn(words: readonly string[]): string[] {
  */
 export function parseTemplate(word: string, placeholder: string, parameters: readonly string[]): Template {
   const isDefault = placeholder === DEFAULT_PLACEHOLDER
-  const fieldOf = (name: string, modifier: Field['modifier']): Field | undefined => {
+  const fieldOf = (name: string, modifier: TemplateField['modifier']): TemplateField | undefined => {
     if (name === '') return isDefault ? { source: 'input', modifier } : undefined
     // A column may be called `No.` or `#`.
     const exact = parameters.indexOf(name + modifier)
@@ -60,16 +60,16 @@ export function parseTemplate(word: string, placeholder: string, parameters: rea
     if (index >= 0) return { source: index, modifier }
     if (parameters.length === 0 || !NAME.test(name)) return undefined
     throw usageError(
-      `{${name}} is no parameter; there are ${parameters.map((one) => `{${printable(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
+      `{${name}} is no parameter; there are ${parameters.map((one) => `{${escapeForTerminal(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
     )
   }
-  const parts: (string | Field)[] = []
+  const parts: (string | TemplateField)[] = []
   for (const [i, piece] of (isDefault ? [word] : word.split(placeholder)).entries()) {
     if (i > 0) parts.push({ source: 'input', modifier: '' })
     let at = 0
     for (const found of piece.matchAll(FIELD)) {
       const [whole, escaped, name = '', modifier = ''] = found
-      const field = escaped === undefined ? fieldOf(name, modifier as Field['modifier']) : undefined
+      const field = escaped === undefined ? fieldOf(name, modifier as TemplateField['modifier']) : undefined
       const text = escaped !== undefined && parameters.length > 0 ? escaped : whole
       parts.push(piece.slice(at, found.index), field ?? text)
       at = found.index + whole.length
@@ -82,17 +82,19 @@ export function parseTemplate(word: string, placeholder: string, parameters: rea
 /** Finds a parameter by exact name, normalized name or 1-based position. Returns -1 if there is none. */
 function indexOfParameter(name: string, parameters: readonly string[]): number {
   if (parameters.includes(name)) return parameters.indexOf(name)
-  const [alike, ...others] = parameters.filter((one) => foldColumn(one) === foldColumn(name))
+  const [alike, ...others] = parameters.filter(
+    (one) => normalizeColumnName(one) === normalizeColumnName(name),
+  )
   if (alike !== undefined && others.length === 0) return parameters.indexOf(alike)
   return /^[1-9]\d*$/.test(name) && Number(name) <= parameters.length ? Number(name) - 1 : -1
 }
 
-export function fieldsOf(templates: readonly Template[]): Field[] {
+export function listTemplateFields(templates: readonly Template[]): TemplateField[] {
   return templates.flat().filter((part) => typeof part !== 'string')
 }
 
-export function fillTemplate(template: Template, { input, number, parameters }: FieldValues): string {
-  const fill = ({ source, modifier }: Field): string =>
+export function fillTemplate(template: Template, { input, number, parameters }: TemplateValues): string {
+  const fill = ({ source, modifier }: TemplateField): string =>
     MODIFIERS[modifier](
       source === 'input' ? input : source === 'number' ? String(number) : (parameters[source] ?? ''),
     )

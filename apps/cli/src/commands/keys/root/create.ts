@@ -3,11 +3,17 @@ import { type NodeId, systemClock, systemRandom } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
 import { usageError } from '../../../exit.ts'
-import { printData, printJson, printNote, stdoutFailed } from '../../../terminal/output.ts'
-import { type AgentOptions, agentOptions } from '../../consent/options.ts'
+import { printData, printJson, printNote, stdoutFailureSignal } from '../../../terminal/output.ts'
+import { type AgentOptions, addAgentOptions } from '../../consent/options.ts'
 import { controlClient, integer } from '../../options.ts'
-import { adoptionLine, assertEmptyFolder, shareTexts, writeNew, writeShareFiles } from './share-files.ts'
-import { rootOf, type SharesOptions, sharesOption } from './shares.ts'
+import {
+  assertEmptyFolder,
+  formatAdoptionLine,
+  formatShareFiles,
+  writeNewPrivateFile,
+  writeShareFiles,
+} from './share-files.ts'
+import { addShareOption, recoverRootFromShares, type SharesOptions } from './shares.ts'
 
 interface CreateOptions extends AgentOptions {
   shares: number
@@ -17,7 +23,7 @@ interface CreateOptions extends AgentOptions {
 
 /** `askee keys root create`: creates an owner root, splits it into shares and certifies this node. */
 export function createCommand(): Command {
-  return agentOptions(new Command('create'))
+  return addAgentOptions(new Command('create'))
     .description('make the root of all your nodes, split it into shares, and put this node under it')
     .argument('[folder]', 'folder for the shares; give each to a different keeper, then delete it here')
     .option('--print', 'print the shares instead, to be copied onto paper; they are not written to disk')
@@ -37,7 +43,7 @@ export function createCommand(): Command {
       const split = await createOwnerRoot({ total, threshold }, systemRandom)
       const adoption = await client.adoptRoot(split.root.id)
       // Write the shares first, so that the node never stores a root that cannot be recovered.
-      const texts = shareTexts(split, threshold, adoption)
+      const texts = formatShareFiles(split, threshold, adoption)
       const files = folder === undefined ? [] : await writeShareFiles(folder, texts)
       const root = split.root.id
       const print = (): void => {
@@ -49,7 +55,8 @@ export function createCommand(): Command {
         for (const line of folder === undefined ? texts : files) printData(line)
       }
       if (folder === undefined) print()
-      if (stdoutFailed.aborted) return printNote('The shares could not be printed, so no root was created.')
+      if (stdoutFailureSignal.aborted)
+        return printNote('The shares could not be printed, so no root was created.')
       await certify(client, split.root, node as NodeId, adoption)
       if (folder !== undefined) print()
       if (options.json === true) return
@@ -59,15 +66,15 @@ export function createCommand(): Command {
 
 /** `askee keys root certify`: certifies another node with the root recovered from shares. */
 export function certifyCommand(): Command {
-  return sharesOption(agentOptions(new Command('certify')))
+  return addShareOption(addAgentOptions(new Command('certify')))
     .description('put another node under the root; keep the resulting file with the shares')
     .argument('<file>', 'file to create; the root needs it to declare this node void')
     .action(async (file: string, options: AgentOptions & SharesOptions) => {
       const client = controlClient(options)
       const { node } = await client.keys()
-      const { root } = await rootOf(options)
+      const { root } = await recoverRootFromShares(options)
       const adoption = await client.adoptRoot(root.id)
-      await writeNew(file, `${adoptionLine(adoption)}\n`)
+      await writeNewPrivateFile(file, `${formatAdoptionLine(adoption)}\n`)
       await certify(client, root, node as NodeId, adoption)
       if (options.json === true) return printJson({ root: root.id, node, file })
       printData(`${node} is under the root ${root.id}`)

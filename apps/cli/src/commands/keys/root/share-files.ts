@@ -17,7 +17,11 @@ export interface ShareFile {
 const MAX_BYTES = 65_536
 
 /** The text of each share file, with instructions for its holder. */
-export function shareTexts({ root, shares }: SplitRoot, threshold: number, adoption: Uint8Array): string[] {
+export function formatShareFiles(
+  { root, shares }: SplitRoot,
+  threshold: number,
+  adoption: Uint8Array,
+): string[] {
   const total = shares.length
   return shares.map(
     (share, i) => `Askee owner root, share ${i + 1} of ${total}
@@ -29,7 +33,7 @@ Any ${threshold} of the ${total} shares recover the root; fewer reveal nothing, 
 void the nodes that adopted it. Keep each share with a different person or in a different place. On paper, the line
 that begins with "share" is enough; the lines below are not secret, and belong to every share.
 
-${adoptionLine(adoption)}
+${formatAdoptionLine(adoption)}
 `,
   )
 }
@@ -43,7 +47,7 @@ export async function writeShareFiles(folder: string, texts: readonly string[]):
   const paths: string[] = []
   for (const [i, text] of texts.entries()) {
     const path = join(folder, `share-${i + 1}-of-${texts.length}.txt`)
-    await writeNew(path, text)
+    await writeNewPrivateFile(path, text)
     paths.push(path)
   }
   return paths
@@ -62,7 +66,7 @@ export async function assertEmptyFolder(folder: string): Promise<void> {
 }
 
 /** Formats a signed adoption as a line of a share file. */
-export function adoptionLine(adoption: Uint8Array): string {
+export function formatAdoptionLine(adoption: Uint8Array): string {
   return `adoption ${Buffer.from(adoption).toString('base64')}`
 }
 
@@ -96,7 +100,7 @@ function adoptionsIn(text: string): Uint8Array[] {
  * Durably creates a new file with mode 0600, and removes it if writing fails.
  * @throws AskeeError `cli/usage`, `file/*`
  */
-export async function writeNew(path: string, content: string | Uint8Array): Promise<void> {
+export async function writeNewPrivateFile(path: string, content: string | Uint8Array): Promise<void> {
   const file = await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
     const why = error.code === 'EEXIST' ? 'it already exists and is not overwritten' : fileErrorReason(error)
     throw usageError(`cannot write ${path}: ${why}`)

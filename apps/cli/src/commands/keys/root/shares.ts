@@ -9,7 +9,7 @@ export interface SharesOptions {
 }
 
 /** Adds the repeatable option `--share FILE`. */
-export function sharesOption(command: Command): Command {
+export function addShareOption(command: Command): Command {
   return command.requiredOption(
     '--share <file>',
     'a share, as written by create or typed from paper; repeat for each share needed',
@@ -21,7 +21,7 @@ export function sharesOption(command: Command): Command {
  * Recovers the root from share files, with the adoptions that they contain.
  * @throws AskeeError with a ShareErrorCode
  */
-export async function rootOf(
+export async function recoverRootFromShares(
   options: SharesOptions,
 ): Promise<{ readonly root: Identity; readonly adoptions: readonly Uint8Array[] }> {
   const { combineOwnerRoot } = await import('@askee/keys')

@@ -1,0 +1,180 @@
+import { basename, dirname, resolve } from 'node:path'
+import type { ControlClient, RecoveryView } from '@askee/client'
+import { Command } from 'commander'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
+import { controlClient, decimalParser } from '../options.ts'
+
+const NEEDS_KEY =
+  'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
+
+/**
+ * Resolves a backup target that the user typed for a restore. A folder resolves to the path of the backups of `key`.
+ */
+export async function resolveRestoreTarget(name: string, key: { readonly id: string }): Promise<string> {
+  const { locateBackupFolder, nodeOfPlace } = await import('@askee/recovery')
+  return nodeOfPlace(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
+}
+
+/**
+ * Resolves a backup target that the user typed for a running agent. An `askee-…` backup folder resolves to its parent.
+ */
+async function resolveAgentTarget(name: string, client: ControlClient): Promise<string> {
+  const { nodeOfPlace } = await import('@askee/recovery')
+  if (nodeOfPlace(name) !== undefined) return name
+  const path = resolve(name)
+  if (!/^askee-12D3KooW\w{44}$/.test(basename(path))) return path
+  // Earlier versions accepted the inner folder as a target of its own.
+  return (await client.recovery()).places.some(({ place }) => place === path) ? path : dirname(path)
+}
+
+/** `askee recovery use`: adds a backup target. */
+export function addTargetCommand(): Command {
+  return addAgentOptions(new Command('use'))
+    .description('back up to a place now, and automatically from then on')
+    .argument('<place>', 'a folder on another disk, or the id or address of a node whose owner agreed')
+    .action(async (place: string, options: AgentOptions) => {
+      const client = controlClient(options)
+      const view = await client.useBackupPlace(await resolveAgentTarget(place, client))
+      printRecoveryStatus(view, options)
+      if (options.json !== true) printNote(makeCommandsPasteable(NEEDS_KEY))
+    })
+}
+
+/** `askee recovery forget`: removes a backup target. */
+export function removeTargetCommand(): Command {
+  return addAgentOptions(new Command('forget'))
+    .description('stop backing up to a place; existing backups stay there')
+    .argument('<place>')
+    .action(async (place: string, options: AgentOptions) => {
+      const client = controlClient(options)
+      printRecoveryStatus(await client.forgetBackupPlace(await resolveAgentTarget(place, client)), options)
+    })
+}
+
+/** `askee recovery status`: shows the state of each backup target. */
+export function statusCommand(): Command {
+  return addAgentOptions(new Command('status'))
+    .description('show where the backups are, and how new they are')
+    .action(async (options: AgentOptions) =>
+      printRecoveryStatus(await controlClient(options).recovery(), options),
+    )
+}
+
+interface KeepForOptions extends AgentOptions {
+  storageGb: number
+}
+
+/** `askee recovery keep-for`: hosts another node's backups. */
+export function hostBackupsCommand(): Command {
+  return addAgentOptions(new Command('keep-for'))
+    .description('keep backups of another node on this machine; nobody here can read them')
+    .argument('<node>', 'its id: askee status --id prints it there')
+    .option(
+      '--storage-gb <size>',
+      'disk space for the backups; 0 erases them',
+      decimalParser(0, 1_000_000),
+      10,
+    )
+    .action(async (node: string, options: KeepForOptions) => {
+      const client = controlClient(options)
+      printRecoveryStatus(await client.keepFor(node, Math.floor(options.storageGb * 1e9)), options)
+      if (options.json === true || options.storageGb === 0) return
+      const { addresses, node: self } = await client.status()
+      const { isPrivateHost } = await import('@askee/agent')
+      printNote(
+        `On the other machine: askee recovery use ${mostReachableAddress(addresses, isPrivateHost) ?? self}`,
+      )
+    })
+}
+
+/** The most widely reachable address: public, then relayed, then local network. */
+export function mostReachableAddress(
+  addresses: readonly string[],
+  isPrivateHost: (host: string) => boolean,
+): string | undefined {
+  const rank = (address: string): number => {
+    const [, kind = '', host = ''] = address.split('/')
+    if (/^(127\.|::1$)/.test(host)) return 3
+    if (kind.startsWith('ip') && isPrivateHost(host)) return 2
+    return address.includes('/p2p-circuit') ? 1 : 0
+  }
+  return addresses.toSorted((a, b) => rank(a) - rank(b))[0]
+}
+
+/** `askee recovery drill`: tests a restore from every target. */
+export function drillCommand(): Command {
+  return addAgentOptions(new Command('drill'))
+    .description('test a restore from every place, on a copy')
+    .action(async (options: AgentOptions) => {
+      const view = await controlClient(options).drill()
+      printRecoveryStatus(view, options)
+      const isWhole = view.places.length > 0 && view.places.every(({ drill }) => drill?.problem === null)
+      if (!isWhole) process.exitCode = 1
+    })
+}
+
+/** `askee recovery backup`: backs up now. */
+export function backupCommand(): Command {
+  return addAgentOptions(new Command('backup'))
+    .description('back up to every place now')
+    .action(async (options: AgentOptions) => {
+      const view = await controlClient(options).backUp()
+      printRecoveryStatus(view, options)
+      const failed = view.places.filter(({ problem }) => problem !== null).length
+      if (failed > 0 || view.places.length === 0) process.exitCode = 1
+    })
+}
+
+export function printRecoveryStatus(view: RecoveryView, { json }: AgentOptions): void {
+  if (json === true) printJson(view)
+  else
+    for (const line of [
+      ...formatTargets(view, Date.now()),
+      ...standbyLines(view, Date.now()),
+      ...keptLines(view),
+    ])
+      printData(makeCommandsPasteable(line))
+}
+
+/** The status lines of the backup targets, followed by alarms. */
+function formatTargets({ places, alarms }: RecoveryView, now: number): string[] {
+  if (places.length === 0) {
+    return [
+      'There is no backup. Name a folder on another disk, or a node that keeps one: askee recovery use PLACE',
+    ]
+  }
+  const lines = places.flatMap(({ place, last, problem, drill }) => [
+    `${escapeForTerminal(place)}  ${last === null ? 'no backup yet' : `${megabytes(last.bytes)}, backed up ${age(now - last.at)} ago`}`,
+    ...(problem === null ? [] : [`  FAILED: ${escapeForTerminal(problem)}`]),
+    ...(drill === null || drill.problem !== null ? [] : [`  restored on a copy ${age(now - drill.at)} ago`]),
+  ])
+  return [...lines, ...alarms.map((text) => `ALARM: ${escapeForTerminal(text)}`)]
+}
+
+function standbyLines({ standby }: RecoveryView, now: number): string[] {
+  if (standby === null) return []
+  const { seen, leaseMs, places } = standby
+  const name =
+    seen === null ? 'not seen yet' : `${escapeForTerminal(seen.name)}, seen ${age(now - seen.at)} ago`
+  return [
+    `standby: ${name}; takes over after ${leaseMs / 60_000} min without a heartbeat at ${places.length === 1 ? escapeForTerminal(places[0] ?? '') : `most of ${places.length} places`}`,
+  ]
+}
+
+function keptLines({ keeps }: RecoveryView): string[] {
+  return keeps.map(
+    ({ node, bytes, maxBytes }) => `kept for ${node}: ${megabytes(bytes)} of at most ${megabytes(maxBytes)}`,
+  )
+}
+
+function megabytes(bytes: number): string {
+  return `${(bytes / 1e6).toFixed(1)} MB`
+}
+
+function age(milliseconds: number): string {
+  const minutes = Math.max(0, Math.floor(milliseconds / 60_000))
+  if (minutes < 120) return `${minutes} min`
+  return minutes < 2880 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / 1440)} days`
+}

@@ -1,0 +1,129 @@
+import type { ComponentChildren, JSX } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import { messages } from '../i18n/index.ts'
+import { explainError } from './errors.ts'
+
+export type IconName = 'working' | 'paused' | 'waiting' | 'unasked' | 'problem' | 'stopped' | 'same' | 'other'
+
+/** A decorative icon defined in `index.html`. */
+export function Icon({ name, size = 16 }: { name: IconName; size?: 16 | 22 }): JSX.Element {
+  const id = name === 'same' || name === 'other' ? name : `${name}-${size}`
+  return (
+    <svg width={size} height={size} aria-hidden="true">
+      <use href={`#${id}`} />
+    </svg>
+  )
+}
+
+/** A screen's heading and explanation. It takes the focus when the screen changes. */
+export function Headline({ say, because }: { say: string; because?: ComponentChildren }): JSX.Element {
+  const heading = useRef<HTMLHeadingElement>(null)
+  useEffect(() => {
+    if (document.activeElement === document.body || document.activeElement === null) heading.current?.focus()
+  }, [])
+  useEffect(() => {
+    document.title = `${say} Askee`
+  }, [say])
+  return (
+    <div class="say" aria-live="polite">
+      <h1 tabIndex={-1} ref={heading}>
+        {say}
+      </h1>{' '}
+      {because !== undefined && <p>{because}</p>}
+    </div>
+  )
+}
+
+export function Section(props: {
+  title: string
+  note?: ComponentChildren
+  children: ComponentChildren
+}): JSX.Element {
+  return (
+    <section class="part">
+      <div class="head">
+        <h2>{props.title}</h2>
+        {props.note !== undefined && <span class="quiet small">{props.note}</span>}
+      </div>
+      {props.children}
+    </section>
+  )
+}
+
+/** A list row with a name, an optional note and a right-aligned value. */
+export function Row(props: {
+  name: ComponentChildren
+  note?: ComponentChildren
+  children?: ComponentChildren
+}): JSX.Element {
+  return (
+    <li>
+      {props.note === undefined || props.note === '' ? (
+        <span class="only">{props.name}</span>
+      ) : (
+        <>
+          <span class="name">{props.name}</span>
+          <span class="quiet">{props.note}</span>
+        </>
+      )}
+      <span class="number">{props.children}</span>
+    </li>
+  )
+}
+
+/** An error alert. Unexpected errors show their raw message. */
+export function ErrorAlert({ error }: { error: unknown }): JSX.Element | null {
+  if (error === undefined) return null
+  const [what, next] = explainError(error) ?? []
+  return (
+    <div class="clash" role="alert">
+      <Icon name="problem" size={22} />
+      <p>
+        {what ?? messages.failed}{' '}
+        {next ?? <code>{error instanceof Error ? error.message : String(error)}</code>}
+      </p>
+    </div>
+  )
+}
+
+/** Placeholder for a screen that is loading or failed to load. */
+export function Loading({ error }: { error: unknown }): JSX.Element {
+  if (error === undefined) return <p role="status">{messages.loading}</p>
+  return (
+    <>
+      <Headline say={messages.failed} />
+      <p class="error">
+        <code>{error instanceof Error ? error.message : String(error)}</code>
+      </p>
+    </>
+  )
+}
+
+/** A shell command for the user to type. */
+export function ShellCommand({ children }: { children: string }): JSX.Element {
+  return (
+    <p class="command">
+      <code>{children}</code>
+    </p>
+  )
+}
+
+/** Shows a program's standard output or standard error under a title. */
+export function ProgramOutputBlock({ title, text }: { title: string; text: string }): JSX.Element {
+  return (
+    <figure class="output">
+      <figcaption class="quiet small">{title}</figcaption>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so the keyboard must reach it */}
+      <pre tabIndex={0}>{text.trimEnd()}</pre>
+    </figure>
+  )
+}
+
+/** Offers `content` as a download. */
+export function saveFile(name: string, content: BlobPart, type: string): void {
+  const link = document.createElement('a')
+  link.href = URL.createObjectURL(new Blob([content], { type }))
+  link.download = name
+  link.click()
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000)
+}

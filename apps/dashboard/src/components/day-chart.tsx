@@ -1,0 +1,66 @@
+import type { JSX } from 'preact'
+import { clockTime } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+
+export const HOUR = 3_600_000
+export const DAY = 24 * HOUR
+/** Hours between axis labels. */
+const LABEL_INTERVAL_HOURS = 6
+
+/** The kind of an interval: work, expected work, a pause, a wait, or nothing. */
+export type IntervalKind = 'work' | 'soon' | 'held' | 'wait' | 'none'
+
+export interface ChartInterval {
+  readonly shape: IntervalKind
+  /** The tooltip. */
+  readonly name: string
+  readonly at: number
+  readonly length: number
+}
+
+/** A chart of the past or next 24 hours. It is decorative: the same information appears as text beside it. */
+export function DayChart(props: {
+  from: number
+  now: 'first' | 'last'
+  stretches: readonly ChartInterval[]
+}): JSX.Element {
+  const { from, now, stretches } = props
+  const place = (at: number): string => `${(100 * (at - from)) / DAY}%`
+  return (
+    <div aria-hidden="true">
+      <div class="tape">
+        {stretches.map(({ shape, name, at, length }) => (
+          <span
+            key={`${at}${name}`}
+            class={shape}
+            title={name}
+            style={{ left: place(at), width: `${(100 * length) / DAY}%` }}
+          />
+        ))}
+      </div>
+      <div class="hours">
+        {hoursOf(from, now).map((at) => (
+          <span key={at} style={{ left: place(at) }}>
+            {clockTime(at)}
+          </span>
+        ))}
+        <span class={now} style={{ left: now === 'first' ? '0' : '100%' }}>
+          {messages.timeline.now}
+        </span>
+      </div>
+    </div>
+  )
+}
+
+/** The labeled hours, except those that would touch an edge or overlap the "now" label on a phone. */
+function hoursOf(from: number, now: 'first' | 'last'): readonly number[] {
+  const first = new Date(from)
+  first.setMinutes(60, 0, 0)
+  const [left, right] = now === 'first' ? [3.5, 1] : [1, 3.5]
+  return Array.from({ length: 24 }, (_, hour) => first.getTime() + hour * HOUR).filter(
+    (at) =>
+      new Date(at).getHours() % LABEL_INTERVAL_HOURS === 0 &&
+      at > from + left * HOUR &&
+      at < from + DAY - right * HOUR,
+  )
+}

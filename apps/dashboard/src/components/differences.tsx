@@ -1,0 +1,59 @@
+import type { ReviewView } from '@askee/client'
+import { LIMIT_NAMES, LIMITS } from '@askee/consent/terms'
+import type { JSX } from 'preact'
+import { count, span } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+import { formatLimit } from '../invitation/choices.ts'
+import { Section } from './basics.tsx'
+
+type Difference = NonNullable<ReviewView['differences']>[number]
+
+/** A table of the terms that differ from the live consent. */
+export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX.Element {
+  const text = messages.review
+  return (
+    <Section title={text.changes}>
+      <table class="changes">
+        <thead>
+          <tr>
+            <th scope="col">{messages.terms.term}</th>
+            <th scope="col" class="number">
+              {text.before}
+            </th>
+            <th scope="col" class="number">
+              {text.after}
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {of.map(({ field, before, after, effect }) => (
+            <tr key={`${field} ${before} ${after}`}>
+              <th scope="row">
+                {nameOf(field)} {effect === 'wider' && <b>{text.wider}</b>}
+              </th>
+              <td class="number">{shown(field, before)}</td>
+              <td class="number">{shown(field, after)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <p class="quiet">{text.beside}</p>
+    </Section>
+  )
+}
+
+/** The agent identifies terms by their claim names. */
+function nameOf(field: string): string {
+  const limit = LIMIT_NAMES.find((name) => LIMITS[name].claim === field)
+  return limit === undefined ? (messages.terms.names[field] ?? field) : messages.limits[limit].name
+}
+
+function shown(field: string, value: string): string {
+  const limit = LIMIT_NAMES.find((name) => LIMITS[name].claim === field)
+  if (limit !== undefined) return formatLimit(limit, Number(value))
+  if (field === 'lifetime_ms') return span(Number(value))
+  if (field === 'max_renewals') return count(Number(value))
+  // Purposes are the requester's text. A dash means that there is none.
+  if (field === 'purpose' && value !== '—') return messages.quoted(value)
+  return messages.terms.values[value] ?? value
+}

@@ -1,0 +1,43 @@
+import { DAY, HOUR, mergeSpans, type Span } from '@askee/governor/rules'
+
+/** An hour of the week; Monday is day 0. */
+export interface WeekHour {
+  readonly day: number
+  readonly hour: number
+}
+
+export function weekHourToSpan({ day, hour }: WeekHour): Span {
+  const from = day * DAY + hour * HOUR
+  return { from, to: from + HOUR }
+}
+
+/** Whether the schedule allows all, some or none of an hour. A rules file can allow part of an hour. */
+export function hourCoverage(hours: readonly Span[], cell: WeekHour): 'all' | 'some' | 'none' {
+  const { from, to } = weekHourToSpan(cell)
+  const minutes = hours.reduce(
+    (sum, span) => sum + Math.max(0, Math.min(to, span.to) - Math.max(from, span.from)),
+    0,
+  )
+  return minutes === HOUR ? 'all' : minutes > 0 ? 'some' : 'none'
+}
+
+/** Allows or forbids all hours in the rectangle between two cells. */
+export function setHoursInRectangle(
+  hours: readonly Span[],
+  [a, b]: readonly [WeekHour, WeekHour],
+  isAllowed: boolean,
+): readonly Span[] {
+  const [first, last] = [Math.min(a.day, b.day), Math.max(a.day, b.day)]
+  const spans = Array.from({ length: last - first + 1 }, (_, more) => ({
+    from: weekHourToSpan({ day: first + more, hour: Math.min(a.hour, b.hour) }).from,
+    to: weekHourToSpan({ day: first + more, hour: Math.max(a.hour, b.hour) }).to,
+  }))
+  if (isAllowed) return mergeSpans([...hours, ...spans])
+  return spans.reduce<readonly Span[]>((rest, { from, to }) => {
+    const left = rest.flatMap((span) => [
+      { from: span.from, to: Math.min(span.to, from) },
+      { from: Math.max(span.from, to), to: span.to },
+    ])
+    return left.filter((span) => span.from < span.to)
+  }, hours)
+}

@@ -1,0 +1,70 @@
+import type { OwnInvitationView } from '@askee/client'
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import encodeQR from 'qr'
+import { messages } from '../i18n/index.ts'
+import { saveFile } from './basics.tsx'
+
+/** The quiet zone around a QR code, in modules (ISO/IEC 18004). */
+const QUIET = 4
+/** Pixels per module in the saved image: sharp in print, and scannable from two meters. */
+const MODULE_PIXELS = 12
+
+/** An invitation's QR code, with buttons to copy its link and save its image. */
+export function InvitationCard({ invitation }: { invitation: OwnInvitationView }): JSX.Element {
+  const [isCopied, setCopied] = useState(false)
+  const text = messages.invite
+  const modules = encodeQR(invitation.code, 'raw', { border: QUIET })
+  const copy = async (): Promise<void> => {
+    await navigator.clipboard.writeText(invitation.link)
+    setCopied(true)
+  }
+  return (
+    <div class="invitation">
+      <p>{messages.quoted(invitation.purpose)}</p>
+      <svg
+        class="code"
+        viewBox={`0 0 ${modules.length} ${modules.length}`}
+        shape-rendering="crispEdges"
+        role="img"
+        aria-label={text.code}
+      >
+        <path d={pathOf(modules)} />
+      </svg>
+      <p class="links">
+        <button type="button" class="link small" onClick={() => void copy()}>
+          {isCopied ? text.copied : text.copy}
+        </button>{' '}
+        <button type="button" class="link small" onClick={() => savePicture(modules)}>
+          {text.save}
+        </button>
+      </p>
+      <p class="quiet small">
+        {text.until(invitation.expires)} {text.reach[invitation.reach]}
+      </p>
+    </div>
+  )
+}
+
+function pathOf(modules: readonly (readonly boolean[])[]): string {
+  return modules.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join('')
+}
+
+function savePicture(modules: readonly (readonly boolean[])[]): void {
+  const canvas = document.createElement('canvas')
+  canvas.width = modules.length * MODULE_PIXELS
+  canvas.height = canvas.width
+  const context = canvas.getContext('2d')
+  if (context === null) return
+  context.fillStyle = '#fff'
+  context.fillRect(0, 0, canvas.width, canvas.height)
+  context.fillStyle = '#000'
+  modules.forEach((row, y) => {
+    row.forEach((isDark, x) => {
+      if (isDark) context.fillRect(x * MODULE_PIXELS, y * MODULE_PIXELS, MODULE_PIXELS, MODULE_PIXELS)
+    })
+  })
+  canvas.toBlob((picture) => {
+    if (picture !== null) saveFile('askee-invitation.png', picture, 'image/png')
+  })
+}

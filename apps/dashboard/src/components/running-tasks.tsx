@@ -1,0 +1,76 @@
+import type { RunningProgressView, RunningTaskView } from '@askee/client'
+import { Fragment, type JSX } from 'preact'
+import { usePolledQuery } from '../agent/polling.ts'
+import { duration } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+import { Section } from './basics.tsx'
+
+/** The cap on estimated progress, so that a running task never appears finished. */
+const MAX_PERCENT = 99
+
+/** The campaigns that this computer works for now, each with its running tasks. */
+export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): JSX.Element {
+  const { value = [] } = usePolledQuery((agent) => agent.runningProgress())
+  const progressOf = new Map(value.map((one) => [one.lease, one]))
+  const text = messages.now
+  const firsts = tasks.filter(
+    (task, i) => tasks.findIndex(({ campaign }) => campaign === task.campaign) === i,
+  )
+  return (
+    <Section title={text.running}>
+      <ul class="tasks meters">
+        {firsts.map(({ campaign, consent, name, purpose }) => {
+          const own = tasks.filter((task) => task.campaign === campaign)
+          const status = value.find((one) => one.campaign === campaign)?.status
+          return (
+            <Fragment key={campaign}>
+              <li>
+                <span>
+                  {/* The name is the requester's own claim. */}
+                  <a href={`#consent/${consent}`}>{name === null ? text.somebody : messages.quoted(name)}</a>
+                  <span class="quiet">{messages.quoted(purpose)}</span>
+                </span>
+                {status && (
+                  <>
+                    <progress max={status.tasks} value={status.decided} aria-label={text.campaignProgress} />
+                    <span class="number quiet">{text.campaignDone(status.decided, status.tasks)}</span>
+                  </>
+                )}
+              </li>
+              {own.map((task) => (
+                <RunningTask key={task.lease} task={task} progress={progressOf.get(task.lease)} />
+              ))}
+            </Fragment>
+          )
+        })}
+      </ul>
+    </Section>
+  )
+}
+
+function RunningTask(props: {
+  task: RunningTaskView
+  progress: RunningProgressView | undefined
+}): JSX.Element {
+  const { cpuTimeMs = 0, estimate = null, limitMs = props.task.limitMs ?? 0 } = props.progress ?? {}
+  const text = messages.now
+  const percent = Math.min(MAX_PERCENT, Math.floor(100 * (estimate ?? 0)))
+  return (
+    <li class="running-task">
+      <span>
+        {text.task(props.task.since)}
+        {limitMs > 0 && (
+          <span class="quiet">
+            {text.used(duration(cpuTimeMs), duration(limitMs), Math.floor((100 * cpuTimeMs) / limitMs))}
+          </span>
+        )}
+      </span>
+      {estimate !== null && estimate <= 1 && (
+        <progress max={100} value={percent} aria-label={text.taskProgress} />
+      )}
+      <span class="number quiet">
+        {estimate === null ? text.noEstimate : estimate > 1 ? text.longer : text.estimate(percent)}
+      </span>
+    </li>
+  )
+}

@@ -1,0 +1,85 @@
+import type { QuarterHourView } from '@askee/client'
+import type { JSX } from 'preact'
+import { duration } from '../i18n/format.ts'
+import { messages } from '../i18n/index.ts'
+import { type ChartInterval, DAY, DayChart, type IntervalKind } from './day-chart.tsx'
+
+/** A chart of this computer's work and waits in the last 24 hours, with totals below it. */
+export function Timeline({
+  quarters,
+  now,
+}: {
+  quarters: readonly QuarterHourView[]
+  now: number
+}): JSX.Element {
+  const stretches = toChartIntervals(quarters)
+  const sums = totalTimeByActivity(stretches)
+  const known = sums.reduce((sum, { length }) => sum + length, 0)
+  return (
+    <>
+      <DayChart from={now - DAY} now="last" stretches={stretches} />
+      <dl class="key">
+        {[
+          ...sums,
+          { shape: 'none', name: messages.timeline.rest, length: Math.max(0, DAY - known) } as const,
+        ].map(({ shape, name, length }) => (
+          <div key={name}>
+            <dt>
+              <i class={shape} />
+              {name}
+            </dt>
+            <dd>{duration(length)}</dd>
+          </div>
+        ))}
+      </dl>
+    </>
+  )
+}
+
+type Part = Pick<ChartInterval, 'shape' | 'name' | 'length'>
+
+/** Sums the time spent in each activity. Work comes first, even if zero, then the others by descending duration. */
+export function totalTimeByActivity(stretches: readonly ChartInterval[]): readonly Part[] {
+  const sums = new Map<string, Part>()
+  for (const { name, shape, length } of stretches) {
+    sums.set(name, { name, shape, length: length + (sums.get(name)?.length ?? 0) })
+  }
+  const name = messages.timeline.worked
+  const worked = sums.get(name) ?? { name, shape: 'work', length: 0 }
+  sums.delete(name)
+  return [worked, ...[...sums.values()].sort((a, b) => b.length - a.length)]
+}
+
+/**
+ * Converts quarter-hour totals to chart intervals. The order within a quarter hour is unknown, so work is drawn first.
+ */
+export function toChartIntervals(quarters: readonly QuarterHourView[]): readonly ChartInterval[] {
+  const stretches: ChartInterval[] = []
+  for (const quarter of quarters) {
+    let { at } = quarter
+    for (const { shape, name, length } of partsOf(quarter)) {
+      const last = stretches[stretches.length - 1]
+      if (last?.name === name && last.at + last.length >= at) {
+        stretches[stretches.length - 1] = { ...last, length: last.length + length }
+      } else stretches.push({ shape, name, at, length })
+      at += length
+    }
+  }
+  return stretches
+}
+
+function partsOf({ worked, paused, waited, reasons = {} }: QuarterHourView): readonly Part[] {
+  const text = messages.timeline
+  const why = Object.entries(reasons).map(([code, length]) => {
+    const shape: IntervalKind = code === 'rules/hours' ? 'none' : 'wait'
+    return { shape, name: text.waits[code] ?? text.waited, length }
+  })
+  const explainedMs = why.reduce((sum, { length }) => sum + length, 0)
+  const parts: readonly Part[] = [
+    { shape: 'work', name: text.worked, length: worked },
+    { shape: 'held', name: text.paused, length: paused },
+    ...why,
+    { shape: 'wait', name: text.waited, length: Math.max(0, waited - explainedMs) },
+  ]
+  return parts.filter(({ length }) => length > 0)
+}

@@ -1,0 +1,122 @@
+import type { Span } from '@askee/governor/rules'
+import type { JSX } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { messages } from '../i18n/index.ts'
+import { hourCoverage, setHoursInRectangle, type WeekHour } from './hours.ts'
+
+const HOURS = Array.from({ length: 24 }, (_, hour) => hour)
+/** Hours that have a label. */
+const LABELED_HOURS = HOURS.filter((hour) => hour % 6 === 0)
+/** The style sheet's breakpoint, below which each day is a column. */
+const NARROW_SCREEN_QUERY = '(max-width: 720px)'
+const STEPS: Readonly<Record<string, readonly [right: number, down: number]>> = {
+  ArrowRight: [1, 0],
+  ArrowLeft: [-1, 0],
+  ArrowDown: [0, 1],
+  ArrowUp: [0, -1],
+}
+
+/** A mouse drag in progress. */
+interface Stroke {
+  readonly from: WeekHour
+  readonly isAllowed: boolean
+  readonly before: readonly Span[]
+}
+
+/** A grid of the week's hours to click or drag across. Arrow keys move, Space toggles, and Shift with an arrow paints. */
+export function WeekScheduleGrid(props: {
+  labelledBy: string
+  hours: readonly Span[]
+  onChange: (hours: readonly Span[]) => void
+}): JSX.Element {
+  const { hours, onChange } = props
+  const stroke = useRef<Stroke | null>(null)
+  /** Whether the last pointer press painted its cell, so that the following click must not toggle it back. */
+  const isDrawn = useRef(false)
+  const [active, setActive] = useState<WeekHour>({ day: 0, hour: 0 })
+  useEffect(() => {
+    const end = (): void => {
+      stroke.current = null
+    }
+    addEventListener('pointerup', end)
+    return () => removeEventListener('pointerup', end)
+  }, [])
+
+  const draw = (to: WeekHour): void => {
+    if (stroke.current === null) return
+    const { from, isAllowed, before } = stroke.current
+    onChange(setHoursInRectangle(before, [from, to], isAllowed))
+  }
+  const begin = (from: WeekHour, { pointerType, button }: PointerEvent): void => {
+    // A touch drag scrolls the page instead of painting.
+    isDrawn.current = pointerType !== 'touch' && button === 0
+    if (!isDrawn.current) return
+    stroke.current = { from, isAllowed: hourCoverage(hours, from) !== 'all', before: hours }
+    draw(from)
+  }
+  const move = (from: WeekHour, event: KeyboardEvent): void => {
+    const [right, down] = STEPS[event.key] ?? [0, 0]
+    if (right === 0 && down === 0) return
+    event.preventDefault()
+    const isUpright = matchMedia(NARROW_SCREEN_QUERY).matches
+    const to = {
+      day: from.day + (isUpright ? right : down),
+      hour: from.hour + (isUpright ? down : right),
+    }
+    const next = document.getElementById(idOf(to))
+    if (next === null) return
+    if (event.shiftKey) onChange(setHoursInRectangle(hours, [from, to], hourCoverage(hours, from) === 'all'))
+    next.focus()
+  }
+
+  return (
+    <fieldset aria-labelledby={props.labelledBy}>
+      {/* Chromium 83 cannot lay out a fieldset as a grid. */}
+      <div class="week">
+        {LABELED_HOURS.map((hour) => (
+          <span key={hour} class="hour" aria-hidden="true" style={{ '--hour': String(hour) }}>
+            {hour}
+          </span>
+        ))}
+        {messages.days.map((name, day) => (
+          <div key={name} style={{ '--day': String(day) }}>
+            <span class="day" aria-hidden="true">
+              {name}
+            </span>
+            {HOURS.map((hour) => {
+              const cell = { day, hour }
+              const share = hourCoverage(hours, cell)
+              return (
+                <input
+                  key={hour}
+                  type="checkbox"
+                  id={idOf(cell)}
+                  aria-label={messages.rules.hour(name, hour, share === 'some')}
+                  checked={share === 'all'}
+                  indeterminate={share === 'some'}
+                  tabIndex={active.day === day && active.hour === hour ? 0 : -1}
+                  style={{ '--hour': String(hour) }}
+                  onPointerDown={(event) => begin(cell, event)}
+                  onPointerEnter={() => draw(cell)}
+                  onClick={(event) => {
+                    // Clicks from the keyboard have `detail` 0 and were not painted.
+                    if (isDrawn.current && event.detail > 0) event.preventDefault()
+                  }}
+                  onChange={(event) =>
+                    onChange(setHoursInRectangle(hours, [cell, cell], event.currentTarget.checked))
+                  }
+                  onKeyDown={(event) => move(cell, event)}
+                  onFocus={() => setActive(cell)}
+                />
+              )
+            })}
+          </div>
+        ))}
+      </div>
+    </fieldset>
+  )
+}
+
+function idOf({ day, hour }: WeekHour): string {
+  return `hour-${day}-${hour}`
+}

@@ -1,0 +1,22 @@
+import { commonMessages } from './de/common.ts'
+import { jobMessages } from './de/jobs.ts'
+import { joinMessages } from './de/join.ts'
+import { machineMessages } from './de/machine.ts'
+import { researcherMessages } from './de/researcher.ts'
+import { rulesMessages } from './de/rules.ts'
+import { trayMessages } from './de/tray.ts'
+import { trustMessages } from './de/trust.ts'
+import { volunteerMessages } from './de/volunteer.ts'
+import type { Words } from './en.ts'
+
+export const de: Words = {
+  ...commonMessages,
+  ...volunteerMessages,
+  ...joinMessages,
+  ...researcherMessages,
+  ...machineMessages,
+  ...rulesMessages,
+  ...trayMessages,
+  trust: trustMessages,
+  jobs: jobMessages,
+}

@@ -1,0 +1,24 @@
+import { commonMessages } from './en/common.ts'
+import { jobMessages } from './en/jobs.ts'
+import { joinMessages } from './en/join.ts'
+import { machineMessages } from './en/machine.ts'
+import { researcherMessages } from './en/researcher.ts'
+import { rulesMessages } from './en/rules.ts'
+import { trayMessages } from './en/tray.ts'
+import { trustMessages } from './en/trust.ts'
+import { volunteerMessages } from './en/volunteer.ts'
+
+/** All messages of the window and the tray. Text from a requester is always quoted. */
+export const en = {
+  ...commonMessages,
+  ...volunteerMessages,
+  ...joinMessages,
+  ...researcherMessages,
+  ...machineMessages,
+  ...rulesMessages,
+  ...trayMessages,
+  trust: trustMessages,
+  jobs: jobMessages,
+}
+
+export type Words = typeof en

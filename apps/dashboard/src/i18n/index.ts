@@ -1,0 +1,4 @@
+import { wordsIn } from './all.ts'
+import { language } from './language.ts'
+
+export const messages = wordsIn(language)

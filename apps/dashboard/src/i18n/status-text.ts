@@ -1,0 +1,53 @@
+import type { StateReasonView, StateView } from '@askee/client'
+import type { Words } from './en.ts'
+
+export interface Sentence {
+  /** The headline, which names the current state. */
+  readonly say: string
+  /** The cause or consequence of that state. */
+  readonly because: string
+}
+
+/**
+ * Describes what this computer is doing, for both the window and the tray.
+ * @param shown formats a requester's unverified name
+ */
+export function sentenceOf(
+  { state, until, next, running, reasons }: StateView,
+  messages: Words,
+  shown: (name: string) => string = messages.quoted,
+): Sentence {
+  const text = messages.now
+  if (state === 'paused') {
+    const isLonger = until !== null && next !== null && next > until
+    return {
+      say: text.paused(until),
+      because: isLonger ? text.pausedUntilHours(next) : text.pausedWhy(until),
+    }
+  }
+  if (state === 'finishing') return { say: text.finishing, because: text.finishingWhy }
+  if (state === 'unused') {
+    const code = reasons[0]?.code ?? 'consent/none'
+    const why = code === 'consent/none' ? undefined : messages.reasons[code]
+    return { say: text.unused, because: why ?? text.unusedWhy }
+  }
+  if (state === 'working') {
+    const projects = new Map(running.map(({ name, requester }) => [name ?? requester, name]))
+    const [name = null] = projects.values()
+    const say =
+      projects.size > 1
+        ? text.helpingMany(projects.size)
+        : text.helping(name === null ? text.somebody : shown(name))
+    return { say, because: text.working }
+  }
+  const [reason] = reasons
+  if (reason === undefined || reason.code === 'work/none') return { say: text.idle, because: text.idleWhy }
+  const why = messages.reasons[reason.code] ?? reason.code
+  return { say: text.waiting, because: [why, ...endOf(reason, next, messages)].join(' ') }
+}
+
+/** Describes when work resumes. It uses no countdown, because a changing text would close an open tray menu. */
+function endOf({ code, threshold }: StateReasonView, next: number | null, { why }: Words): readonly string[] {
+  if (code === 'rules/user-active' && typeof threshold === 'number') return [why.afterLeaving(threshold)]
+  return code === 'rules/hours' && next !== null ? [why.next(next)] : []
+}

@@ -1,4 +1,0 @@
-import { wordsIn } from './all.ts'
-import { language } from './language.ts'
-
-export const words = wordsIn(language)
