@@ -48,9 +48,7 @@ export interface Agent {
   readonly worker: Worker
   /** Path of the control socket. */
   readonly socket: string
-  /**
-   * Why the agent could not listen on some configured addresses, each with a remedy. Outbound connections still work.
-   */
+  /** Why the agent could not listen on some addresses, each with a remedy. Outbound connections still work. */
   readonly listenProblems?: readonly string[]
   /** Resolves when the agent should stop or restart, for example because a client of the control API asked for it. */
   readonly stopRequested: Promise<StopRequest>

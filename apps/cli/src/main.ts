@@ -6,7 +6,7 @@ import { runCompiler } from './commands/cc.ts'
 import { EXIT_CODES, exitCodeForError } from './exit.ts'
 import { makeCommandsPasteable } from './terminal/hints.ts'
 import {
-  escapeForTerminal,
+  escapeText,
   handleStreamErrors,
   printJson,
   printNote,
@@ -42,15 +42,14 @@ function reportUsage({ code, exitCode, message }: CommanderError, argv: readonly
   if (exitCode === 0) return
   process.exitCode = EXIT_CODES.usage
   const file = /unknown option '(-.*)'$/s.exec(message)?.[1]
-  if (file !== undefined && existsSync(file))
-    printNote(`If you mean the file, write ./${escapeForTerminal(file)}`)
+  if (file !== undefined && existsSync(file)) printNote(`If you mean the file, write ./${escapeText(file)}`)
   const text = code === 'commander.help' ? 'a command is missing' : message.replace(/^error: /, '')
   if (wantsJson(argv)) printJson({ error: { code: 'cli/usage', message: text } })
 }
 
 function reportError(error: unknown, argv: readonly string[]): void {
   // Continuation lines are indented, so that none can pass for a separate message.
-  const lines = makeCommandsPasteable(errorText(error), argv).split('\n').map(escapeForTerminal)
+  const lines = makeCommandsPasteable(errorText(error), argv).split('\n').map(escapeText)
   printNote(`askee: ${lines.join('\n  ')}`)
   if (wantsJson(argv)) {
     const code = error instanceof AskeeError ? error.code : 'cli/internal'

@@ -3,9 +3,7 @@ import { expect, it } from 'vitest'
 import { createProgram } from '../src/program.ts'
 import { withInheritedOptions } from '../src/terminal/hints.ts'
 
-/**
- * Suggested commands that inherit no options: they are meant for another machine or directory, or appear only in prose.
- */
+/** Suggested commands that inherit no options: they are for another machine or directory, or appear only in prose. */
 const INHERIT_NOTHING = ['run', 'fleet join', 'recovery keep-for', 'recovery restore', 'trust verify']
 
 function leaves(command: Command, path: string[] = []): [string, Command][] {

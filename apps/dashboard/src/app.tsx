@@ -135,9 +135,7 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
   )
 }
 
-/**
- * Whether to show the researcher's menu entries. By default they appear once the user has an invitation or a campaign.
- */
+/** Whether to show the researcher's menu entries. The default is yes once the user has an invitation or a campaign. */
 function useResearcherMenu(screen: string): boolean {
   const [chosen, setChosen] = useState(getPreference('asking'))
   const { value } = usePolledQuery(

@@ -36,10 +36,7 @@ export interface BrowserSessions {
    * @param isExposed whether other local users may see the code; only this user can then redeem it
    */
   invite(isExposed: boolean): string
-  /**
-   * Exchanges a code for a token. Returns undefined if the code is unknown, used, expired, or restricted to another
-   * user.
-   */
+  /** Exchanges a code for a token. Returns undefined if the code is unknown, used, expired or another user's. */
   logIn(code: string, isOfAnotherUser: boolean): string | undefined
   isLoggedIn(token: string): boolean
   /** Returns `<id>.<resume secret>` for a valid token. */
@@ -140,9 +137,7 @@ function hmac(secret: string, text: string): string {
   return createHmac('sha256', secret).update(text).digest('hex')
 }
 
-/**
- * Reads the stored sessions. Returns undefined if the file is missing or corrupt, so every window must log in again.
- */
+/** Reads the stored sessions. Returns undefined if the file is missing or corrupt, which logs every window out. */
 function read(file: string): Runtime | undefined {
   try {
     return runtimeSchema.parse(JSON.parse(readFileSync(file, 'utf8')))

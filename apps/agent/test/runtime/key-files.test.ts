@@ -26,9 +26,7 @@ async function open(paths: AgentPaths, random: Random = systemRandom) {
 const refused = (paths: AgentPaths) => open(paths).then(() => 'opened', errorCode)
 const fileOf = (paths: AgentPaths, name: string) => join(paths.secrets, `${name}.secret`)
 
-/**
- * Creates a data directory and copies its keys. It then changes the secret `mode`, destroys `gone` and creates `late`.
- */
+/** Creates a data directory, copies its keys, then changes the secret `mode`, destroys `gone` and creates `late`. */
 async function setUpChangedKeys() {
   const paths = home()
   const { keyStore } = await open(paths)

@@ -34,7 +34,6 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions {
   json?: boolean
 }
 
-/** `askee agent`: runs a node in the foreground until a signal or a client stops it. */
 export function agentCommand(): Command {
   return addNetworkOptions(addDeviceKeyOptions(new Command('agent')))
     .description('run a node; it computes for nobody until you grant a consent')

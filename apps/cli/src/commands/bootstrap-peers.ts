@@ -1,5 +1,5 @@
 import type { StatusView } from '@askee/client'
-import { escapeForTerminal } from '../terminal/output.ts'
+import { escapeText } from '../terminal/output.ts'
 
 /**
  * Formats the bootstrap peers for `status` and `doctor`, with an error and a remedy for each that is not connected.
@@ -20,10 +20,10 @@ export function formatBootstrapPeers(
   return (firstPeers ?? []).flatMap(({ address, state, error = '', remedy = '' }) =>
     state === 'failed'
       ? [
-          `${'NETWORK'.padEnd(width)}first peer ${escapeForTerminal(address)}`,
-          `${indent}cannot be reached: ${escapeForTerminal(error)}`,
+          `${'NETWORK'.padEnd(width)}first peer ${escapeText(address)}`,
+          `${indent}cannot be reached: ${escapeText(error)}`,
           `${indent}${remedy}`,
         ]
-      : [`${indent}first peer ${escapeForTerminal(address)}: ${state}`],
+      : [`${indent}first peer ${escapeText(address)}: ${state}`],
   )
 }

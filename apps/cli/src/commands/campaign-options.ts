@@ -96,9 +96,7 @@ export function selectAssurance({
   return check === undefined && prove === undefined ? assurance : 'checked'
 }
 
-/**
- * Builds the verification fields of a submit request. Defaults are omitted, because older agents refuse these fields.
- */
+/** Builds the verification fields of a submit request. Defaults are omitted, because older agents refuse them. */
 export function toVerificationFields(
   options: Pick<CampaignOptions, 'check' | 'prove' | 'assurance' | 'provisional' | keyof RefereeOptions>,
 ): Pick<SubmitRequest, 'assurance' | 'provisional' | 'referee' | 'refereeBudget'> {

@@ -3,16 +3,14 @@ import type { TaskKind } from '@askee/consent/terms'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { usageError } from '../exit.ts'
 import { formatDuration } from '../terminal/duration.ts'
-import { escapeForTerminal } from '../terminal/output.ts'
+import { escapeText } from '../terminal/output.ts'
 import { type MemoryAndTimeLimits, MIB } from './limits.ts'
 
 /** The purpose and kind of a campaign, exactly as its volunteers agreed to them. */
 export interface CampaignTerms {
   readonly purpose: string
   readonly kind: TaskKind
-  /**
-   * The highest limits among the valid invitations for this work. Absent if there is none, or if the agent is older.
-   */
+  /** The highest limits among the valid invitations for this work. Absent if there is none, or the agent is old. */
   readonly invited?: MemoryAndTimeLimits
 }
 
@@ -69,7 +67,7 @@ function onlyWork(
     )
   }
   if (found.some(({ purpose }) => purpose !== first.purpose)) {
-    const list = found.map((one) => `${one.id.slice(0, 8)} ("${escapeForTerminal(one.purpose)}")`).join(', ')
+    const list = found.map((one) => `${one.id.slice(0, 8)} ("${escapeText(one.purpose)}")`).join(', ')
     throw usageError(`there are several valid invitations: name one with --invitation. They are ${list}`)
   }
   const kinds = kindsOf(found)

@@ -2,7 +2,7 @@ import type { CampaignSummaryView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatTaskFailure } from '../terminal/traps.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
@@ -10,7 +10,6 @@ import { controlClient } from './options.ts'
 import { printCampaign } from './results.ts'
 import { formatVolunteerCounts, shortId } from './waiting.ts'
 
-/** `askee campaigns`: lists or cancels the campaigns of this agent. */
 export function campaignsCommand(): Command {
   return new Command('campaigns')
     .description('list the campaigns of this node (default), or cancel one')
@@ -73,7 +72,7 @@ export function formatCampaignTable(campaigns: readonly CampaignSummaryView[]): 
     c.state === 'finished' && c.accepted === 0 ? 'undecided' : c.state,
     `${c.accepted} of ${c.tasks}`,
     String(c.undecided),
-    escapeForTerminal(c.cancelled === null ? c.purpose : `${c.purpose} (cancelled: ${c.cancelled})`),
+    escapeText(c.cancelled === null ? c.purpose : `${c.purpose} (cancelled: ${c.cancelled})`),
   ])
   return formatTable(columns, rows)
 }

@@ -4,7 +4,7 @@ import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
@@ -15,7 +15,6 @@ interface DiscoverOptions extends AgentOptions {
   forget?: boolean
 }
 
-/** `askee discover`: looks up the nodes and invitations that a domain publishes. */
 export function discoverCommand(): Command {
   return addAgentOptions(new Command('discover'))
     .description('look up the computers and invitations that a domain publishes')
@@ -68,9 +67,7 @@ export function formatDiscoveredDomain({ domain, written, participants }: Discov
       : `${domain} takes part in Askee.`,
     ...(written === null
       ? []
-      : [
-          `In Unicode it reads "${escapeForTerminal(written)}". Other names can look the same: compare ${domain}.`,
-        ]),
+      : [`In Unicode it reads "${escapeText(written)}". Other names can look the same: compare ${domain}.`]),
     ...participants.flatMap((one) => [
       '',
       `Computer ${one.node}`,
@@ -78,7 +75,7 @@ export function formatDiscoveredDomain({ domain, written, participants }: Discov
         ? `  Confirmed: the website of ${domain} names it.`
         : '  NOT CONFIRMED: nothing proves that it belongs to the domain.',
       ...invitationLines(one.invitation, inviting.length === 1 ? domain : undefined),
-      ...one.peers.map((peer) => `  First peer: ${escapeForTerminal(peer)}`),
+      ...one.peers.map((peer) => `  First peer: ${escapeText(peer)}`),
     ]),
   ]
 }
@@ -89,20 +86,18 @@ function invitationLines(
 ): string[] {
   if (invitation === null) return ['  It may be asked to help.']
   const { link, asks } = invitation
-  const who =
-    asks === null || asks.name === null ? 'It' : `It calls itself "${escapeForTerminal(asks.name)}" and`
+  const who = asks === null || asks.name === null ? 'It' : `It calls itself "${escapeText(asks.name)}" and`
   return [
     asks === null
       ? '  It asks for help. The terms come from that computer.'
-      : `  ${who} asks for help with: ${escapeForTerminal(asks.purpose)}`,
-    `  Read the terms, then agree or decline: askee join ${domain ?? shellQuote(escapeForTerminal(link))}`,
+      : `  ${who} asks for help with: ${escapeText(asks.purpose)}`,
+    `  Read the terms, then agree or decline: askee join ${domain ?? shellQuote(escapeText(link))}`,
   ]
 }
 
 /** Formats each rejected record as one line with its error code. */
 export function formatDiscoveryProblems({ problems }: Pick<DiscoveredView, 'problems'>): string[] {
   return problems.map(
-    ({ source, code, text }) =>
-      `${source === 'dns' ? 'DNS' : 'Website'}: ${code}: ${escapeForTerminal(text)}`,
+    ({ source, code, text }) => `${source === 'dns' ? 'DNS' : 'Website'}: ${code}: ${escapeText(text)}`,
   )
 }

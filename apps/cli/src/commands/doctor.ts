@@ -40,9 +40,7 @@ interface Diagnosis {
   readonly problem: string | null
   /** Missing containment layers, each with a remedy. */
   readonly missing: readonly { readonly name: string; readonly detail: string; readonly remedy: string }[]
-  /**
-   * Whether the operating system denies tasks access to the user's files. This can be true even at the tier `process`.
-   */
+  /** Whether the operating system denies tasks access to the user's files, as it may even at the tier `process`. */
   readonly isolated: boolean
   readonly signals: SignalSupport
   readonly dataDirectory: { readonly path: string; readonly state: string }

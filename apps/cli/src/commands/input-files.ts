@@ -2,7 +2,7 @@ import { globSync, readdirSync, type Stats, statSync } from 'node:fs'
 import { join, parse, sep } from 'node:path'
 import { fileErrorReason } from '@askee/core'
 import { usageError } from '../exit.ts'
-import { escapeForTerminal, printNote } from '../terminal/output.ts'
+import { escapeText, printNote } from '../terminal/output.ts'
 import { unreadableFileError } from './files.ts'
 
 const WILDCARD = /[*?[]|[@!+]\(/
@@ -44,9 +44,7 @@ function refuseFolder(path: string): never {
   throw unreadableFileError(path, { code: 'EISDIR' })
 }
 
-/**
- * Expands one glob pattern. A brace alternative without matches gives a warning, and no match at all gives an error.
- */
+/** Expands one glob pattern. A brace alternative without matches gives a warning; no match at all gives an error. */
 function expandPattern(pattern: string): string[] {
   if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
     try {
@@ -58,10 +56,9 @@ function expandPattern(pattern: string): string[] {
   const alternatives = [...new Set(expandBraces(pattern))]
   const matches = alternatives.map(matchesOf)
   const unmatched = alternatives.filter((_, i) => matches[i]?.length === 0)
-  if (unmatched.length === alternatives.length)
-    throw usageError(`no file matches ${escapeForTerminal(pattern)}`)
+  if (unmatched.length === alternatives.length) throw usageError(`no file matches ${escapeText(pattern)}`)
   if (unmatched.length > 0) {
-    const names = unmatched.slice(0, 10).map(escapeForTerminal).join(', ')
+    const names = unmatched.slice(0, 10).map(escapeText).join(', ')
     printNote(
       `warning: no file matches ${names}${unmatched.length > 10 ? ` and ${unmatched.length - 10} more` : ''}`,
     )
@@ -107,9 +104,7 @@ function isSearchable(path: string): boolean {
   const found = tryStat(path)
   // Node replaces the bytes of other encodings, and then finds nothing under that name.
   if (found === undefined && path.includes('\u{fffd}'))
-    printNote(
-      `warning: skipped ${escapeForTerminal(path)}: its name is not in UTF-8. Rename it if it holds inputs`,
-    )
+    printNote(`warning: skipped ${escapeText(path)}: its name is not in UTF-8. Rename it if it holds inputs`)
   return found?.isDirectory() === true
 }
 
@@ -121,7 +116,7 @@ function childrenOf(folder: string, segment: string): string[] {
   try {
     entries = readdirSync(folder)
   } catch (error) {
-    printNote(`warning: skipped the folder ${escapeForTerminal(folder)}: ${fileErrorReason(error)}`)
+    printNote(`warning: skipped the folder ${escapeText(folder)}: ${fileErrorReason(error)}`)
     return []
   }
   if (!WILDCARD.test(segment)) return entries.includes(segment) ? [literal] : []
@@ -133,6 +128,6 @@ export function listFolder(folder: string): string[] {
   try {
     return readdirSync(folder)
   } catch (error) {
-    throw usageError(`cannot read the folder ${escapeForTerminal(folder)}: ${fileErrorReason(error)}`)
+    throw usageError(`cannot read the folder ${escapeText(folder)}: ${fileErrorReason(error)}`)
   }
 }

@@ -5,7 +5,7 @@ import type { ControlClient, SubmitRequest } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
 import { usageError } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { escapeForTerminal } from '../terminal/output.ts'
+import { escapeText } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
 import { unreadableFileError } from './files.ts'
 import { MIB } from './limits.ts'
@@ -31,7 +31,7 @@ export interface TaskInput {
 }
 
 /** Wraps bytes in memory as a task input. */
-export function inputFromBytes(content: Uint8Array): TaskInput {
+export function inputOf(content: Uint8Array): TaskInput {
   return { digest: digestOf(content), length: content.byteLength, content }
 }
 
@@ -80,14 +80,14 @@ export function inputFileSize(path: string): number | null {
 export function assertInputSize(path: string, bytes: number): void {
   if (bytes <= MAX_INPUT_BYTES) return
   throw usageError(
-    `${escapeForTerminal(path)} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
+    `${escapeText(path)} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
   )
 }
 
 function readWhole(path: string): TaskInput {
   const content = readFileSync(path)
   assertInputSize(path, content.byteLength)
-  return inputFromBytes(content)
+  return inputOf(content)
 }
 
 async function readStreaming(path: string): Promise<TaskInput> {
@@ -114,7 +114,7 @@ async function* readAgain(path: string, length: number): AsyncGenerator<Uint8Arr
 }
 
 export function fileChangedError(path: string): AskeeError {
-  return usageError(`${escapeForTerminal(path)} was changed while it was sent`)
+  return usageError(`${escapeText(path)} was changed while it was sent`)
 }
 
 /**

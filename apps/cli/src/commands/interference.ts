@@ -16,7 +16,6 @@ interface MeasureOptions {
   readonly executor: ExecutorPolicy
 }
 
-/** `askee interference`: measures whether tasks slow down the user's programs. */
 export function interferenceCommand(): Command {
   return new Command('interference')
     .description('find out whether the work of Askee slows down the other programs of this computer')

@@ -6,7 +6,7 @@ import { fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeForTerminal, isFancy, printData, printJson, printNote } from '../terminal/output.ts'
+import { escapeText, isFancy, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { addConsentTermOptions, type ConsentTermOptions, choicesFromOptions } from './consent/limits.ts'
@@ -29,7 +29,6 @@ const DEFAULTS = `
 By default it asks for ${cpuPercentMax} % of a processor, ${ramMbMax} MiB and ${maxDurationHours} hours for each task,
 and ${storageGbMax} GB of disk, for ${INVITATION_LIFETIME_MS / 86_400_000} days. Volunteers can lower each.`
 
-/** `askee invite`: invites volunteers with a link or a QR code. */
 export function inviteCommand(): Command {
   return new Command('invite')
     .description('invite volunteers with a link or a QR code')
@@ -71,7 +70,7 @@ async function create(options: CreateOptions): Promise<void> {
   const name = options.name ?? (await askForName(options))
   const invitation = await client.createInvitation({
     ...limits,
-    purpose: escapeForTerminal(purpose),
+    purpose: escapeText(purpose),
     kinds: kinds ?? ['scientific-compute'],
     ...(name === undefined ? {} : { name }),
     ...(domain === undefined ? {} : { domain }),
@@ -106,9 +105,7 @@ async function create(options: CreateOptions): Promise<void> {
 const NO_NAME = 'Without --name, volunteers read "Somebody who gives no name asks for your idle computer".'
 const MAX_NAME_LENGTH = 100
 
-/**
- * Prompts for the name that volunteers see, but only on a terminal, so that scripts never block. It may be left empty.
- */
+/** Prompts for the optional name that volunteers see, but only on a terminal, so that scripts never block. */
 async function askForName({ json }: CreateOptions): Promise<string | undefined> {
   if (json === true || !process.stdin.isTTY || !process.stdout.isTTY || !process.stderr.isTTY)
     return undefined
@@ -170,7 +167,7 @@ function invitationTable(invitations: readonly OwnInvitationView[]): string {
       id.slice(0, 8),
       day(expires),
       kinds.join(', '),
-      escapeForTerminal(purpose),
+      escapeText(purpose),
     ]),
   )
 }

@@ -16,7 +16,6 @@ interface JoinOptions extends AgentOptions, ConsentTermOptions {
   acceptTerms?: string
 }
 
-/** `askee join`: opens an invitation, shows its terms, and grants a consent if the user agrees. */
 export function joinCommand(): Command {
   return addConsentTermOptions(addAgentOptions(new Command('join')))
     .description(

@@ -18,16 +18,12 @@ interface LeaveOptions {
   json?: boolean
 }
 
-/**
- * How long to wait for requesters to confirm the revocations. Those that do not confirm learn of them from the mesh.
- */
+/** How long to wait for requesters to confirm the revocations. Any other requester learns of them from the mesh. */
 const CONFIRMATION_TIMEOUT_MS = 10_000
 /** How long an agent on a busy machine may need to release its directory after it closes its socket. */
 const SHUTDOWN_TIMEOUT_MS = 120_000
 const POLL_INTERVAL_MS = 200
-/**
- * How long to wait for the leader lease: twice what an agent with default standby settings and reachable targets needs.
- */
+/** How long to wait for the leader lease: twice what an agent needs with default settings and reachable targets. */
 const STANDBY_MINUTES = 10
 
 /** `askee leave`: ends all consents, stops the agent and optionally erases its data, typically before uninstalling. */

@@ -27,7 +27,6 @@ const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
   go: 'Go 1.21 or newer, from https://go.dev/dl',
 }
 
-/** `askee new`: creates an example task. */
 export function newCommand(): Command {
   return new Command('new')
     .description('make a folder with a small example task, and say how to build and run it')
@@ -36,9 +35,7 @@ export function newCommand(): Command {
     .action(create)
 }
 
-/**
- * Rewrites a build command to run from the current folder, because `npx askee` may not work in the new task's folder.
- */
+/** Rewrites a build command to run from the current folder, because `npx askee` may not work in the task's folder. */
 export function commandInDirectory(directory: string, command: string): string {
   if (command.startsWith('askee '))
     return command.replace(/task\.\w+/g, (name) => shellQuote(join(directory, name)))

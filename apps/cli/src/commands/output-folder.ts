@@ -92,10 +92,7 @@ export class OutputFolder {
     return this.#written.has(index)
   }
 
-  /**
-   * Adds an existing result file to {@link changed} if its content differs. It is not replaced, as the user may have
-   * edited it.
-   */
+  /** Adds a result file to {@link changed} if its content differs. The file stays, as it may be the user's edit. */
   async compare(index: number, pieces: Pieces, ending: 'out' | 'failed'): Promise<void> {
     const path = join(this.path, `${index}.${ending}`)
     const found = await hashOf(createReadStream(path)).catch(() => undefined)
@@ -151,9 +148,7 @@ export class OutputFolder {
     this.#written.delete(index)
   }
 
-  /**
-   * Removes temporary files that are abandoned or obsolete. Recent ones stay, as another command may be writing them.
-   */
+  /** Removes abandoned or obsolete temporary files. Recent ones stay, as another command may be writing them. */
   async #removeParts(isOver: (index: number) => boolean): Promise<void> {
     for (const name of this.#parts) {
       const part = join(this.path, name)

@@ -27,7 +27,6 @@ export function parsePauseDuration(text: string): number {
   return length
 }
 
-/** `askee pause`: stops all work for a given time, or until `askee resume`. */
 export function pauseCommand(): Command {
   return addAgentOptions(new Command('pause'))
     .description('stop all work, for a time or until askee resume; consents stay valid')
@@ -56,7 +55,6 @@ export function resumeCommand(): Command {
     })
 }
 
-/** `askee finish`: completes the running tasks and accepts no new ones. */
 export function finishCommand(): Command {
   return addAgentOptions(new Command('finish'))
     .description('finish running tasks, and take no new ones until askee resume')

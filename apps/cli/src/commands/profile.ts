@@ -1,12 +1,11 @@
 import { errorCode, errorText, silentLogger, systemClock, systemTimers } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
-import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
+import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient, executorOption } from './options.ts'
 import { formatProfile, type MachineProfile } from './profile/lines.ts'
 
-/** `askee profile`: shows this machine's hardware, its current signals and the speed of tasks. */
 export function profileCommand(): Command {
   return addAgentOptions(new Command('profile'))
     .description("show this computer's hardware, the activity that Askee sees, and how fast tasks run here")
@@ -14,7 +13,7 @@ export function profileCommand(): Command {
     .action(async (options: AgentOptions & { readonly executor: ExecutorPolicy }) => {
       const profile = await collectProfile(options)
       if (options.json === true) printJson(profile)
-      else printData(formatProfile(profile, systemClock.now()).map(escapeForTerminal).join('\n'))
+      else printData(formatProfile(profile, systemClock.now()).map(escapeText).join('\n'))
     })
 }
 

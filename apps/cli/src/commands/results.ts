@@ -3,7 +3,7 @@ import type { Fuel } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { count } from '../terminal/count.ts'
-import { escapeForTerminal, printData, printNote, printText } from '../terminal/output.ts'
+import { escapeText, printData, printNote, printText } from '../terminal/output.ts'
 import { outputCell } from '../terminal/output-cell.ts'
 import { formatTable } from '../terminal/table.ts'
 import { type FailureContext, failureAdvice, trapLines } from '../terminal/traps.ts'
@@ -23,7 +23,6 @@ export interface ResultOptions {
   readonly outputDir?: string
 }
 
-/** `askee results`: waits for any campaign of this agent, and shows its results. */
 export function resultsCommand(): Command {
   return new Command('results')
     .argument('<campaign>', 'its id as submit printed it, or a prefix of it')
@@ -65,7 +64,7 @@ export async function showResults(
   for (const line of confidenceLines(view)) printNote(line)
   const changed = folder?.changed ?? []
   if (changed.length > 0) {
-    const names = changed.slice(0, 10).map(escapeForTerminal).join(', ') + (changed.length > 10 ? ' …' : '')
+    const names = changed.slice(0, 10).map(escapeText).join(', ') + (changed.length > 10 ? ' …' : '')
     printNote(
       `${count(changed.length, 'file')} changed after being written: ${names}. Delete such a file, and the same command restores it.`,
     )
@@ -93,10 +92,7 @@ function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] 
   ]
 }
 
-/**
- * Formats a note on the tasks that trapped. A trap is an accepted result, so the command's exit code does not reveal
- * it.
- */
+/** Formats a note on the tasks that trapped. A trap is an accepted result, so the exit code does not reveal it. */
 export function formatTrappedTasks(
   tasks: readonly {
     readonly index: number
@@ -218,14 +214,14 @@ function printTable(
       .join(', '),
     cells.get(task.index) ?? '',
   ])
-  if (view.cancelled !== null) printData(`cancelled: ${escapeForTerminal(view.cancelled)}\n`)
+  if (view.cancelled !== null) printData(`cancelled: ${escapeText(view.cancelled)}\n`)
   printData(formatTable(columns, rows))
   const { length } = view.tasks
   if (length > MAX_ROWS) {
     const accepted = view.tasks.filter(({ state }) => state === 'accepted').length
     printData(`… ${length - MAX_ROWS} more; ${accepted} of ${length} accepted`)
   }
-  if (folder !== undefined) printNote(`results are in ${escapeForTerminal(folder.path)}`)
+  if (folder !== undefined) printNote(`results are in ${escapeText(folder.path)}`)
   for (const { node, offence, task } of view.accused) printData(`accused: ${node} (${offence}, ${task})`)
 }
 
@@ -242,6 +238,6 @@ export function formatUndecidedReasons(
   return [...byReason].map(([reason, stopped]) => {
     const failure = stopped.find((task) => task.failure !== undefined)?.failure
     const advice = failure === undefined ? '' : `. ${failureAdvice(failure, context)}`
-    return `\n${count(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${escapeForTerminal(reason)}${advice}`
+    return `\n${count(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${escapeText(reason)}${advice}`
   })
 }

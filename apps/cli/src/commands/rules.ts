@@ -8,7 +8,6 @@ import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { unreadableFileError } from './files.ts'
 import { controlClient } from './options.ts'
 
-/** `askee rules`: shows, sets or tests the rules for when and how hard this computer works. */
 export function rulesCommand(): Command {
   return new Command('rules')
     .description('show, set or test when and how hard this computer may work')

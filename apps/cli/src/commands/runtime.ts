@@ -18,7 +18,6 @@ interface RuntimeOptions {
   readonly control?: string
 }
 
-/** `askee runtime`: downloads the Python runtime for tasks, and lists its packages. */
 export function runtimeCommand(): Command {
   return new Command('runtime')
     .description('download the Python that volunteers run, and list its packages')

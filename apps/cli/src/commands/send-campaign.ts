@@ -8,7 +8,7 @@ import { printNote } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
 import { type CampaignOptions, selectAssurance, toVerificationFields } from './campaign-options.ts'
 import type { CampaignTerms } from './campaign-terms.ts'
-import { ALONG_BYTES, inputFromBytes, sendInputs, type TaskInput } from './inputs.ts'
+import { ALONG_BYTES, inputOf, sendInputs, type TaskInput } from './inputs.ts'
 import { DEFAULT_MEMORY_AND_TIME, explicitLimits, type MemoryAndTimeLimits, MIB } from './limits.ts'
 import { readTask } from './task-module.ts'
 import { type AwaitedCampaigns, shortId } from './waiting.ts'
@@ -43,9 +43,7 @@ export async function readChecker({ check, memoryMb }: CampaignOptions): Promise
   return (await readTask(check, { memoryBytes, stack: 'usual' })).module
 }
 
-/**
- * Lowers the memory limit to the module's declared maximum, because a higher one would needlessly exclude volunteers.
- */
+/** Lowers the memory limit to the module's declared maximum, since a higher one would needlessly exclude volunteers. */
 export function capLimitsToModule(
   { memory }: Pick<PreparedTask['admission'], 'memory'>,
   limits: ExecutionLimits,
@@ -86,7 +84,7 @@ export async function sendCampaign(
 /** Stores a module in the agent. A large one, such as an interpreter, is sent only if the agent lacks it. @returns its digest */
 export async function sendModule(client: ControlClient, module: Uint8Array): Promise<string> {
   if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
-  const input = inputFromBytes(module)
+  const input = inputOf(module)
   if ((await client.blockSize(input.digest)) === null) await sendInputs(client, [input])
   return input.digest
 }

@@ -67,7 +67,6 @@ interface SimulateOptions extends LimitOptions, RefereeOptions {
   live?: boolean
 }
 
-/** `askee simulate`: runs a mesh of real agents on this machine and checks every accepted result. */
 export function simulateCommand(): Command {
   const tolerated = faultToleranceOption()
   tolerated.description += ' (default: the number of faulty nodes, at least 1)'

@@ -2,14 +2,13 @@ import type { ConsentView, ParanoidView, StatusView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
+import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { controlClient } from './options.ts'
 
 /** Maximum number of consents, leases or campaigns that are listed. */
 const MAX_LISTED = 8
 
-/** `askee status`: shows the agent's consents, tasks, campaigns, peers and credit. */
 export function statusCommand(): Command {
   return new Command('status')
     .description('show consents, tasks, campaigns, peers and credit of the agent')
@@ -48,7 +47,7 @@ function statusLines(
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
     `peers     ${status.peers.length}`,
     ...formatBootstrapPeers(status.firstPeers, status.peers.length, 10),
-    ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeForTerminal(problem)}`),
+    ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeText(problem)}`),
     `executor  ${executor.name}: ${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`,
     ...(executor.reason === undefined ? [] : [`          ${executor.reason}`]),
     ...consentLines(status.consents),
@@ -58,7 +57,7 @@ function statusLines(
     ...leaseLines(worker.leases),
     ...campaignLines(status.campaigns, mode),
     `storage   ${(storage.bytes / 1e6).toFixed(1)} of ${megabytes} MB`,
-    ...(status.keyAlarms ?? []).map((text) => `ALARM     ${escapeForTerminal(text)}`),
+    ...(status.keyAlarms ?? []).map((text) => `ALARM     ${escapeText(text)}`),
     ...backupLines(status.backups),
     ...auditLines(status.audit),
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),
@@ -79,7 +78,7 @@ function consentLines({ live, suspended, open, over }: StatusView['consents']): 
     ...live
       .slice(0, MAX_LISTED)
       .flatMap(({ id, requester, purpose, expires, running, use }) => [
-        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${count(running, 'task')} running`} for ${short(requester)}, "${escapeForTerminal(purpose)}", until ${date(expires)}`,
+        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${count(running, 'task')} running`} for ${short(requester)}, "${escapeText(purpose)}", until ${date(expires)}`,
         ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
       ]),
     ...more(live.length, 'askee consent list'),
@@ -99,7 +98,7 @@ export function formatSuspendedConsents(
       .slice(0, MAX_LISTED)
       .map(
         ({ id, requester, purpose }) =>
-          `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${escapeForTerminal(purpose)}": askee consent resume ${id.slice(0, 8)}`,
+          `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${escapeText(purpose)}": askee consent resume ${id.slice(0, 8)}`,
       ),
     ...more(consents.length, 'askee consent list'),
   ]
@@ -153,7 +152,7 @@ function campaignLines({ running, over }: StatusView['campaigns'], mode: Paranoi
       .slice(0, MAX_LISTED)
       .map(
         ({ id, accepted, provisional, tasks, volunteers, purpose }) =>
-          `          ${id.slice(0, 12)}  ${accepted} of ${count(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${count(volunteers.ready, 'volunteer')}, "${escapeForTerminal(purpose)}"`,
+          `          ${id.slice(0, 12)}  ${accepted} of ${count(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${count(volunteers.ready, 'volunteer')}, "${escapeText(purpose)}"`,
       ),
     ...more(running.length, 'askee campaigns'),
   ]
@@ -170,7 +169,7 @@ function backupLines(backups: StatusView['backups']): string[] {
     places === 0
       ? 'backups   none: askee recovery use PLACE'
       : `backups   in ${count(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${date(newest)}`}`,
-    ...alarms.map((text) => `ALARM     ${escapeForTerminal(text)}`),
+    ...alarms.map((text) => `ALARM     ${escapeText(text)}`),
   ]
 }
 
@@ -182,13 +181,13 @@ function auditLines({ state, entries, cosigned, alarms, contradicted }: StatusVi
       : `the first ${cosigned.size} cosigned by ${cosigned.by.length}`
   return [
     `audit     ${count(entries, 'entry', 'entries')}, ${seen}`,
-    ...alarms.map(({ code, text }) => `ALARM     ${code}: ${escapeForTerminal(text)}`),
+    ...alarms.map(({ code, text }) => `ALARM     ${code}: ${escapeText(text)}`),
     ...(state === 'held'
       ? [
           '          no new consent is granted and no new task is accepted. Restore the newest copy, or: askee audit accept --reason WHY',
         ]
       : []),
-    ...contradicted.map(({ node, text }) => `peer      ${node}: ${escapeForTerminal(text)}`),
+    ...contradicted.map(({ node, text }) => `peer      ${node}: ${escapeText(text)}`),
   ]
 }
 

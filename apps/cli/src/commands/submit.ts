@@ -6,7 +6,7 @@ import { printData, printJson, printNote } from '../terminal/output.ts'
 import { addCampaignOptions, type CampaignOptions } from './campaign-options.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign-terms.ts'
 import { expandInputs } from './input-files.ts'
-import { inputFromBytes, readInputs, type TaskInput } from './inputs.ts'
+import { inputOf, readInputs, type TaskInput } from './inputs.ts'
 import { toExecutionLimits } from './limits.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
@@ -29,7 +29,6 @@ interface SubmitOptions extends CampaignOptions {
   json?: boolean
 }
 
-/** `askee submit`: sends a campaign that runs one module on many inputs. */
 export function submitCommand(): Command {
   const submitting = new Command('submit')
     .description('send a campaign: several volunteers run the module on each input')
@@ -61,7 +60,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   const limits = capLimitsToModule(task.admission, given)
   assertWithinInvitationLimits(work, limits)
   const inputs =
-    options.input === undefined ? [inputFromBytes(new Uint8Array())] : await readNamedInputs(options.input)
+    options.input === undefined ? [inputOf(new Uint8Array())] : await readNamedInputs(options.input)
   const folder = options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir)
   const plan = { task, checker: await readChecker(options), work, limits, areCeilings: false, options }
 

@@ -3,13 +3,12 @@ import { shellQuote, silentLogger, systemClock, systemTimers } from '@askee/core
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { withNpxPrefix } from '../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { readNamedFile, writeFileArgument } from './files.ts'
 import { withExecutor } from './local-executor.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
-/** `askee trust proof`: exports a fraud proof against a node. */
 export function proofCommand(): Command {
   return addAgentOptions(new Command('proof'))
     .description('write a proof, which anybody can check, that a node gave a wrong result')
@@ -58,17 +57,14 @@ export function verifyProofCommand(): Command {
       if (options.json === true) printJson(found)
       else {
         printData(`proven    ${node} signed a step that the task does not produce`)
-        printData(`campaign  ${campaign.id} "${escapeForTerminal(purpose)}" of ${requester}`)
+        printData(`campaign  ${campaign.id} "${escapeText(purpose)}" of ${requester}`)
         printData(`module    ${module}`)
         printData(`input     ${input}`)
       }
     })
 }
 
-/**
- * Verifies a zero-knowledge proof. This does not authenticate the node that it names: only the requester has that
- * signature.
- */
+/** Verifies a zero-knowledge proof, but not which node made it: only the requester has that node's signature. */
 async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
   const { claimOf, createProver } = await import('@askee/proofs')
   const claim = claimOf(answer)
@@ -82,8 +78,8 @@ async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): 
   const number = Buffer.from(claim.input).toString()
   if (json === true) return printJson({ node, number, campaign, task, deadline })
   printData(
-    `proven    whoever made this knew two numbers greater than 1 whose product is ${escapeForTerminal(number)}`,
+    `proven    whoever made this knew two numbers greater than 1 whose product is ${escapeText(number)}`,
   )
-  printData(`made for  ${escapeForTerminal(node)}`)
-  printData(`campaign  ${escapeForTerminal(campaign)}, task ${task}`)
+  printData(`made for  ${escapeText(node)}`)
+  printData(`campaign  ${escapeText(campaign)}, task ${task}`)
 }

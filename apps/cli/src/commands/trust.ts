@@ -2,14 +2,13 @@ import type { TrustChangeView, TrustedNodeView, TrustHistoryView, ZoneView } fro
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
+import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 import { proofCommand, verifyProofCommand } from './trust-proof.ts'
 
-/** `askee trust`: shows the record and trust zone of each node that computed for this one. */
 export function trustCommand(): Command {
   return new Command('trust')
     .description('show which nodes computed for this one, and how far each is trusted (default: list)')
@@ -159,13 +158,13 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
     case 'pardoned':
       return 'the node that contradicted it turned out to give wrong results'
     default:
-      return escapeForTerminal(cause)
+      return escapeText(cause)
   }
 }
 
 /** Task ids are zero-based, but inputs are shown counting from 1. */
 function taskName(task: string, purpose: string | null): string {
   const [campaign = '', index = ''] = task.split('/')
-  const of = purpose === null ? '' : ` "${escapeForTerminal(purpose)}"`
+  const of = purpose === null ? '' : ` "${escapeText(purpose)}"`
   return `input ${Number(index) + 1} of campaign ${campaign.slice(0, 12)}${of}`
 }

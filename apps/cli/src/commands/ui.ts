@@ -3,7 +3,6 @@ import { Command } from 'commander'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { controlClient } from './options.ts'
 
-/** `askee ui`: opens the agent's dashboard in the browser. */
 export function uiCommand(): Command {
   return new Command('ui')
     .description("open Askee's window in the browser")

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
-import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
+import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { canInstall, install, isRootForOtherUser, restartOutdatedAgent } from '../update/install.ts'
 import {
   bundledTufRootPath,
@@ -22,7 +22,6 @@ interface UpdateOptions {
   json?: boolean
 }
 
-/** `askee update`: downloads the newest release, verifies its signatures and installs it. */
 export function updateCommand(): Command {
   return new Command('update')
     .description('get the newest version of Askee, verified by the signatures of its maintainers')
@@ -104,7 +103,7 @@ function newVersion({
   notes: string
 }): string {
   const size = bytes === null ? '' : ` (${(bytes / 1e6).toFixed(1)} MB)`
-  const lines = notes.split('\n').map((line) => `  ${escapeForTerminal(line)}`)
+  const lines = notes.split('\n').map((line) => `  ${escapeText(line)}`)
   return [`Askee ${newest} is ready${size}`, ...(notes === '' ? [] : lines)].join('\n')
 }
 

@@ -5,7 +5,7 @@ import { shellQuote } from '@askee/core'
 import { count } from '../terminal/count.ts'
 import { formatDuration } from '../terminal/duration.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeForTerminal, printNote } from '../terminal/output.ts'
+import { escapeText, printNote } from '../terminal/output.ts'
 import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time-left.ts'
 import { type FailureContext, formatTaskFailure } from '../terminal/traps.ts'
@@ -211,6 +211,6 @@ export function describeMissingVolunteers(
       ? 'Their consent covers the work. It starts when they resume; the owner sees why with: askee why'
       : ready > 0 || UNAVAILABLE_REASONS.some(([why]) => (volunteers[why] ?? 0) > 0)
         ? 'Tasks wait for volunteers until the deadline.'
-        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${escapeForTerminal(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellQuote(escapeForTerminal(purpose))}${extractAgentOptions(process.argv)}`
+        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${escapeText(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellQuote(escapeText(purpose))}${extractAgentOptions(process.argv)}`
   return `${formatVolunteerCounts(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
 }

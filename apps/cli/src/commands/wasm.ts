@@ -30,7 +30,6 @@ async function prepareAndCheck(
   return { module, admission: check(module, { abi: 'none' }) }
 }
 
-/** `askee wasm`: checks or instruments a module, as a node does before running it. */
 export function wasmCommand(): Command {
   const wasm = new Command('wasm').description(
     'check and instrument WebAssembly modules (docs/reference/determinism.md)',

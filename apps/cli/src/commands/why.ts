@@ -2,11 +2,10 @@ import type { StateReasonView, StateView } from '@askee/client'
 import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson } from '../terminal/output.ts'
+import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
 
-/** `askee why`: explains whether this machine is working, for whom, and if not, why. */
 export function whyCommand(): Command {
   return addAgentOptions(new Command('why'))
     .description('say whether this computer works now, for whom, and why or why not')
@@ -96,7 +95,7 @@ export function formatWorkState({ state, since, until, next, running, reasons }:
       : [`${count(running.length, 'task')} ${running.length === 1 ? 'runs' : 'run'} now:`]),
     ...running.map(
       ({ requester, name, purpose, since }) =>
-        `  for ${name === null ? `node ${requester}` : `"${escapeForTerminal(name)}"`}: "${escapeForTerminal(purpose)}", since ${formatLocalTime(since)}`,
+        `  for ${name === null ? `node ${requester}` : `"${escapeText(name)}"`}: "${escapeText(purpose)}", since ${formatLocalTime(since)}`,
     ),
   ]
 }
@@ -125,7 +124,7 @@ function reasonLine({ code, until, measured, threshold }: StateReasonView): stri
           : ` Measured ${measured}${unit}${threshold === null ? '' : `, the limit is ${threshold}${unit}`}.`
   const end = until === null || code === 'person/paused' ? '' : ` Until ${formatLocalTime(until)}.`
   const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
-  return `${REASONS[code] ?? `${escapeForTerminal(code)}.`}${numbers}${end}${help}`
+  return `${REASONS[code] ?? `${escapeText(code)}.`}${numbers}${end}${help}`
 }
 
 /** Formats a time in the local time zone, such as `2026-01-05 22:00`. */

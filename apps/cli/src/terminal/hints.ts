@@ -50,9 +50,7 @@ export function withNpxPrefix(text: string, script = process.env.npm_lifecycle_s
   return /^(['"]?)askee\1$/.test(script ?? '') ? text.replaceAll(ANY_COMMAND, 'npx askee ') : text
 }
 
-/**
- * Extracts `options` and their values from `argv` as a shell-quoted suffix. The default is `--data` and `--control`.
- */
+/** Extracts `options` (default: `--data` and `--control`) and their values from `argv` as a shell-quoted suffix. */
 export function extractAgentOptions(
   argv: readonly string[],
   options: readonly string[] = AGENT_OPTIONS,
@@ -67,7 +65,7 @@ export function extractAgentOptions(
     .join('')
 }
 
-/** The options in `argv` that unlock the keys of an authority or fleet, in the format of {@link extractAgentOptions}. */
+/** Like {@link extractAgentOptions}, for the options that unlock the keys of an authority or fleet. */
 export function extractAuthorityOptions(argv: readonly string[]): string {
   return extractAgentOptions(argv, AUTHORITY_OPTIONS)
 }

@@ -41,9 +41,7 @@ export function handleStreamErrors(): void {
   process.stderr.off('error', ignore).on('error', ignore)
 }
 
-/**
- * Stops output failures from changing the exit code. Long-running services call this, as their output is incidental.
- */
+/** Stops output failures from changing the exit code. Services call this, because their output is incidental. */
 export function makeStdoutOptional(): void {
   isStdoutOptional = true
 }
@@ -83,6 +81,6 @@ export function isFancy(stream: NodeJS.WriteStream): boolean {
 }
 
 /** Escapes control and invisible characters, so that untrusted text is safe to print. */
-export function escapeForTerminal(text: string): string {
+export function escapeText(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Co}\p{Cn}]/gu, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`)
 }

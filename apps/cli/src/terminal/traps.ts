@@ -9,7 +9,7 @@ import {
   MIB,
 } from '../commands/limits.ts'
 import { formatCpuTime, formatDuration } from './duration.ts'
-import { escapeForTerminal } from './output.ts'
+import { escapeText } from './output.ts'
 
 /** Optional details of a failed task, which make the advice more specific. */
 export interface FailureContext {
@@ -96,5 +96,5 @@ export function failureAdvice({ cause, cpuTimeMs }: TaskFailureView, context: Fa
 
 /** Formats why volunteers could not compute a task, followed by a remedy. */
 export function formatTaskFailure(failure: TaskFailureView, context?: FailureContext): string {
-  return `${escapeForTerminal(failure.message)}. ${failureAdvice(failure, context)}`
+  return `${escapeText(failure.message)}. ${failureAdvice(failure, context)}`
 }

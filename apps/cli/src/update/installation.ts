@@ -32,7 +32,7 @@ export function releaseFileName({ kind }: Installation, version: string): string
   return undefined
 }
 
-/** The command that installs a release manually. @param file the verified download, if {@link releaseFileName} names one */
+/** The command that installs a release manually. @param file the verified download, if there is one */
 export function manualInstallCommand({ kind }: Installation, file = ''): string {
   // A manual installation is needed only if the folder belongs to another user.
   if (kind === 'npm')

@@ -184,9 +184,7 @@ export const updateFailureFile = {
     )
   },
   forget: (data: string): void => rmSync(updateFailureFile.path(data), { force: true }),
-  /**
-   * Returns the last update's error, if it failed. The file remains until the next attempt, for the dashboard to show.
-   */
+  /** Returns the last update's error, if any. The file remains until the next attempt, for the dashboard to show. */
   read(data: string): AskeeError | undefined {
     if (!existsSync(updateFailureFile.path(data))) return undefined
     const { message } = parse(JSON.parse(readFileSync(updateFailureFile.path(data), 'utf8')), failureSchema)

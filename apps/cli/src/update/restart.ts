@@ -34,9 +34,7 @@ export function execAskeeCommand(args: readonly string[]): never {
   return process.execve(program, [program, ...args], process.env)
 }
 
-/**
- * Records a failed update. If the file cannot be written, the error is only printed, so that the agent still restarts.
- */
+/** Records a failed update. If that cannot be written, the error is only printed, so that the agent still restarts. */
 function recordFailure(data: string, error: unknown): void {
   try {
     updateFailureFile.write(data, error)

@@ -4,7 +4,7 @@ import { type AgentQuery, getControlClient, useConnection } from './connection.t
 
 const MIN_PAUSE_MS = 1000
 /**
- * The delay between polls, as a multiple of the last response time, so that slow requests do not keep the agent busy.
+ * The delay between polls, as a multiple of the last response time, to limit the load on the agent.
  */
 const PAUSE_FACTOR = 4
 

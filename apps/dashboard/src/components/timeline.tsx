@@ -50,9 +50,7 @@ export function totalTimeByActivity(stretches: readonly ChartInterval[]): readon
   return [worked, ...[...sums.values()].sort((a, b) => b.length - a.length)]
 }
 
-/**
- * Converts quarter-hour totals to chart intervals. The order within a quarter hour is unknown, so work is drawn first.
- */
+/** Converts quarter-hour totals to chart intervals. The order within a quarter hour is unknown, so work comes first. */
 export function toChartIntervals(quarters: readonly QuarterHourView[]): readonly ChartInterval[] {
   const stretches: ChartInterval[] = []
   for (const quarter of quarters) {

@@ -74,10 +74,7 @@ async function assertUnchanged([path, file]: readonly [string, File]): Promise<v
     })
 }
 
-/**
- * Runs `act` on the items concurrently. After a failure it starts no more, and rejects once the running ones have
- * ended.
- */
+/** Runs `act` on the items concurrently. After a failure it starts no more, and rejects once all calls have ended. */
 async function inParallel<T>(
   items: T[],
   signal: AbortSignal,

@@ -133,9 +133,7 @@ function useClickGuard(): boolean {
   return isClickable
 }
 
-/**
- * Fetches the consent text for these choices. The returned `latest` resolves to the text for the most recent choices.
- */
+/** Fetches the consent text for these choices. The returned `latest` resolves to the text for the newest choices. */
 function useReview(
   id: string,
   choices: Choices,
@@ -258,9 +256,7 @@ function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/**
- * A button that verifies the requester's domain. It is not automatic, because the request reveals the user's address.
- */
+/** A button that verifies the requester's domain. It needs a click, because the request reveals the user's address. */
 function Domain(props: {
   domain: string
   /** The node that the domain must confirm. */

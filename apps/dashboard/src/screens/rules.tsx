@@ -224,9 +224,7 @@ function valueText(limit: Limit, value: number | null): string {
   return `${count(value)} ${limit === 'temperature' ? '°C' : limit === 'network' ? 'Mbit/s' : '%'}`
 }
 
-/**
- * The input field for the programs that block work. It holds the raw text, so that a trailing comma survives typing.
- */
+/** The input field for the programs that block work. It holds the raw text, so that a trailing comma can be typed. */
 function Programs({ programs, change }: { programs: readonly string[]; change: Change }): JSX.Element {
   const [typed, setTyped] = useState('')
   const isTyped = String(namesIn(typed)) === String(programs)

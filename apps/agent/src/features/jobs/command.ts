@@ -77,9 +77,7 @@ export async function spawnAskeeRun(request: AskeeRunRequest): Promise<AskeeRunO
   return { succeeded: code === 0, output, log }
 }
 
-/**
- * Builds the `askee run` arguments for the job's files. Paths start with a dot, so that none is parsed as an option.
- */
+/** Builds the `askee run` arguments for the job's files. Paths start with a dot, so none is parsed as an option. */
 async function fileArguments({ folder, outputDir }: AskeeRunRequest): Promise<string[]> {
   const [program] = await folder.list('program')
   if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')

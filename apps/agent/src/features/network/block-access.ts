@@ -1,10 +1,7 @@
 import type { Requester, Worker } from '@askee/compute'
 import type { Libp2pMeshInit } from '@askee/network'
 
-/**
- * Decides which peers may fetch a block from this node, and how fast. It refuses every peer until `delegateTo` is
- * called.
- */
+/** Decides which peers may fetch a block from this node, and how fast. It refuses all peers before `delegateTo`. */
 export interface BlockAccess extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
   /** Hands the decisions to the requester and the worker, which need the mesh and are therefore created after it. */
   delegateTo(owners: BlockOwners): void

@@ -102,9 +102,7 @@ async function consentPhases(paths: AgentPaths): Promise<string | readonly strin
   }
 }
 
-/**
- * Sets up a database with two consents that was restored from a copy. One consent was revoked after the copy was made.
- */
+/** Sets up a restored copy of a database with two consents. One consent was revoked after the copy was made. */
 async function setUpRollback() {
   const paths = home()
   const ids = await withConsents(paths, (registry) =>

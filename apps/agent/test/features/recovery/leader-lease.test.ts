@@ -50,9 +50,7 @@ async function openLease(name: string) {
   return { leaderLease, sign, end, found, restart, folder: folderTarget(place, key.id) }
 }
 
-/**
- * Resolves once the agent is waiting for the user to confirm that no standby runs. Earlier confirmations are ignored.
- */
+/** Resolves once the agent waits for the user to confirm that no standby runs. Earlier confirmations are ignored. */
 const untilWaiting = (name: string) => expect.poll(() => existsSync(join(folder, name, 'unsure'))).toBe(true)
 
 it('REC-1 the primary stops signing while it cannot renew its lease at the backup targets', async () => {

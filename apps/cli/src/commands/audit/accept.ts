@@ -4,7 +4,6 @@ import { printData, printJson } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-/** `askee audit accept`: clears an alarm by starting a new log from the current state. */
 export function acceptAlarmCommand(): Command {
   return addAgentOptions(new Command('accept'))
     .description(

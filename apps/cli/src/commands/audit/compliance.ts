@@ -3,7 +3,7 @@ import { shellQuote } from '@askee/core'
 import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, integer, repeated } from '../options.ts'
@@ -79,11 +79,11 @@ export function legalHoldCommand(): Command {
         return
       }
       printData(
-        `hold ${hold}: nothing about ${escapeForTerminal(subject)} is purged or erased until its release. Recorded in entry ${receipt.index}`,
+        `hold ${hold}: nothing about ${escapeText(subject)} is purged or erased until its release. Recorded in entry ${receipt.index}`,
       )
       printNote(
         makeCommandsPasteable(
-          `Other holds stay in force. To release this one, give its number: askee audit release ${shellQuote(escapeForTerminal(subject))} --hold ${hold} --reason TEXT`,
+          `Other holds stay in force. To release this one, give its number: askee audit release ${shellQuote(escapeText(subject))} --hold ${hold} --reason TEXT`,
         ),
       )
       // If the hold is the only entry about the subject, its id is probably mistyped.
@@ -105,7 +105,7 @@ export function releaseHoldCommand(): Command {
       if (options.json === true) printJson({ receipt })
       else {
         printData(
-          `hold ${hold} released; unless another hold exists, ${escapeForTerminal(subject)} can be purged or erased again. Recorded in entry ${receipt.index}`,
+          `hold ${hold} released; unless another hold exists, ${escapeText(subject)} can be purged or erased again. Recorded in entry ${receipt.index}`,
         )
       }
     })

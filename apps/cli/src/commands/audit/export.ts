@@ -6,7 +6,7 @@ import { AskeeError, errorCode, fileError, fileErrorReason, type NodeId, shellQu
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient, integer } from '../options.ts'
@@ -203,13 +203,13 @@ function exportText(verified: VerifiedExport): string {
   const counts = contentsOf(entries)
   return [
     `log of       ${node}`,
-    `exported     ${new Date(at).toISOString()} for ${escapeForTerminal(exporter)}: ${escapeForTerminal(reason)}`,
+    `exported     ${new Date(at).toISOString()} for ${escapeText(exporter)}: ${escapeText(reason)}`,
     `${to - from === 1 ? `entry        ${from}` : `entries      ${from} to ${to - 1}`}: ${counts.readable} readable, ${counts.erased} erased, ${counts.purged} purged, ${counts.withheld} withheld`,
     `checkpoint   ${checkpoint.size} entries, cosigned by ${checkpoint.cosignatures.length}`,
     `custody      export ${number}${previous.length === 0 ? '' : `, after ${previous.map((one) => `${one.number} (entry ${one.index}, ${one.digest.slice(0, 16)}…)`).join(', ')}`}${unproven === 0 ? '' : `; NOT PROVEN: the ${unproven} before it, made while an alarm was open`}`,
     ...removals.map(
       ({ index, at, kind, because, count, ranges }) =>
-        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${formatRanges(ranges)}; ${escapeForTerminal(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
+        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${formatRanges(ranges)}; ${escapeText(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
     ),
     `SHA-256      ${digest}`,
     'intact: nothing was changed, left out or added',

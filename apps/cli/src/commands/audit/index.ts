@@ -12,7 +12,6 @@ import { logCommand } from './log.ts'
 import { removalsCommand } from './removals.ts'
 import { proveCommand, verifyCommand } from './verify.ts'
 
-/** `askee audit`: reads, verifies and exports this node's audit log. */
 export function auditCommand(): Command {
   const audit = new Command('audit').description('read, verify and export the audit log of this node')
   for (const command of [

@@ -1,6 +1,6 @@
 import { type AuditEntryView, type AuditPage, MAX_AUDIT_PAGE } from '@askee/client'
 import { Command } from 'commander'
-import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, integer } from '../options.ts'
@@ -46,14 +46,14 @@ function entriesTable(entries: readonly AuditEntryView[]): string {
       new Date(at).toISOString(),
       action,
       outcome,
-      escapeForTerminal(subject ?? '—'),
+      escapeText(subject ?? '—'),
       content === null
         ? // Only `removals` and `verify` can confirm that a purge removed it.
           state === 'purged'
           ? 'gone'
           : state
         : shortened(
-            escapeForTerminal(
+            escapeText(
               Object.entries(content)
                 .map(([key, value]) => `${key} ${value}`)
                 .join(', '),

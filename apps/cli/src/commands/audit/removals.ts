@@ -1,6 +1,6 @@
 import type { RemovalsView } from '@askee/client'
 import { Command } from 'commander'
-import { escapeForTerminal, printData, printJson } from '../../terminal/output.ts'
+import { escapeText, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
@@ -26,7 +26,7 @@ function removalsText(removals: RemovalsView): string {
     String(index),
     new Date(at).toISOString(),
     kind,
-    escapeForTerminal(because),
+    escapeText(because),
     String(count),
     positions.length <= MAX_SHOWN ? positions : `${positions.slice(0, MAX_SHOWN)}…`,
     left === 0 ? 'gone' : `${left} STILL READABLE: it was interrupted, run it again`,

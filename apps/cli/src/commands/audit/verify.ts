@@ -3,7 +3,7 @@ import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson } from '../../terminal/output.ts'
+import { escapeText, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
@@ -54,9 +54,9 @@ export function formatVerification(verified: AuditVerificationView): string {
     ...(verified.seals === 0 ? [] : [`seals        ${verified.seals} of earlier audit keys`]),
     `witnesses    ${witnessesText(verified)}`,
     ...alarms.map(
-      ({ code, text, witness }) => `ALARM        ${code}, ${witness ?? 'here'}: ${escapeForTerminal(text)}`,
+      ({ code, text, witness }) => `ALARM        ${code}, ${witness ?? 'here'}: ${escapeText(text)}`,
     ),
-    ...contradicted.map(({ node, text }) => `peer         ${node}: ${escapeForTerminal(text)}`),
+    ...contradicted.map(({ node, text }) => `peer         ${node}: ${escapeText(text)}`),
     ...(findings.length === 0 ? [] : [findingsTable(findings)]),
     ...(verified.found > findings.length ? [`and ${verified.found - findings.length} more findings`] : []),
     verdictText(verified),
@@ -146,6 +146,6 @@ function findingsTable(findings: AuditVerificationView['findings']): string {
       { title: 'to', align: 'right' },
       { title: 'what', align: 'left' },
     ],
-    findings.map(({ code, from, to, text }) => [code, String(from), String(to), escapeForTerminal(text)]),
+    findings.map(({ code, from, to, text }) => [code, String(from), String(to), escapeText(text)]),
   )
 }

@@ -9,7 +9,6 @@ import {
 } from './issue.ts'
 import { verifyCommand } from './verify.ts'
 
-/** `askee authority`: certificates for the nodes of an organisation. */
 export function authorityCommand(): Command {
   const authority = new Command('authority').description(
     'run a certificate authority: issue, revoke and verify certificates of nodes',

@@ -162,9 +162,7 @@ export function revocationListsCommand(): Command {
   )
 }
 
-/**
- * `askee authority recover`: restores an authority that lost its folder or its record of the latest revocation lists.
- */
+/** `askee authority recover`: restores an authority that lost its folder or the record of its revocation lists. */
 export function recoverCommand(): Command {
   return commandWithAuthorityKeys(
     'recover',

@@ -3,7 +3,6 @@ import { Command, Option } from 'commander'
 import { printData, printJson } from '../../terminal/output.ts'
 import { readNamedFile } from '../files.ts'
 
-/** `askee authority verify`: verifies a node's certificate against the published certificates and revocation lists. */
 export function verifyCommand(): Command {
   return new Command('verify')
     .description("verify a node's certificate against an authority's root and its current revocation lists")

@@ -11,7 +11,6 @@ To load it in every new shell:
   fish        askee completion fish > ~/.config/fish/completions/askee.fish
   PowerShell  askee completion powershell | Out-String | Add-Content $PROFILE`
 
-/** `askee completion`: prints a shell's completion script, and answers that script's queries. */
 export function completionCommand(program: Command): Command {
   return new Command('completion')
     .description('print the script that completes commands and options in your shell')

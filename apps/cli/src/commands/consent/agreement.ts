@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline/promises'
 import type { Choices, ControlClient, ReviewView } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { excessLimitWarnings } from './limits.ts'
 import { restrictiveTermsWarnings } from './restrictive-terms.ts'
 
@@ -56,7 +56,7 @@ export async function askForAgreement(
   for (const note of notes) printNote(note)
   for (const { field, before, after, effect } of differences ?? []) {
     printNote(
-      `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeForTerminal(before)} → ${escapeForTerminal(after)}`,
+      `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeText(before)} → ${escapeText(after)}`,
     )
   }
   if (differences !== null && differences.length > 0) {

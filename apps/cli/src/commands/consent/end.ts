@@ -12,7 +12,6 @@ interface ReasonOptions extends AgentOptions {
   reason: string
 }
 
-/** `askee consent revoke`: ends a consent immediately and permanently, and notifies the mesh. */
 export function revokeCommand(): Command {
   return addAgentOptions(new Command('revoke'))
     .description('end a consent now: kill its work, erase its data and tell the mesh')
@@ -30,7 +29,6 @@ export function revokeCommand(): Command {
     })
 }
 
-/** `askee consent suspend`: stops all work under a consent until it is resumed. */
 export function suspendCommand(): Command {
   return addAgentOptions(new Command('suspend'))
     .description('stop all work under a consent until you resume it')

@@ -4,7 +4,7 @@ import { AskeeError, fromUtf8 } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient, decimalParser, repeated } from '../options.ts'
 import { askForAgreement, buildConsentPrompt, type ConsentPrompt } from './agreement.ts'
@@ -24,7 +24,6 @@ interface GrantOptions extends AgentOptions, ConsentTermOptions {
   acceptTerms?: string
 }
 
-/** `askee consent grant`: shows the terms, and grants a consent if the user agrees. */
 export function grantCommand(): Command {
   return addConsentTermOptions(addAgentOptions(new Command('grant')))
     .description('show the terms and ask; if you agree, the requester may use this machine within them')
@@ -39,7 +38,6 @@ export function grantCommand(): Command {
     .action(grant)
 }
 
-/** `askee consent renew`: extends a consent with the same or narrower terms. */
 export function renewCommand(): Command {
   return addConsentTermOptions(addAgentOptions(new Command('renew')))
     .description(
@@ -57,7 +55,6 @@ export function renewCommand(): Command {
     })
 }
 
-/** `askee consent offer`: signs a manifest that volunteers can review and grant. */
 export function offerCommand(): Command {
   return addConsentTermOptions(addAgentOptions(new Command('offer')))
     .description('sign what you ask of volunteers; they review it with askee consent grant --manifest')
@@ -168,7 +165,7 @@ function ownTerms(
   const { kinds, data } = choicesFromOptions(options)
   return {
     requester: options.requester,
-    purpose: escapeForTerminal(options.purpose.join('; ')),
+    purpose: escapeText(options.purpose.join('; ')),
     kinds: kinds ?? ['scientific-compute'],
     lifetimeMs: Math.round((options.hours ?? 24) * 3_600_000),
     ...eachLimit((name) => LIMITS[name].usual),

@@ -3,7 +3,6 @@ import { refuseCommand, resumeCommand, revokeCommand, suspendCommand } from './e
 import { grantCommand, offerCommand, renewCommand } from './grant.ts'
 import { historyCommand, listCommand, showCommand, verifyCommand } from './show.ts'
 
-/** `askee consent`: grants, shows, renews and ends consents. */
 export function consentCommand(): Command {
   const consent = new Command('consent').description('grant, show, renew and end consents')
   for (const command of [

@@ -3,7 +3,7 @@ import type { ConsentInUseView, ConsentView, HistoryEntryView } from '@askee/cli
 import { AskeeError, fromUtf8, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { escapeForTerminal, printData, printJson } from '../../terminal/output.ts'
+import { escapeText, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient } from '../options.ts'
@@ -47,7 +47,7 @@ export function formatConsentTable(
       c.phase,
       untilCell(c),
       c.requester,
-      escapeForTerminal(c.purpose),
+      escapeText(c.purpose),
     ]),
   )
 }
@@ -111,7 +111,7 @@ export function verifyCommand(): Command {
         code === 'consent/type'
           ? `. If ${what} is a manifest: askee consent grant --manifest ${shellQuote(what)} shows and checks it`
           : ''
-      throw new AskeeError(code, `${escapeForTerminal(verdict.detail ?? '')}${hint}`)
+      throw new AskeeError(code, `${escapeText(verdict.detail ?? '')}${hint}`)
     })
 }
 
@@ -129,9 +129,9 @@ function consentText(c: ConsentInUseView): string {
   return [
     `consent     ${c.id}`,
     `phase       ${c.phase}${c.live ? ', live' : ''}`,
-    `requester   ${c.requester}${c.name === null ? '' : ` ("${escapeForTerminal(c.name)}", self-declared)`}`,
+    `requester   ${c.requester}${c.name === null ? '' : ` ("${escapeText(c.name)}", self-declared)`}`,
     `terms by    ${c.author === c.requester ? 'the requester' : 'the owner of this machine'}`,
-    `purpose     ${escapeForTerminal(c.purpose)}`,
+    `purpose     ${escapeText(c.purpose)}`,
     `kinds       ${c.kinds.join(', ')}`,
     `about       ${c.data.join(', ')}`,
     `limits      ${limits.cpuPercentMax} % processor, ${limits.ramMbMax} MiB, ${limits.storageGbMax} GB, ${limits.bandwidthMbpsMax} Mbit/s, ${limits.maxDurationHours} h a task${limits.minReputation === 0 ? '' : `, requester's reputation at least ${limits.minReputation}`}`,
@@ -160,7 +160,7 @@ function historyTable(entries: readonly HistoryEntryView[]): string {
       consent.slice(0, 8),
       outcome === 'done' ? act : `${act} (${outcome})`,
       receipt === null ? '—' : String(receipt.index),
-      escapeForTerminal(
+      escapeText(
         Object.entries(content)
           .filter(([key]) => key !== 'manifest')
           .map(([key, value]) => `${key} ${value}`)

@@ -10,7 +10,6 @@ import {
   serveCommand,
 } from './operator.ts'
 
-/** `askee fleet`: manages an organisation's machines under one policy. */
 export function fleetCommand(): Command {
   const fleet = new Command('fleet').description(
     'manage many machines of one organisation: one policy says when they work, and for whom',

@@ -5,13 +5,12 @@ import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { readNamedFile } from '../files.ts'
 import { controlClient } from '../options.ts'
 import { formatLocalTime } from '../why.ts'
 
-/** `askee fleet join`: after confirmation, lets a fleet's operator set this machine's rules and consents. */
 export function joinCommand(): Command {
   return addAgentOptions(new Command('join'))
     .description('join a fleet: its operator decides from then on when this machine works, and for whom')
@@ -30,7 +29,7 @@ export function joinCommand(): Command {
 
 async function confirmJoin(name: string, at: string): Promise<void> {
   printNote(
-    `The fleet "${escapeForTerminal(name)}" (${escapeForTerminal(at)}) will decide for this machine:
+    `The fleet "${escapeText(name)}" (${escapeText(at)}) will decide for this machine:
 - when and how hard it works: its rules replace yours;
 - for whom it works: it accepts invitations in your name, as they are offered.
 It learns this machine's name and id, the version of Askee, and whether it works.
@@ -89,11 +88,11 @@ function show(view: FleetView, { json }: AgentOptions): void {
   else if (view.fleet === null) printData('This machine belongs to no fleet.')
   else {
     const { name, at, policy, seen, problems } = view.fleet
-    printData(`fleet    ${escapeForTerminal(name)} (${escapeForTerminal(at)})`)
+    printData(`fleet    ${escapeText(name)} (${escapeText(at)})`)
     printData(
       `policy   ${policy === null ? 'none yet' : `${policy.number}, signed ${formatLocalTime(policy.at)}`}`,
     )
     printData(`asked    ${seen === null ? 'never answered' : formatLocalTime(seen)}`)
-    for (const problem of problems) printNote(escapeForTerminal(problem))
+    for (const problem of problems) printNote(escapeText(problem))
   }
 }

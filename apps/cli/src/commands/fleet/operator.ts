@@ -3,13 +3,7 @@ import { createLogger, shellQuote } from '@askee/core'
 import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { extractAuthorityOptions, withNpxPrefix } from '../../terminal/hints.ts'
-import {
-  escapeForTerminal,
-  makeStdoutOptional,
-  printData,
-  printJson,
-  printNote,
-} from '../../terminal/output.ts'
+import { escapeText, makeStdoutOptional, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { waitForStop } from '../agent.ts'
 import { type AuthorityOptions, commandWithAuthorityKeys, toAuthorityInit } from '../authority/issue.ts'
@@ -30,7 +24,7 @@ export function initCommand(): Command {
       await initFleet({ ...toAuthorityInit(directory, options), name, at })
       if (options.json === true) return printJson({ directory, name, at })
       const folder = shellQuote(directory)
-      printData(`fleet ${escapeForTerminal(name)} made in ${directory}`)
+      printData(`fleet ${escapeText(name)} made in ${directory}`)
       printNote(
         withNpxPrefix(
           `Start its service: askee fleet serve ${folder}${extractAuthorityOptions(process.argv)}\nLet machines in: askee fleet code ${folder} --machines 5`,
@@ -64,7 +58,6 @@ export function serveCommand(): Command {
     })
 }
 
-/** `askee fleet code`: creates a join code. */
 export function joinCodeCommand(): Command {
   return new Command('code')
     .description('print a join code for machines; anyone who has it can join')
@@ -138,9 +131,7 @@ export function policyCommand(): Command {
     )
 }
 
-/**
- * Prints the current policy as command-line options, because a new policy must repeat every setting that should stay.
- */
+/** Prints the current policy as command-line options, because a new policy must repeat every unchanged setting. */
 async function showPolicy(directory: string, { json }: AuthorityOptions): Promise<void> {
   const { openFleet } = await import('@askee/agent/fleet')
   const policy = openFleet(directory).policy()?.policy ?? null
@@ -155,13 +146,10 @@ export function formatPolicy({ number, at, rules, invitations, peers }: FleetPol
       ? ['--nobody']
       : invitations.map((link) => `--invitation ${shellQuote(link)}`)),
     ...peers.map((peer) => `--peer ${shellQuote(peer)}`),
-    ...(rules === null
-      ? []
-      : ['--rules, a file with:', ...rules.trimEnd().split('\n').map(escapeForTerminal)]),
+    ...(rules === null ? [] : ['--rules, a file with:', ...rules.trimEnd().split('\n').map(escapeText)]),
   ]
 }
 
-/** `askee fleet machines`: lists the members with their latest reports. */
 export function machinesCommand(): Command {
   return new Command('machines')
     .description('list the machines with their latest reports')
@@ -174,8 +162,7 @@ export function machinesCommand(): Command {
       if (machines.length === 0) return printData('No machine has joined yet.')
       printData(formatMachines(machines))
       for (const { node, report } of machines) {
-        for (const problem of report?.problems ?? [])
-          printNote(`${node.slice(-8)}: ${escapeForTerminal(problem)}`)
+        for (const problem of report?.problems ?? []) printNote(`${node.slice(-8)}: ${escapeText(problem)}`)
       }
     })
 }
@@ -195,7 +182,6 @@ export function removeCommand(): Command {
     })
 }
 
-/** `askee fleet move`: redirects the machines to a new server address. */
 export function moveCommand(): Command {
   return new Command('move')
     .description(
@@ -222,12 +208,12 @@ export function formatMachines(machines: readonly FleetMachine[]): string {
       align: 'left' as const,
     })),
     machines.map(({ node, seen, report, removed }) => [
-      escapeForTerminal(report?.host ?? '?'),
+      escapeText(report?.host ?? '?'),
       node.slice(-8),
       seen === null ? 'never' : formatLocalTime(seen),
-      escapeForTerminal(report?.version ?? '?'),
-      removed ? 'removed' : escapeForTerminal(report?.state ?? '?'),
-      removed ? '' : escapeForTerminal(report?.reason ?? ''),
+      escapeText(report?.version ?? '?'),
+      removed ? 'removed' : escapeText(report?.state ?? '?'),
+      removed ? '' : escapeText(report?.reason ?? ''),
       String(report?.policy ?? 0),
     ]),
   )

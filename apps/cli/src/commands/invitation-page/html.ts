@@ -29,10 +29,7 @@ ${body}
 `
 }
 
-/**
- * Renders the invitation page. The requester's text is not in the HTML: the script adds it after verifying the
- * signature.
- */
+/** Renders the invitation page without the requester's text, which its script adds after verifying the signature. */
 export function renderPageHtml(link: string, installers: readonly Installer[]): string {
   const data = JSON.stringify({ link, installers }).replaceAll('<', '\\u003c')
   return document(

@@ -17,7 +17,6 @@ const PASSPHRASE_OPTION = [
   'file of mode 600 whose first line is the passphrase of the backup',
 ] as const
 
-/** `askee keys backup`: writes the long-lived secrets to a passphrase-protected file. */
 export function backupCommand(): Command {
   return addAgentOptions(new Command('backup'))
     .description('write identities and the keys of the databases into a file that only a passphrase opens')

@@ -12,7 +12,6 @@ function useArgument(): Argument {
   return new Argument('[use]', 'only the keys for this use (default: all)').choices([...KEY_CHAIN_USES])
 }
 
-/** `askee keys rotate`: rotates keys ahead of schedule. */
 export function rotateCommand(): Command {
   return addAgentOptions(new Command('rotate'))
     .description('make new keys now; the old ones still decrypt messages in transit for 24 hours')
@@ -23,7 +22,6 @@ export function rotateCommand(): Command {
     })
 }
 
-/** `askee keys emergency`: revokes and replaces keys immediately. */
 export function emergencyCommand(): Command {
   return addAgentOptions(new Command('emergency'))
     .description('for stolen keys: void them at once, tell the mesh, and make new ones')

@@ -7,7 +7,6 @@ import { passphraseCommand } from './passphrase.ts'
 import { requestCommand } from './request.ts'
 import { rootCommand } from './root/index.ts'
 
-/** `askee keys`: lists, rotates, backs up and restores this node's keys. */
 export function keysCommand(): Command {
   const keys = new Command('keys').description('show, change, void, back up and restore the keys of a node')
   for (const command of [

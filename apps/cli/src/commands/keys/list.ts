@@ -1,12 +1,11 @@
 import type { KeysView, PeerKeysView } from '@askee/client'
 import { Command } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-/** `askee keys list`: shows this node's keys, or the cached keys of a peer. */
 export function listCommand(): Command {
   return addAgentOptions(new Command('list'))
     .description('list the keys of this node with their states, or the known keys of another node')
@@ -55,7 +54,7 @@ function printPeer(view: PeerKeysView, options: AgentOptions): void {
   }
   const rows = view.keys.map(({ use, kid, expires, code }) => [
     use,
-    escapeForTerminal(kid ?? '—'),
+    escapeText(kid ?? '—'),
     code ?? 'usable',
     expires === null ? '' : date(expires),
   ])

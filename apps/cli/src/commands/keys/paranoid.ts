@@ -11,7 +11,6 @@ const SAYS: Readonly<Record<ParanoidView['mode'], string>> = {
     'paranoid: only critical conversations are allowed, encrypted twice; this node neither requests nor does work',
 }
 
-/** `askee keys paranoid`: shows or switches paranoid mode. */
 export function paranoidCommand(): Command {
   return addAgentOptions(new Command('paranoid'))
     .description(

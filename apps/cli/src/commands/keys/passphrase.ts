@@ -14,7 +14,6 @@ interface PassphraseOptions {
   json?: boolean
 }
 
-/** `askee keys passphrase`: changes the passphrase of a device key or of a key backup in place. */
 export function passphraseCommand(): Command {
   return new Command('passphrase')
     .description('change the passphrase of a data directory, whose agent must be stopped, or of a key backup')

@@ -5,7 +5,6 @@ import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, integer, listOf } from '../options.ts'
 
-/** `askee keys request`: writes a certificate request for this node. */
 export function requestCommand(): Command {
   return addAgentOptions(new Command('request'))
     .description('write a signed request for a certificate of this node, valid for five minutes')

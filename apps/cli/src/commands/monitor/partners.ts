@@ -6,7 +6,6 @@ import { formatUtcMinute } from '../../terminal/utc-minute.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-/** `askee monitor partners`: shows whether any partner node is suspected of being an impostor. */
 export function partnersCommand(): Command {
   return addAgentOptions(new Command('partners'))
     .description('show whether your partner nodes behave as usual, or somebody else may have their keys')
@@ -20,7 +19,6 @@ export function partnersCommand(): Command {
     })
 }
 
-/** `askee monitor accept`: dismisses an impostor alarm. */
 export function dismissAlarmCommand(): Command {
   return addAgentOptions(new Command('accept'))
     .description('dismiss a false alarm about a node, after you checked with its owner over another channel')

@@ -7,13 +7,7 @@ import {
 } from '@askee/behavior/monitor'
 import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { count } from '../../terminal/count.ts'
-import {
-  escapeForTerminal,
-  printData,
-  printJson,
-  printNote,
-  stdoutFailureSignal,
-} from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote, stdoutFailureSignal } from '../../terminal/output.ts'
 import { createSourceReport, formatParseErrors, formatSourceReport, type SourceReport } from './report.ts'
 import { defaultStatePath, readState, writeState } from './state.ts'
 
@@ -77,7 +71,7 @@ export async function watchTelemetryFolder(folder: string, options: WatchOptions
     } catch (error) {
       // The folder may return, for example when its disk is mounted again.
       if (errorCode(error)?.startsWith('file/') !== true) throw error
-      if (lastError !== errorText(error)) printNote(escapeForTerminal(errorText(error)))
+      if (lastError !== errorText(error)) printNote(escapeText(errorText(error)))
       lastError = errorText(error)
     }
     if (polls % POLLS_PER_SAVE === 0) save()

@@ -9,7 +9,7 @@ import {
 } from '@askee/behavior/monitor'
 import type { Timestamp } from '@askee/core'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal } from '../../terminal/output.ts'
+import { escapeText } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/utc-minute.ts'
 
 /** The JSON report for one telemetry source. Times are milliseconds since 1970. */
@@ -33,7 +33,7 @@ export function createSourceReport(profile: AgentBehavioralProfile, now: Timesta
 
 /** Formats a source's current state, the reasons for it, and its earlier episodes. */
 export function formatSourceReport({ source, state, last, odd }: SourceReport): string[] {
-  const name = escapeForTerminal(source)
+  const name = escapeText(source)
   const open = odd.at(-1)
   const before = (state === 'odd' ? odd.slice(0, -1) : odd).map(
     (one) =>
@@ -72,23 +72,20 @@ function reasons(evidence: Evidence): string[] {
   }
   if (mixture >= MIN_REASON_SCORE && mostly !== null) {
     lines.push(
-      `${percent(mostly.share)} are ${escapeForTerminal(mostly.type)}, usually ${percent(mostly.usualShare)}`,
+      `${percent(mostly.share)} are ${escapeText(mostly.type)}, usually ${percent(mostly.usualShare)}`,
     )
   }
-  if (newTypes.length > 0)
-    lines.push(`never seen before: ${newTypes.slice(0, 5).map(escapeForTerminal).join(', ')}`)
+  if (newTypes.length > 0) lines.push(`never seen before: ${newTypes.slice(0, 5).map(escapeText).join(', ')}`)
   return lines
 }
 
 /** Formats the lines of a file that could not be parsed. */
 export function formatParseErrors({ file, count: all, first }: FileErrors): string[] {
   const lines = first.map(
-    ({ line, why }) => `${escapeForTerminal(file)}${line === 0 ? '' : `:${line}`}: ${escapeForTerminal(why)}`,
+    ({ line, why }) => `${escapeText(file)}${line === 0 ? '' : `:${line}`}: ${escapeText(why)}`,
   )
   const rest = all - first.length
-  return rest === 0
-    ? lines
-    : [...lines, `${escapeForTerminal(file)}: and ${count(rest, 'more line')} like these`]
+  return rest === 0 ? lines : [...lines, `${escapeText(file)}: and ${count(rest, 'more line')} like these`]
 }
 
 function percent(share: number): string {

@@ -2,7 +2,6 @@ import type { Weights } from '@askee/behavior/monitor'
 import { Command, InvalidArgumentError } from 'commander'
 import type { WatchOptions } from './poll.ts'
 
-/** `askee monitor watch`: follows a folder of telemetry and reports anomalous sources. */
 export function watchCommand(): Command {
   return new Command('watch')
     .description(

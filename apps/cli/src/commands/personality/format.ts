@@ -6,7 +6,7 @@ import type {
   PersonalityView,
 } from '@askee/client'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal, printData, printJson } from '../../terminal/output.ts'
+import { escapeText, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/utc-minute.ts'
 import type { AgentOptions } from '../consent/options.ts'
@@ -28,9 +28,9 @@ function personalityLines(view: PersonalityView): string[] {
   const listed = (items: readonly string[]): string => items.join(', ')
   return [
     ...identityLines(view),
-    ...(place === null ? [] : [`place        ${escapeForTerminal(place)}`]),
+    ...(place === null ? [] : [`place        ${escapeText(place)}`]),
     `traits       ${listed(Object.entries(traits).map(([name, value]) => `${name} ${value.toFixed(2)}`))}`,
-    `quirks       ${listed(Object.entries(quirks).map(([name, kind]) => `${escapeForTerminal(name)} ${escapeForTerminal(kind)}`))}`,
+    `quirks       ${listed(Object.entries(quirks).map(([name, kind]) => `${escapeText(name)} ${escapeText(kind)}`))}`,
     ...(recovery === null
       ? []
       : [`came back    ${formatUtcMinute(recovery.since)}: ${recoveryText(recovery)}`]),
@@ -39,7 +39,7 @@ function personalityLines(view: PersonalityView): string[] {
       .filter(({ at }) => at !== null)
       .map(
         ({ kind, holders, wanted }) =>
-          `  ${escapeForTerminal(kind)} is kept by ${holders.length} of ${wanted} computers`,
+          `  ${escapeText(kind)} is kept by ${holders.length} of ${wanted} computers`,
       ),
     `  ${count(others.count, 'fragment')} of others here: ${Math.ceil(others.bytes / 1024)} KiB of at most ${others.maxBytes / 1024 ** 2} MiB of memory`,
   ]
@@ -62,7 +62,7 @@ function recoveryText({
 /** Formats a personality's ID and creation time. */
 function identityLines({ id, birth }: Pick<PersonalityView, 'id' | 'birth'>): string[] {
   return [
-    `personality  ${escapeForTerminal(id)}`,
+    `personality  ${escapeText(id)}`,
     `born         ${birth === null ? 'not known' : formatUtcMinute(birth)}`,
   ]
 }
@@ -80,7 +80,7 @@ export function formatAnnouncedPersonality({
       : `${count(remembers.interactions, 'interaction')} since ${formatUtcMinute(remembers.since)}`
   return [
     ...identityLines(named),
-    `hash         ${escapeForTerminal(hash)}`,
+    `hash         ${escapeText(hash)}`,
     `remembers    ${known}`,
     ...(behavior === null
       ? []
@@ -114,8 +114,7 @@ export function formatPartnerHistory(partner: PartnerHistoryView): string[] {
     `comfort      ${comfort.toFixed(2)} of 1`,
     `trust        ${trust.toFixed(2)} of 1`,
     ...history.map(
-      ({ at, interaction, count: times }) =>
-        `${formatUtcMinute(at)}  ${escapeForTerminal(interaction)} × ${times}`,
+      ({ at, interaction, count: times }) => `${formatUtcMinute(at)}  ${escapeText(interaction)} × ${times}`,
     ),
   ]
 }

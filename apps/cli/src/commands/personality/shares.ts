@@ -12,7 +12,6 @@ interface SplitOptions extends AgentOptions {
   threshold: number
 }
 
-/** `askee personality shares`: splits the personality into secret shares, for restoring it on another machine. */
 export function sharesCommand(): Command {
   return addAgentOptions(new Command('shares'))
     .description('split the personality into shares; enough of them bring it back on another machine')
@@ -46,7 +45,6 @@ Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, 
     })
 }
 
-/** `askee personality restore`: replaces this agent's new personality with the one recovered from shares. */
 export function restoreCommand(): Command {
   return addShareOption(addAgentOptions(new Command('restore')))
     .description(

@@ -11,7 +11,6 @@ interface AppointOptions extends AgentOptions {
   minutes: number
 }
 
-/** `askee recovery appoint`: enables failover on the primary. */
 export function appointStandbyCommand(): Command {
   return addAgentOptions(new Command('appoint'))
     .description('appoint a standby: another machine takes this node over automatically if this one fails')
@@ -38,7 +37,6 @@ interface DismissOptions extends AgentOptions {
   alone?: boolean
 }
 
-/** `askee recovery dismiss`: ends the standby appointment. */
 export function dismissStandbyCommand(): Command {
   return addAgentOptions(new Command('dismiss'))
     .description('dismiss the standby, so that no other machine takes this node over')

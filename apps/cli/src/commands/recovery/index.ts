@@ -12,7 +12,6 @@ import {
   statusCommand,
 } from './targets.ts'
 
-/** `askee recovery`: backup, restore and failover. */
 export function recoveryCommand(): Command {
   const recovery = new Command('recovery').description(
     'back up everything that this agent has, and restore it after a disk is lost',

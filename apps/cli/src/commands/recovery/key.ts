@@ -11,7 +11,6 @@ interface KeyOptions extends AgentOptions {
   threshold: number
 }
 
-/** `askee recovery key`: prints the recovery key or splits it into shares. */
 export function keyCommand(): Command {
   return addAgentOptions(new Command('key'))
     .description('print the key that opens the backups, to be written on paper')

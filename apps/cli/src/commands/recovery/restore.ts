@@ -5,7 +5,7 @@ import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
 import { extractAgentOptions, makeCommandsPasteable, withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { readNamedFile } from '../files.ts'
 import { readShareFile } from '../keys/root/share-files.ts'
@@ -23,7 +23,6 @@ interface RestoreOptions extends DeviceKeyOptions {
   json?: boolean
 }
 
-/** `askee recovery restore`: restores a lost agent on this machine. */
 export function restoreCommand(): Command {
   return addDeviceKeyOptions(new Command('restore'))
     .description('bring back the agent of a lost machine from its newest backup')
@@ -53,8 +52,7 @@ export function restoreCommand(): Command {
       const places = [...new Set(await Promise.all(names.map((name) => resolveRestoreTarget(name, key))))]
       const restored = await restoreAll({ dataDirectory: options.data, deviceKey, key, places })
       if (options.json === true) return printJson({ ...restored, data: options.data })
-      for (const problem of restored.problems)
-        printNote(withNpxPrefix(`warning: ${escapeForTerminal(problem)}`))
+      for (const problem of restored.problems) printNote(withNpxPrefix(`warning: ${escapeText(problem)}`))
       const { node, at, suspended } = restored
       printData(`${node} is back in ${options.data}, as it was at ${new Date(at).toISOString()}`)
       for (const line of formatResumeInstructions(suspended)) printNote(makeCommandsPasteable(line))

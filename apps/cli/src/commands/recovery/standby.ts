@@ -5,7 +5,7 @@ import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { normalizePathArguments } from '../../paths.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { execAskeeCommand } from '../../update/restart.ts'
 import { type AgentCommandOptions, agentCommand, createStopSignal } from '../agent.ts'
 import { toDeviceKeyChoice } from '../device-key.ts'
@@ -16,7 +16,6 @@ interface StandbyOptions {
   keyFile: string
 }
 
-/** `askee recovery standby`: waits for the primary to fail, then takes over its node. */
 export function standbyCommand(): Command {
   return new Command('standby')
     .description('wait until the agent of another machine is gone, then take over its node')
@@ -53,16 +52,13 @@ export function standbyCommand(): Command {
           name: hostname(),
           signal,
           tell: (news) =>
-            printNote(
-              withNpxPrefix(`${new Date(systemClock.now()).toISOString()} ${escapeForTerminal(news)}`),
-            ),
+            printNote(withNpxPrefix(`${new Date(systemClock.now()).toISOString()} ${escapeText(news)}`)),
         }).catch((error: unknown) => {
           if (signal.aborted) process.exit(EXIT_CODES.ok)
           lifeline?.destroy()
           throw error
         })
-        for (const problem of restored.problems)
-          printNote(withNpxPrefix(`warning: ${escapeForTerminal(problem)}`))
+        for (const problem of restored.problems) printNote(withNpxPrefix(`warning: ${escapeText(problem)}`))
         const { node, at, suspended } = restored
         printNote(`${node} runs here now, as it was at ${new Date(at).toISOString()}`)
         for (const line of formatResumeInstructions(suspended)) printNote(makeCommandsPasteable(line))

@@ -2,24 +2,20 @@ import { basename, dirname, resolve } from 'node:path'
 import type { ControlClient, RecoveryView } from '@askee/client'
 import { Command } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeForTerminal, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, decimalParser } from '../options.ts'
 
 const NEEDS_KEY =
   'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
 
-/**
- * Resolves a backup target that the user typed for a restore. A folder resolves to the path of the backups of `key`.
- */
+/** Resolves the backup target argument of a restore. A folder resolves to the path of the backups of `key`. */
 export async function resolveRestoreTarget(name: string, key: { readonly id: string }): Promise<string> {
   const { locateBackupFolder, nodeOfPlace } = await import('@askee/recovery')
   return nodeOfPlace(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
 }
 
-/**
- * Resolves a backup target that the user typed for a running agent. An `askee-…` backup folder resolves to its parent.
- */
+/** Resolves a backup target argument for a running agent. An `askee-…` backup folder resolves to its parent. */
 async function resolveAgentTarget(name: string, client: ControlClient): Promise<string> {
   const { nodeOfPlace } = await import('@askee/recovery')
   if (nodeOfPlace(name) !== undefined) return name
@@ -29,7 +25,6 @@ async function resolveAgentTarget(name: string, client: ControlClient): Promise<
   return (await client.recovery()).places.some(({ place }) => place === path) ? path : dirname(path)
 }
 
-/** `askee recovery use`: adds a backup target. */
 export function addTargetCommand(): Command {
   return addAgentOptions(new Command('use'))
     .description('back up to a place now, and automatically from then on')
@@ -42,7 +37,6 @@ export function addTargetCommand(): Command {
     })
 }
 
-/** `askee recovery forget`: removes a backup target. */
 export function removeTargetCommand(): Command {
   return addAgentOptions(new Command('forget'))
     .description('stop backing up to a place; existing backups stay there')
@@ -53,7 +47,6 @@ export function removeTargetCommand(): Command {
     })
 }
 
-/** `askee recovery status`: shows the state of each backup target. */
 export function statusCommand(): Command {
   return addAgentOptions(new Command('status'))
     .description('show where the backups are, and how new they are')
@@ -66,7 +59,6 @@ interface KeepForOptions extends AgentOptions {
   storageGb: number
 }
 
-/** `askee recovery keep-for`: hosts another node's backups. */
 export function hostBackupsCommand(): Command {
   return addAgentOptions(new Command('keep-for'))
     .description('keep backups of another node on this machine; nobody here can read them')
@@ -103,7 +95,6 @@ export function mostReachableAddress(
   return addresses.toSorted((a, b) => rank(a) - rank(b))[0]
 }
 
-/** `askee recovery drill`: tests a restore from every target. */
 export function drillCommand(): Command {
   return addAgentOptions(new Command('drill'))
     .description('test a restore from every place, on a copy')
@@ -115,7 +106,6 @@ export function drillCommand(): Command {
     })
 }
 
-/** `askee recovery backup`: backs up now. */
 export function backupCommand(): Command {
   return addAgentOptions(new Command('backup'))
     .description('back up to every place now')
@@ -146,20 +136,19 @@ function formatTargets({ places, alarms }: RecoveryView, now: number): string[] 
     ]
   }
   const lines = places.flatMap(({ place, last, problem, drill }) => [
-    `${escapeForTerminal(place)}  ${last === null ? 'no backup yet' : `${megabytes(last.bytes)}, backed up ${age(now - last.at)} ago`}`,
-    ...(problem === null ? [] : [`  FAILED: ${escapeForTerminal(problem)}`]),
+    `${escapeText(place)}  ${last === null ? 'no backup yet' : `${megabytes(last.bytes)}, backed up ${age(now - last.at)} ago`}`,
+    ...(problem === null ? [] : [`  FAILED: ${escapeText(problem)}`]),
     ...(drill === null || drill.problem !== null ? [] : [`  restored on a copy ${age(now - drill.at)} ago`]),
   ])
-  return [...lines, ...alarms.map((text) => `ALARM: ${escapeForTerminal(text)}`)]
+  return [...lines, ...alarms.map((text) => `ALARM: ${escapeText(text)}`)]
 }
 
 function standbyLines({ standby }: RecoveryView, now: number): string[] {
   if (standby === null) return []
   const { seen, leaseMs, places } = standby
-  const name =
-    seen === null ? 'not seen yet' : `${escapeForTerminal(seen.name)}, seen ${age(now - seen.at)} ago`
+  const name = seen === null ? 'not seen yet' : `${escapeText(seen.name)}, seen ${age(now - seen.at)} ago`
   return [
-    `standby: ${name}; takes over after ${leaseMs / 60_000} min without a heartbeat at ${places.length === 1 ? escapeForTerminal(places[0] ?? '') : `most of ${places.length} places`}`,
+    `standby: ${name}; takes over after ${leaseMs / 60_000} min without a heartbeat at ${places.length === 1 ? escapeText(places[0] ?? '') : `most of ${places.length} places`}`,
   ]
 }
 

@@ -2,7 +2,7 @@ import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { type AcceptedResult, collectCampaign, type OutputChunks } from '../collect-campaign.ts'
 import type { RunOptions } from './options.ts'
 import {
@@ -84,9 +84,7 @@ export class ResultCollector {
   #discard(name: string, verb: 'corrected' | 'withdrew'): void {
     if (this.#directory !== undefined) removeOutput(this.#directory, name)
     this.endings.delete(name)
-    printNote(
-      `${verb} ${escapeForTerminal(name)}: the earlier result came from a volunteer that was caught lying`,
-    )
+    printNote(`${verb} ${escapeText(name)}: the earlier result came from a volunteer that was caught lying`)
   }
 
   /**

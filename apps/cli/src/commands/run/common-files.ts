@@ -4,7 +4,7 @@ import { systemClock } from '@askee/core'
 import type { SharedData } from '@askee/sandbox'
 import type { ProgramFile } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
-import { escapeForTerminal } from '../../terminal/output.ts'
+import { escapeText } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { expandInputs, tryStat } from '../input-files.ts'
 import { fileChangedError, MAX_INPUT_BYTES } from '../inputs.ts'
@@ -14,9 +14,7 @@ import { duplicateTaskPathError, type MountedFile, toTaskPath, walkFiles } from 
 
 /** Common files up to this total size are embedded in each task's input, which volunteers of every version accept. */
 export const MAX_INLINE_FILE_BYTES = 64 * 1024
-/**
- * With more files than this, they get no alias under their base name, to keep the task's folder and the image small.
- */
+/** Maximum number of files that get an alias under their base name, to keep the task's folder and the image small. */
 const MAX_BASE_NAMES = 10_000
 /** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
@@ -98,10 +96,7 @@ export class CommonFiles {
     return known === undefined
   }
 
-  /**
-   * Creates an alias under the base name of each named file, unless that is ambiguous. Earlier versions put files
-   * there.
-   */
+  /** Gives each named file an alias under its base name, where earlier versions put it, unless that is ambiguous. */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
     if (named.size > MAX_BASE_NAMES) return []
     const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))
@@ -181,7 +176,7 @@ export class CommonFiles {
     if (size > MAX_SHARED_BYTES) {
       const largest = files.reduce((a, b) => (b.size > a.size ? b : a))
       throw usageError(
-        `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeForTerminal(largest.source)}`,
+        `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeText(largest.source)}`,
       )
     }
     const parts = [...firsts].map(([path, i]) => ({

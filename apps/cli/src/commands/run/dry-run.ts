@@ -1,14 +1,14 @@
 import { relative } from 'node:path'
 import { shellQuote } from '@askee/core'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal, printData, printNote } from '../../terminal/output.ts'
+import { escapeText, printData, printNote } from '../../terminal/output.ts'
 import { MIB } from '../limits.ts'
 import type { TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
 
 /** `askee run --dry-run`: prints each task's command in shell syntax, with the files that would be sent with it. */
 export function printTaskCommands(invocation: TaskCommandBuilder, jobs: readonly Job[]): void {
-  const quoted = (word: string): string => escapeForTerminal(shellQuote(word))
+  const quoted = (word: string): string => escapeText(shellQuote(word))
   for (const job of jobs) {
     const { args, env, isPiped, inputPaths, attached } = invocation.commandOf(job)
     const source = job.input.path === null ? undefined : relative('.', job.input.path) || '.'

@@ -11,9 +11,7 @@ export interface FileNameRules {
   readonly hasReservedNames: boolean
 }
 
-/**
- * Detects a folder's naming rules by creating test files, because they depend on the disk, not on the operating system.
- */
+/** Detects a folder's naming rules by creating test files, because the rules depend on the disk, not on the OS. */
 export function probeNameRules(directory: string): FileNameRules {
   const stem = join(directory, `.askee-probe-${randomUUID()}`)
   const finds = (written: string, read: string): boolean => {

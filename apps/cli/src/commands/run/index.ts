@@ -3,7 +3,7 @@ import { errorCode, errorText } from '@askee/core'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { addCampaignOptions, selectAssurance } from '../campaign-options.ts'
 import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign-terms.ts'
 import { readModule } from '../files.ts'
@@ -39,7 +39,6 @@ const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
 /** The longest deadline that agents of earlier versions accept for every kind of work. */
 const LEGACY_DEADLINE_MINUTES = 480
 
-/** `askee run`: runs an unmodified WASI program on the machines of volunteers. */
 export function runCommand(): Command {
   const running = new Command('run')
     .description('run a program or a Python script on the machines of volunteers, once for each input')
@@ -104,7 +103,7 @@ async function run(program: string, args: readonly string[], options: RunOptions
   if (placeholder === '') throw usageError('--placeholder is empty')
   // Node replaces the bytes of other encodings, so the program would get another argument.
   const damaged = args.find((word) => word.includes('\u{fffd}'))
-  if (damaged !== undefined) throw usageError(`the argument ${escapeForTerminal(damaged)} is not in UTF-8`)
+  if (damaged !== undefined) throw usageError(`the argument ${escapeText(damaged)} is not in UTF-8`)
   if (options.all === true && options.local !== true) throw usageError('--all needs --local')
   const { env = {}, outputDir } = options
   const { jobs, parameters } = await generateJobs(options, [...args, ...Object.values(env)])

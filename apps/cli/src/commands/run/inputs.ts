@@ -2,7 +2,7 @@ import { existsSync, fstatSync, readFileSync, realpathSync, type Stats } from 'n
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { unreadableFileError } from '../files.ts'
 import { expandInputs, listFolder, tryStat } from '../input-files.ts'
 import { assertInputSize, inputFileSize } from '../inputs.ts'
@@ -66,9 +66,7 @@ function folderInputs(folders: readonly string[]): InputFile[] {
   const [first] = folders
   if (first === undefined) throw usageError('--each names only the output folder')
   if (folders.length === 1)
-    printNote(
-      `the folder ${escapeForTerminal(first)} is one task; --input-dir makes one task for each of its files`,
-    )
+    printNote(`the folder ${escapeText(first)} is one task; --input-dir makes one task for each of its files`)
   return [...new Set(folders.map((path) => resolve(path)))]
     .sort()
     .map((path) => ({ path, isFolder: true, read: () => new Uint8Array() }))
@@ -105,7 +103,7 @@ function realFolder(path: string): string {
 
 function reportFolders(folders: readonly string[]): void {
   if (folders.length === 0) return
-  const names = folders.slice(0, 10).map(escapeForTerminal).join(', ') + (folders.length > 10 ? ' …' : '')
+  const names = folders.slice(0, 10).map(escapeText).join(', ') + (folders.length > 10 ? ' …' : '')
   printNote(
     `warning: skipped ${count(folders.length, 'folder')}: ${names}. Folders are tasks only where --each names no file; --each 'FOLDER/**/*.*' takes the files below a folder.`,
   )
@@ -120,16 +118,14 @@ function listInputFiles(directory: string, onFolder: (path: string) => void): st
     const found = tryStat(path)
     if (found?.isDirectory() === true) onFolder(path)
     else if (found?.isFile() === false)
-      printNote(`warning: skipped ${escapeForTerminal(path)}: it is not a regular file`)
+      printNote(`warning: skipped ${escapeText(path)}: it is not a regular file`)
     else files.push(path)
   }
-  if (files.length === 0) throw usageError(`the folder ${escapeForTerminal(directory)} has no file in it`)
+  if (files.length === 0) throw usageError(`the folder ${escapeText(directory)} has no file in it`)
   return files
 }
 
-/**
- * Returns standard input as the task's input if it is redirected from a file. A pipe is not read, as it may never end.
- */
+/** Uses standard input as the task's input if it is redirected from a file. A pipe is not read, as it may never end. */
 function standardInput(): InputFile {
   let found: Stats | undefined
   try {
@@ -146,9 +142,7 @@ function standardInput(): InputFile {
   return { path: null, read: () => bytes }
 }
 
-/**
- * Returns a function that reads an input file. It is synchronous, which is several times faster for many small files.
- */
+/** Returns a function that reads an input file. Reading synchronously is several times faster for many small files. */
 export function createInputReader(path: string): () => Uint8Array {
   let piped: Uint8Array | undefined
   return () => {

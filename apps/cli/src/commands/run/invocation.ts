@@ -3,7 +3,7 @@ import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
 import type { PreparedTask, ProgramFile, ProgramInput } from '@askee/wasi'
 import { InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { tryStat } from '../input-files.ts'
 import { assertInputSize } from '../inputs.ts'
 import type { CommonFiles } from './common-files.ts'
@@ -115,7 +115,7 @@ export class TaskCommandBuilder {
     )
     if (input.isFolder === true && inputPaths.length === 0) {
       throw usageError(
-        `${escapeForTerminal(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
+        `${escapeText(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
       )
     }
     return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached }
@@ -196,7 +196,7 @@ export class TaskCommandBuilder {
       const isThere = this.common.has(path) || own.some((one) => `${path}/`.startsWith(`${one}/`))
       if (isThere || tryStat(resolve(path))?.isFile() !== true || path.startsWith('/dev/')) continue
       printNote(
-        `warning: the tasks do not have the file ${escapeForTerminal(path)}. If the program reads it, add it with --files`,
+        `warning: the tasks do not have the file ${escapeText(path)}. If the program reads it, add it with --files`,
       )
     }
   }

@@ -1,7 +1,7 @@
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { readNamedFile } from '../files.ts'
 import { tryStat } from '../input-files.ts'
 import { findInputs, type InputFile, type InputOptions } from './inputs.ts'
@@ -101,9 +101,7 @@ export async function generateJobs(options: JobOptions, words: readonly string[]
   return { parameters, jobs }
 }
 
-/**
- * Whether `{}` stands for the parameter, as after `:::` in GNU parallel: true with one parameter and no input files.
- */
+/** Whether `{}` stands for the parameter, as in GNU parallel. It does with one parameter and no input files. */
 export function isParameterUsedAsInput(
   { each, inputDir }: InputOptions,
   parameters: readonly string[],
@@ -124,7 +122,7 @@ function product(outer: readonly Combination[], inner: readonly Combination[]): 
 function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>): Combination[] {
   const { columns } = table
   if (columns.every((_, i) => !used.has(i))) {
-    const example = `{${escapeForTerminal(columns[0] ?? '')}}`
+    const example = `{${escapeText(columns[0] ?? '')}}`
     printNote(
       `warning: no argument names a column, as ${example} would; the tasks differ only in their random numbers`,
     )
@@ -153,7 +151,7 @@ function usedColumn(
 ): ParameterValue[] {
   const { params = '', decimalComma } = options
   const where = (row: number): string =>
-    `${escapeForTerminal(params)}, line ${rows[row]?.line}, column ${escapeForTerminal(columns[index] ?? '')}`
+    `${escapeText(params)}, line ${rows[row]?.line}, column ${escapeText(columns[index] ?? '')}`
   const texts = rows.map(({ cells }) => cells[index] ?? '')
   const withComma = texts.findIndex((text) => DECIMAL_COMMA.test(text))
   if (withComma >= 0 && decimalComma === undefined) {
@@ -166,10 +164,10 @@ function usedColumn(
   const formatted = texts.findIndex((text) => FORMATTED.test(text))
   if (formatted >= 0 && decimalComma !== false) {
     throw usageError(
-      `${where(formatted)}: a program would misread ${escapeForTerminal(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
+      `${where(formatted)}: a program would misread ${escapeText(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
     )
   }
-  const files = findReferencedFiles(`column ${escapeForTerminal(columns[index] ?? '')}`, texts, [
+  const files = findReferencedFiles(`column ${escapeText(columns[index] ?? '')}`, texts, [
     '.',
     dirname(params),
   ])
@@ -179,7 +177,7 @@ function usedColumn(
   }))
   const missing = cells.findIndex(({ text, file }) => file === undefined && LIKE_A_PATH.test(text))
   if (missing >= 0 && cells.some(({ text, file }) => file !== undefined && LIKE_A_PATH.test(text))) {
-    const name = escapeForTerminal(texts[missing] ?? '')
+    const name = escapeText(texts[missing] ?? '')
     throw usageError(`${where(missing)}: there is no file ${name}, but other cells of the column name files`)
   }
   const empty = texts.indexOf('')
@@ -194,11 +192,9 @@ function checkHeader(params: string, columns: readonly string[]): void {
   const value = columns.find((cell) => !Number.isNaN(Number(cell)) || isFile(cell))
   if (value !== undefined)
     throw usageError(
-      `${escapeForTerminal(params)} starts with the value ${escapeForTerminal(value)}: add a first line with the names of the columns`,
+      `${escapeText(params)} starts with the value ${escapeText(value)}: add a first line with the names of the columns`,
     )
-  printNote(
-    `${escapeForTerminal(params)}: the columns are ${escapeForTerminal(columns.join(', '))}; that line is no task`,
-  )
+  printNote(`${escapeText(params)}: the columns are ${escapeText(columns.join(', '))}; that line is no task`)
 }
 
 /**
@@ -224,14 +220,12 @@ function findReferencedFiles(
   const [folder] = outerFolders
   if (folder !== undefined)
     printNote(
-      `warning: ${parameter} names the folder ${escapeForTerminal(folder)}, which is not below the current one and is not sent. --files would send it`,
+      `warning: ${parameter} names the folder ${escapeText(folder)}, which is not below the current one and is not sent. --files would send it`,
     )
   const brought = [...new Set(files.filter((path) => path !== undefined))]
   const example = brought.find(isOutside) ?? brought[0]
   if (example !== undefined)
-    printNote(
-      `${parameter} brings ${count(brought.length, 'path')} along, such as ${escapeForTerminal(example)}`,
-    )
+    printNote(`${parameter} brings ${count(brought.length, 'path')} along, such as ${escapeText(example)}`)
   return files
 }
 

@@ -3,7 +3,7 @@ import type { Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { EXIT_CODES } from '../../exit.ts'
 import { formatCpuTime } from '../../terminal/duration.ts'
-import { escapeForTerminal, printNote, printNoteText, printText } from '../../terminal/output.ts'
+import { escapeText, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { memoryAdvice, timeAdvice, trapLines } from '../../terminal/traps.ts'
 import { converted, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
@@ -89,7 +89,7 @@ function report(
     (input.read().byteLength > 0
       ? 'standard input'
       : 'no input (name files with --each, or give one with < FILE)')
-  printNote(`${escapeForTerminal(name)} (${formatCpuTime(cpuTimeMs)} of CPU time): ${fuel} units of fuel`)
+  printNote(`${escapeText(name)} (${formatCpuTime(cpuTimeMs)} of CPU time): ${fuel} units of fuel`)
   process.exitCode ||= isSuccess ? EXIT_CODES.ok : ending.output.exitCode || EXIT_CODES.failure
 }
 

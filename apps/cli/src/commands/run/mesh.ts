@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type ControlClient, totalConfidence } from '@askee/client'
 import { EXIT_CODES } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal, printNote, printNoteText, printText } from '../../terminal/output.ts'
+import { escapeText, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { memoryAdvice, trapLines } from '../../terminal/traps.ts'
 import { assertInputsFitStorage, MAX_INLINE_TOTAL_BYTES, SMALL_BYTES } from '../inputs.ts'
 import { formatUndecidedReasons } from '../results.ts'
@@ -88,10 +88,7 @@ class MeshRun {
   #unsent: RunTask[] = []
   /** A sentence that summarizes how thoroughly the results were verified. */
   #confidence: string | undefined
-  /**
-   * Describes each result file that changed on disk, by result name. These are not replaced, as the user may have
-   * edited them.
-   */
+  /** How each modified result file differs, by result name. These files may be the user's edits, so they stay. */
   readonly changed = new Map<string, string>()
 
   constructor(client: ControlClient, plan: RunPlan, record: RunRecord, tasks: readonly RunTask[]) {
@@ -232,7 +229,7 @@ class MeshRun {
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
       const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))
-      const nameOf = (index: number): string => escapeForTerminal(names.get(index) ?? '')
+      const nameOf = (index: number): string => escapeText(names.get(index) ?? '')
       for (const line of formatUndecidedReasons(own, awaited.context, nameOf)) printNote(line.trim())
     }
   }
@@ -253,7 +250,7 @@ class MeshRun {
     }))
     const failed = ended.filter(({ failure }) => typeof failure === 'string')
     const undecided = ended.filter(({ failure }) => failure === undefined).length
-    for (const { name, failure } of failed.slice(0, 10)) printNote(`${escapeForTerminal(name)}: ${failure}`)
+    for (const { name, failure } of failed.slice(0, 10)) printNote(`${escapeText(name)}: ${failure}`)
     if (failed.length > 10) printNote(`… and ${failed.length - 10} more that failed`)
     const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
     const failures = failed.map(({ failure }) => failure ?? null)
@@ -267,9 +264,9 @@ class MeshRun {
       )
     const changed = this.changed.size
     for (const [name, change] of [...this.changed].slice(0, 10))
-      printNote(`${escapeForTerminal(name)}.out ${change}`)
+      printNote(`${escapeText(name)}.out ${change}`)
     if (changed > 10) printNote(`… and ${changed - 10} more that were changed`)
-    const where = outputDir === undefined ? '' : ` in ${escapeForTerminal(outputDir)}`
+    const where = outputDir === undefined ? '' : ` in ${escapeText(outputDir)}`
     const counts = [
       `${ended.length - undecided - failed.length - changed} of ${count(ended.length, 'result')}${where}`,
     ]

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { dirname, join } from 'node:path'
 import { digestOf, fileErrorReason } from '@askee/core'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
-import { escapeForTerminal } from '../../terminal/output.ts'
+import { escapeText } from '../../terminal/output.ts'
 import type { RunRecordEntry } from './record.ts'
 
 /** The suffixes of the files and folders that make up one result. */
@@ -86,10 +86,7 @@ export function writeOutcome(
   return failure
 }
 
-/**
- * Moves a failed task's output to `NAME.failed/stdout` and `NAME.failed/files`, so that it is not mistaken for a
- * result.
- */
+/** Moves a failed task's output to `NAME.failed/stdout` and `NAME.failed/files`, so it is not taken for a result. */
 export function markFailed(directory: string, name: string, stdout = join(directory, `${name}.out`)): void {
   const path = join(directory, name)
   mkdirSync(`${path}.failed`, { recursive: true })
@@ -130,7 +127,7 @@ function writeFiles(folder: string, files: readonly ProgramFile[]): string | nul
       writeFileSync(target, file.bytes, { flag: 'wx' })
     } catch (error) {
       if (!NAME_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error
-      problem ??= `its file ${escapeForTerminal(file.path)} was not written: ${fileErrorReason(error)}`
+      problem ??= `its file ${escapeText(file.path)} was not written: ${fileErrorReason(error)}`
     }
   }
   return problem
@@ -166,7 +163,7 @@ export function detectResultChange(
     return `cannot be read: ${fileErrorReason(error)}`
   }
   return written.hasFiles && !existsSync(`${path}.files`)
-    ? `has lost its folder ${escapeForTerminal(name)}.files`
+    ? `has lost its folder ${escapeText(name)}.files`
     : undefined
 }
 

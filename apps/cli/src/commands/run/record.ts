@@ -3,12 +3,10 @@ import { join, sep } from 'node:path'
 import { fileErrorReason } from '@askee/core'
 import { z } from 'zod'
 import { usageError } from '../../exit.ts'
-import { escapeForTerminal } from '../../terminal/output.ts'
+import { escapeText } from '../../terminal/output.ts'
 import { tryStat } from '../input-files.ts'
 
-/**
- * The append-only record file, with one JSON entry a line. The last entry for a name wins, so commands can share it.
- */
+/** The append-only record file, with one JSON entry a line. The last entry for a name wins. Commands can share it. */
 const LOG = '.askee-run.jsonl'
 /** The record file of earlier versions, a single JSON object. It is read before the current file, and never changed. */
 const LEGACY_FILE = '.askee-run.json'
@@ -28,9 +26,7 @@ const entrySchema = z.object({
   campaign: z.string(),
   /** The task's index in its campaign. */
   index: z.number().int().nonnegative(),
-  /**
-   * The limits with which the task was submitted. Missing in entries of earlier versions, which included them in `key`.
-   */
+  /** The limits with which the task was submitted. Earlier versions included them in `key` instead. */
   limits: z
     .object({ fuel: z.number(), memoryBytes: z.number(), outputBytes: z.number(), wallTime: z.number() })
     .optional(),
@@ -48,10 +44,7 @@ const lineSchema = z.tuple([z.string(), entrySchema])
 /** The record of one task, stored under the name of its result. */
 export type RunRecordEntry = z.output<typeof entrySchema>
 
-/**
- * Records a run's tasks by result name, so that repeating the command resumes it. It is stored in the output folder, if
- * any.
- */
+/** Records a run's tasks by result name in the output folder, if any, so that repeating the command resumes the run. */
 export class RunRecord {
   readonly #log: string | undefined
   readonly #entries = new Map<string, RunRecordEntry>()
@@ -68,9 +61,7 @@ export class RunRecord {
       mkdirSync(directory, { recursive: true })
       appendFileSync(this.#log, '')
     } catch (error) {
-      throw usageError(
-        `results cannot be written to ${escapeForTerminal(directory)}: ${fileErrorReason(error)}`,
-      )
+      throw usageError(`results cannot be written to ${escapeText(directory)}: ${fileErrorReason(error)}`)
     }
     const legacy = join(directory, LEGACY_FILE)
     if (existsSync(legacy))

@@ -1,15 +1,13 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import { digestOf } from '@askee/core'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { applyOkExitCodes } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
 import { toTaskPath } from './task-paths.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
-/**
- * The file that lists the digests of generated `results.csv` tables, so that a user's own file is never overwritten.
- */
+/** The file that lists the digests of generated `results.csv` tables, so that a user's file is never overwritten. */
 const WRITTEN = '.askee-tables'
 /** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
 const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
@@ -63,7 +61,7 @@ export function writeResultsTable(
   for (let n = 2; existsSync(path) && !isResultsTable(path); n++) path = join(directory, `results-${n}.csv`)
   if (path !== defaultPath)
     printNote(
-      `warning: ${escapeForTerminal(defaultPath)} is yours or was edited, so the table is ${escapeForTerminal(path)}`,
+      `warning: ${escapeText(defaultPath)} is yours or was edited, so the table is ${escapeText(path)}`,
     )
   const part = join(directory, `.askee-${process.pid}.part`)
   appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`)

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 
 const DELIMITERS = [',', ';', '\t', '|']
 /** The number of leading records that are sampled to detect the delimiter and the header. */
@@ -42,7 +42,7 @@ export function normalizeColumnName(name: string): string {
  */
 export function parseTable(bytes: Uint8Array, name: string, wanted: readonly string[] = []): Table {
   const refuse = (problem: string, line?: number): Error =>
-    usageError(`${escapeForTerminal(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
+    usageError(`${escapeText(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
   const decoded = decode(Buffer.from(bytes), name)
   const text = decoded.replace(DELIMITER_LINE, '')
   const names = new Set(wanted.map(normalizeColumnName))
@@ -55,13 +55,13 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
     const line = text.slice(0, text.lastIndexOf('"')).split('\n').length
     throw error.code === 'CSV_QUOTE_NOT_CLOSED'
       ? refuse('a quotation mark is not closed', line)
-      : refuse(escapeForTerminal(error.message), Number(error.lines))
+      : refuse(escapeText(error.message), Number(error.lines))
   }
   const start = headerIndex(records.slice(0, SAMPLE_RECORDS), names)
   const [header, ...body] = records.slice(start)
   if (header === undefined) throw refuse('the table is empty')
   if (start > 0)
-    printNote(`${escapeForTerminal(name)}: the header is line ${header.line}; the lines above it are skipped`)
+    printNote(`${escapeText(name)}: the header is line ${header.line}; the lines above it are skipped`)
   const isHeader = ({ cells }: Row): boolean => header.cells.every((cell, i) => cell === cells[i])
   const rows = body.filter((row) => !isHeader(row))
   if (rows.length === 0) throw refuse('the header has no rows below it', header.line)
@@ -74,8 +74,7 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
   const used = [...header.cells.keys()].filter((i) => header.cells[i] || rows.some(({ cells }) => cells[i]))
   const columns = used.map((i, position) => header.cells[i] || `column${position + 1}`)
   const repeated = columns.find((column, i) => columns.indexOf(column) < i)
-  if (repeated !== undefined)
-    throw refuse(`two columns are called ${escapeForTerminal(repeated)}`, header.line)
+  if (repeated !== undefined) throw refuse(`two columns are called ${escapeText(repeated)}`, header.line)
   return {
     columns,
     rows: rows.map(({ line, cells }) => ({ line, cells: used.map((i) => cells[i] ?? '') })),
@@ -85,7 +84,7 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
 
 function decode(bytes: Buffer, name: string): string {
   if (WORKBOOKS.includes(bytes.toString('hex', 0, 4)))
-    throw usageError(`${escapeForTerminal(name)} is a workbook: save its sheet as "CSV UTF-8"`)
+    throw usageError(`${escapeText(name)} is a workbook: save its sheet as "CSV UTF-8"`)
   const start = bytes.toString('hex', 0, 2)
   const utf16 = /^(fffe|..00)$/.test(start)
     ? 'utf-16le'
@@ -95,12 +94,12 @@ function decode(bytes: Buffer, name: string): string {
   const encoding = utf16 ?? (isUtf8(bytes) ? 'utf-8' : 'windows-1252')
   if (encoding === 'windows-1252')
     printNote(
-      `warning: ${escapeForTerminal(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
+      `warning: ${escapeText(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
     )
   // The decoder drops the byte order mark. Old programs end a file with Ctrl-Z.
   const text = new TextDecoder(encoding).decode(bytes)
   if (text.includes('\0'))
-    throw usageError(`${escapeForTerminal(name)} is not a text file: save the table as "CSV UTF-8"`)
+    throw usageError(`${escapeText(name)} is not a text file: save the table as "CSV UTF-8"`)
   return text.endsWith('\x1a') ? text.slice(0, -1) : text
 }
 
@@ -141,9 +140,7 @@ function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
   )
 }
 
-/**
- * Finds the header: among the records with the most expected names, the first that is over half as wide as the widest.
- */
+/** Finds the header: the first record with the most expected names that is over half as wide as the widest of them. */
 function headerIndex(records: readonly Row[], wanted: ReadonlySet<string>): number {
   const filled = ({ cells }: Row): number => cells.filter((cell) => cell !== '').length
   const maxMatches = Math.max(0, ...records.map((row) => matches(row, wanted)))

@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs'
 import { basename, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { unreadableFileError } from '../files.ts'
 import { listFolder, tryStat } from '../input-files.ts'
 
@@ -38,12 +38,11 @@ export function* walkFiles(
   const found = tryStat(source)
   if (found === undefined) throw unreadableFileError(source, { code: 'ENOENT' })
   if (found.isFile()) yield { path, source, size: found.size }
-  else if (!found.isDirectory())
-    printNote(`warning: skipped ${escapeForTerminal(source)}: it is not a regular file`)
+  else if (!found.isDirectory()) printNote(`warning: skipped ${escapeText(source)}: it is not a regular file`)
   if (!found.isDirectory()) return
   const real = realpathSync(source)
   if (above.includes(real))
-    return printNote(`warning: skipped ${escapeForTerminal(source)}: it links to a folder above it`)
+    return printNote(`warning: skipped ${escapeText(source)}: it links to a folder above it`)
   for (const name of listFolder(source).sort()) {
     const child = join(source, name)
     if (!skips(child))
@@ -52,5 +51,5 @@ export function* walkFiles(
 }
 
 export function duplicateTaskPathError(path: string): Error {
-  return usageError(`two files of one task are called ${escapeForTerminal(path)}: rename one`)
+  return usageError(`two files of one task are called ${escapeText(path)}: rename one`)
 }

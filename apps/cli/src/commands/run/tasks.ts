@@ -4,7 +4,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { digestOf, systemClock } from '@askee/core'
 import { usageError } from '../../exit.ts'
 import { count } from '../../terminal/count.ts'
-import { escapeForTerminal, printNote } from '../../terminal/output.ts'
+import { escapeText, printNote } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { tryStat } from '../input-files.ts'
 import { fileChangedError, MAX_INLINE_TOTAL_BYTES, SMALL_BYTES, type TaskInput } from '../inputs.ts'
@@ -25,10 +25,7 @@ const UNNAMED = 'output'
 export interface RunTask extends TaskInput {
   readonly job: Job
   readonly name: string
-  /**
-   * The input's path, relative to the output folder. This and the next three fields are stored in the task's {@link
-   * Entry}.
-   */
+  /** The input's path, relative to the output folder. See {@link RunRecordEntry} for the next three fields. */
   readonly source: string
   readonly sourceDigest: string
   readonly insteadOf?: string | undefined
@@ -95,9 +92,9 @@ export async function readTasks(
   const names = assignResultNames(unnamed, directory, record.entries, probeNameRules(directory))
   const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
   for (const { name, insteadOf, owner } of renamed.slice(0, 10)) {
-    const whose = owner === undefined ? ', or the disk refuses that name' : `, ${escapeForTerminal(owner)}`
+    const whose = owner === undefined ? ', or the disk refuses that name' : `, ${escapeText(owner)}`
     printNote(
-      `warning: ${escapeForTerminal(join(outputDir, `${insteadOf}.out`))} belongs to another input${whose}; this result is ${escapeForTerminal(join(outputDir, `${name}.out`))}`,
+      `warning: ${escapeText(join(outputDir, `${insteadOf}.out`))} belongs to another input${whose}; this result is ${escapeText(join(outputDir, `${name}.out`))}`,
     )
   }
   if (renamed.length > 10) printNote(`… and ${renamed.length - 10} more results with another name`)
@@ -109,9 +106,7 @@ export async function readTasks(
   }))
 }
 
-/**
- * Returns the path from which a result's name is derived: the input's path, if any, followed by the parameter values.
- */
+/** Returns the path that a result is named after: the input's path, if any, followed by the parameter values. */
 function namingPathOf({ input, label }: Job, directory: string): string {
   if (input.path === null) return join(directory, label || UNNAMED)
   return label === '' ? input.path : `${input.path},${label}`
@@ -219,14 +214,11 @@ export function assertFailedPathIsFree(outputDir: string, name: string): void {
 
 function foreignError(path: string): Error {
   return usageError(
-    `${escapeForTerminal(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
+    `${escapeText(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
   )
 }
 
-/**
- * Moves result files to a backup folder instead of deleting them, because they may belong to another input of that
- * name.
- */
+/** Moves result files to a backup folder instead of deleting them, as they may be from another input of that name. */
 function setAside(paths: readonly string[], outputDir: string): void {
   const [first] = paths
   if (first === undefined) return
@@ -238,7 +230,7 @@ function setAside(paths: readonly string[], outputDir: string): void {
   }
   const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
   printNote(
-    `warning: moved ${escapeForTerminal(first)}${others} to ${escapeForTerminal(folder)}: that result may belong to another input with the same name`,
+    `warning: moved ${escapeText(first)}${others} to ${escapeText(folder)}: that result may belong to another input with the same name`,
   )
 }
 

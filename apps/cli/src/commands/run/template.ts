@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 import { usageError } from '../../exit.ts'
-import { escapeForTerminal } from '../../terminal/output.ts'
+import { escapeText } from '../../terminal/output.ts'
 import { normalizeColumnName } from './table.ts'
 
 export const DEFAULT_PLACEHOLDER = '{}'
@@ -60,7 +60,7 @@ export function parseTemplate(word: string, placeholder: string, parameters: rea
     if (index >= 0) return { source: index, modifier }
     if (parameters.length === 0 || !NAME.test(name)) return undefined
     throw usageError(
-      `{${name}} is no parameter; there are ${parameters.map((one) => `{${escapeForTerminal(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
+      `{${name}} is no parameter; there are ${parameters.map((one) => `{${escapeText(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
     )
   }
   const parts: (string | TemplateField)[] = []

@@ -21,7 +21,6 @@ interface CreateOptions extends AgentOptions {
   print?: true
 }
 
-/** `askee keys root create`: creates an owner root, splits it into shares and certifies this node. */
 export function createCommand(): Command {
   return addAgentOptions(new Command('create'))
     .description('make the root of all your nodes, split it into shares, and put this node under it')
@@ -64,7 +63,6 @@ export function createCommand(): Command {
     })
 }
 
-/** `askee keys root certify`: certifies another node with the root recovered from shares. */
 export function certifyCommand(): Command {
   return addShareOption(addAgentOptions(new Command('certify')))
     .description('put another node under the root; keep the resulting file with the shares')

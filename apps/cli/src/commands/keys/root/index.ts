@@ -2,7 +2,6 @@ import { Command } from 'commander'
 import { certifyCommand, createCommand } from './create.ts'
 import { publishCommand, revokeIdentityCommand } from './revoke-identity.ts'
 
-/** `askee keys root`: commands for the owner root. */
 export function rootCommand(): Command {
   const root = new Command('root').description(
     'a recovery key for all your nodes, split into shares: certify nodes, and void a lost one',
