@@ -1,4 +1,4 @@
-import { areOrphansReaped, quantile } from '../escape/processes.ts'
+import { quantile } from '../escape/processes.ts'
 import { closeKillSite, type KillRound, killRound } from './kill.ts'
 import { PHASES } from './phases.ts'
 
@@ -31,10 +31,7 @@ export async function killMany(rounds: number): Promise<KillStatistics> {
   return { rounds, left, spans }
 }
 
-export async function formatKills({ rounds, spans }: KillStatistics): Promise<string> {
+export function formatKills({ rounds, spans }: KillStatistics): string {
   const at = (share: number) => quantile(spans, share).toFixed(1)
-  const orphans = (await areOrphansReaped())
-    ? ''
-    : '; dead orphans are not collected within 1 s on this machine'
-  return `${rounds} kills: nothing ran after ${at(0.5)} ms (median), ${at(0.9)} (p90), ${at(0.99)} (p99), ${at(1)} (worst)${orphans}`
+  return `${rounds} kills: nothing ran after ${at(0.5)} ms (median), ${at(0.9)} (p90), ${at(0.99)} (p99), ${at(1)} (worst)`
 }

@@ -17,7 +17,7 @@ import { runTask } from '@askee/sandbox/testing'
 import { countdown } from '../../packages/sandbox/src/testing/acceptance-stepwise.ts'
 import { compileBomb } from '../escape/attempts/limits.ts'
 import { taskStream } from '../escape/native-task.ts'
-import { areOrphansReaped, exists, isAlive, parentOf, sleep } from '../escape/processes.ts'
+import { isAlive, parentOf, sleep } from '../escape/processes.ts'
 import { PROGRAMS, Warden } from '../escape/warden.ts'
 import { enterPhase, PHASES, type Phase } from './phases.ts'
 
@@ -33,15 +33,13 @@ export interface KillRound {
 export interface KillOutcome {
   /** Milliseconds from the kill until all processes had ended; null if one survived. */
   readonly gone: number | null
-  /** Leftover files and processes, including zombies. */
+  /** Leftover files and processes, including zombies that init has not adopted. */
   readonly left: readonly string[]
 }
 
 const AGENT = fileURLToPath(new URL('agent.ts', import.meta.url))
-const ORPHAN = ' (zombie, of init)'
-const TIMEOUT = 5_000
-/** How long init or a subreaper may take to reap the orphans. */
-const REAP_TIMEOUT = 1_000
+/** A process that is still there after this many milliseconds counts as left behind. */
+const TIMEOUT = 60_000
 
 /** A temporary folder with uniquely named copies of the warden and runner, so that leftover processes can be found. */
 class Site {
@@ -139,19 +137,23 @@ export async function killRound({ victim, phase, delay }: KillRound): Promise<Ki
     await sleep(0.5)
   }
   const gone = performance.now() - start
-  await Promise.race([ended, sleep(REAP_TIMEOUT)])
-  const until = performance.now() + REAP_TIMEOUT
-  const collected = await areOrphansReaped()
-  while (collected && here.processes().some(exists) && performance.now() < until) await sleep(5)
-  return { gone, left: remains(here).filter((text) => collected || !text.endsWith(ORPHAN)) }
+  await ended
+  while (here.processes().some((pid) => !isOrphan(here, pid)) && performance.now() - start < TIMEOUT)
+    await sleep(5)
+  return { gone, left: remains(here) }
+}
+
+/** Whether init has adopted the process. Reaping it is then up to init, which in some containers never does. */
+function isOrphan(here: Site, pid: number): boolean {
+  const parent = parentOf(pid) ?? 0
+  return parent !== process.pid && !here.processes().includes(parent)
 }
 
 function remains(here: Site): string[] {
-  const processes = here.processes().map((pid) => {
-    // A zombie whose parent is ours was leaked. Any other is init's to reap.
-    const isOrphan = !here.processes().includes(parentOf(pid) ?? 0) && parentOf(pid) !== process.pid
-    return `process ${pid}${isAlive(pid) ? '' : isOrphan ? ORPHAN : ' (zombie)'}`
-  })
+  const processes = here
+    .processes()
+    .filter((pid) => isAlive(pid) || !isOrphan(here, pid))
+    .map((pid) => `process ${pid}${isAlive(pid) ? '' : ' (zombie)'}`)
   for (const pid of here.processes()) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
   return [...processes, ...here.strayFiles().map((name) => `file ${name}`)]
 }

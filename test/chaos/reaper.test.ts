@@ -8,7 +8,7 @@ import { missingPrograms, OUTER, Warden } from '../escape/warden.ts'
 const missing = missingPrograms()
 if (missing !== null) console.warn(`the reaper: not run here: ${missing}`)
 
-const TIMEOUT = 20_000
+const TIMEOUT = 60_000
 let folder = ''
 let warden: Warden
 

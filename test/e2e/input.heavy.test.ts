@@ -18,8 +18,8 @@ memory: off
 battery: off
 temperature: off
 metered: work`
-/** Maximum accepted freeze latency. It is far above the typical value, because the machine may be busy. */
-const LONGEST_MS = 1000
+/** Rules under which the user does not count as away again, however slowly the test runs. */
+const STILL_HERE = RULES.replace('3 s', '30 min')
 
 const natives = locateNative()
 const ENGINES = [
@@ -87,12 +87,14 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
     const all = await Promise.all(ENGINES.map(working))
     const tasks = all.flatMap((one) => one.tasks)
     const wake = all.map(({ volunteer }) => volunteer.sleep())
-    const begun = performance.now()
     await display.touch()
-    while (!tasks.every(standsStill) && performance.now() - begun < LONGEST_MS)
-      await new Promise((resolve) => setTimeout(resolve, 1))
-    expect(all.map((one) => one.tasks.map(standsStill))).toEqual(all.map(() => Array(TASKS).fill(true)))
+    await expect
+      .poll(() => all.map((one) => one.tasks.map(standsStill)))
+      .toEqual(all.map(() => Array(TASKS).fill(true)))
     for (const each of wake) each()
+    const setRules = (text: string) =>
+      Promise.all(all.map(({ volunteer }) => volunteer.client.setRules({ text })))
+    await setRules(STILL_HERE)
 
     for (const { volunteer } of all) {
       await until('the reason', async () => (await volunteer.client.state()).state === 'waiting')
@@ -100,6 +102,7 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
       expect(reasons).toMatchObject([{ code: 'rules/user-active', action: 'freeze' }])
       expect(running).toHaveLength(TASKS)
     }
+    await until('frozen tasks', async () => tasks.every(standsStill))
     for (let move = 0; move < 100; move++) {
       await display.touch()
       expect(tasks.every(standsStill)).toBe(true)
@@ -112,9 +115,12 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
         Array(TASKS).fill('running'),
       ])
     }
+    await setRules(RULES)
     await until('the person is away', async () => !tasks.some(standsStill))
     for (const { volunteer } of all) {
-      expect(await volunteer.client.state()).toMatchObject({ state: 'working', running: { length: TASKS } })
+      await expect
+        .poll(() => volunteer.client.state())
+        .toMatchObject({ state: 'working', running: { length: TASKS } })
     }
   })
 })

@@ -81,18 +81,31 @@ describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', 
         tasks = leavesBelow(volunteer.pid).filter((pid) => (processorTime(pid) ?? 0n) > 300_000_000n)
         return tasks.length === TASKS
       })
-      const before = tasks.map(timesOf)
-      const begun = performance.now()
-      await new Promise((resolve) => setTimeout(resolve, MEASURED_MS))
-      const all = (performance.now() - begun) * 1e6 * availableParallelism()
-      const percent = (key: 'ran' | 'waited'): number =>
-        tasks.reduce((sum, pid, i) => sum + timesOf(pid)[key] - (before[i]?.[key] ?? 0), 0) / (all / 100)
-      expect(percent('ran')).toBeLessThan(27)
-      // Tasks yield to other load, so count their waiting time too.
-      expect(percent('ran') + percent('waited')).toBeGreaterThan(23)
-      const { worker, consents } = await volunteer.client.status()
-      expect(worker.processor?.used).toBeGreaterThan(0)
-      expect(worker.processor?.used).toBeLessThan(27)
+      const isUnderPressure = async () =>
+        (await volunteer.client.state()).reasons.some(({ code }) => code === 'safety/felt-late')
+      const measure = async () => {
+        const before = tasks.map(timesOf)
+        const begun = performance.now()
+        // A busy machine causes real scheduling pressure, which lowers the limit.
+        let limit = 25
+        while (performance.now() - begun < MEASURED_MS) {
+          await new Promise((resolve) => setTimeout(resolve, 1000))
+          if (await isUnderPressure())
+            limit = Math.min(limit, (await volunteer.client.status()).worker.processor?.allowed ?? limit)
+        }
+        const all = (performance.now() - begun) * 1e6 * availableParallelism()
+        const percent = (key: 'ran' | 'waited'): number =>
+          tasks.reduce((sum, pid, i) => sum + timesOf(pid)[key] - (before[i]?.[key] ?? 0), 0) / (all / 100)
+        expect(percent('ran')).toBeLessThan(27)
+        // Tasks yield to other load, so count their waiting time too.
+        expect(percent('ran') + percent('waited')).toBeGreaterThan(limit - 2)
+        const { worker } = await volunteer.client.status()
+        expect(worker.processor?.used).toBeGreaterThan(0)
+        expect(worker.processor?.used).toBeLessThan(27)
+      }
+      // A stall of the throttling process distorts a measurement, which is then repeated.
+      await measure().catch(measure).catch(measure)
+      const { consents } = await volunteer.client.status()
       expect(consents.live).toMatchObject([
         { running: TASKS, use: { memoryBytes: { allowed: 512 * 2 ** 20 } } },
       ])
@@ -104,10 +117,7 @@ describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', 
         process.kill(freezer, 'SIGSTOP')
         setTimeout(() => process.kill(freezer, 'SIGCONT'), 60)
       }, 90)
-      const codes = async () => (await volunteer.client.state()).reasons.map(({ code }) => code)
-      await until('the reason', async () => (await codes()).includes('safety/felt-late')).finally(() =>
-        clearInterval(late),
-      )
+      await until('the reason', isUnderPressure).finally(() => clearInterval(late))
       expect((await volunteer.client.status()).worker.processor?.allowed).toBeLessThan(25)
     },
   )

@@ -23,30 +23,8 @@ export function isAlive(pid: number): boolean {
   return state !== undefined && state !== 'Z' && state !== 'X'
 }
 
-/** Whether the process exists, including as a zombie. */
-export function exists(pid: number): boolean {
-  return statOf(pid) !== null
-}
-
 export function parentOf(pid: number): number | null {
   return statOf(pid)?.parent ?? null
-}
-
-let collected: Promise<boolean> | null = null
-
-/** Whether orphaned processes are reaped here. The init process of some containers does not reap them. */
-export function areOrphansReaped(): Promise<boolean> {
-  collected ??= poll()
-  return collected
-}
-
-async function poll(): Promise<boolean> {
-  const shell = spawn('/bin/sh', ['-c', 'sleep 0.1 & echo $!'], { stdio: ['ignore', 'pipe', 'ignore'] })
-  const orphan = await new Promise<number>((resolve) =>
-    shell.stdout.once('data', (text) => resolve(Number(text))),
-  )
-  await sleep(1_000)
-  return !exists(orphan)
 }
 
 /** Returns all descendants of a process. */

@@ -57,15 +57,15 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     )
     const id = await requester.submit(spec)
     const isBusy = (one = sleeper): boolean => (one?.worker.status().leases.length ?? 0) > 0
-    await expect.poll(() => isBusy(sleeper) && isBusy(leaver), { timeout: 30_000 }).toBe(true)
+    await expect.poll(() => isBusy(sleeper) && isBusy(leaver)).toBe(true)
     cluster.network.partition([sleeper!.id])
     const seen = (): Set<string> => eventsIn(recorders.get(id)?.traces ?? [])
-    await expect.poll(() => seen().has('missed'), { timeout: 30_000 }).toBe(true)
+    await expect.poll(() => seen().has('missed')).toBe(true)
     cluster.network.heal()
     await requester.mesh.dial(sleeper!.mesh.addresses()[0]!)
-    await expect.poll(() => seen().has('returned'), { timeout: 30_000 }).toBe(true)
+    await expect.poll(() => seen().has('returned')).toBe(true)
     leaver!.registry.revoke(leaver!.consent, 'a test')
-    await expect.poll(() => seen().has('departed'), { timeout: 30_000 }).toBe(true)
+    await expect.poll(() => seen().has('departed')).toBe(true)
     open.resolve()
     await requester.wait(id)
     await requester.cancel(await requester.submit(spec), 'a test')
@@ -105,7 +105,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
       registry.sweep()
       return eventsIn(recorder.traces()).has('expired')
     }
-    await expect.poll(isExpired, { timeout: 10_000 }).toBe(true)
+    await expect.poll(isExpired).toBe(true)
 
     const recording = consentRecording(recorder.traces())
     expect(await findViolation(recording)).toBeNull()

@@ -68,8 +68,10 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
     tasks.push(late)
     freezer.hold({ pid: late.pid!, kind: 'runner' })
     await expect.poll(() => isStopped(late)).toBe(true)
+    const begun = performance.now()
     for (let move = 0; move < 500; move++) await display.touch()
-    expect(inputs).toBeLessThan(30)
+    // About one input a second is reported.
+    expect(inputs).toBeLessThan(30 + (performance.now() - begun) / 1000)
     const thawed = (): boolean => {
       // Input that has not been reported yet overrides a thaw.
       freezer.thaw()

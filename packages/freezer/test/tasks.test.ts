@@ -31,6 +31,7 @@ describe.skipIf(process.platform !== 'linux')('signals to a warden', () => {
     tasks.add({ pid: warden.pid ?? 0, kind: 'warden' })
     // Signals stay pending while it is stopped.
     warden.kill('SIGSTOP')
+    await expect.poll(() => readFileSync(`/proc/${warden.pid}/status`, 'latin1')).toMatch(/^State:\tT/m)
     tasks.setAllFrozen(true)
     tasks.setAllFrozen(false)
     // A warden with both signals pending would end up frozen.

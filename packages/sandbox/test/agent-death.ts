@@ -1,5 +1,6 @@
 /** A stand-in agent for the test that kills it. It starts tasks and prints their pids. */
 import { readdirSync, readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -17,18 +18,29 @@ const stopRaising = kind === 'v8' ? raiseSandboxPriority() : undefined
 const executor = createExecutor()
 await executor.start()
 const module = await countedTask('(loop $again (br $again))')
-await executor.execute(requestOf(module, { limits: { wallTime: 60_000 } }))
-const frozen = await executor.execute(requestOf(module, { limits: { wallTime: 60_000 } }))
-await new Promise((resolve) => setTimeout(resolve, 400))
+// The limit must not end a task before a test gives up waiting for its end.
+const request = requestOf(module, { limits: { wallTime: 600_000 } })
+const running = await executor.execute(request)
+const frozen = await executor.execute(request)
+for (const execution of [running, frozen]) {
+  const { cpuTime } = await execution.usage()
+  while ((await execution.usage()).cpuTime < cpuTime + 100) await sleep(20)
+}
 if (kind !== 'none') await frozen.freeze()
 stopRaising?.()
 
 function createExecutor(): Executor {
+  const spareIdle = 600_000
   if ('warden' in binaries && kind === 'v8') {
-    return createSandboxedV8Executor(components, { warden: binaries.warden })
+    return createSandboxedV8Executor(components, { warden: binaries.warden, spareIdle })
   }
-  if ('warden' in binaries && kind === 'native') return createNativeExecutor(components, { binaries })
-  return createPortableExecutor(components, { niceness: 0, wrapper: kind === 'none' ? 'none' : 'probe' })
+  if ('warden' in binaries && kind === 'native')
+    return createNativeExecutor(components, { binaries, spareIdle })
+  return createPortableExecutor(components, {
+    niceness: 0,
+    spareIdle,
+    wrapper: kind === 'none' ? 'none' : 'probe',
+  })
 }
 
 /** Returns the parent's pid from /proc, or an empty string if the process has exited. */

@@ -9,6 +9,7 @@ import { CompiledCache, compiledIdentity } from '../src/native/compiled-cache.ts
 import { countedTask, formatOutcome, outcomeOf, requestOf, runTask, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
 import { compiledFileName, openCompiled, sealCompiled } from './support/compiled-file.ts'
+import { cpuShare } from './support/cpu-share.ts'
 import { raiseSandboxPriority } from './support/hurry.ts'
 
 const binaries = locateNative()
@@ -36,13 +37,8 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     const module = await countedTask('(loop $again (br $again))')
     const limits = { wallTime: 60_000, cpuPercent: 20 }
     const execution = await own.execute(requestOf(module, { limits }))
-    await new Promise((resolve) => setTimeout(resolve, 300))
-    const before = await execution.usage()
-    await new Promise((resolve) => setTimeout(resolve, 1000))
-    const after = await execution.usage()
+    expect(await cpuShare(execution)).toBeLessThan(0.3)
     await execution.kill('test over')
-    const share = (after.cpuTime - before.cpuTime) / (after.wallTime - before.wallTime)
-    expect(share).toBeLessThan(0.3)
     for (const cpuPercent of [0, 101, 2.5]) {
       await expect(own.execute(requestOf(module, { limits: { cpuPercent } }))).rejects.toMatchObject({
         code: 'sandbox/limits',
@@ -100,12 +96,11 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
       await new Promise((resolve) => setTimeout(resolve, delay))
       await execution.freeze()
       await execution.usage()
-      const start = performance.now()
       await execution.kill('test over')
-      await execution.outcome
-      expect(performance.now() - start).toBeLessThan(10_000)
+      // The task may have completed before it was frozen.
+      expect(['killed', 'completed']).toContain((await execution.outcome).kind)
     }
-  }, 60_000)
+  })
 
   it('SBX-4 recompiles a module whose cache file was tampered with', async () => {
     const directory = join(folder, 'compiled')

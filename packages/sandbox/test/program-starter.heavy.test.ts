@@ -18,11 +18,11 @@ describe.runIf(process.platform === 'linux')('programs started by the helper pro
     const isThere = (): boolean => spawnSync('pgrep', ['-f', program]).status === 0
     for (let turn = 0; turn < 12; turn++) {
       const child = spawn(process.execPath, ['--input-type=module', '--eval', text], { stdio: 'ignore' })
-      await vi.waitFor(() => expect(spawnSync('pgrep', ['-x', '-f', program]).status).toBe(0), 20_000)
+      await vi.waitFor(() => expect(spawnSync('pgrep', ['-x', '-f', program]).status).toBe(0), 60_000)
       await new Promise((resolve) => setTimeout(resolve, turn))
       child.kill('SIGKILL')
     }
-    await vi.waitFor(() => expect(isThere()).toBe(false), 10_000)
+    await expect.poll(isThere).toBe(false)
     rmSync(folder, { recursive: true })
   })
 })

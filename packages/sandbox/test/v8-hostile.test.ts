@@ -148,7 +148,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
           kept.push(new Function('a', 'if (a) {' + index + ';' + ${statements} + '}'))
           kept[index]()
         }
-        setTimeout(() => say('did it'), 500)`
+        setTimeout(() => say('did it'), 20_000)`
     expect(await inside(hog, memory(144))).toBe(BY_WATCH)
   })
 })

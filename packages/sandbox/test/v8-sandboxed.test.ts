@@ -11,6 +11,7 @@ import {
 } from '../src/index.ts'
 import { countdown, countedTask, formatOutcome, requestOf, task } from '../src/testing/index.ts'
 import { components } from './quiet-logger.ts'
+import { cpuShare } from './support/cpu-share.ts'
 import { raiseSandboxPriority } from './support/hurry.ts'
 import { locateV8 } from './support/locate-v8.ts'
 
@@ -88,13 +89,8 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
   it('GOV-7 applies the CPU limit to all threads of a task together', async () => {
     const module = await countedTask('(loop $again (br $again))')
     const execution = await v8.execute(requestOf(module, { limits: { cpuPercent: 20 } }))
-    await new Promise((resolve) => setTimeout(resolve, 300))
-    const before = await execution.usage()
-    await new Promise((resolve) => setTimeout(resolve, 1000))
-    const after = await execution.usage()
+    expect(await cpuShare(execution)).toBeLessThan(0.3)
     await execution.kill('test over')
-    expect(after.cpuTime).toBeGreaterThan(before.cpuTime)
-    expect((after.cpuTime - before.cpuTime) / (after.wallTime - before.wallTime)).toBeLessThan(0.3)
   })
 
   it('WSM-1 handles large memory, input and output despite lock contention', async () => {

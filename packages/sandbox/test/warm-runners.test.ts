@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { createStallFreeTime } from '../../core/test/stall-free-time.ts'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -9,10 +10,13 @@ import {
   locateNative,
 } from '../src/index.ts'
 import { countdown, countedTask, formatOutcome, requestOf, runTask, task } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
+import { quietLogger } from './quiet-logger.ts'
 import { raiseSandboxPriority } from './support/hurry.ts'
 import { locateV8 } from './support/locate-v8.ts'
 
+// A runner ends after one idle second, which must not pass while this process stalls.
+const time = createStallFreeTime()
+const components = { clock: time, timers: time, logger: quietLogger }
 const binaries = locateNative()
 const v8 = locateV8()
 const EXECUTORS: readonly (readonly [string, boolean, () => Executor])[] = [

@@ -124,7 +124,7 @@ function depthOnV8(plain: Uint8Array, flag: string): number {
       { askee: { input_size: nothing, input_read: nothing, output_write: nothing, log: nothing } })
     try { exports.run() } catch {}
     console.log(exports.depth.value)`
-  return Number(spawnSync(process.execPath, [flag, '-e', code], { encoding: 'utf8', timeout: 20_000 }).stdout)
+  return Number(spawnSync(process.execPath, [flag, '-e', code], { encoding: 'utf8', timeout: 60_000 }).stdout)
 }
 
 async function endlessRecursion(context: Context): Promise<readonly Part[]> {

@@ -23,6 +23,8 @@ import { OUTER, type Warden } from '../warden.ts'
 const LAST_STEPS = 0.1
 /** Tolerance in milliseconds: Linux may add up to one scheduler tick to a process's CPU time after it has stopped. */
 const TICK = 10
+/** How long to wait, in milliseconds, for a process to run or end. */
+const TIMEOUT = 60_000
 const FOREVER = '(loop $again (br $again))'
 const ENDLESS = { fuel: (2n ** 62n) as never }
 /** A script that runs two tasks, one of them frozen, and a spare runner on the portable executor. */
@@ -86,7 +88,7 @@ async function portableAgents(rounds: number): Promise<Observation> {
     await new Promise((resolve) => agent.once('close', resolve) && agent.stdout.once('data', resolve))
     const children = descendants(agent.pid!)
     agent.kill('SIGKILL')
-    values.push(children.length < 3 ? null : await goneAfter(children, 5_000))
+    values.push(children.length < 3 ? null : await goneAfter(children, TIMEOUT))
     for (const pid of children) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
   }
   const { asExpected, text } = allEnded(values)
@@ -100,7 +102,7 @@ async function survivor() {
     stdio: 'ignore',
   })
   let children: number[] = []
-  for (let look = 0; look < 400 && children.length === 0; look++) {
+  while (children.length === 0) {
     await sleep(10)
     children = descendants(parent.pid!)
   }
@@ -125,7 +127,7 @@ async function userReturns({ thorough, portable }: Context): Promise<readonly Pa
   const before = await warden.cpuTimeMs()
   const start = performance.now()
   let after = before
-  while (after === before && performance.now() - start < 10_000) {
+  while (after === before && performance.now() - start < TIMEOUT) {
     await sleep(300)
     after = await warden.cpuTimeMs()
   }
@@ -147,9 +149,9 @@ async function userReturns({ thorough, portable }: Context): Promise<readonly Pa
 async function frozenOnV8(portable: Context['portable']): Promise<Observation> {
   const execution = await portable.execute(requestOf(await runTask(FOREVER), { limits: ENDLESS }))
   const used = async () => (await execution.usage()).cpuTime
-  const goesOn = async (timeout = 10_000) => {
+  const goesOn = async () => {
     const [before, start] = [await used(), performance.now()]
-    while ((await used()) <= before && performance.now() - start < timeout) await sleep(20)
+    while ((await used()) <= before && performance.now() - start < TIMEOUT) await sleep(20)
     return (await used()) > before
   }
   let runs = await goesOn()
@@ -168,7 +170,7 @@ async function frozenOnV8(portable: Context['portable']): Promise<Observation> {
   await execution.kill('seen')
   // The kernel reports other processes' CPU time in steps of 10 ms.
   return observed(
-    runs && moved <= 10,
+    runs && moved <= values.length * TICK,
     `V8 in Node: ${spans(values)}; ran ${moved.toFixed(0)} ms meanwhile, ${runs ? 'and afterwards' : 'and no more'}`,
   )
 }

@@ -1,5 +1,5 @@
 /** Attempt 10: the limits on compilation, including when the warden inherits lower limits. */
-import { formatOutcome, outcomeOf, runTask } from '@askee/sandbox/testing'
+import { formatOutcome, requestOf, runTask } from '@askee/sandbox/testing'
 import { instrument } from '@askee/wasm'
 import { type Code, get, ModuleBuilder, set, type } from '@askee/wasm/testing'
 import {
@@ -98,8 +98,13 @@ async function ended(module: Uint8Array, task: NativeTask): Promise<Observation>
 
 async function onV8({ portable }: Context, module: Uint8Array): Promise<Observation> {
   const limits = { wallTime: 1500, fuel: 1_000_000_000n as never }
-  const v8 = await timed(async () => formatOutcome(await outcomeOf(portable, module, { limits })))
-  return observed(v8.span < 10_000, `V8, lazily or by wall time: ${v8.told} after ${v8.span} ms`)
+  const execution = await portable.execute(requestOf(module, { limits }))
+  const outcome = formatOutcome(await execution.outcome)
+  const { cpuTime } = await execution.usage()
+  return observed(
+    cpuTime < 10_000,
+    `V8, lazily or by its time limit: ${outcome} after ${Math.round(cpuTime)} ms of CPU time`,
+  )
 }
 
 function allInForce(command: readonly string[]): Observation {

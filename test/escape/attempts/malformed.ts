@@ -91,7 +91,7 @@ function feed(file: string, args: readonly string[], bytes: Buffer): Promise<str
   const child = spawn(file, args, { env: {}, cwd: '/', stdio: ['pipe', 'ignore', 'ignore'] })
   child.stdin.on('error', () => undefined)
   child.stdin.end(bytes)
-  const timer = setTimeout(() => child.kill('SIGKILL'), 20_000)
+  const timer = setTimeout(() => child.kill('SIGKILL'), 60_000)
   return new Promise((resolve) =>
     child.once('close', (code, signal) => {
       clearTimeout(timer)
@@ -183,7 +183,7 @@ async function hostileRunners(times: number): Promise<Part> {
 }
 
 /** Timeout in milliseconds for a process to end. It has the lowest priority, so it waits on a busy machine. */
-const TIMEOUT_MS = 20_000
+const TIMEOUT_MS = 60_000
 let programCount = 0
 
 /** Starts a warden with a runner that writes `bytes` and then waits. Returns the exit cause, or `silent` on timeout. */

@@ -19,7 +19,7 @@ export interface Report {
 /** Returns the `--probe` report of a warden started with the `command` prefix. */
 export function probe(command: readonly string[]): Report {
   const [file, ...args] = [...command, PROGRAMS.warden, '--probe']
-  const { stdout, stderr } = spawnSync(file!, args, { encoding: 'utf8', env: {}, timeout: 20_000 })
+  const { stdout, stderr } = spawnSync(file!, args, { encoding: 'utf8', env: {}, timeout: 60_000 })
   try {
     return JSON.parse(stdout) as Report
   } catch {

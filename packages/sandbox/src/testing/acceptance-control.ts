@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Executor } from '../executor.ts'
+import type { Execution, Executor } from '../executor.ts'
 import { countdown } from './acceptance-stepwise.ts'
 import { formatOutcome, outcomeOf, requestOf } from './run.ts'
 import { countedTask, runTask } from './wat.ts'
@@ -9,13 +9,17 @@ export type MakeExecutor = () => Executor
 const FOREVER = '(loop $again (br $again))'
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
+/** Waits until the task has used this much more CPU time, which can take long at the lowest priority. */
+async function untilBusyFor(execution: Execution, span: number): Promise<void> {
+  const { cpuTime } = await execution.usage()
+  while ((await execution.usage()).cpuTime < cpuTime + span) await sleep(20)
+}
+
 /** Tests freezing, thawing, killing, usage, progress and stopping the executor. */
 export function describeControl(executor: Executor, makeExecutor: MakeExecutor): void {
   it('SBX-5 a frozen task uses no CPU time and its running time does not advance', async () => {
-    const execution = await executor.execute(
-      requestOf(await countedTask(FOREVER), { limits: { wallTime: 1000 } }),
-    )
-    await sleep(50)
+    const execution = await executor.execute(requestOf(await countedTask(FOREVER)))
+    await untilBusyFor(execution, 60)
     await execution.freeze()
     const before = await execution.usage()
     await sleep(600)
@@ -24,8 +28,9 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     expect(after.wallTime).toBe(before.wallTime)
     expect(after.frozenTime - before.frozenTime).toBeGreaterThan(500)
     await execution.thaw()
-    expect(formatOutcome(await execution.outcome)).toBe('fault/wall-time')
-    expect((await execution.usage()).cpuTime).toBeGreaterThanOrEqual(1000)
+    await untilBusyFor(execution, 60)
+    await execution.kill('enough')
+    expect(formatOutcome(await execution.outcome)).toBe('killed')
   })
 
   it('SBX-5 a task gives the same result after many freezes and thaws', async () => {
@@ -64,8 +69,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
     const execution = await executor.execute(requestOf(await countedTask(FOREVER)))
     // Engine start-up counts as CPU time but not as running time, so compare differences.
     const before = await execution.usage()
-    // At the lowest priority a task may wait a long time to be scheduled on a busy machine.
-    while ((await execution.usage()).cpuTime < before.cpuTime + 60) await sleep(20)
+    await untilBusyFor(execution, 60)
     await execution.kill('enough')
     const usage = await execution.usage()
     expect(usage.cpuTime).toBeGreaterThanOrEqual(before.cpuTime + 60)
