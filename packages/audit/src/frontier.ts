@@ -21,7 +21,6 @@ export class MerkleFrontier {
     return completed
   }
 
-  /** Root of all leaves so far. */
   root(): Hash {
     let root: Hash | undefined
     for (let level = 0, rest = this.#size; rest > 0; level++, rest = Math.floor(rest / 2)) {

@@ -46,7 +46,6 @@ export interface AuditLogInit {
   readonly subjectKey: Uint8Array
 }
 
-/** An entry with its decrypted event. */
 export interface ReadEntry {
   readonly index: number
   readonly entry: LogEntry

@@ -21,7 +21,6 @@ export interface VerificationReport {
   readonly contents: ContentCounts
   /** The first hundred findings. */
   readonly findings: readonly VerificationFinding[]
-  /** The total number of findings. */
   readonly found: number
 }
 

@@ -46,7 +46,6 @@ export type { AuthorityInit }
 
 const parts = { clock: systemClock, random: systemRandom }
 
-/** The state of an authority after `recoverAuthority`. */
 export interface RecoveredAuthority {
   /** The CRL number of the root's new revocation list, and how many certificates are on it. */
   readonly root: { readonly number: number; readonly revoked: number }

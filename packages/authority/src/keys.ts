@@ -21,7 +21,6 @@ export interface AuthorityInit {
   readonly deviceKey: DeviceKeyChoice
 }
 
-/** The authority's keys, unlocked for one operation. */
 export interface UnlockedAuthorityKeys {
   readonly store: KeyStore
   /**

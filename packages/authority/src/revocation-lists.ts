@@ -39,7 +39,6 @@ export interface RevocationListLocation {
   readonly directory: string
   readonly which: IssuerName
   readonly store: KeyStore
-  /** The certificate of the authority that signs the revocation list. */
   readonly issuer: Certificate
 }
 

@@ -36,7 +36,6 @@ export type DeviceKeyChoice =
   /** A key that is never stored, so everything that it encrypts is unreadable once the process exits. */
   | { readonly provider: 'memory'; readonly key: Uint8Array }
 
-/** The paths of the device key's files and of the secrets that it wraps. */
 export type DeviceKeyPaths = Pick<AgentPaths, 'directory' | 'deviceKey' | 'passphraseKey' | 'secrets'>
 
 /** Matches temporary device key files that a crash left behind. One may be a hard link to the real key file. */

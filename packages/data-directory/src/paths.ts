@@ -5,7 +5,6 @@ import { AskeeError } from '@askee/core'
 /** The longest portable path of a unix socket (sockaddr_un holds 104 bytes on macOS, 108 on Linux). */
 const MAX_SOCKET_PATH = 103
 
-/** The paths of the files in a data directory. */
 export function agentPaths(dataDirectory: string, controlSocket?: string) {
   const socket = controlAddress(controlSocket ?? join(dataDirectory, 'control.sock'))
   if (process.platform !== 'win32' && Buffer.byteLength(socket) > MAX_SOCKET_PATH) {
@@ -44,7 +43,6 @@ export function agentPaths(dataDirectory: string, controlSocket?: string) {
   }
 }
 
-/** The paths of the files in a keys folder. */
 export function keyPaths(keys: string) {
   return {
     keys,

@@ -7,11 +7,9 @@ import { keyFiles } from './key-files.ts'
 import type { AgentPaths } from './paths.ts'
 import { openVaultKey, type VaultKey } from './vault-key.ts'
 
-/** The unlocked keys of a data directory. */
 export interface Secrets {
   readonly deviceKey: DeviceKey
   readonly keyStore: KeyStore
-  /** The node's identity in the mesh. */
   readonly node: Identity
   /** The identity of the machine's user. */
   readonly owner: Identity

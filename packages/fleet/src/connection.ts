@@ -11,7 +11,6 @@ const MAX_RESPONSE_BYTES = 2 * MAX_POLICY_BYTES
 const problemSchema = z.object({ code: z.string().max(64), detail: z.string().max(2000) })
 
 export interface FleetServerConnection {
-  /** The fleet server's address as `host:port`. */
   readonly at: string
   /** The node ID of the key that the server must present in the TLS handshake. */
   readonly service: NodeId

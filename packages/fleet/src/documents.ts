@@ -29,7 +29,6 @@ const codeSchema = z.strictObject({
 /** The contents of a join code, which admits a machine to a fleet. */
 export interface JoinCode {
   readonly name: string
-  /** The fleet server's address as `host:port`. */
   readonly at: string
   /** The ID of the key that authenticates the server and signs policies. */
   readonly service: NodeId
@@ -105,7 +104,6 @@ export const certificateSchema = z.object({ certificate: z.string().max(16_384) 
 
 /** A machine's status report. Newer versions may add fields. */
 export const machineReportSchema = z.object({
-  /** The machine's host name. */
   host: z.string().max(255),
   version: z.string().max(64),
   /** The machine's work state, as `askee why --json` reports it. */

@@ -93,7 +93,6 @@ export interface FleetMembershipParts {
   readonly mesh: Pick<Mesh, 'dial' | 'peers'>
   readonly invitations: Invitations
   readonly executor: Executor
-  /** The agent's version, which is reported to the fleet server. */
   readonly version: string
   /** The path of a file with a join code. A machine that is in no fleet joins that fleet automatically. */
   readonly codeFile: string | undefined

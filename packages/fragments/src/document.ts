@@ -23,7 +23,6 @@ const schema = z.strictObject({
     .refine((fields) => Object.keys(fields).length <= MAX_FIELDS, `expected at most ${MAX_FIELDS} fields`),
 })
 
-/** A fragment with a verified signature. */
 export interface Fragment {
   readonly owner: NodeId
   readonly node: NodeId

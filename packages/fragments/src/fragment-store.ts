@@ -58,7 +58,6 @@ export class FragmentStore {
     this.#bytes += size
   }
 
-  /** The unexpired fragment at an address. */
   find(address: Uint8Array, now: Milliseconds): Uint8Array | undefined {
     const entry = this.#entries.get(toHex(address))
     return entry !== undefined && entry.until > now ? entry.fragment.bytes : undefined

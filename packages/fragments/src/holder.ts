@@ -13,7 +13,6 @@ export interface FragmentHolderComponents {
 
 /** Stores other nodes' fragments in memory until they expire. */
 export interface FragmentHolder extends Startable {
-  /** The number and total size of stored fragments. */
   holds(): { readonly count: number; readonly bytes: number }
   /** Erases all fragments, for when the user withdraws permission. */
   clear(): void

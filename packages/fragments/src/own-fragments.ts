@@ -87,10 +87,8 @@ interface Publication {
   readonly fields: () => FragmentFields | null
   holders: readonly NodeId[]
   at: Timestamp | null
-  /** When the closest nodes were last looked up. */
   lookedUp: Milliseconds
   retry: Milliseconds
-  /** When the fragment is next published. Infinite while there is no content. */
   due: Milliseconds
   cancel: () => void
   /** Whether the fragment is being published. `again` means that another run was requested meanwhile. */

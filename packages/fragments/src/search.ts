@@ -7,7 +7,6 @@ const HEDGE_DELAY: Milliseconds = 300
 export interface FragmentSearchOptions {
   /** Nodes that may have the fragment, most likely first. */
   readonly candidates: readonly NodeId[]
-  /** Number of nodes queried in parallel. */
   readonly width: number
   /** Whether to return the first valid response, as for immutable fragments, or the newest of the parallel ones. */
   readonly wanted: 'first' | 'newest'

@@ -8,7 +8,6 @@ import { findMissingHolds } from './holds.ts'
 import { type ComplianceProfile, findRetentionRule, type Region } from './profile.ts'
 import { isErased, scanContentRows, scanEntryRows } from './scan.ts'
 
-/** A violation of a compliance rule. */
 export interface ComplianceFinding {
   readonly code:
     | 'compliance/kept-too-long'
@@ -16,7 +15,6 @@ export interface ComplianceFinding {
     | 'compliance/evidence-missing'
     | 'compliance/erasure-overdue'
     | 'compliance/hold-missing'
-  /** Name of the rule. */
   readonly rule: string
   /** How many entries violate the rule. If an event is missing instead, it is 0, and `first` and `last` are null. */
   readonly count: number

@@ -20,9 +20,7 @@ const ERASE_UNITS = 1_000
 
 export interface RetentionComponents extends YielderComponents {
   readonly log: AuditLog
-  /** The database that stores `log`. */
   readonly database: Database
-  /** The vault that encrypts the contents of `log`. */
   readonly vault: Vault
   readonly clock: Clock
 }

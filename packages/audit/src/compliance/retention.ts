@@ -17,7 +17,6 @@ export type { ErasureResult, PurgeResult, RetentionComponents } from './remove.t
 
 const MAX_REASON = 200
 
-/** A newly placed legal hold. */
 export interface LegalHold {
   /** The hold's ID, which `release` needs. */
   readonly hold: number

@@ -33,7 +33,6 @@ const PARTS_PER_UNIT = 64
 
 export interface ExporterComponents extends YielderComponents {
   readonly log: AuditLog
-  /** The database that stores `log`. */
   readonly database: Database
   readonly checkpointing: Checkpointing
   readonly identity: Identity

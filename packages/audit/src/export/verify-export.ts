@@ -50,7 +50,6 @@ export interface ExportedEntry {
   readonly event: AuditEvent | 'erased' | 'purged' | 'withheld' | 'damaged'
 }
 
-/** The verified contents of an export file. */
 export interface VerifiedExport {
   readonly node: NodeId
   readonly exporter: string

@@ -43,7 +43,6 @@ interface PendingAlarm {
 
 interface AlarmsComponents {
   readonly log: AuditLog
-  /** The database that stores `log`. */
   readonly database: Database
   readonly logger: Logger
 }
@@ -63,7 +62,6 @@ export class AlarmStore {
     this.#components = components
   }
 
-  /** A log's alarms, oldest first. */
   of(log: string): readonly Alarm[] {
     if (this.#cachedLog !== log) {
       const rows = this.#components.database

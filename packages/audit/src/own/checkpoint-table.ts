@@ -18,7 +18,6 @@ export interface CheckpointRow {
   readonly note: string
 }
 
-/** Database access to this node's checkpoints and their cosignatures. */
 export class CheckpointTable {
   readonly #database: Database
   #last: { readonly text: string; readonly checkpoint: SignedCheckpoint } | undefined
@@ -45,7 +44,6 @@ export class CheckpointTable {
     return row === undefined ? undefined : this.open(row)
   }
 
-  /** The newest cosigned checkpoint. */
   cosigned(): SignedCheckpoint | undefined {
     const row = this.#database
       .prepare(

@@ -9,9 +9,7 @@ import { findStoreRollback } from './store-fingerprints.ts'
 
 export interface LogHealthComponents {
   readonly log: AuditLog
-  /** The database that stores `log`. */
   readonly database: Database
-  /** The start records of this node's logs. */
   readonly beginnings: LogStartStore
   readonly node: NodeId
   /** Encrypted databases whose fingerprints are included in checkpoints. */

@@ -44,7 +44,6 @@ export interface LogStartRecord {
   readonly at: Timestamp
   readonly reason: string
   readonly former: readonly FormerLog[]
-  /** The encoded record with its signature. */
   readonly bytes: Uint8Array
 }
 

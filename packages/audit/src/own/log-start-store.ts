@@ -16,7 +16,6 @@ const NAME_BYTES = 16
 
 export interface LogStartStoreComponents {
   readonly log: AuditLog
-  /** The database that stores `log`. */
   readonly database: Database
   readonly node: NodeId
   /** The machine owner's identity. Only the owner can start a log. */
@@ -27,7 +26,6 @@ export interface LogStartStoreComponents {
 
 /** Stores this node's log start records. A new log gets a new name but continues the same Merkle tree. */
 export interface LogStartStore {
-  /** The start record of the active log. */
   current(): LogStartRecord
   /** Whether this node started a log with this name or declared it ended. */
   knows(log: string): boolean

@@ -33,7 +33,6 @@ export interface LogSeal {
 
 export interface SealLogComponents {
   readonly log: AuditLog
-  /** The database that stores `log`. */
   readonly database: Database
   readonly node: NodeId
   readonly clock: Clock

@@ -12,7 +12,6 @@ const EVENT_UNITS = 3
 
 export interface RemovalListComponents extends YielderComponents {
   readonly log: AuditLog
-  /** The database that stores `log`. */
   readonly database: Database
 }
 
@@ -25,7 +24,6 @@ export interface RemovalEvent {
 
 /** A summary of one purge or erasure event, for display. */
 export interface RemovalSummary {
-  /** The index of the event in the audit log. */
   readonly index: number
   readonly at: Timestamp
   readonly kind: 'purged' | 'erased'

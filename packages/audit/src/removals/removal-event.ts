@@ -24,7 +24,6 @@ export interface RemovedContents {
   readonly ranges: readonly PositionRange[]
 }
 
-/** A parsed log event that records a purge, an erasure, or the cancellation of either. */
 export type Removal =
   | (RemovedContents & { readonly kind: 'purged'; readonly rule: string })
   /** An erasure. `request` is the log index of the event that requested it. */

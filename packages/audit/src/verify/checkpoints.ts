@@ -36,7 +36,6 @@ export class CheckpointVerifier {
     this.#known = known.flatMap((note) => this.#open(note, 0)).sort((a, b) => b.size - a.size)
   }
 
-  /** The number of local checkpoints compared. */
   get checked(): number {
     return this.#checked
   }

@@ -1,4 +1,3 @@
-/** An inconsistency that verification found in a log. */
 export interface VerificationFinding {
   readonly code:
     | 'audit/entry-changed'
@@ -36,7 +35,6 @@ export class FindingCollector {
   readonly #last = new Map<VerificationFinding['code'], Found>()
   #count = 0
 
-  /** The total number of findings, including unlisted ones. */
   get count(): number {
     return this.#count
   }

@@ -5,7 +5,6 @@ const DAY: Milliseconds = 86_400_000
 /** Once a node's log has been witnessed for this long, an unknown peer cannot evict it from the witness's table. */
 export const EVICTION_PROTECTION_AGE_MS: Milliseconds = DAY
 
-/** A node whose logs this node witnesses. */
 export interface WitnessedNode {
   readonly node: NodeId
   /** When this node first and last cosigned one of its checkpoints. */

@@ -40,11 +40,8 @@ const ASKED_PER_ROUND = 8
 
 export interface CheckpointingComponents {
   readonly log: AuditLog
-  /** The database that stores `log`. */
   readonly database: Database
-  /** The start records of this node's logs. */
   readonly beginnings: LogStartStore
-  /** Tracks alarms about this node's log. */
   readonly standing: LogHealth
   /** Compares the checkpoints that a peer has stored with this log, before that peer is asked to cosign. */
   readonly inquiry: RollbackDetector

@@ -33,7 +33,6 @@ export interface ConsistencyClaim {
   readonly from: number
   readonly root: Hash
   readonly proof: readonly Hash[]
-  /** The encoded claim with its signature. */
   readonly bytes: Uint8Array
 }
 

@@ -23,7 +23,6 @@ const MAX_SENT = 10_000
 
 export interface EvidenceExchangeComponents {
   readonly mesh: Mesh
-  /** Stores received evidence and supplies the evidence to send. */
   readonly book: EvidenceStore
   readonly timers: Timers
   readonly logger: Logger

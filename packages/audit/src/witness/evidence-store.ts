@@ -10,7 +10,6 @@ const MAX_EVIDENCE = 1_000
  */
 const UNRELATED_NODE_RATE = { burst: 10, perSecond: 1 / 60 }
 
-/** Evidence with its source and time of receipt. */
 export interface StoredEvidence extends ForkEvidence {
   /** The peer that sent the evidence, or this node if it detected the fork itself. */
   readonly source: NodeId

@@ -32,7 +32,6 @@ const evidenceSchema = z.discriminatedUnion('kind', [
  */
 export interface ForkEvidence {
   readonly node: NodeId
-  /** The name of the forked log. */
   readonly log: string
   readonly kind: 'fork' | 'false-growth'
   readonly text: string

@@ -40,9 +40,7 @@ export interface WitnessedNotes {
 
 /** The result of asking the connected peers for their stored checkpoints of this node's logs. */
 export interface WitnessResponses {
-  /** The number of peers queried. */
   readonly asked: number
-  /** The number of peers that responded. */
   readonly answered: number
   /** The responses that contained at least one checkpoint. */
   readonly kept: readonly WitnessedNotes[]
@@ -50,7 +48,6 @@ export interface WitnessResponses {
 
 export interface RollbackDetectorComponents {
   readonly mesh: Mesh
-  /** Checks the received checkpoints and raises alarms. */
   readonly standing: LogHealth
   readonly timers: Timers
   readonly logger: Logger

@@ -58,7 +58,6 @@ export interface WitnessComponents {
 }
 
 export interface WitnessInit {
-  /** Maximum number of witnessed nodes. */
   readonly maxNodes?: number
   readonly newcomers?: { readonly burst: number; readonly perSecond: number }
 }
@@ -69,7 +68,6 @@ export interface WitnessInit {
 export interface Witness extends Startable {
   /** The last checkpoint that this witness cosigned for each of a node's logs, newest log first. */
   kept(node: NodeId): string[]
-  /** The number of witnessed nodes. */
   watched(): number
 }
 

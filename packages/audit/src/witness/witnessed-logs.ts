@@ -14,7 +14,6 @@ export interface WitnessedLog {
   readonly ended: Timestamp | null
 }
 
-/** Database access to the logs that this node witnesses. */
 export class WitnessedLogs {
   readonly #database: Database
 
@@ -23,7 +22,6 @@ export class WitnessedLogs {
     this.#database = database
   }
 
-  /** A node's logs, newest first. */
   of(node: NodeId): WitnessedLog[] {
     return this.#database
       .prepare(
@@ -47,7 +45,6 @@ export class WitnessedLogs {
     return (duration.pluck().get(node) as number | null) ?? 0
   }
 
-  /** Stores a newer checkpoint of a known log. */
   update({ origin, log, size, root, note }: SignedCheckpoint, now: Timestamp): void {
     this.#database
       .prepare('UPDATE witnessed_logs SET size = ?, root = ?, note = ?, last = ? WHERE node = ? AND log = ?')

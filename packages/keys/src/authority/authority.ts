@@ -33,7 +33,6 @@ const requestSchema = z.strictObject({
 
 /** The state of an authority, which the caller must persist. */
 export interface AuthorityState {
-  /** The number of the latest revocation list. */
   readonly listNumber: number
   readonly revoked: readonly RevokedCertificate[]
 }
@@ -74,7 +73,6 @@ export interface Authority {
   revocationList(): Promise<Uint8Array>
 }
 
-/** Creates a signed certificate request. */
 export function requestCertificate(
   identity: Identity,
   init: { readonly capabilities: readonly Capability[]; readonly hours: number; readonly now: number },

@@ -81,7 +81,6 @@ export function decodeDerTime({ tag, content }: DerElement): number {
   throw new RangeError('invalid time')
 }
 
-/** Reads consecutive DER elements. */
 export class DerReader {
   readonly #bytes: Uint8Array
   #at = 0
@@ -94,7 +93,6 @@ export class DerReader {
     return this.#at === this.#bytes.byteLength
   }
 
-  /** The tag of the next element, or undefined at the end. */
   peek(): number | undefined {
     return this.#bytes[this.#at]
   }

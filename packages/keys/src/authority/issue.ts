@@ -26,7 +26,6 @@ import {
   x509,
 } from './x509.ts'
 
-/** A DER-encoded X.509 certificate. */
 export type Certificate = Uint8Array
 
 export interface IssueComponents {
