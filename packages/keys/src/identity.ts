@@ -16,7 +16,6 @@ export interface Identity {
   exportSeed(): Uint8Array
 }
 
-/** Generates a random identity. */
 export function createIdentity(random: Random): Identity {
   return identityFromSeed(random.bytes(32))
 }

@@ -16,7 +16,6 @@ export function p256FromSeed(seed: Uint8Array): { jwk: JsonWebKey; publicKey: Ui
   }
 }
 
-/** A public point as JSON Web Key. */
 export function p256Jwk(point: Uint8Array): JsonWebKey {
   return {
     kty: 'EC',

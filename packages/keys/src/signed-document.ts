@@ -16,7 +16,6 @@ const envelopeSchema = z.strictObject({
   signature: z.instanceof(Uint8Array).refine((s) => s.byteLength === SIGNATURE_BYTES, 'expected 64 bytes'),
 })
 
-/** A verified document with its signer. */
 export interface SignedDocument<T> {
   readonly signer: NodeId
   readonly value: T

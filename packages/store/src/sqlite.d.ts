@@ -18,7 +18,6 @@ declare module 'better-sqlite3-multiple-ciphers' {
   export default class Database {
     constructor(path: string, options?: { readonly?: boolean; fileMustExist?: boolean; timeout?: number })
     readonly open: boolean
-    /** The path of the database file. */
     readonly name: string
     readonly memory: boolean
     readonly inTransaction: boolean

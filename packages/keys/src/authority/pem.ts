@@ -9,7 +9,6 @@ export function toPem(...certificates: readonly Certificate[]): string {
   return pem('CERTIFICATE', certificates)
 }
 
-/** Encodes a revocation list as PEM. */
 export function listToPem(list: Uint8Array): string {
   return pem('X509 CRL', [list])
 }

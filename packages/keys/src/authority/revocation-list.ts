@@ -32,7 +32,6 @@ export interface RevokedCertificate {
   readonly reason: CertificateRevocationReason
 }
 
-/** The contents of a certificate revocation list (RFC 5280, 5). */
 export interface RevocationList {
   /** The CRL number, which increases with every list and stays below 2^48. */
   readonly number: number
@@ -48,7 +47,6 @@ const REASON_CODE = encodeDer(DER_TAGS.oid, fromHex('551d15'))
 const CRL_NUMBER = encodeDer(DER_TAGS.oid, fromHex('551d14'))
 const MAX_NUMBER_BYTES = 6
 
-/** Encodes and signs a revocation list. */
 export async function makeRevocationList(
   list: RevocationList,
   issuer: Certificate,
@@ -92,7 +90,6 @@ function extension(oid: Uint8Array, value: Uint8Array): Buffer {
   return encodeDer(DER_TAGS.sequence, oid, encodeDer(DER_TAGS.octetString, value))
 }
 
-/** The issuer's DER-encoded subject name. */
 function nameOf(issuer: Certificate): Uint8Array {
   return new Uint8Array(new x509.X509Certificate(Uint8Array.from(issuer)).subjectName.toArrayBuffer())
 }

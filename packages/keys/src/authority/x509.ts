@@ -9,7 +9,6 @@ export { x509 }
 
 export const SIGNING_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 
-/** The runtime's WebCrypto implementation. */
 export const webCrypto = webcrypto as webcrypto.Crypto
 
 /** A WebCrypto facade that signs with `signer`, so that the X.509 library can use keys in a PKCS#11 token. */
@@ -30,7 +29,6 @@ export const PLACEHOLDER_SIGNING_KEY = {
   type: 'private',
 } as unknown as webcrypto.CryptoKey
 
-/** SubjectPublicKeyInfo of a P-256 point. */
 export function encodeP256Spki(point: Uint8Array): Buffer {
   return createPublicKey({ key: p256Jwk(point), format: 'jwk' }).export({ format: 'der', type: 'spki' })
 }

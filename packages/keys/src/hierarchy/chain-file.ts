@@ -53,7 +53,6 @@ function shortened(key: KeyRecord, activeFor: Milliseconds): KeyRecord {
   return { ...key, expires: Math.min(key.expires, key.notBefore + activeFor) }
 }
 
-/** Stores the chain atomically. */
 export async function saveChain(store: KeyStore, chain: ChainState): Promise<void> {
   const { nextSequence, keys, revocations } = chain
   await store.replace(fileName(chain.use), encode({ v: 1, nextSequence, keys, revocations }))

@@ -5,7 +5,6 @@ import type { ChainState } from './chain.ts'
 import { canDecryptInState } from './states.ts'
 import { type ChainUse, isSigningUse } from './uses.ts'
 
-/** Length of the seed from which a rotating key is derived. */
 export const SEED_BYTES = 32
 
 const SECRET_NAME = /^([a-z-]+)\.[0-9a-f]{32}$/
@@ -15,7 +14,6 @@ export function secretName(use: ChainUse, kid: string): string {
   return `${use}.${kid}`
 }
 
-/** Derives the public key from a seed. */
 export async function publicKeyFromSeed(use: ChainUse, seed: Uint8Array): Promise<Uint8Array> {
   if (isSigningUse(use)) return identityFromSeed(seed).publicKey
   return (await sealingKeyPair(use, seed)).publicKey

@@ -66,9 +66,7 @@ export type ChainEvent =
 
 export type ChainEffect =
   | ({ readonly type: 'make' } & PendingKey)
-  /** Announce the key to peers. */
   | { readonly type: 'publish'; readonly kid: string }
-  /** Announce the revocation to peers. */
   | { readonly type: 'revoke'; readonly revocation: RevocationRecord }
   /** Destroy the secret, then report `secret-gone`. */
   | { readonly type: 'destroy'; readonly kid: string }
@@ -77,7 +75,6 @@ export function emptyChain(use: ChainUse, policy: RotationPolicy): ChainState {
   return { use, policy, keys: [], revocations: [], nextSequence: 1, making: null }
 }
 
-/** The key that peers should use now, if any. */
 export function activeKey(chain: ChainState): KeyRecord | undefined {
   return chain.keys.find((key) => key.state === 'active')
 }

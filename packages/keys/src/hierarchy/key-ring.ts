@@ -63,7 +63,6 @@ export interface KeyRingInit {
   readonly policies?: Readonly<Record<ChainUse, RotationPolicy>>
 }
 
-/** This node's own rotating keys. */
 export interface KeyRing extends Startable {
   /** The public data of all rotating keys, for display. */
   keys(): readonly (KeyRecord & { readonly use: ChainUse })[]
@@ -111,10 +110,8 @@ class StoredKeyRing implements KeyRing {
   readonly #policies: Readonly<Record<ChainUse, RotationPolicy>>
   readonly #chains = new Map<ChainUse, ChainState>()
   readonly #pairs = new Map<string, Promise<SealingKeyPair>>()
-  /** Cache of the signing keys that have been used. */
   readonly #signers = new Map<string, Identity>()
   readonly #cancels: (() => void)[] = []
-  /** Serializes the events of all key chains. */
   readonly #queue = new SerialQueue()
   /** The key chains whose last step partly failed and must be repeated at the next tick. */
   readonly #needsRetry = new Set<ChainUse>()

@@ -51,7 +51,6 @@ export interface PeerKeys {
    * @param as their stored eviction tier, or `told` if the local user revoked them. By default the tier is recomputed
    */
   recallVoid(nodes: Iterable<NodeId>, as?: RevocationTier | 'told'): void
-  /** The revoked identities that this node remembers. */
   readonly voids: RevokedIdentities
   /**
    * Returns a node's currently valid public key for the given purpose.

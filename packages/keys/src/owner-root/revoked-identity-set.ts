@@ -11,7 +11,6 @@ export const MAX_KNOWN_REVOKED = 1000
 /** Number of locally issued revocations that are protected from eviction. A user has only a few machines. */
 export const MAX_LOCAL_REVOCATIONS = 32
 
-/** The revoked identities that this node remembers. */
 export interface RevokedIdentities {
   has(node: NodeId): boolean
   tierOf(node: NodeId): RevocationTier | undefined

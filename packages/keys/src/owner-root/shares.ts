@@ -43,7 +43,6 @@ interface Share {
 const KINDS = { 'owner-root': 'root', personality: 'personality', recovery: 'recovery key' } as const
 export type ShareKind = keyof typeof KINDS
 
-/** An owner root with its shares. */
 export interface SplitRoot {
   readonly root: Identity
   /** One text of about a hundred characters for each shareholder, suitable for paper. */

@@ -8,7 +8,6 @@ export const ERROR_TYPE = 'error/1'
 
 const MAX_ERROR_BYTES = 256
 const errorSchema = z.strictObject({
-  /** The ID of the rejected message. */
   mid: z.instanceof(Uint8Array).refine((mid) => mid.byteLength === 16),
   code: z.string().refine(isErrorCode),
 })

@@ -54,7 +54,6 @@ export class ReplayGuard {
     this.#limits = { ...LIMITS, ...limits }
   }
 
-  /** The number of cached messages. */
   get size(): number {
     return this.#size
   }

@@ -5,7 +5,6 @@ import type { DirectionKeys, LayerKey } from './schedule.ts'
 const TAG_BYTES = 16
 const OPTIONS = { authTagLength: TAG_BYTES }
 
-/** The encryption overhead in bytes. */
 export function encryptionOverheadBytes(keys: DirectionKeys): number {
   return keys.length * TAG_BYTES
 }

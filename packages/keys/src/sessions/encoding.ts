@@ -11,7 +11,6 @@ export interface FrameMetadata {
   readonly checkpoint: boolean
 }
 
-/** How the plaintext of a session's frames is encoded and decoded. */
 export interface MessageEncoding {
   write(content: FrameContent, metadata: FrameMetadata): Uint8Array
   /**

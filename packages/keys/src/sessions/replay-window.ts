@@ -18,7 +18,6 @@ export class ReplayWindow {
     this.#seen = new Uint8Array(size + 1)
   }
 
-  /** The highest sequence number accepted so far. */
   get top(): number {
     return this.#top
   }

@@ -94,7 +94,6 @@ export interface Sessions extends Startable {
   forget(session: Session, why: string): void
   /** Ends all sessions, for example when the node's mode changes. */
   endAll(why: string): void
-  /** The number of open sessions. */
   readonly size: number
 }
 

@@ -32,7 +32,6 @@ type Rank = (typeof RANKS)[keyof typeof RANKS]
 const SHARES: Readonly<Record<Rank, number>> = { 0: 1 / 4, 1: 3 / 4, 2: 1 }
 const ALL_RANKS: readonly Rank[] = Object.values(RANKS)
 
-/** The table of open sessions, with limits and eviction. */
 export class SessionTable {
   readonly #limits: SessionLimits
   readonly #isKnown: (peer: NodeId) => boolean

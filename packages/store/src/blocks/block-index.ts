@@ -1,4 +1,3 @@
-/** What the store knows about one block file. */
 export interface IndexEntry {
   /** Length of the block's content. */
   readonly length: number
@@ -43,7 +42,6 @@ export class BlockIndex {
     this.#entries.delete(name)
   }
 
-  /** Marks a block as the most recently used one. */
   touch(name: string): void {
     this.#unlist(name)
     const entry = this.#entries.get(name)

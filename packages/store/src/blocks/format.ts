@@ -2,7 +2,6 @@ import type { FileHandle } from 'node:fs/promises'
 import type { Digest } from '@askee/core'
 import type { ByteChunkStream } from './pieces.ts'
 
-/** The on-disk encoding of blocks. */
 export interface BlockFormat {
   /** The file name of a block. Its first two characters name the subdirectory. */
   nameOf(digest: Digest): string

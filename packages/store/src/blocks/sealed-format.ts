@@ -13,7 +13,6 @@ const HEADER_BYTES = MAGIC.byteLength + SALT_BYTES
 const CHUNK_BYTES = 256 * 1024
 const CHUNKS_AT_ONCE = READ_CHUNK_BYTES / CHUNK_BYTES
 const SEALED_CHUNK_BYTES = CHUNK_BYTES + TAG_BYTES
-/** File name suffix of encrypted blocks. */
 export const ENCRYPTED_BLOCK_SUFFIX = '.sealed'
 const NAME = /^[0-9a-f]{64}\.sealed$/
 

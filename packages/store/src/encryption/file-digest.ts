@@ -3,7 +3,6 @@ import { closeSync, openSync, readSync } from 'node:fs'
 
 const PIECE_BYTES = 1024 * 1024
 
-/** Length and SHA-256 of a whole file. */
 export interface FileDigest {
   readonly bytes: number
   readonly sha256: string

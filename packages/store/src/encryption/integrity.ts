@@ -11,7 +11,6 @@ export function checkIntegrity(database: SQLite, path: string): void {
   if (found !== 'ok') throw damagedFileError(path, `its contents are inconsistent: ${found}`)
 }
 
-/** Creates a `store/damaged` error. */
 export function damagedFileError(path: string, why: string, cause?: unknown): AskeeError {
   return new AskeeError(
     'store/damaged',

@@ -32,7 +32,6 @@ export function prepareGenerations(database: SQLite, name: string): void {
   })()
 }
 
-/** Whether the database already has the generation tables. */
 export function hasGenerations(database: SQLite): boolean {
   return database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_identity'").get() !== undefined
 }

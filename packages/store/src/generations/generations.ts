@@ -52,7 +52,6 @@ export interface Generations {
   accept(name: string): () => void
   /** The number of durable writes of the generations file. */
   count(): number
-  /** Path of the generations file. */
   readonly path: string
   /**
    * Returns the rollback record of a folder. Call it once per folder while the store is open.

@@ -22,7 +22,6 @@ export interface DamagedKey {
   readonly at: Timestamp
 }
 
-/** The table of quarantined keys. */
 export class DamagedKeyTable {
   readonly #database: Database
 
