@@ -1,3 +1,4 @@
+import { activitySchema } from '@askee/client'
 import type { Requester, Worker } from '@askee/compute'
 import type { Mesh, NodeId, Startable } from '@askee/core'
 import { errorCode, fileError, startAll } from '@askee/core'
@@ -19,7 +20,7 @@ import { isolateByTier } from './features/behavior/tiers.ts'
 import { createExecutors } from './features/compute/executors.ts'
 import { type AgentDecorators, createComputeService } from './features/compute/service.ts'
 import { openDomainPoller } from './features/domains/service.ts'
-import { createActivityRecorder, storedActivitySchema } from './features/governor/activity.ts'
+import { createActivityRecorder } from './features/governor/activity.ts'
 import { createGovernorService } from './features/governor/service.ts'
 import { openInvitations } from './features/invitations/service.ts'
 import { JobService } from './features/jobs/service.ts'
@@ -222,7 +223,7 @@ async function compose(
   })
   const activity = createActivityRecorder({
     ...context,
-    memory: stateFile(context, 'activity', storedActivitySchema),
+    memory: stateFile(context, 'activity', activitySchema),
     state: governorService.state,
     worker,
   })

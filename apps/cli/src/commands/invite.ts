@@ -8,6 +8,7 @@ import { usageError } from '../exit.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
 import { escapeText, isFancy, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
+import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { addConsentTermOptions, type ConsentTermOptions, choicesFromOptions } from './consent/limits.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
@@ -93,7 +94,9 @@ async function create(options: CreateOptions): Promise<void> {
     return
   }
   printNote(codeText(code, isFancy(process.stderr) ? 'colours' : 'plain'))
-  printNote(`Volunteers scan this code, or open the link below, until ${day(invitation.expires)}.`)
+  printNote(
+    `Volunteers scan this code, or open the link below, until ${formatUtcMinute(invitation.expires)}.`,
+  )
   for (const file of Object.values(files)) printNote(`The code is in ${file}.`)
   if (site !== undefined) printNote(`Publish the folder ${page} at ${url}, and print ${site.poster}.`)
   for (const warning of warnings) printNote(warning)
@@ -165,7 +168,7 @@ function invitationTable(invitations: readonly OwnInvitationView[]): string {
     ],
     invitations.map(({ id, expires, kinds, purpose }) => [
       id.slice(0, 8),
-      day(expires),
+      formatUtcMinute(expires),
       kinds.join(', '),
       escapeText(purpose),
     ]),
@@ -180,8 +183,4 @@ async function write(path: string, content: string | Uint8Array): Promise<void> 
       `cannot write ${path}: ${fileErrorReason(error)}. The invitation is still valid: askee invite list`,
     )
   }
-}
-
-function day(at: number): string {
-  return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }

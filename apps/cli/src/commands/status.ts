@@ -3,6 +3,7 @@ import { Command } from 'commander'
 import { count } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeText, printData, printJson } from '../terminal/output.ts'
+import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { controlClient } from './options.ts'
 
@@ -78,7 +79,7 @@ function consentLines({ live, suspended, open, over }: StatusView['consents']): 
     ...live
       .slice(0, MAX_LISTED)
       .flatMap(({ id, requester, purpose, expires, running, use }) => [
-        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${count(running, 'task')} running`} for ${short(requester)}, "${escapeText(purpose)}", until ${date(expires)}`,
+        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${count(running, 'task')} running`} for ${short(requester)}, "${escapeText(purpose)}", until ${formatUtcMinute(expires)}`,
         ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
       ]),
     ...more(live.length, 'askee consent list'),
@@ -168,7 +169,7 @@ function backupLines(backups: StatusView['backups']): string[] {
   return [
     places === 0
       ? 'backups   none: askee recovery use PLACE'
-      : `backups   in ${count(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${date(newest)}`}`,
+      : `backups   in ${count(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${formatUtcMinute(newest)}`}`,
     ...alarms.map((text) => `ALARM     ${escapeText(text)}`),
   ]
 }
@@ -193,9 +194,4 @@ function auditLines({ state, entries, cosigned, alarms, contradicted }: StatusVi
 
 function short(id: string): string {
   return id.length > 20 ? `${id.slice(0, 8)}…${id.slice(-8)}` : id
-}
-
-/** Formats a time in UTC, to the minute. */
-function date(at: number): string {
-  return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }

@@ -1,4 +1,4 @@
-import { type ActivityView, activitySchema, type QuarterHourView, type StateView } from '@askee/client'
+import type { ActivityView, QuarterHourView, StateView } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import {
   type Clock,
@@ -14,8 +14,6 @@ const SAMPLE_INTERVAL: Milliseconds = 10_000
 /** The length of one activity record. Quarter hours are aligned in every time zone. */
 const QUARTER: Milliseconds = 15 * 60_000
 const DAY: Milliseconds = 24 * 60 * 60_000
-
-export const storedActivitySchema = activitySchema
 
 export interface ActivityRecorderComponents {
   readonly clock: Clock
