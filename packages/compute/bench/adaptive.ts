@@ -2,14 +2,14 @@ import { seededRandom } from '@askee/core/testing'
 import { type Conduct, simulateCrowd } from '../test/support/crowd.ts'
 
 const NODES = 20
-/** 100 tasks per node. */
+/** Number of tasks in one simulated campaign. */
 const TASKS = 100 * NODES
 const SEEDS = 10
 
-/** Averages over all seeds. */
+/** Replicas per task and wrong results, averaged over all random seeds. */
 export interface ReplicationFigures {
   readonly replicas: number
-  /** Wrong results that became final. */
+  /** Number of wrong results that were accepted as final. */
   readonly wrong: number
 }
 
@@ -60,18 +60,16 @@ export function measureReplication(rule: Rule, conduct: Conduct, bad: number): R
 
 /** Number of consecutive valid results after which BOINC sends a host unreplicated jobs. */
 const CONSECUTIVE_VALID = 10
-/**
- * As in `simulateCrowd`: the maximum correct results of a trusted turncoat, and the fraction of a sneak's results that
- * are wrong.
- */
+/** Maximum number of correct results that a `turncoat` node returns once trusted, as in `simulateCrowd`. */
 const PATIENCE = 30
 const LIES = 0.1
-/** As in `simulateCrowd`: an oscillator alternates between this many wrong and this many correct results. */
+/** Length of the alternating runs of wrong and correct results of an `oscillator` node, as in `simulateCrowd`. */
 const TURN = 10
 
 /**
- * BOINC's adaptive replication (https://scienceunited.org/trac/wiki/AdaptiveReplication): a host with n ≥ 10 valid results in a row is
- * checked with probability 1/n, and else its result is final at once; two equal results decide the others.
+ * Simulates BOINC's adaptive replication (https://scienceunited.org/trac/wiki/AdaptiveReplication). A host with n ≥ 10
+ * consecutive valid results is checked with probability 1/n; otherwise its result is final at once. Replicated tasks
+ * need two equal results.
  */
 function boincRule(seed: number, nodes: readonly (Conduct | 'coalition')[]): ReplicationFigures {
   const bytes = seededRandom(seed)
@@ -129,7 +127,7 @@ function boincRule(seed: number, nodes: readonly (Conduct | 'coalition')[]): Rep
   return { replicas: replicas / TASKS, wrong }
 }
 
-/** The share of wrong results under BOINC's rule when this share of 20 equally fast nodes colludes (M-22). */
+/** Returns the fraction of wrong results under BOINC's policy when a fraction `share` of 20 nodes colludes (M-22). */
 export function boincWithColluders(conduct: 'colluder' | 'coalition', share: number): number {
   const nodes = Array.from({ length: NODES }, (_, i) => (i < share * NODES ? conduct : 'honest'))
   const runs = Array.from({ length: SEEDS }, (_, seed) => boincRule(seed, nodes).wrong)

@@ -61,7 +61,7 @@ export function createNullExecutor(): Executor {
 }
 
 const FAR = Number.MAX_SAFE_INTEGER
-/** A consent that allows everything. Token verification is skipped, because it runs once per offer, not per task. */
+/** Id of the benchmark's consent, which allows everything. Its token is not verified: that is a per-offer cost. */
 const CONSENT_ID = '0'.repeat(32)
 const PERMISSIONS: ConsentPermissions = {
   resources: { cpuPercentMax: 100, ramMbMax: 1024, storageGbMax: 1, bandwidthMbpsMax: 1000 },

@@ -23,9 +23,9 @@ export type { Confidence, EngineName, EnginePolicy, FailureCause, TaskFailure, V
 /**
  * How results are verified.
  * - `strict`: 2f+1 nodes compute each task.
- * - `audited`: f+1 nodes do, and a random sample of the results is computed once more.
- * - `adaptive`: f+1 nodes do, and more if their results differ. One trusted node is enough for a provisional result,
- * which becomes final when that node passes later spot checks and is recomputed if it fails one.
+ * - `audited`: f+1 nodes compute each task, and a random sample of the results is computed once more.
+ * - `adaptive`: f+1 nodes compute each task, and more if their results differ. A single trusted node gives a
+ *   provisional result, which becomes final if that node passes later spot checks and is recomputed otherwise.
  */
 export type Assurance = 'strict' | 'audited' | 'adaptive'
 
@@ -47,7 +47,7 @@ export interface CampaignSpec {
   readonly module: Uint8Array
   /** One input per task, in task order. */
   readonly inputs: readonly Uint8Array[]
-  /** Data that every task can read, as `storeImage` stored it. */
+  /** Reference to data that every task can read, as returned by `storeImage`. */
   readonly shared?: ImageRef
   readonly resources: TaskResources
   /** Faulty nodes tolerated per task: 2f+1 replicas, f+1 equal results decide. */
@@ -82,13 +82,20 @@ export interface CampaignSpec {
   readonly claims?: boolean
   /** Time until the campaign expires; at most 90 days. */
   readonly deadline: Milliseconds
-  /** `progress`: `deadline` starts again whenever a task advances, for at most 90 days in all. Default `submission`. */
+  /**
+   * What `deadline` counts from. With `progress` it restarts whenever a task advances, for at most 90 days in total.
+   * Default `submission`.
+   */
   readonly deadlineFrom?: 'submission' | 'progress'
-  /** `ceilings`: volunteers who allow less memory or time than `resources` still get the tasks that fit. Default `required`. */
+  /**
+   * Whether volunteers must allow all of `resources` (`required`, the default). With `ceilings`, volunteers that allow
+   * less memory or time still get the tasks that fit.
+   */
   readonly limits?: 'required' | 'ceilings'
   /**
-   * With `ceilings`: the limits that older volunteers, which cannot treat limits as ceilings, must allow. The memory applies only to
-   * modules with a memory guard. Default: `resources`, with at most the 1 GiB that they accept.
+   * With `limits: 'ceilings'`, the memory and time that volunteers on older versions must allow, because they do not
+   * support ceilings. The memory value applies only to modules with a memory guard. Default: `resources`, with memory
+   * capped at 1 GiB, the most that those versions accept.
    */
   readonly baseline?: Pick<TaskResources, 'memoryBytes' | 'wallTime'>
   /**
@@ -121,7 +128,7 @@ export interface TaskReport {
   readonly engines: Readonly<Partial<Record<EngineName, number>>>
   /** A human-readable reason why the task is undecidable. */
   readonly reason: string | null
-  /** Present while a task without a result has failed somewhere. The failure is final once the task is undecidable. */
+  /** Why the task failed on volunteers. Absent once it has a result; final once the task is undecidable. */
   readonly failure?: TaskFailure
   /** Present once an undecided task has run for some seconds. */
   readonly progress?: TaskProgress
@@ -129,15 +136,15 @@ export interface TaskReport {
   readonly cpuTimeMs?: Milliseconds
   /** Set if the result replaced a wrong one that had been accepted. */
   readonly corrected?: true
-  /** Set if the task is undecidable, and a result that had been accepted is void. */
+  /** Set if the task's accepted result was withdrawn and the task ended as undecidable. */
   readonly withdrawn?: true
 }
 
-/** How far the most advanced replica of a task is, as volunteers report it. Fuel is decimal. */
+/** Progress of a task's most advanced replica, as reported by volunteers. Fuel amounts are decimal strings. */
 export interface TaskProgress {
   readonly cpuTimeMs: Milliseconds
   readonly fuel: string
-  /** Replicas whose volunteers are connected and not frozen. */
+  /** Number of replicas whose volunteers are connected and not frozen. */
   readonly running: number
   /** The checkpoint from which another volunteer would resume. */
   readonly checkpoint?: { readonly cpuTimeMs: Milliseconds; readonly fuel: string; readonly bytes: number }
@@ -184,7 +191,7 @@ export interface CampaignReport {
   readonly confidence?: Confidence
   readonly tasks: readonly TaskReport[]
   readonly accused: readonly Accusation[]
-  /** Agreed fuel credited to each node. */
+  /** The fuel credited to each node for its accepted results. */
   readonly credit: ReadonlyMap<NodeId, Fuel>
   readonly submitted: Timestamp
 }
@@ -203,7 +210,7 @@ export type CampaignEvent =
       readonly task: TaskId
       readonly node: NodeId
     }
-  /** Comes again if the result was in doubt and the task has been computed again. */
+  /** A task's result was accepted. Emitted again if the task is reopened and recomputed. */
   | { readonly type: 'accepted'; readonly campaign: CampaignId; readonly task: TaskId }
   | {
       readonly type: 'undecidable'
@@ -275,7 +282,7 @@ export interface Requester extends Startable {
    * @throws AskeeError `compute/unknown-campaign`, `compute/unknown-task`
    */
   task(id: CampaignId, index: number): TaskOverview
-  /** The bytes of an accepted result, or undefined when the campaign has none of that digest. */
+  /** Reads the output of an accepted result. Returns undefined if the campaign has no output with this digest. */
   output(
     id: CampaignId,
     digest: Digest,
@@ -312,7 +319,7 @@ export interface Worker extends Startable {
    * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
    */
   paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void>
-  /** How far the running tasks are. It asks their requesters, and waits a few seconds at most. */
+  /** Estimates the progress of the running tasks. Queries their requesters, waiting a few seconds at most. */
   progress(): Promise<RunningProgress[]>
   /** Whether the requester recently announced a campaign that no local consent covers. */
   hasUncovered(requester: NodeId): boolean
@@ -345,7 +352,7 @@ export interface Worker extends Startable {
 
 /** Current resource use under one consent. */
 export interface ConsentUse {
-  /** The highest use by any single task: percent of one CPU, and memory. */
+  /** The highest CPU use (in percent of one CPU) and memory use of any single task. */
   readonly processor: number
   readonly memoryBytes: number
   /** Totals over all tasks of the consent. */
@@ -354,9 +361,11 @@ export interface ConsentUse {
 }
 
 /**
- * Which work the worker admits. Only `all` accepts new leases.
+ * Which work the worker allows.
+ * - `all`: everything; the only level at which new leases are accepted.
  * - `begun`: tasks that have started run to completion.
- * - `frozen`: running tasks are suspended until the setting changes.
+ * - `frozen`: running tasks are suspended until the level changes.
+ * - `nothing`: running tasks are stopped.
  */
 export type AdmittedWork = 'all' | 'begun' | 'frozen' | 'nothing'
 
@@ -395,7 +404,7 @@ export interface WorkerStatus {
   readonly credit: ReadonlyMap<NodeId, Fuel>
 }
 
-/** How far a running task and its campaign are. */
+/** Progress of a running task and of its campaign. */
 export interface RunningProgress {
   readonly lease: LeaseId
   readonly campaign: CampaignId

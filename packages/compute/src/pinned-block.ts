@@ -1,6 +1,6 @@
 import { AskeeError, type BlockStore, type Digest } from '@askee/core'
 
-/** Concurrent writes may evict the block before it is pinned, so the write is retried. */
+/** Maximum attempts to write and pin a block, because concurrent writes may evict it before it is pinned. */
 const ATTEMPTS = 3
 
 /**

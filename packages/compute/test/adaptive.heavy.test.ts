@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { type Conduct, simulateCrowd, twentyNodes } from './support/crowd.ts'
 
 describe('adaptive replication over thousands of tasks', () => {
-  it('M-2 needs at most 1.2 replicas per result, and catches a node that starts cheating', () => {
+  it('M-2 needs fewer than 1.2 replicas per result, even while it catches a node that starts cheating', () => {
     const setting = { seed: 1, f: 1, campaigns: [2000], provisional: 1000 }
     const honest = simulateCrowd({ ...setting, nodes: twentyNodes() })
     const turned = simulateCrowd({ ...setting, nodes: twentyNodes('turncoat') })
@@ -20,7 +20,7 @@ describe('adaptive replication over thousands of tasks', () => {
     }
   })
 
-  it('CMP-5 limits the average wrong results of an occasional cheater to the spot-check interval', () => {
+  it('CMP-5 accepts fewer than 16 wrong results on average from a node that cheats occasionally', () => {
     const seeds = Array.from({ length: 20 }, (_, seed) => seed)
     const lost = seeds.map((seed) => {
       const setting = { seed, f: 1, campaigns: [600], provisional: 1000, lies: 0.1 }

@@ -25,7 +25,7 @@ function crowds(manners: readonly Conduct[], provisional: readonly number[]): fc
   )
 }
 
-/** Assigns two tasks to a trusted node in one step, and gives it unreplicated results for the first of them. */
+/** Returns a coordinator with `count` tasks and one trusted node, which has `answers` unreplicated results. */
 function answeredAlone(answers: number, count = 2): CoordinatorDriver {
   const drivers = ['a secret', 'another', 'a third'].map((secret) => {
     const driver = new CoordinatorDriver({ count, adaptive: { secret, provisional: 9 } })
@@ -84,7 +84,7 @@ describe('adaptive replication', () => {
     }
   })
 
-  it('M-2 CMP-5 spot-checks one result of a batch that was assigned and committed together', () => {
+  it('M-2 CMP-5 spot-checks only one result of a batch that was assigned and committed together', () => {
     const driver = answeredAlone(2)
     driver.join('b')
     driver.sweep(10_000)
@@ -95,7 +95,7 @@ describe('adaptive replication', () => {
     expect(driver.state.tasks.map(({ outcome }) => outcome?.kind)).toEqual(['accepted', 'accepted'])
   })
 
-  it("M-2 CMP-4 reassigns a departed trusted node's task to one other node, and compares the results if both respond", () => {
+  it('M-2 CMP-4 replaces a disconnected trusted node with just one other node', () => {
     const begin = (): { driver: CoordinatorDriver; lost: Lease; next: Lease } => {
       const driver = new CoordinatorDriver({ adaptive: { secret: 'a secret', provisional: 9 } })
       driver.join('a')
@@ -149,24 +149,31 @@ describe('adaptive replication', () => {
       },
       other: undefined,
     },
-  ])('CMP-5 accepts an unreplicated result with one later confirmation $how', ({ end, other }) => {
-    const driver = answeredAlone(2, 3)
-    driver.assign('a')
-    driver.feed({ type: 'departed', node: 'a' as NodeId, reason: 'disconnected' })
-    driver.join('b')
-    driver.sweep(10_000)
-    driver.vote(
-      driver.assign('a').filter(({ task }) => task === 1),
-      () => 'right',
-    )
-    driver.restart()
-    expect(driver.state.tasks.map(({ outcome }) => outcome?.kind)).toEqual([undefined, 'accepted', undefined])
-    end(driver)
-    const outcomes = driver.state.tasks.map(({ outcome }) => outcome?.kind)
-    expect(outcomes).toEqual(['accepted', 'accepted', other])
-  })
+  ])(
+    'CMP-5 accepts an unreplicated result early, after one confirmed later result, $how',
+    ({ end, other }) => {
+      const driver = answeredAlone(2, 3)
+      driver.assign('a')
+      driver.feed({ type: 'departed', node: 'a' as NodeId, reason: 'disconnected' })
+      driver.join('b')
+      driver.sweep(10_000)
+      driver.vote(
+        driver.assign('a').filter(({ task }) => task === 1),
+        () => 'right',
+      )
+      driver.restart()
+      expect(driver.state.tasks.map(({ outcome }) => outcome?.kind)).toEqual([
+        undefined,
+        'accepted',
+        undefined,
+      ])
+      end(driver)
+      const outcomes = driver.state.tasks.map(({ outcome }) => outcome?.kind)
+      expect(outcomes).toEqual(['accepted', 'accepted', other])
+    },
+  )
 
-  it('M-2 CMP-4 loses little efficiency to silent or crashing nodes over many short campaigns', () => {
+  it('M-2 CMP-4 needs fewer than 1.2 replicas per result over many short campaigns, despite silent and crashing nodes', () => {
     const nodes: Conduct[] = ['silent', 'silent', 'crasher', ...twentyNodes().slice(3)]
     const campaigns = Array<number>(8).fill(250)
     const { replicas, results, undecided } = simulateCrowd({

@@ -11,14 +11,14 @@ afterEach(() => cluster.stop())
 
 const statesOf = (worker: Worker): string[] => worker.status().leases.map(({ state }) => state)
 
-/** Tasks that end when `open` is called. */
+/** Returns a task function that blocks until `open` is called. */
 function gated(): { task: TaskFunction; open: () => void } {
   const gate = Promise.withResolvers<void>()
   return { task: async (request) => gate.promise.then(() => honest(request)), open: gate.resolve }
 }
 
-describe('work admission on a worker', () => {
-  it('GOV-4 stops running tasks at once when paused, accepts no leases, is not penalized, and resumes later', async () => {
+describe('a worker whose admitted work changes', () => {
+  it('GOV-4 drops its tasks at once when paused, and resumes later without a penalty', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
@@ -34,7 +34,7 @@ describe('work admission on a worker', () => {
     expect(await requester.wait(id)).toMatchObject({ state: 'finished', accused: [] })
   })
 
-  it('GOV-3 runs more tasks when slots are added, and keeps running tasks when slots are removed', async () => {
+  it('GOV-3 changes its number of slots without losing running tasks', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
@@ -50,7 +50,7 @@ describe('work admission on a worker', () => {
     expect(worker.status()).toMatchObject({ completed: 6, failed: 0 })
   })
 
-  it('GOV-4 finishes and counts started tasks but accepts no new ones when only those are admitted', async () => {
+  it('GOV-4 finishes started tasks and drops queued ones at the level `begun`', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)

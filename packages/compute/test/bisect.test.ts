@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type Divergence, narrow, nextQuery, type Pair } from '../src/disputes/bisect.ts'
 import { isSameTracePoint, type TracePoint } from '../src/protocol/trace.ts'
 
-/** A run, given as the fuel of each step. Its states are wrong from step `lie` on. */
+/** A simulated task execution: `steps` lists the fuel of each step, and states are wrong from step index `lie` on. */
 interface Run {
   readonly steps: readonly number[]
   readonly lie: number

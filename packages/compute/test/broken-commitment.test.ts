@@ -43,8 +43,8 @@ async function perjurer(): Promise<Volunteer> {
   return volunteer
 }
 
-describe('a node that reveals a result other than the one it committed to', () => {
-  it('TRU-2 is publicly proven guilty by its two signed documents, and not by either alone', async () => {
+describe('a proof of a broken commitment', () => {
+  it('TRU-2 is valid only with the matching signed commitment and receipts', async () => {
     const requester = await cluster.requester()
     const liar = await perjurer()
     await cluster.volunteers(3)
@@ -78,7 +78,7 @@ describe('a node that reveals a result other than the one it committed to', () =
     }
   })
 
-  it('NET-3 yields a proof that fits into one gossip message, regardless of its batch size', () => {
+  it('NET-3 fits into one gossip message for the largest batch', () => {
     const { identity } = { identity: cluster.requesterIdentity }
     const campaign = 'f'.repeat(64) as never
     const digest = digestOf(EMPTY_MODULE)
@@ -105,7 +105,7 @@ describe('a node that reveals a result other than the one it committed to', () =
     expect(encodeProof('broken-commitment', documents).byteLength).toBeLessThanOrEqual(MAX_PROOF_BYTES)
   })
 
-  it('TRU-3 cannot be an honest node that gets the same lease twice, because it repeats its commitment', async () => {
+  it('TRU-3 cannot be provoked by assigning an honest node the same lease twice', async () => {
     const { id, consent, worker } = await cluster.volunteer()
     const mesh = await cluster.node(cluster.requesterIdentity)
     await mesh.putBlock(EMPTY_MODULE)

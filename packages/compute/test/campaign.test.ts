@@ -19,7 +19,7 @@ function expectRight(report: CampaignReport, inputs: readonly Uint8Array[]): voi
 }
 
 describe('a campaign over the mesh', () => {
-  it('CMP-3 CMP-6 finishes with correct results, three replicas per task and credit for the agreed fuel', async () => {
+  it('CMP-3 CMP-6 finishes with correct results and credits all three replicas of each task', async () => {
     // All four nodes share one thread, so a one-second stall must not look like a departed node.
     const policy = { ...FAST.policy, stragglerFloor: 20_000, revealTimeout: 20_000 }
     const patient = { policy, silence: 20_000, requestTimeout: 20_000, retryFor: 20_000 }
@@ -39,7 +39,7 @@ describe('a campaign over the mesh', () => {
     expect(workers.every(({ worker }) => worker.status().leases.length === 0)).toBe(true)
   })
 
-  it('CMP-3 accuses a cheater with publicly verifiable evidence, and accepts only correct results', async () => {
+  it('CMP-3 accuses a cheating node with publicly verifiable evidence', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(4)
     const liar = await cluster.volunteer(wrong(1))
@@ -73,7 +73,7 @@ describe('a campaign over the mesh', () => {
     expect(report.accused).toEqual([])
   })
 
-  it('CMP-4 continues without silent workers and uses workers that join late', async () => {
+  it('CMP-4 finishes despite a silent worker by using a worker that joins late', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(2)
     await cluster.volunteer(silent)
@@ -103,7 +103,7 @@ describe('a campaign over the mesh', () => {
     expect(report.tasks.map(({ reason }) => reason)).toEqual(['the deadline passed', 'the deadline passed'])
   })
 
-  it('CMP-9 carries large inputs and outputs as blocks', async () => {
+  it('CMP-9 transfers large inputs and outputs as blocks', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
     const spec = campaignOf(0, {

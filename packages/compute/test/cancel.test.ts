@@ -34,7 +34,7 @@ const STAGES: readonly (readonly [string, (driver: CoordinatorDriver, leases: re
   ]
 
 describe('campaign cancellation', () => {
-  it.each(STAGES)('CMP-4 cancels a task that is %s, notifies each worker and penalizes none', (_, reach) => {
+  it.each(STAGES)('CMP-4 cancels every lease without a penalty when a task is %s', (_, reach) => {
     const driver = new CoordinatorDriver({ count: 2 })
     for (const name of ['a', 'b', 'c']) driver.join(name)
     const leases = driver.assign()
@@ -61,7 +61,7 @@ describe('campaign cancellation', () => {
     expect(Object.values(driver.state.nodes).every(({ inFlight }) => inFlight === 0)).toBe(true)
   })
 
-  it('CMP-4 keeps accepted results, and ignores a second cancellation and later events', () => {
+  it('CMP-4 leaves accepted results and credit unchanged by any later event', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 2 })
     driver.join('a')
     driver.sweep(3000)
@@ -83,7 +83,7 @@ describe('campaign cancellation', () => {
     })
   })
 
-  it('CMP-4 stops waiting for a redundant reveal of an accepted task, without a penalty', () => {
+  it('CMP-4 cancels the outstanding reveal of an accepted task without a penalty', () => {
     const driver = new CoordinatorDriver({ count: 2 })
     for (const name of ['a', 'b', 'c']) driver.join(name)
     const voters = driver.assign().filter(({ task }) => task === 0)
@@ -101,7 +101,7 @@ describe('campaign cancellation', () => {
     expect(driver.state.accusations).toEqual([])
   })
 
-  it('CMP-2 stays cancelled after a crash, and notifies the workers again', () => {
+  it('CMP-2 resends undelivered cancellations after a crash', () => {
     const driver = new CoordinatorDriver()
     for (const name of ['a', 'b', 'c']) driver.join(name)
     const leases = driver.assign()
@@ -113,7 +113,7 @@ describe('campaign cancellation', () => {
     expect(told).toMatchObject(leases.slice(1).map(({ node }) => ({ node, outcome: 'cancelled' })))
   })
 
-  it('CMP-4 reports that a fully decided campaign has nothing to cancel', () => {
+  it('CMP-4 has no effect once every task is decided', () => {
     const driver = new CoordinatorDriver({ f: 0 })
     driver.join('a')
     driver.sweep(3000)
@@ -123,7 +123,7 @@ describe('campaign cancellation', () => {
     expect(driver.state.cancelled).toBeUndefined()
   })
 
-  it('CMP-4 ends the campaign at once in any state, and a replay gives the same outcome', () => {
+  it('CMP-4 ends a running campaign at once, whatever state it is in', () => {
     const pool = fc.record({
       f: fc.integer({ min: 0, max: 2 }),
       tasks: fc.integer({ min: 1, max: 5 }),
@@ -167,7 +167,7 @@ describe('campaign cancellation over the mesh', () => {
     await rm(directory, { recursive: true })
   })
 
-  it('CMP-4 stops the tasks on every worker, assigns no more, and resolves pending waits', async () => {
+  it('CMP-4 stops the running tasks on every worker', async () => {
     const requester = await cluster.requester()
     const workers = await cluster.volunteers(3, silent)
     const id = await requester.submit(campaignOf(6))
@@ -187,7 +187,7 @@ describe('campaign cancellation over the mesh', () => {
     expect(requester.report(id).volunteers).toMatchObject({ ready: 3, engines: { v8: 3 } })
   })
 
-  it('CMP-2 persists the cancellation, and after a restart notifies a worker that missed it', async () => {
+  it('CMP-2 reaches a disconnected worker after the requester restarts', async () => {
     const journal = join(directory, 'journal.db')
     const first = await cluster.requester(journal, { silence: 30_000 })
     const volunteer = await cluster.volunteer(silent)
@@ -206,7 +206,7 @@ describe('campaign cancellation over the mesh', () => {
     await expect.poll(states).toEqual([])
   })
 
-  it('CMP-4 discards a checkpoint that was in transit when the campaign was cancelled', async () => {
+  it('CMP-4 does not pin a checkpoint whose download finishes after the cancellation', async () => {
     const checkpoint = Uint8Array.of(1, 2)
     const [asked, resumeSavedTasks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const requester = await cluster.requester(':memory:', {}, (mesh) =>

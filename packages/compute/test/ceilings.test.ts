@@ -60,7 +60,7 @@ beforeEach(() => {
 afterEach(() => cluster.stop())
 
 describe('resource limits as ceilings', () => {
-  it("CON-2 gives a small volunteer the tasks that fit within its consent's limits", async () => {
+  it('CON-2 lets a volunteer with lower limits run the tasks that fit within them', async () => {
     const requester = await cluster.requester()
     const limits: unknown[] = []
     const task: TaskFunction = (request) => {
@@ -75,7 +75,7 @@ describe('resource limits as ceilings', () => {
     expect(limits).toMatchObject([{ wallTime: HOUR, processBytes: 256 * MIB }])
   })
 
-  it('CMP-4 moves a task that outgrows a volunteer to a larger one, and never back', async () => {
+  it("CMP-4 moves a task that exceeds one volunteer's time limit to a volunteer with a higher limit", async () => {
     const requester = await cluster.requester()
     const small = new SteppingExecutor(40)
     const permissions = { ...PERMISSIONS, tasks: { ...PERMISSIONS.tasks, maxDurationHours: 0.005 } }
@@ -93,7 +93,7 @@ describe('resource limits as ceilings', () => {
     expect(small.starts).toEqual([0])
   })
 
-  it('CMP-4 requires the baseline limits of an older volunteer, and does not accept a memory guard trap as a result', async () => {
+  it('CMP-4 reassigns a task that hits the memory guard on an older volunteer instead of accepting the trap', async () => {
     const requester = await cluster.requester()
     const cramped: TaskFunction = (request) =>
       request.input[0] === 0
@@ -127,7 +127,7 @@ describe('resource limits as ceilings', () => {
     await expect.poll(() => requester.list()[0]?.accepted).toBe(1)
   })
 
-  it('GOV-5 shows the requester a volunteer that was paused from the start', async () => {
+  it('GOV-5 reports a volunteer as paused if it was paused before the campaign started', async () => {
     const requester = await cluster.requester()
     const { worker } = await cluster.volunteer()
     worker.admit('nothing')
@@ -138,7 +138,7 @@ describe('resource limits as ceilings', () => {
   })
 })
 
-describe('manifest extensions', () => {
+describe('a manifest extension', () => {
   const sign = (spec: CampaignSpec) => {
     const components = { identity: cluster.requesterIdentity, random: cluster.random }
     return prepare(
@@ -150,7 +150,7 @@ describe('manifest extensions', () => {
     )
   }
 
-  it('CMP-1 extends a manifest that older nodes accept to 90 days', () => {
+  it('CMP-1 extends the deadline to 90 days while wrapping a manifest that older nodes accept', () => {
     const { id, manifest, base } = verifyManifest(sign(campaign(1, { kind: 'data-processing' })).bytes)
     expect(manifest).toMatchObject({ deadline: 90 * DAY, ceilings: true })
     expect(verifyManifest(base?.bytes as Uint8Array)).toMatchObject({

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { CheaterSimulation, type NodeBehavior } from './support/cheaters.ts'
 
-it('CMP-3 CMP-5 accepts only results from f+1 nodes or from a trusted node confirmed later, with any number of cheaters', () => {
+it('CMP-3 CMP-5 accepts a result only with f+1 votes or a confirmed trusted node, however many nodes cheat', () => {
   let onOneWord = 0
   const pool = fc.record(
     {

@@ -42,7 +42,7 @@ async function compute(check: TaskFunction, spec: CampaignSpec): Promise<Campaig
 const trapped: TaskFunction = () => ({ output: new Uint8Array(), trap: 'unreachable', fuel: 7n as Fuel })
 
 describe('a requester with a checker', () => {
-  it('CMP-7 accepts no wrong result from a colluding majority, and computes the remaining tasks once', async () => {
+  it('CMP-7 accepts no wrong result even when most volunteers collude', async () => {
     const liars = await cluster.volunteers(3, wrong(1))
     await cluster.volunteers(2, async (request) => {
       await new Promise((resolve) => setTimeout(resolve, 5))
@@ -60,7 +60,7 @@ describe('a requester with a checker', () => {
     expect(tasks.reduce((sum, { replicas }) => sum + replicas, 0)).toBeLessThan(130)
   })
 
-  it("CMP-7 reports the checker's failure and accuses no node", async () => {
+  it('CMP-7 cancels the campaign without accusing any node when the checker crashes', async () => {
     await cluster.volunteers(3)
     const fail: TaskFunction = () => said('', 'out-of-fuel')
     const report = await compute(fail, campaignOf(5, { ...CHECKED, f: 0 }))
@@ -99,7 +99,7 @@ describe('a requester with a checker', () => {
     expect(starts).toBe(0)
   })
 
-  it('CMP-7 rejects a checker that cannot run, and options that need more than one replica', async () => {
+  it('CMP-7 rejects a campaign whose checker is invalid or conflicts with its other options', async () => {
     const checkExecutor = createFunctionExecutor(checker)
     const requester = await cluster.requester(':memory:', { checkExecutor })
     const refusals: [Partial<CampaignSpec>, string][] = [

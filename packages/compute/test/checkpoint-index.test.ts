@@ -22,10 +22,10 @@ function chunksOf(checkpoint: Uint8Array) {
   }))
 }
 
-describe('checkpoint chunks', () => {
+describe('checkpoint chunking', () => {
   const chunks = chunksOf(memory)
 
-  it('WSM-5 reassembles the original bytes, and fails if a chunk is missing', async () => {
+  it('WSM-5 reassembles the original checkpoint only if every chunk is present', async () => {
     const index = decodeIndex(encodeIndex(chunks))
     const find = (digest: string) => chunks.find((chunk) => chunk.digest === digest)?.view
     expect(digestOf(await joinCheckpoint(index, async ({ digest }) => find(digest)))).toBe(digestOf(memory))
@@ -45,7 +45,7 @@ describe('checkpoint chunks', () => {
     expect(sizes).toEqual([MAX_CHUNK_BYTES, MAX_CHUNK_BYTES, MIB])
   })
 
-  it('NET-5 decodes an index exactly or rejects it with an error code', () => {
+  it('NET-5 round-trips a valid index and rejects any other length with an error code', () => {
     for (let length = 0; length < 200; length++) {
       const bytes = random.bytes(length)
       let outcome: unknown
@@ -59,7 +59,7 @@ describe('checkpoint chunks', () => {
   })
 })
 
-it('WSM-5 stops at fixed multiples of fuel, further apart for large checkpoints', () => {
+it('WSM-5 schedules checkpoints at fixed multiples of fuel, further apart for large checkpoints', () => {
   const policy = { checkpointFuel: 100n, checkpointPeriod: 50 }
   expect(nextCheckpoint(policy)).toEqual({ stopAt: 100n, period: 50 })
   expect(nextCheckpoint(policy, { fuel: 200n, bytes: MIB })).toEqual({ stopAt: 300n, period: 50 })

@@ -32,7 +32,7 @@ function campaign(f: number): CampaignSpec {
   return { ...spec, resources: { ...spec.resources, wallTime: 100 * STEP_TIME } }
 }
 
-/** A volunteer that saves every ten steps and waits at step `allowed`. */
+/** Starts a volunteer whose task saves a checkpoint every ten steps and pauses at step `allowed`. */
 async function volunteer(
   allowed: number,
   { forges = false, blocks = createMemoryBlockStore(), journal = ':memory:', storageGbMax = 1 } = {},
@@ -48,7 +48,7 @@ async function volunteer(
   return { ...node, executor, blocks, leave }
 }
 
-/** The step of the requester's checkpoint. */
+/** Returns the step number of the agreed checkpoint that the requester has downloaded. */
 function agreedStep(requester: Requester, id: CampaignId): number {
   return Number(BigInt(requester.task(id, 0).progress?.checkpoint?.fuel ?? 0) / STEP_FUEL)
 }
@@ -58,7 +58,7 @@ async function expectRightResult(requester: Requester, id: CampaignId): Promise<
   expect(tasks[0]?.result?.output).toEqual(SteppingExecutor.outputOf(STEPS))
 }
 
-/** A block store that can lose its large blocks, as a real one does when it finds them damaged. */
+/** Creates a block store and a `damage` function that makes its first large block unreadable. */
 function damageable(): { blocks: BlockStore; damage: () => void } {
   const store = createMemoryBlockStore()
   const large = new Set<Digest>()
@@ -77,7 +77,7 @@ function damageable(): { blocks: BlockStore; damage: () => void } {
 }
 
 describe('local checkpoints', () => {
-  it('WSM-5 lose nothing when the worker stops, and resume under the same lease', async () => {
+  it('WSM-5 let a task continue under the same lease after the worker restarts', async () => {
     const requester = await cluster.requester()
     const { worker, executor } = await volunteer(17, { journal: join(directory, 'ledger.db') })
     const id = await requester.submit(campaign(0))
@@ -91,7 +91,7 @@ describe('local checkpoints', () => {
     expect(executor.requests[2]?.limits.wallTime).toBe(83 * STEP_TIME)
   })
 
-  it('WSM-5 lose nothing in a pause, and resume under a new lease that outlives a restart', async () => {
+  it('WSM-5 let a paused task continue under a new lease, even across a restart', async () => {
     const requester = await cluster.requester()
     const { worker, executor, blocks, consent } = await volunteer(17, {
       journal: join(directory, 'ledger.db'),
@@ -125,7 +125,7 @@ describe('local checkpoints', () => {
     expect(executor.starts.slice(0, 3)).toEqual([0, 10, 0])
   })
 
-  it('CON-2 write unchanged chunks once, count against the consent, and are deleted when it is revoked', async () => {
+  it('CON-2 store unchanged chunks once under the consent, until it is revoked', async () => {
     const requester = await cluster.requester()
     const store = createMemoryBlockStore()
     let written = 0
@@ -151,25 +151,28 @@ describe('local checkpoints', () => {
     ledger.close()
   })
 
-  it.for(['consent', 'disk'])('STO-2 cost only the checkpoint when the %s is full', async (full) => {
-    const requester = await cluster.requester()
-    const store = createMemoryBlockStore()
-    const failing = decorate(store, {
-      put: (bytes) =>
-        bytes.byteLength > MIB ? Promise.reject(new AskeeError('blocks/full', 'full')) : store.put(bytes),
-    })
-    const { executor } = await volunteer(
-      STEPS,
-      full === 'disk' ? { blocks: failing } : { blocks: store, storageGbMax: 0.002 },
-    )
-    await expectRightResult(requester, await requester.submit(campaign(0)))
-    expect(executor.starts).toEqual([0, 10, 20, 30])
-    await expect.poll(() => store.size()).toBeLessThan(1024)
-  })
+  it.for(['consent', 'disk'])(
+    'STO-2 are skipped without failing the task when the %s has no space left',
+    async (full) => {
+      const requester = await cluster.requester()
+      const store = createMemoryBlockStore()
+      const failing = decorate(store, {
+        put: (bytes) =>
+          bytes.byteLength > MIB ? Promise.reject(new AskeeError('blocks/full', 'full')) : store.put(bytes),
+      })
+      const { executor } = await volunteer(
+        STEPS,
+        full === 'disk' ? { blocks: failing } : { blocks: store, storageGbMax: 0.002 },
+      )
+      await expectRightResult(requester, await requester.submit(campaign(0)))
+      expect(executor.starts).toEqual([0, 10, 20, 30])
+      await expect.poll(() => store.size()).toBeLessThan(1024)
+    },
+  )
 })
 
 describe('agreed checkpoints', () => {
-  it('CMP-4 let a task outlive its three volunteers and a restart of its requester', async () => {
+  it('CMP-4 let a task continue after all its volunteers leave and its requester restarts', async () => {
     const journal = join(directory, 'journal.db')
     const before = await cluster.requester(journal)
     const first = [await volunteer(11), await volunteer(11), await volunteer(1)]
@@ -184,7 +187,7 @@ describe('agreed checkpoints', () => {
     await expect.poll(() => cluster.blocks.size()).toBeLessThan(1024)
   })
 
-  it('CMP-3 never come from a liar, even the fastest replica', async () => {
+  it('CMP-3 are never taken from a node that forges them, even if it is the fastest replica', async () => {
     const requester = await cluster.requester()
     const first = [await volunteer(31, { forges: true }), await volunteer(21), await volunteer(1)]
     const id = await requester.submit(campaign(1))
@@ -195,7 +198,7 @@ describe('agreed checkpoints', () => {
     await expect.poll(() => agreedStep(requester, id)).toBe(10)
   })
 
-  it('CMP-3 give receipts that prove nothing against the node that resumed', async () => {
+  it('CMP-3 make the node that resumes from one sign version 2 receipts, which cannot convict it', async () => {
     const versions: number[] = []
     const requester = await cluster.requester(':memory:', {}, (mesh) =>
       decorate(mesh, {

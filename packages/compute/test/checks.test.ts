@@ -35,7 +35,7 @@ function next(driver: CoordinatorDriver): Lease | undefined {
 }
 
 describe('a campaign with a checker', () => {
-  it('CMP-7 accepts a single result that passes the checker, and computes each task once', () => {
+  it('CMP-7 accepts a result from a single node once it passes the checker', () => {
     const driver = campaign('abc', { count: 3 })
     const leases = driver.assign()
     expect(leases.map(({ task }) => task)).toEqual([0, 1, 2])
@@ -58,7 +58,7 @@ describe('a campaign with a checker', () => {
     expect(driver.task().outcome).toMatchObject({ kind: 'accepted', checked: true })
   })
 
-  it('CMP-7 reassigns a task after a rejected result, and accuses the node once another result passes', () => {
+  it('CMP-7 accuses a node with a rejected result only after another result for the task passes', () => {
     const driver = campaign('ab')
     const first = next(driver)!
     answer(driver, first, 'a lie', 'wrong')
@@ -70,7 +70,7 @@ describe('a campaign with a checker', () => {
     expect(driver.state.credit).toEqual({ [second.node]: '5' })
   })
 
-  it('CMP-4 CMP-7 assigns a task to a suspect node when all others are quarantined', () => {
+  it('CMP-4 CMP-7 assigns a task to a node with a rejected result when all other nodes are quarantined', () => {
     const driver = campaign('ab', { count: 2 })
     const [first, second] = driver.assign() as [Lease, Lease]
     answer(driver, first, 'a lie', 'wrong')
@@ -115,7 +115,7 @@ describe('a campaign with a checker', () => {
     expect(Object.keys(driver.state.credit)).toEqual(expect.arrayContaining([late.node, quick.node]))
   })
 
-  it('CMP-7 adds a limited number of replicas for a final task whose node is silent', () => {
+  it('CMP-7 adds one backup replica when the node with the last task is silent', () => {
     const driver = campaign('abc', { count: 2 })
     const [first, silent] = driver.assign() as [Lease, Lease]
     driver.now += 1000
@@ -133,7 +133,7 @@ describe('a campaign with a checker', () => {
     expect(driver.state).toMatchObject({ phase: 'finished', accusations: [] })
   })
 
-  it('CMP-7 ignores a duplicate verdict, and one that names the wrong node', () => {
+  it('CMP-7 ignores a verdict that is a duplicate or names the wrong node', () => {
     const driver = campaign('ab')
     const lease = next(driver)!
     driver.commit(lease, 'a lie')

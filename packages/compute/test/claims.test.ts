@@ -16,7 +16,7 @@ const contained = (task: TaskFunction = honest) => {
 }
 
 describe('a campaign that requires signed software claims', () => {
-  it('UPD-2 assigns tasks only to nodes that claim a recent version and containment; the others still get other campaigns', async () => {
+  it('UPD-2 uses only nodes that claim native containment and a recent enough version', async () => {
     const requester = await cluster.requester(':memory:', { version: '1.10.0' })
     const fit = await cluster.volunteer(honest, { executor: contained(), init: { version: '1.10.1' } })
     await cluster.volunteer(honest, { init: { version: '1.10.1' } })
@@ -45,7 +45,7 @@ describe('a campaign that requires signed software claims', () => {
     await requester.stop()
   })
 
-  it('UPD-2 CMP-10 reports how many volunteers were rejected, until one has a recent enough version', async () => {
+  it('UPD-2 CMP-10 counts the volunteers that it turned away for their version', async () => {
     const small = new Cluster()
     const requester = await small.requester(':memory:', { version: '1.10.0' })
     for (const version of ['1.9.8', '1.9.9']) {
@@ -64,7 +64,7 @@ describe('a campaign that requires signed software claims', () => {
     await small.stop()
   })
 
-  it('CMP-10 respects the volunteer limit when the last opening is taken during a claims request', async () => {
+  it('CMP-10 enforces the node limit when another node registers while claims are being verified', async () => {
     const small = new Cluster()
     const requester = await small.requester(':memory:', { maxNodes: 1 })
     const [secondAsked, firstWorks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]

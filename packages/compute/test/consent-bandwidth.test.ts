@@ -6,7 +6,7 @@ import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
 import { TokenBucket, type TransferPriority } from '../src/worker/token-bucket.ts'
 
 const MIB = 1024 * 1024
-/** 8 Mbit/s. */
+/** The bandwidth limit under test, in bytes per second (8 Mbit/s). */
 const RATE = 1_000_000
 const BURST = 1.25 * MIB
 
@@ -48,7 +48,7 @@ describe('the bandwidth limit of a consent', () => {
     )
   })
 
-  it('CON-2 delays transfers no longer than needed, in order, with messages before blocks', async () => {
+  it('CON-2 serves waiting transfers in order at the full rate, messages before blocks', async () => {
     const went: [string, number][] = []
     const take = (name: string, bytes: number, priority: TransferPriority): Promise<void> =>
       share.take(bytes, priority).then(() => void went.push([name, time.monotonic()]))
@@ -68,7 +68,7 @@ describe('the bandwidth limit of a consent', () => {
     ])
   })
 
-  it('CON-2 charges unsolicited bytes to later transfers, and refunds unused bytes', async () => {
+  it('CON-2 adjusts later transfers for bytes that were charged or refunded afterwards', async () => {
     await share.take(BURST, 'block')
     share.charge(RATE)
     let went = 0

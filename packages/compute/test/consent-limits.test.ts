@@ -36,7 +36,7 @@ async function volunteerWith(limits: { storageGbMax?: number; bandwidthMbpsMax?:
   return { volunteer, blocks, most: () => most }
 }
 
-/** A campaign of the cluster's requester. */
+/** Signs a manifest for a campaign of the cluster's requester. */
 function manifestOf(outputBytes: number): ReturnType<typeof signManifest> {
   return signManifest(cluster.requesterIdentity, {
     v: 1,
@@ -55,7 +55,7 @@ function manifestOf(outputBytes: number): ReturnType<typeof signManifest> {
   })
 }
 
-/** The volunteer's response to an unsolicited assignment. */
+/** Sends the volunteer an unsolicited assignment, and returns the leases that it refused. */
 async function assigned({ id, consent }: Volunteer, from: { mesh: Volunteer['mesh'] }, outputBytes: number) {
   const manifest = manifestOf(outputBytes).bytes
   const input = digestOf(new Uint8Array())
@@ -64,7 +64,7 @@ async function assigned({ id, consent }: Volunteer, from: { mesh: Volunteer['mes
   return decode(answer, assignAnswerSchema, PROTOCOL_LIMITS.assign.maxResponseBytes).refused
 }
 
-describe('consent limits', () => {
+describe('a volunteer with tight consent limits', () => {
   it('CON-2 completes a campaign larger than the disk limit without exceeding that limit', async () => {
     const requester = await cluster.requester()
     // Each block has 70,000 bytes. Used inputs can be evicted, but unsettled results cannot.
@@ -91,7 +91,7 @@ describe('consent limits', () => {
     expect(blocks.size()).toBe(0)
   })
 
-  it('CON-2 reports an input that can never fit, and is not assigned it repeatedly', async () => {
+  it('CON-2 is assigned a task only once if its input can never fit on disk', async () => {
     const requester = await cluster.requester()
     // Enough space for a result, but not for an input as well.
     await volunteerWith({ storageGbMax: 0.0001 })

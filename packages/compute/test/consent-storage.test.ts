@@ -54,7 +54,7 @@ function setUp(blocks: BlockStore = createMemoryBlockStore(), most = 0) {
 const block = (fill: number, bytes = 1000): Uint8Array => new Uint8Array(bytes).fill(fill)
 
 describe('the disk limit of a consent', () => {
-  it('CON-2 refuses a block that does not fit before writing it, and reports the sizes', async () => {
+  it('CON-2 refuses a block that does not fit, before it is written', async () => {
     const { grant, storage, keep, blocks, used } = setUp()
     const { id, tokens } = grant(2.5 * KB)
     const [token] = tokens as [string]
@@ -93,7 +93,7 @@ describe('the disk limit of a consent', () => {
     expect(blocks.size()).toBe(3000)
   })
 
-  it('CON-2 counts a shared block for both consents, and does not delete it while either needs it', async () => {
+  it('CON-2 counts a shared block against both consents until each has evicted it', async () => {
     const { grant, keep, blocks, used } = setUp()
     const [a] = grant(2 * KB).tokens as [string]
     const [b] = grant(2 * KB).tokens as [string]
@@ -108,7 +108,7 @@ describe('the disk limit of a consent', () => {
     expect([await used(a), await used(b)]).toEqual([2000, 2000])
   })
 
-  it('CON-2 reserves space for pending results, and frees it when they are withdrawn', async () => {
+  it('CON-2 reserves space for a pending result until the reservation is used or withdrawn', async () => {
     const { grant, keep, storage } = setUp()
     const [token] = grant(3 * KB).tokens as [string]
     const lease = 'l' as LeaseId
@@ -125,7 +125,7 @@ describe('the disk limit of a consent', () => {
     expect(storage.room(token)).toBe(600)
   })
 
-  it('CON-2 recounts from file sizes after a restart, and evicts what exceeds a lowered limit', async () => {
+  it('CON-2 is enforced after a restart from file sizes alone, even if it was lowered', async () => {
     const init = {
       directory: join(folder, 'blocks'),
       maxBytes: 1e9,
@@ -160,7 +160,7 @@ describe('the disk limit of a consent', () => {
     expect(again.size()).toBeLessThan(400_000)
   })
 
-  it('CON-2 counts compiled code, caches it only if it fits, and evicts it when space is needed', async () => {
+  it('CON-2 counts cached compiled code like any other evictable file', async () => {
     const { grant, keep, storage, executor, used } = setUp(createMemoryBlockStore(), 2000)
     const [token] = grant(3 * KB).tokens as [string]
     const [one, two] = [digestOf(block(7)), digestOf(block(8))]
@@ -181,7 +181,7 @@ describe('the disk limit of a consent', () => {
     expect(executor.kept.size).toBe(0)
   })
 
-  it('CON-2 stays within the limit for any concurrent mix of writes, releases, reservations and compilations', async () => {
+  it('CON-2 is never exceeded by any concurrent mix of writes, releases, reservations and compilations', async () => {
     const act = fc.record({
       consent: fc.constantFrom(0, 1),
       kind: fc.constantFrom('block', 'code', 'promise', 'settle'),

@@ -27,7 +27,7 @@ function startDispute(
   return { driver, leases }
 }
 
-/** Builds the outcome of the dispute between the two nodes. */
+/** Ends the dispute between two leases, with a fraud proof against each of `liars`. */
 function end(driver: CoordinatorDriver, [one, other]: readonly Lease[], liars: readonly Lease[]): void {
   const leases = [one?.lease, other?.lease] as [LeaseId, LeaseId]
   const guilty = liars.map(({ lease }) => ({ lease, proof: PROOF }))
@@ -39,7 +39,7 @@ function disputesAmong(effects: readonly CoordinatorEffect[]): readonly LeaseId[
 }
 
 describe('an adaptive task', () => {
-  it('CMP-5 goes to 2f+1 nodes while none is trusted, and to f+1 when one of them is', () => {
+  it('CMP-5 is assigned to 2f+1 nodes if none is trusted, and to f+1 nodes otherwise', () => {
     const names = ['a', 'b', 'c', 'd']
     const assigned = (...trusted: string[]): number => {
       const driver = new CoordinatorDriver({ adaptive: { secret: '00', provisional: 0 }, count: 1 })
@@ -51,7 +51,7 @@ describe('an adaptive task', () => {
 })
 
 describe('a dispute between two results', () => {
-  it('CMP-8 resumes after a restart, and the unrefuted result still needs a matching vote', () => {
+  it('CMP-8 does not make the winning result final without a matching vote, even across a restart', () => {
     const { driver, leases } = startDispute()
     const [first, second] = leases as [Lease, Lease]
     driver.restart()
@@ -103,7 +103,7 @@ describe('a dispute between two results', () => {
     )
   })
 
-  it('CMP-8 CMP-5 ends unreplicated results for a node that provides no trace', () => {
+  it('CMP-8 CMP-5 stops a node that provides no trace from getting unreplicated tasks', () => {
     const adaptive = { secret: '00', provisional: 9 }
     const driver = new CoordinatorDriver({ adaptive, disputes: true, count: 9 })
     for (const name of ['a', 'b']) join(driver, name)
@@ -134,7 +134,7 @@ describe('a dispute between two results', () => {
     expect(driver.task().outcome).toMatchObject({ vote: { output: outputOf('right') } })
   })
 
-  it('CMP-8 also starts after an earlier dispute on the task exposed another node, so neither result is accepted alone', () => {
+  it("CMP-8 starts between two replacement replicas after the task's first voter was convicted elsewhere", () => {
     const { driver, leases } = startDispute(undefined, 2, 1)
     const first = leases.filter(({ task }) => task === 0)
     const [liar, gone] = leases.filter(({ task }) => task === 1) as [Lease, Lease]
@@ -164,7 +164,7 @@ describe('a dispute between two results', () => {
   })
 })
 
-it('CMP-8 two nodes that never provide a trace delay their task by its time limit, and other disputes by 20 s', async () => {
+it('CMP-8 times out when neither node provides a trace, and blocks a queued dispute for at most 20 s', async () => {
   const { driver } = startDispute(undefined, 2)
   // The tasks waited in their queues.
   for (const lease of [...driver.state.leases.values()]) lease.committedAt += 3_600_000

@@ -46,7 +46,7 @@ function isHonestBehavior(behavior: Behavior | undefined): boolean {
   return ['honest', 'slow', 'flaky', 'sleeper'].includes(behavior ?? '')
 }
 
-describe('the coordinator under chaos', () => {
+describe('the coordinator with unreliable messages, faulty nodes and crashes', () => {
   it('CMP-3 accepts a correct result for every task and accuses no honest node, with at most f faulty nodes', () => {
     fc.assert(
       fc.property(withinBound, (init) => {

@@ -70,8 +70,8 @@ function reveal({ lease, node }: Lease, said: string): readonly CoordinatorEffec
   })
 }
 
-describe('assignment', () => {
-  it('CMP-3 waits for 2f+1 distinct nodes and prefers distinct operators', () => {
+describe('task assignment', () => {
+  it('CMP-3 gives a task to 2f+1 nodes of distinct operators', () => {
     join('a', { operator: 'one' })
     join('b', { operator: 'one' })
     expect(assign()).toEqual([])
@@ -141,7 +141,7 @@ describe('assignment', () => {
     expect(state.nodes['a' as NodeId]!.present).toBe(true)
   })
 
-  it('CON-2 retries a node whose storage quota is temporarily full after a backoff', () => {
+  it('CON-2 backs off without a penalty from a node whose storage quota is temporarily full', () => {
     open(10)
     for (const name of ['a', 'b', 'c', 'd']) join(name)
     const lease = assign().find(({ node }) => node === 'a')!
@@ -155,7 +155,7 @@ describe('assignment', () => {
   })
 })
 
-describe('lost leases', () => {
+describe('the coordinator after lost leases', () => {
   /** Runs two minutes of sweeps, with nodes repeating their offers as they do at every announcement. */
   function pass(names: readonly string[], seconds = 120): Lease[] {
     const given: Lease[] = []
@@ -168,14 +168,14 @@ describe('lost leases', () => {
     return given
   }
 
-  /** Brings absent nodes back without their leases, as after a restart. */
+  /** Reports every away lease as forgotten, as if its node had come back after a restart. */
   function forgetAway(): void {
     const away = [...state.leases.values()].filter((lease) => lease.away)
     const losses = away.map(({ id, node }) => ({ lease: id, node, reason: 'forgotten' }))
     feed({ type: 'lost', losses })
   }
 
-  it('CMP-4 decides after any number of short disconnects, restarts and silences of honest nodes', () => {
+  it('CMP-4 still decides a task after its honest nodes repeatedly disconnect, restart or go silent', () => {
     const names = ['a', 'b', 'c']
     const reasons = [
       'silent',
@@ -210,7 +210,7 @@ describe('lost leases', () => {
     expect(state.tasks[0]!.outcome?.kind).toBe('accepted')
   })
 
-  it('CMP-4 fails a task with its cause after every node has failed at it four times', () => {
+  it('CMP-4 marks a task undecidable after every node has failed at it four times', () => {
     const names = ['a', 'b', 'c']
     for (const name of names) join(name)
     let failures = 0
@@ -230,7 +230,7 @@ describe('lost leases', () => {
     })
   })
 
-  it('CMP-4 decides with f+1 honest nodes however many others fail', () => {
+  it('CMP-4 decides a task with f+1 honest nodes, however many other nodes fail at it', () => {
     const bad = Array.from({ length: 20 }, (_, i) => `bad ${i}`)
     for (const name of bad) join(name)
     const decide = (leases: readonly Lease[]): void => {
@@ -357,7 +357,7 @@ describe('commit and reveal', () => {
   })
 })
 
-describe('decision', () => {
+describe('deciding a task', () => {
   function vote(said: Record<string, string>): Lease[] {
     const leases = assign()
     for (const lease of leases) commit(lease, said[lease.node] as string)
@@ -365,7 +365,7 @@ describe('decision', () => {
     return leases
   }
 
-  it('CMP-3 adds one replica at a time on fresh nodes when three disagree', () => {
+  it('CMP-3 adds one replica on a new node when all three results differ', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     vote({ a: '1', b: '2', c: '3' })
     expect(state.tasks[0]!.outcome).toBeNull()
@@ -413,7 +413,7 @@ describe('decision', () => {
     expect(state.accusations).toEqual([])
   })
 
-  it("CMP-3 blames no node with f = 0, where a result may stem from another node's false checkpoint", () => {
+  it("CMP-3 accuses no node with f = 0 when results differ after a resume from another node's checkpoint", () => {
     open(1, 0)
     for (const name of ['a', 'b']) join(name)
     now += 3000
@@ -453,7 +453,7 @@ describe('decision', () => {
     expect(state.leases.size).toBe(0)
   })
 
-  it('CMP-4 cancels the open leases of decided tasks at the deadline, once and without blame', () => {
+  it('CMP-4 cancels the unrevealed leases of decided tasks at the deadline, without a penalty', () => {
     open(1)
     for (const name of ['a', 'b', 'c']) join(name)
     const leases = assign()

@@ -58,7 +58,7 @@ describe('the CPU limit of all tasks together', () => {
     expect(Math.abs(used - Math.min(processors, tasks))).toBeLessThan(0.04)
   })
 
-  it('GOV-7 counts tasks that end between two samples, and does not carry unused time forward', async () => {
+  it('GOV-7 holds for short tasks that end between two samples, even after an idle period', async () => {
     const time = new VirtualTime()
     const throttle = new CpuThrottle({ clock: time, timers: time })
     throttle.limit(0.25)
@@ -78,7 +78,7 @@ describe('the CPU limit of all tasks together', () => {
     expect(used / 10_000).toBeGreaterThan(0.2)
   })
 
-  it('GOV-5 keeps tasks frozen on request across samples, and thaws them all when the limit is removed', async () => {
+  it('GOV-5 keeps tasks frozen for as long as a freeze is requested', async () => {
     const time = new VirtualTime()
     const throttle = new CpuThrottle({ clock: time, timers: time })
     const task = new Busy(time)
@@ -93,7 +93,7 @@ describe('the CPU limit of all tasks together', () => {
     expect(task.used).toBe(1000)
   })
 
-  it('GOV-5 lets a task that cannot be frozen exceed the limit, but kills it when a freeze is requested', async () => {
+  it('GOV-5 gives up on a task that cannot be frozen only when a freeze is explicitly requested', async () => {
     const time = new VirtualTime()
     const throttle = new CpuThrottle({ clock: time, timers: time })
     const task = new Busy(time)

@@ -60,7 +60,7 @@ function forger(): Executor {
   })
 }
 
-/** An executor that computes something cheaper instead of the task. */
+/** An executor that cheats by running the task on a different input. */
 function idler(): Executor {
   return decorate(executor, {
     execute: ({ resumeFrom, ...request }) =>
@@ -72,7 +72,7 @@ function idler(): Executor {
   })
 }
 
-/** A WASI program that loops through several steps of its conversion. */
+/** Builds a campaign for a WASI program that runs long enough to span several steps after conversion to `step`. */
 async function wasiSpec(): Promise<CampaignSpec> {
   const builder = new ModuleBuilder()
   builder.importFunction('wasi_snapshot_preview1', 'sched_yield', [], [type.i32])
@@ -114,7 +114,7 @@ describe('a dispute between two volunteers', () => {
     expect(await verifyFraud(proof, executor)).toMatchObject({ node: guilty.id, campaign: { id: report.id } })
   })
 
-  it('CMP-12 bisects a WASI program down to one segment', async () => {
+  it("CMP-12 narrows a WASI program's run down to a single step", async () => {
     const guilty = await cluster.volunteer(undefined, { executor: forger() })
     await cluster.volunteer(undefined, { executor })
     const { requester, id } = await begin(await wasiSpec())
@@ -140,7 +140,7 @@ describe('a dispute between two volunteers', () => {
     expect(refused.filter((code) => !/^(codec|signature|compute)\//.test(String(code)))).toEqual([])
   })
 
-  it('CMP-12 runs the whole task if a node does not respond, and accuses only the liar', async () => {
+  it('CMP-12 is settled by the referee when the cheating node provides no trace', async () => {
     const guilty = await cluster.volunteer(undefined, {
       executor: forger(),
       wrapMesh: (mesh) =>

@@ -39,7 +39,7 @@ describe('a campaign that asks for engine diversity', () => {
     }
   })
 
-  it('CMP-3 runs its tasks on the engine that each node offered, while other campaigns may use any', async () => {
+  it('CMP-3 runs each task on the engine that its node offered', async () => {
     const requester = await cluster.requester()
     const asked = new Set<unknown>()
     const noting: TaskFunction = (request) => {
@@ -54,7 +54,7 @@ describe('a campaign that asks for engine diversity', () => {
     expect([...asked]).toEqual(['described', undefined])
   })
 
-  it('CMP-3 decides no task when only one engine is available, and names that engine', async () => {
+  it('CMP-3 names the only available engine as the reason why its tasks are undecidable', async () => {
     const requester = await cluster.requester()
     await volunteers(3, 'v8')
     const report = await requester.wait(await requester.submit(campaignOf(2, { ...DIVERSE, deadline: 2000 })))
@@ -99,7 +99,7 @@ describe('a campaign that asks for engine diversity', () => {
     expect(tasks).toMatchObject([{ state: 'accepted', engines: { v8: 1 } }])
   })
 
-  it('CMP-1 uses the newer manifest format, while other campaigns use the one that all nodes support', async () => {
+  it('CMP-1 is announced with a version 2 manifest, unlike a default campaign', async () => {
     const requester = await cluster.requester()
     const heard = new Map<string, unknown>()
     requester.mesh.subscribe(CAMPAIGN_TOPIC, ({ body }) => {

@@ -6,7 +6,7 @@ import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-d
 const SETTLE = 2000
 const HOUR = 3_600_000
 
-/** A node's name gives its engine: `w1` runs wasmtime, `v1` V8. */
+/** Creates a diverse campaign with the named nodes. Names starting with `w` run wasmtime, and the others V8. */
 function pool(names: string, config: ConstructorParameters<typeof CoordinatorDriver>[0] = {}) {
   const campaign = new CoordinatorDriver({ engines: 'diverse', ...config })
   joinAll(campaign, names)
@@ -38,7 +38,7 @@ describe('engine diversity: assignment', () => {
     expect(campaign.state.phase).toBe('finished')
   })
 
-  it('CMP-3 finds the one node of another engine among hundreds, which a sample would miss', () => {
+  it('CMP-3 finds the only node with a second engine in a pool of hundreds', () => {
     const many = Array.from({ length: 300 }, (_, i) => `w${i}`).join(' ')
     for (let i = 0; i < 5; i++) {
       const campaign = pool(i % 2 === 0 ? `${many} v1` : `v1 ${many}`)
@@ -61,7 +61,7 @@ describe('engine diversity: assignment', () => {
     expect(initials(campaign.assign())).toBe('vww')
   })
 
-  it('CMP-3 reserves the last replica for another engine when the replica on that engine is lost', () => {
+  it('CMP-3 replaces the only replica on the second engine with another node of that engine', () => {
     const campaign = pool('w1 w2 w3 w4 v1 v2')
     const leases = campaign.assign()
     const lost = leases.find(({ node }) => node.startsWith('v')) as Lease
@@ -72,7 +72,7 @@ describe('engine diversity: assignment', () => {
     expect(campaign.assign()).toEqual([])
   })
 
-  it('CMP-2 resumes a journal that predates engine records, and counts no engine for it', () => {
+  it('CMP-2 decides a task after a restart when its nodes reported no engine', () => {
     const campaign = new CoordinatorDriver()
     for (const name of ['a', 'b', 'c']) campaign.join(name)
     campaign.sweep(SETTLE)
@@ -101,7 +101,7 @@ describe('engine diversity: assignment', () => {
 })
 
 describe('engine diversity: decision', () => {
-  /** f+1 equal votes of wasmtime are in; the node with the other engine has not answered. */
+  /** Sets up a task with f+1 equal votes from wasmtime nodes, while the V8 node has not answered yet. */
   function agreedByOne(names = 'w1 w2 v1') {
     const campaign = pool(names)
     const leases = campaign.assign()
@@ -117,7 +117,7 @@ describe('engine diversity: decision', () => {
     return { campaign, late }
   }
 
-  it('CMP-3 does not accept f+1 equal votes of one engine while another is still to answer', () => {
+  it('CMP-3 does not accept f+1 equal votes from one engine until a second engine agrees', () => {
     const { campaign, late } = agreedByOne()
     expect(campaign.task().outcome).toBeNull()
     campaign.vote([late], () => 'x')
@@ -140,7 +140,7 @@ describe('engine diversity: decision', () => {
     expect(campaign.state.accusations.map(({ node }) => node)).toEqual([late.node])
   })
 
-  it('CMP-3 does not wait for stragglers of the same engine, which could not help', () => {
+  it('CMP-3 adds a replica on the second engine without waiting for a slow replica on the first', () => {
     const campaign = pool('w1 w2 w3 w4 v1', { f: 2 })
     const all = campaign.assign()
     expect(initials(all)).toBe('vwwww')
@@ -168,7 +168,7 @@ describe('engine diversity: decision', () => {
     expect(campaign.state.credit).toEqual({})
   })
 
-  it('CMP-3 waits for a second engine until the deadline, then reports that one was missing', () => {
+  it('CMP-3 reports the missing second engine when the deadline passes', () => {
     const { campaign, late } = agreedByOne('w1 w2 w3 w4 v1')
     campaign.feed({ type: 'departed', node: late.node, reason: 'disconnected' })
     campaign.sweep(0)

@@ -15,7 +15,7 @@ import { claimDigest, commitmentOf } from '../src/protocol/result.ts'
 import { createJournal, type Journal } from '../src/requester/journal.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 
-/** The first release's reports of its two campaigns when it stopped: one finished, one with 16 tasks running. */
+/** A campaign report that the first release produced from the fixture journal. */
 interface Said {
   readonly id: CampaignId
   readonly state: string
@@ -54,7 +54,7 @@ function resultsOf(journal: Journal, id: CampaignId, state: CoordinatorState): S
 }
 
 describe('a journal of the first release', () => {
-  it('STO-2 CMP-2 is migrated once, with every accepted result, credit and accusation', () => {
+  it('STO-2 CMP-2 keeps every accepted result, credit and accusation when it is migrated', () => {
     for (let start = 0; start < 2; start++) {
       opened((journal) => {
         expect([...journal.load()].map(({ id }) => id)).toEqual([over.id, running.id])
@@ -103,7 +103,7 @@ describe('a journal of the first release', () => {
     expect([...given].sort((a, b) => a - b)).toEqual(open)
   })
 
-  it('CMP-2 counts one vote per node, even if a lost lease was revealed along with others', () => {
+  it('CMP-2 is migrated with one vote per node, even if a node revealed two leases of one task', () => {
     const worker = createIdentity(seededRandom(1))
     const [node, module] = [worker.id as NodeId, digestOf(utf8('module'))]
     const campaign = digestOf(utf8('campaign')) as string as CampaignId

@@ -55,7 +55,7 @@ function setUp() {
   return { token, failing, storage, store, gated, permit, warnings, notes }
 }
 
-it('CON-2 keeps the usage correct when a full disk prevents deleting a record, and deletes it at the next start', async () => {
+it('CON-2 keeps the storage usage correct when a full disk prevents deleting an inventory record', async () => {
   const { token, failing, storage, notes } = setUp()
   const hold = await storage.block(token, DIGEST, BYTES.byteLength)
   failing.drops = true
@@ -70,7 +70,7 @@ it('CON-2 keeps the usage correct when a full disk prevents deleting a record, a
   expect(notes.of([token])).toEqual([])
 })
 
-it('CON-2 keeps counting a block whose size could not be read, and evicts it when space is needed', async () => {
+it('CON-2 still counts and evicts a block whose size could not be read', async () => {
   const { token, failing, storage, store } = setUp()
   const hold = await storage.block(token, DIGEST, BYTES.byteLength)
   await store.put(BYTES)
@@ -83,7 +83,7 @@ it('CON-2 keeps counting a block whose size could not be read, and evicts it whe
   expect(await store.has(DIGEST)).toBe(false)
 })
 
-it('CON-2 does not crash when the disk fails while a task or its result is released', async () => {
+it('CON-2 only logs a warning when a disk error occurs while releasing a storage reservation', async () => {
   const { failing, gated, permit, warnings } = setUp()
   const limits = { fuel: 1n as never, memoryBytes: 65_536, outputBytes: 10, wallTime: 1000 as never }
   const request = { module: EMPTY_MODULE, input: Uint8Array.of(1), limits }

@@ -30,7 +30,7 @@ let cluster: Cluster
 afterEach(() => cluster?.stop())
 
 describe('protocol features', () => {
-  it('CMP-10 a worker falls back to the old offer protocol for a first-release requester, and tries the new one only once', async () => {
+  it('CMP-10 a worker falls back to the old offer protocol after one failed attempt with a first-release requester', async () => {
     cluster = new Cluster()
     const requester = await cluster.requester(':memory:', {}, asReleased)
     const asked: string[] = []
@@ -104,7 +104,7 @@ describe('campaigns that need a feature', () => {
     ])
   })
 
-  it('NET-3 are forwarded by agents that lack the feature, and never reach agents of the first release', async () => {
+  it('NET-3 are forwarded by nodes that lack the feature, on a topic that the first release does not use', async () => {
     const newer = signed(manifest({ v: 7, needs: ['from-the-future'] }, { shape: 'unknown here' }))
     expect(await verdict(FEATURED_CAMPAIGN_TOPIC, newer)).toBe('accept')
     expect(await verdict(CAMPAIGN_TOPIC, newer)).toBe('reject')
@@ -112,7 +112,7 @@ describe('campaigns that need a feature', () => {
     expect(() => verifyManifest(newer)).toThrow(/needs a newer version of Askee.*from-the-future/)
   })
 
-  it('CMP-1 a version 1 manifest requires no features', () => {
+  it('CMP-1 exclude those with a version 1 manifest', () => {
     const { bytes } = signManifest(identity, manifest({ v: 1 }) as never)
     expect(needsOf(verifyManifest(bytes).manifest)).toEqual([])
   })

@@ -12,7 +12,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** Protocol handlers whose bandwidth is exhausted, and the bytes that were charged. */
+/** Registers worker handlers that have no bandwidth left, and records the requests that are charged. */
 async function exhaustedHandlers(holds: boolean) {
   const mesh = await cluster.node(createIdentity(cluster.random))
   const requester = createIdentity(cluster.random)

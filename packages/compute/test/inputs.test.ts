@@ -15,7 +15,7 @@ afterEach(async () => {
 })
 
 describe('inputs of a campaign', () => {
-  it('CMP-9 may be given as digests of stored blocks, and results are read by digest', async () => {
+  it('CMP-9 may be given as digests of stored blocks', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
     const [small, large] = [Uint8Array.of(1), new Uint8Array(30_000).fill(2)]
@@ -35,7 +35,7 @@ describe('inputs of a campaign', () => {
     expect(await requester.output(id, digestOf(large))).toBeUndefined()
   })
 
-  it('CMP-9 are stored atomically: a missing one is named in the error, and nothing stays pinned', async () => {
+  it('CMP-9 leave nothing pinned when one of them is missing from the store', async () => {
     const blocks = createMemoryBlockStore(100_000)
     const mesh = await cluster.node(createIdentity(cluster.random), blocks)
     const held = await blocks.put(new Uint8Array(60_000))

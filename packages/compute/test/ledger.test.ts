@@ -18,7 +18,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true })
 })
 
-it('CMP-6 credit survives a restart of the worker, with the settlements that the requester signed', async () => {
+it("CMP-6 a worker's credit and signed settlements survive a restart", async () => {
   const journal = join(directory, 'ledger.db')
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(honest, { init: { journal } })
@@ -38,7 +38,7 @@ it('CMP-6 credit survives a restart of the worker, with the settlements that the
   expect(next.worker.status().credit.get(boss)).toBe(40n)
 })
 
-it('DSH-1 counts the CPU time of tasks per requester, across restarts', async () => {
+it("DSH-1 a worker's CPU time per requester survives a restart", async () => {
   const journal = join(directory, 'ledger.db')
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(honest, { init: { journal } })

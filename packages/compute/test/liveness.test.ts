@@ -23,8 +23,8 @@ const B = 'b' as NodeId
 const ONE = '1' as LeaseId
 const TWO = '2' as LeaseId
 
-describe('liveness', () => {
-  it('CMP-4 reports a silent lease once, and never one with heartbeats', () => {
+describe('the lease failure detector', () => {
+  it('CMP-4 reports a lease as silent only once after its heartbeats stop', () => {
     const state = initialLiveness(100)
     monitorLease(state, ONE, A, 0, 1000)
     monitorLease(state, TWO, A, 0, 1000)
@@ -37,7 +37,7 @@ describe('liveness', () => {
     expect(findLostLeases(state, 5000)).toEqual([])
   })
 
-  it("CMP-4 restores a lease's remaining time after its machine slept, and reports its next silence again", () => {
+  it('CMP-4 resumes monitoring a lease when its node wakes from sleep', () => {
     const state = initialLiveness(100)
     monitorLease(state, ONE, A, 0, 250)
     expect(findLostLeases(state, 5000)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
@@ -60,7 +60,7 @@ describe('liveness', () => {
     expect(findLostLeases(state, 1250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
   })
 
-  it('CMP-4 does not count the time that this machine slept against any lease', () => {
+  it("CMP-4 does not count the requester's own sleep against any lease", () => {
     const state = initialLiveness(100)
     monitorLease(state, ONE, A, 0, 250)
     recordHeartbeat(state, A, [ONE], 50)
@@ -102,7 +102,7 @@ describe('liveness', () => {
     expect(findLostLeases(state, 250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
   })
 
-  it('CMP-4 does not report silence for a lease that may never have been delivered', () => {
+  it("CMP-4 reports a lease from before a restart as undelivered if its node's heartbeats omit it", () => {
     const state = initialLiveness(100)
     monitorLease(state, ONE, A, 0, 1000, 'unknown')
     monitorLease(state, TWO, A, 0, 1000, 'unknown')
@@ -124,8 +124,8 @@ describe('liveness', () => {
   })
 })
 
-describe('batches', () => {
-  it('NET-5 are sent sequentially, complete and in order', async () => {
+describe('BatchQueue', () => {
+  it('NET-5 sends every item in order, one batch at a time', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.nat({ max: 3 }), { maxLength: 60 }),
@@ -156,8 +156,8 @@ describe('batches', () => {
   })
 })
 
-describe('reputation', () => {
-  it('CMP-10 starts at zero, grows with agreement and falls with dissent', () => {
+describe('journal reputation', () => {
+  it("CMP-10 is the Wilson lower bound of a node's agreement rate", () => {
     expect(wilsonLowerBound(0, 0)).toBe(0)
     // Worked example of the interval: 10 of 10 at 95 %.
     expect(wilsonLowerBound(10, 10)).toBeCloseTo(0.7225, 3)
@@ -166,7 +166,7 @@ describe('reputation', () => {
     expect(wilsonLowerBound(99, 100)).toBeLessThan(wilsonLowerBound(100, 100))
   })
 
-  it('CMP-10 earned under version 0.1 is kept even if a newer source scores the node lower', () => {
+  it('CMP-10 is used when it is higher than the score from the external source', () => {
     const database = openDatabase(':memory:', JOURNAL_MIGRATIONS)
     database.prepare("INSERT INTO conduct (node, agreed, decided) VALUES ('anna', 10, 10)").run()
     const since = new Map([

@@ -42,10 +42,7 @@ class Driver extends CoordinatorDriver {
     return this.feed({ type: 'lost', losses: [{ lease, node, reason }] })
   }
 
-  /**
-   * Advances time while the nodes selected by `fails` fail immediately and the others hold their leases.
-   * @returns the attempts
-   */
+  /** Advances time while the nodes selected by `fails` fail every lease at once. Returns the number of failures. */
   run(span: number, reason: string, fails: (node: string) => boolean = () => true): number {
     let attempts = 0
     for (let passed = 0; passed < span && this.task().outcome === null; passed += 5000) {
@@ -63,8 +60,8 @@ function mishaps(effects: readonly CoordinatorEffect[]): unknown[] {
   return effects.flatMap((effect) => (effect.type === 'lease-lost' ? [incidentOf(effect.reason)] : []))
 }
 
-describe('the lease of a long task', () => {
-  /** The second at which a lease of a minute expires, if its task gains `gain` ms of CPU time each second. */
+describe('a long task', () => {
+  /** Returns the second at which a one-minute lease expires if its task gains `gain` ms of CPU time per second. */
   function expiry(gain: number): number {
     const driver = new Driver(['a'], { f: 0, wallTime: 10_000 })
     const [lease] = driver.assign() as [Lease]
@@ -79,13 +76,13 @@ describe('the lease of a long task', () => {
     }
   }
 
-  it('CMP-4 is renewed at a 1 % CPU share, but expires without progress or with endless progress claims', () => {
+  it('CMP-4 has its lease renewed only while it makes progress, up to twice its time limit', () => {
     expect(expiry(0)).toBe(60)
     expect(expiry(10)).toBeGreaterThan(1000)
     expect(expiry(1000)).toBe(620)
   })
 
-  it('CMP-4 blames neither a slower replica nor one that sleeps', () => {
+  it('CMP-4 causes no penalty for a replica that is slow or asleep', () => {
     const driver = new Driver(['a', 'b', 'c', 'd', 'e'], { f: 2 })
     const leases = driver.assign()
     for (const lease of leases) driver.advance(lease, HOUR)
@@ -99,7 +96,7 @@ describe('the lease of a long task', () => {
     expect(Object.values(driver.state.nodes).map(({ strikes }) => strikes)).toEqual([0, 0, 0, 0, 0])
   })
 
-  it('CMP-4 waits for an absent replica, and cancels its replacement when it returns ahead', () => {
+  it('CMP-4 cancels a replacement replica when the original node returns with more progress', () => {
     const driver = new Driver(['a'], { f: 0 })
     const [first] = driver.assign() as [Lease]
     driver.arrive('b')
@@ -115,7 +112,7 @@ describe('the lease of a long task', () => {
     expect(driver.task().leases).toEqual([first.lease])
   })
 
-  it('CMP-4 keeps a replacement that has done much, whatever progress the returning node claims', () => {
+  it('CMP-4 keeps a replacement replica with an hour of work when the original node returns', () => {
     const driver = new Driver(['a'], { f: 0 })
     const [first] = driver.assign() as [Lease]
     driver.arrive('b')
@@ -148,7 +145,7 @@ describe('the lease of a long task', () => {
 })
 
 describe('a campaign that expires only when it stalls', () => {
-  it('CMP-1 lives while a task advances, and expires when none does', () => {
+  it('CMP-1 expires only after no task has made progress for the stall timeout', () => {
     const driver = new Driver(['a'], { f: 0, stallTimeout: HOUR })
     const [lease] = driver.assign() as [Lease]
     for (let turn = 1; turn <= 100; turn++) {
@@ -161,7 +158,7 @@ describe('a campaign that expires only when it stalls', () => {
     expect(driver.state.phase).toBe('expired')
   })
 
-  it('CMP-1 asks older nodes only until the deadline of its manifest', () => {
+  it("CMP-1 assigns no work to older nodes after the base manifest's deadline", () => {
     const driver = new Driver([], { f: 0, count: 9, base: { deadline: HOUR, hasLessMemory: false } })
     driver.now = HOUR
     driver.join('older')
@@ -170,7 +167,7 @@ describe('a campaign that expires only when it stalls', () => {
   })
 })
 
-describe('a task that volunteers fail on', () => {
+describe('a task that fails on volunteers', () => {
   it.for([
     { code: 'fault/wall-time', cause: 'time', attempts: 1 },
     { code: 'fault/host-memory', cause: 'memory', attempts: 2 },
@@ -195,7 +192,7 @@ describe('a task that volunteers fail on', () => {
     expect(driver.task().outcome?.kind).toBe('undecidable')
   })
 
-  it('CMP-4 cannot be failed by one volunteer while another one is offline', () => {
+  it('CMP-4 is not given up after failing on one volunteer while another volunteer is offline', () => {
     const driver = new Driver(['hostile', 'honest'], { f: 0 })
     driver.feed({ type: 'departed', node: 'honest' as NodeId, reason: 'disconnected' })
     driver.run(2 * HOUR, 'fault/wall-time')
@@ -205,7 +202,7 @@ describe('a task that volunteers fail on', () => {
     expect(failureOf(driver.task())).toBeUndefined()
   })
 
-  it('CMP-4 cannot be failed by one volunteer while it is frozen on another one', () => {
+  it('CMP-4 is not given up after failing on one volunteer while it is frozen on another', () => {
     const driver = new Driver(['honest'], { f: 0 })
     driver.lose(driver.assign()[0] as Lease, 'frozen')
     driver.arrive('hostile')
@@ -213,7 +210,7 @@ describe('a task that volunteers fail on', () => {
     expect(driver.task().outcome).toBeNull()
   })
 
-  it('CMP-4 reports that it exceeds the limits of small volunteers at once, and waits for a larger one before it ends', () => {
+  it('CMP-4 waits five minutes for a volunteer with more memory before it becomes undecidable', () => {
     const driver = new Driver(['a', 'b', 'c', 'd'], { f: 0 })
     expect(driver.run(4 * MINUTE, 'consent/task-memory')).toBe(4)
     expect(driver.task().outcome).toBeNull()
@@ -223,7 +220,7 @@ describe('a task that volunteers fail on', () => {
   })
 })
 
-describe('votes on checkpoints', () => {
+describe('downloading a checkpoint', () => {
   function voting(engines: readonly EngineName[], config: Partial<CoordinatorConfig> = {}) {
     const driver = new Driver([], config)
     for (const [i, engine] of engines.entries()) driver.arrive(`n${i}`, engine)
@@ -236,7 +233,7 @@ describe('votes on checkpoints', () => {
     return { votes, leaseOf, report }
   }
 
-  it('CMP-3 need f+1 distinct nodes with the same index and fuel, and take the lowest time', () => {
+  it('CMP-3 requires f+1 distinct nodes to report the same index and fuel', () => {
     const { report } = voting(['v8', 'v8', 'v8'])
     expect(report(0, 'forged')).toBeUndefined()
     expect(report(0, 'forged')).toBeUndefined()
@@ -245,7 +242,7 @@ describe('votes on checkpoints', () => {
     expect(report(0, 'right', { cpuTime: 1e9 })).toEqual({ index: 'right', fuel: 10n, cpuTime: 5 })
   })
 
-  it('CMP-7 need two nodes in a campaign with a checker, even with f = 0', () => {
+  it('CMP-7 requires two nodes in a campaign with a checker, even with f = 0', () => {
     const { state } = new Driver([], { f: 0, check: 'checker' as Digest })
     const votes = new CheckpointVotes()
     const checkpoint = { index: 'x' as Digest, fuel: 10n, cpuTime: 5 }
@@ -254,12 +251,12 @@ describe('votes on checkpoints', () => {
     expect([report('a'), report('b')]).toEqual([undefined, checkpoint])
   })
 
-  it('CMP-3 need two engines in a diverse campaign', () => {
+  it('CMP-3 requires two engines in a diverse campaign', () => {
     const { report } = voting(['v8', 'v8', 'wasmtime'], { engines: 'diverse' })
     expect([report(0, 'x'), report(1, 'x'), report(2, 'x')?.index]).toEqual([undefined, undefined, 'x'])
   })
 
-  it("CON-2 start one upload at a time, and pause a node for three times its upload's duration", () => {
+  it('CON-2 is followed by a pause of three times its duration before the same node is asked again', () => {
     const { report, votes, leaseOf } = voting(['v8'], { f: 0 })
     expect(report(0, 'a')).toBeDefined()
     expect(report(0, 'b', { fuel: 20n, now: 50 })).toBeUndefined()

@@ -9,7 +9,7 @@ import { createJournal } from '../src/requester/journal.ts'
 import { CoordinatorLoop } from '../src/requester/loop.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 
-it('CMP-9 keeps accepting events during a journal sync, and runs effects only once they are on disk', async () => {
+it('CMP-9 the coordinator loop runs effects only after a successful journal sync', async () => {
   const database = openDatabase(':memory:', JOURNAL_MIGRATIONS)
   const disk = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   let asked = 0

@@ -2,7 +2,6 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LruCache } from '../src/worker/lru-cache.ts'
 
-/** A signal that is never aborted. */
 const never = new AbortController().signal
 
 describe('LruCache', () => {
@@ -49,7 +48,7 @@ describe('LruCache', () => {
     expect(await cache.get('a', never, async () => 3)).toBe(3)
   })
 
-  it('NET-5 keeps loading while any caller waits, and does not share a load that is being aborted', async () => {
+  it('NET-5 aborts a shared load only when its last caller aborts', async () => {
     const cache = new LruCache<string, number>({ capacity: 5, maxWeight: 10 }, (weight) => weight)
     const ended: unknown[] = []
     const make = (signal: AbortSignal): Promise<number> => {

@@ -27,7 +27,7 @@ function signed(manifest: object): Uint8Array {
   return signDocument(identity, 'askee/campaign/1', manifest)
 }
 
-describe('campaign manifests', () => {
+describe('a campaign manifest', () => {
   it('CMP-1 carries the engine policy in version 2, and defaults to any engine in version 1', () => {
     const diverse = { ...plain, v: 2, engines: 'diverse' } as const
     for (const [manifest, engines] of [
@@ -43,7 +43,7 @@ describe('campaign manifests', () => {
     }
   })
 
-  it('CMP-1 rejects fields of another version, unknown values and unknown versions', () => {
+  it('CMP-1 is rejected if its version is unknown or its fields do not match its version', () => {
     for (const wrong of [
       { ...plain, engines: 'any' },
       { ...plain, v: 2 },

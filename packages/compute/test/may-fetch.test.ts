@@ -30,7 +30,7 @@ describe('block access control', () => {
     expect(open(known.id)).toEqual([false, false, false, false, false])
   })
 
-  it('GOV-4 CMP-9 serves inputs to a node that takes no new work only while it holds leases', async () => {
+  it('GOV-4 CMP-9 serves the module to a paused node only while it still holds leases', async () => {
     const requester = await cluster.requester()
     const { id: node, worker } = await cluster.volunteer(silent)
     const id = await requester.submit(campaignOf(3))
@@ -44,7 +44,7 @@ describe('block access control', () => {
     await expect.poll(() => requester.mayFetch(node, digestOf(EMPTY_MODULE))).toBe(false)
   })
 
-  it('CMP-9 distinguishes two campaigns with the same module', async () => {
+  it('CMP-9 serves a module that two campaigns share until both have ended', async () => {
     const requester = await cluster.requester()
     const known = await cluster.volunteer(silent)
     const [first, second] = [await requester.submit(campaignOf(1)), await requester.submit(campaignOf(1))]

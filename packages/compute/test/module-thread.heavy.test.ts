@@ -16,7 +16,7 @@ function leb(value: number): number[] {
   }
 }
 
-/** The empty module with `functions` bodies of 50,000 times `i32.const 0, drop`. */
+/** Builds a module with this many functions, each of which repeats `i32.const 0, drop` 50,000 times. */
 function largeModule(functions: number): Uint8Array {
   const body = new Uint8Array(150_002)
   for (let i = 1; i < body.length - 1; i += 3) body.set([0x41, 0, 0x1a], i)

@@ -46,7 +46,7 @@ function commit(n: number, span: number): void {
 }
 
 describe('the outbox of a worker', () => {
-  it('NET-5 backs off while the requester is unreachable, and stops when the lease ends', async () => {
+  it('NET-5 retries an unreachable requester with backoff until the lease ends', async () => {
     commit(1, 600_000)
     await time.advance(500_000)
     expect(tries.length).toBeLessThan(25)
@@ -85,7 +85,7 @@ describe('the outbox of a worker', () => {
     expect(outbox.idle).toBe(true)
   })
 
-  it('CMP-4 delivers notices when the requester returns, including failures of dropped leases', async () => {
+  it('CMP-4 delivers queued notices once the requester is reachable again', async () => {
     commit(1, 600_000)
     outbox.push({
       type: 'failure',

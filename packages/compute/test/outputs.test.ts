@@ -61,7 +61,7 @@ describe('large outputs', () => {
     expect(() => requester.report(id)).toThrow(expect.objectContaining({ code: 'compute/large-results' }))
   })
 
-  it('CMP-2 are deleted at the end of their campaign if they were outvoted, and kept otherwise', async () => {
+  it('CMP-2 are deleted at the end of their campaign if they were outvoted', async () => {
     const results = await files()
     const requester = await cluster.requester(journal, { results })
     await cluster.volunteers(3)
@@ -81,7 +81,7 @@ describe('large outputs', () => {
     await expect.poll(() => Math.floor(results.size() / results.diskBytes(MAX_OUTPUT_BYTES_OF_TESTS))).toBe(6)
   })
 
-  it('STO-2 wait for space on a full disk, and their workers are not blamed', async () => {
+  it("STO-2 are retried while the requester's disk is full, without blaming the workers", async () => {
     const store = await files()
     let refusals = 0
     const results = decorate(store, {

@@ -10,7 +10,7 @@ function refuse(driver: CoordinatorDriver, { lease, node }: Lease): void {
 const standing = ({ state, now }: CoordinatorDriver) => countVolunteers(state, now)
 
 describe('a node whose consent allows too little storage for a task', () => {
-  it('CON-2 is reported as such and not given the task again under that consent, without affecting other nodes', () => {
+  it('CON-2 is not given the task again until it offers under a new consent', () => {
     const driver = new CoordinatorDriver({ f: 0 })
     driver.join('a', 'v8')
     driver.now += 3000
@@ -43,7 +43,7 @@ describe('a node whose consent allows too little storage for a task', () => {
     })
   })
 
-  it('CON-2 backs off increasingly from other tasks until it completes one', () => {
+  it('CON-2 is given other tasks less and less often until it completes one', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 100 })
     driver.join('a', 'v8')
     driver.now += 3000

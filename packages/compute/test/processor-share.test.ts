@@ -28,7 +28,7 @@ function allowing(cpuPercentMax: number): typeof PERMISSIONS {
 }
 
 describe('the CPU limit of one task', () => {
-  it('GOV-7 keeps all tasks together within the consent, down to the minimum of 1 % each', () => {
+  it("GOV-7 keeps the total of all tasks within the consent's limit, but is at least 1 %", () => {
     expect(taskCpuPercent(25, 1, 2)).toBe(25)
     expect(taskCpuPercent(25.9, 2, 2)).toBe(25)
     expect(taskCpuPercent(50, 4, 2)).toBe(25)
@@ -45,7 +45,7 @@ describe('the CPU limit of one task', () => {
     )
   })
 
-  it('GOV-7 gives each task the CPU and memory limits of its own consent', async () => {
+  it("GOV-7 is derived from the volunteer's consent and number of slots", async () => {
     const requester = await cluster.requester()
     const given: Record<string, Set<unknown>> = { narrow: new Set(), wide: new Set(), crowded: new Set() }
     const memory = new Set<unknown>()
@@ -66,7 +66,7 @@ describe('the CPU limit of one task', () => {
 
 const binaries = locateNative()
 
-describe.skipIf('missing' in binaries)('the share of a processor under the warden', () => {
+describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () => {
   /** The CPU time of an endless task under a consent, divided by the elapsed time. */
   async function measure(cpuPercentMax: number): Promise<number> {
     if ('missing' in binaries) throw new Error(binaries.missing)

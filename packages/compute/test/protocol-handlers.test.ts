@@ -17,7 +17,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** A consent gate that denies every check after the first `opened`. */
+/** Wraps a consent gate so that it passes only the first `opened` checks and denies all later ones. */
 function closingAfter(opened: number): (gate: ConsentGate) => ConsentGate {
   return (gate) =>
     decorate(gate, {
@@ -95,7 +95,7 @@ function lossesOf(
   return lost
 }
 
-describe('consent checks', () => {
+describe('consent enforcement', () => {
   it('CON-1 makes no offer without a consent that covers the campaign', async () => {
     const requester = await cluster.requester()
     const tasks = { ...PERMISSIONS.tasks, kinds: ['ml-training' as const] }
@@ -249,7 +249,7 @@ describe('consent checks', () => {
     expect((await requester.wait(id)).state).toBe('finished')
   })
 
-  it('CMP-10 the requester replaces a departed node when it is at its node limit', async () => {
+  it('CMP-10 lets a new node replace a departed one when the campaign is at its node limit', async () => {
     const requester = await cluster.requester(':memory:', { maxNodes: 2 })
     const [gone] = await cluster.volunteers(2, () => new Promise(() => {}))
     const id = await requester.submit(campaignOf(1))
@@ -267,7 +267,7 @@ describe('consent checks', () => {
     expect(requester.report(id).state).toBe('running')
   })
 
-  it("CMP-4 the requester announces again early when its nodes' consents end, so that renewed ones rejoin", async () => {
+  it("CMP-4 announces a campaign early when its nodes' consents end, so that they can rejoin after renewal", async () => {
     let passed = 0
     const clock = { now: systemClock.now, monotonic: () => systemClock.monotonic() + passed }
     const init = { silence: 10_000, announceLongest: 60_000, clock }
@@ -300,7 +300,7 @@ describe('consent checks', () => {
     expect((await requester.wait(id)).tasks[0]?.reason).toBeNull()
   }, 30_000)
 
-  it('CON-1 the requester refuses an offer with a token issued for another node', async () => {
+  it('CON-1 refuses an offer whose token was issued for another node', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer()
     const id = await requester.submit(campaignOf(1))
@@ -317,8 +317,8 @@ describe('consent checks', () => {
   })
 })
 
-describe("the worker's protocol handlers", () => {
-  it('CMP-1 refuses an assignment from anybody but the signer of the manifest', async () => {
+describe('protocol message validation', () => {
+  it("CMP-1 refuses an assignment from any node but the manifest's signer", async () => {
     const volunteer = await cluster.volunteer()
     const requester = await cluster.node(cluster.requesterIdentity)
     const { mesh, identity } = await stranger()
@@ -333,7 +333,7 @@ describe("the worker's protocol handlers", () => {
     expect(await ask(requester, manifestOf(cluster.requesterIdentity))).toBe('accepted')
   })
 
-  it('CMP-1 refuses a campaign dated in the future, at gossip, assignment and offer', async () => {
+  it('CMP-1 refuses a campaign whose creation time is in the future', async () => {
     const volunteer = await cluster.volunteer()
     const requester = await cluster.node(cluster.requesterIdentity)
     const answerTo = async (manifest: Uint8Array, lease: string): Promise<unknown> => {
@@ -350,7 +350,7 @@ describe("the worker's protocol handlers", () => {
     expect(await answerTo(soon, '0b'.repeat(16))).toMatchObject({ accepted: ['0b'.repeat(16)] })
   })
 
-  it('CMP-1 a requester whose clock was set back takes no offers', async () => {
+  it("CMP-1 refuses offers when the requester's clock was set back before the campaign's creation", async () => {
     let behind = 0
     const clock = { ...systemClock, now: () => Date.now() - behind, monotonic: () => systemClock.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })
@@ -394,8 +394,8 @@ describe("the worker's protocol handlers", () => {
   })
 })
 
-describe('invalid messages', () => {
-  it('NET-5 are refused with an error code by every handler and change no state', async () => {
+describe('handling of invalid messages', () => {
+  it('NET-5 refuses malformed messages on every protocol with an error code', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteers(2, () => new Promise(() => {}))
@@ -440,7 +440,7 @@ describe('invalid messages', () => {
     expect(requester.report(id).tasks[0]?.state).toBe('running')
   })
 
-  it('NET-5 a flood of requests is cut off by the limits of the protocol', async () => {
+  it('NET-5 rate-limits a flood of requests', async () => {
     await cluster.requester()
     const { mesh } = await stranger()
     const flood = Array.from({ length: PROTOCOL_LIMITS.offer.burst + 50 }, () =>
@@ -449,7 +449,7 @@ describe('invalid messages', () => {
     expect(await Promise.all(flood)).toContain('mesh/rate-limited')
   })
 
-  it("NET-5 an unregistered node's commitment is refused, and a node is told to drop leases that it does not hold", async () => {
+  it('NET-5 refuses commitments and heartbeats until their sender has registered', async () => {
     const requester = await cluster.requester()
     const id = await requester.submit(campaignOf(1))
     const { mesh } = await stranger()
@@ -467,14 +467,14 @@ describe('invalid messages', () => {
     expect(answer.drop).toEqual([lease])
   })
 
-  it('NET-5 a large assignment is not decoded if the worker made no offer to its requester', async () => {
+  it('NET-5 refuses a large assignment without decoding it if the worker made no offer to the sender', async () => {
     const volunteer = await cluster.volunteer()
     const { mesh } = await stranger()
     const body = cluster.random.bytes(17 * 1024)
     expect(await refusal(mesh.request(volunteer.id, PROTOCOLS.assign, body))).toBe('compute/not-offered')
   })
 
-  it('CMP-4 a worker drops the leases of a requester that does not know it any more', async () => {
+  it("CMP-4 drops a worker's leases when the requester no longer knows the worker", async () => {
     const volunteer = await cluster.volunteer(() => new Promise(() => {}))
     const mesh = await cluster.node(cluster.requesterIdentity)
     const body = assignment(manifestOf(cluster.requesterIdentity), volunteer.consent)

@@ -15,7 +15,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** A task that finds this factor. Its fuel would leak the factor, as that of trial division does. */
+/** Returns a task function that outputs `answer`. It uses a distinctive amount of fuel, which must not leak. */
 const finds =
   (answer: string): TaskFunction =>
   () => ({ output: utf8(answer), trap: null, fuel: 10_007n as Fuel })
@@ -34,8 +34,8 @@ function requester(prover = createFakeProver()): Promise<Requester> {
   return cluster.requester(':memory:', { prover, checkExecutor: createFunctionExecutor(finds('')) })
 }
 
-describe('campaigns with zero-knowledge proofs', () => {
-  it('CMP-7 accepts the proof of a single node, and learns neither the factor nor the fuel', async () => {
+describe('a requester that asks for zero-knowledge proofs', () => {
+  it("CMP-7 accepts one node's proof without learning the factor or the fuel used", async () => {
     await volunteer(undefined)
     await volunteer(createFakeProver('o1js is not installed'))
     const able = await volunteer(createFakeProver())
@@ -50,7 +50,7 @@ describe('campaigns with zero-knowledge proofs', () => {
     expect(result?.fuel).toBe(1_000_000n)
   })
 
-  it('CMP-7 rejects a proof copied from another node, and accuses the sender once a valid proof arrives', async () => {
+  it("CMP-7 accuses a node that submits another node's proof", async () => {
     const open = createFakeProver()
     const victim = await volunteer(undefined)
     const thief = await volunteer({

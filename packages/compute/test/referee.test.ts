@@ -14,8 +14,8 @@ function wrongResults({ state }: CoordinatorDriver): number {
   ).length
 }
 
-describe('a disagreement', () => {
-  it('CMP-12 is settled by the referee against the majority', () => {
+describe('a disagreement between replicas', () => {
+  it('CMP-12 is settled by the referee, even against the majority', () => {
     const driver = campaign('ABc')
     answer(driver, driver.assign())
     expect([driver.task().outcome, accused(driver)]).toEqual([null, ''])
@@ -23,14 +23,14 @@ describe('a disagreement', () => {
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
   })
 
-  it('CMP-12 gets the honest node accused without a referee', () => {
+  it('CMP-12 is decided by the majority without a referee, even if the honest node loses', () => {
     const driver = new CoordinatorDriver()
     for (const node of 'ABc') driver.join(node)
     answer(driver, driver.assign())
     expect([wrongResults(driver), accused(driver)]).toEqual([1, 'c'])
   })
 
-  it('CMP-12 counts when the honest answer comes after the result was delivered', () => {
+  it('CMP-12 corrects an accepted result when the honest replica answers late', () => {
     const driver = campaign('ABc', { count: 2 })
     const leases = driver.assign().filter(({ task }) => task === 0)
     answer(
@@ -51,7 +51,7 @@ describe('a disagreement', () => {
     expect(accused(driver)).toBe('AB')
   })
 
-  it('CMP-12 is not avoided by answering before the honest replica of the only task', () => {
+  it('CMP-12 is detected even if the colluders answer before the honest replica of a single-task campaign', () => {
     const driver = campaign('ABc')
     answer(
       driver,
@@ -77,7 +77,7 @@ describe('a disagreement', () => {
     expect(driver.feed({ type: 'resumed' })).toContainEqual({ type: 'referee', task: 0 })
   })
 
-  it('CMP-12 accuses no node that resumed from a checkpoint of others', () => {
+  it("CMP-12 does not lead to accusing a node that resumed from other nodes' checkpoint", () => {
     const driver = campaign('ABc')
     const leases = driver.assign()
     const checkpoint = { index: RIGHT.output, fuel: '1', cpuTime: 1, bytes: 1 }
@@ -88,7 +88,7 @@ describe('a disagreement', () => {
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'A'])
   })
 
-  it('CMP-12 gets more replicas and accuses nobody when there is no budget', () => {
+  it('CMP-12 is settled by more replicas, without accusations, when the referee has no budget', () => {
     const driver = campaign('Abc', {}, 0)
     answer(driver, driver.assign())
     for (const node of 'def') driver.join(node)
@@ -97,7 +97,7 @@ describe('a disagreement', () => {
     expect(confidenceOf(driver.state)).toMatchObject({ refereed: 0, wrongAtMost: 1 })
   })
 
-  it('CMP-12 ends without a result when there is neither budget nor another volunteer', () => {
+  it('CMP-12 leaves the task undecidable when there is neither referee budget nor another volunteer', () => {
     const driver = campaign('ABc', {}, 0)
     play(driver)
     expect(driver.task().outcome).toMatchObject({ reason: expect.stringContaining('budget is used up') })
@@ -105,20 +105,23 @@ describe('a disagreement', () => {
   })
 })
 
-describe('colluders', () => {
+describe('colluding nodes', () => {
   const levels = {
     strict: {},
     audited: { audited: true },
     adaptive: { adaptive: { secret: 'secret', provisional: 1000 } },
   } as const
 
-  it.each(Object.entries(levels))('CMP-12 TRU-5 are all found when five of seven lie: %s', (_, config) => {
-    const driver = campaign('ABCDEfg', { ...config, count: 40 })
-    play(driver)
-    expect([wrongResults(driver), accused(driver)]).toEqual([0, 'ABCDE'])
-  })
+  it.each(Object.entries(levels))(
+    'CMP-12 TRU-5 are all accused when five of seven nodes lie, with assurance %s',
+    (_, config) => {
+      const driver = campaign('ABCDEfg', { ...config, count: 40 })
+      play(driver)
+      expect([wrongResults(driver), accused(driver)]).toEqual([0, 'ABCDE'])
+    },
+  )
 
-  it('CMP-5 get no quick answer accepted before the referee has computed a task', () => {
+  it('CMP-5 cannot get a suspiciously fast result accepted before the referee has run a task', () => {
     const driver = campaign('AB', { audited: true, count: 2 })
     for (const lease of driver.assign()) driver.commit(lease, 'wrong')
     revealAll(driver)
@@ -127,7 +130,7 @@ describe('colluders', () => {
     expect(accused(driver)).toBe('AB')
   })
 
-  it('CMP-5 must answer before the last replica is assigned', () => {
+  it("CMP-5 must return a result before the task's last replica is assigned", () => {
     const driver = campaign('ABcd', { audited: true, count: 16 })
     const first = driver.assign()
     expect(new Set(first.map(({ task }) => task)).size).toBe(first.length)
@@ -135,7 +138,7 @@ describe('colluders', () => {
     expect(driver.assign().map(({ task }) => task)).toContain(0)
   })
 
-  it('CMP-5 need an auditor if one of them was away and saw who replaced it', () => {
+  it('CMP-5 trigger an audit when an away node and its replacement return the same result', () => {
     const driver = campaign('ABcd', { audited: true, count: 16 })
     const [first] = driver.assign() as [Lease]
     driver.feed({ type: 'lost', losses: [{ ...first, reason: 'frozen' }] })
@@ -151,7 +154,10 @@ describe('colluders', () => {
     expect(driver.task()).toMatchObject({ replicas: 2, outcome: null, needsAuditor: true })
   })
 
-  /** A and B have had their lies accepted, and A is now caught in another task. */
+  /**
+   * Sets up a campaign in which two wrong results of colluders A and B were accepted before A is caught on a third
+   * task.
+   */
   function exposed(): CoordinatorDriver {
     const driver = campaign('AB', { audited: true, count: 3 }, 1 / 6)
     answer(driver, driver.assign())
@@ -163,7 +169,7 @@ describe('colluders', () => {
     return driver
   }
 
-  it('CMP-5 have their delivered results recomputed and corrected after one proven lie', () => {
+  it('CMP-5 have their accepted results recomputed after one of them is caught', () => {
     const driver = exposed()
     driver.join('d')
     play(driver)
@@ -171,7 +177,7 @@ describe('colluders', () => {
     expect(confidenceOf(driver.state)).toMatchObject({ results: 3, recomputed: 2, corrected: [0, 1] })
   })
 
-  it('CMP-5 have their delivered results withdrawn if the campaign ends before they are recomputed', () => {
+  it('CMP-5 have their accepted results withdrawn if the campaign ends before these are recomputed', () => {
     const driver = exposed()
     driver.assign()
     driver.feed({ type: 'cancelled', reason: 'enough' })
@@ -185,7 +191,7 @@ describe('colluders', () => {
 })
 
 describe('an audited campaign among honest nodes', () => {
-  it('CMP-5 costs at most 2.2 computations a result, 3 % of them at the requester, and reports a bound', () => {
+  it('CMP-5 needs at most 2.2 computations per result, with at most 3 % of them run by the requester', () => {
     const driver = campaign('abcdefgh', { audited: true, count: 200 })
     play(driver)
     const { audited = 0, refereed = 0, wrongAtMost } = confidenceOf(driver.state) ?? {}

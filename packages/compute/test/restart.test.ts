@@ -37,7 +37,7 @@ const PATIENT: Partial<RequesterInit> = {
 }
 
 describe('a restarted requester', () => {
-  it('CMP-2 keeps what was accepted, accepts nothing twice, and ends the campaign', async () => {
+  it('CMP-2 finishes its campaign without losing a result or accepting one twice', async () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(4, unhurried)
     const accepted = new Map<string, number>()
@@ -133,8 +133,8 @@ describe('a restarted requester', () => {
   })
 })
 
-describe('submission', () => {
-  it("CMP-9 pins a campaign's module and inputs until it ends, or rejects the whole campaign", async () => {
+describe('submitting a campaign', () => {
+  it('CMP-9 pins its module and all inputs until it ends, or fails without pinning any', async () => {
     const maxBytes = 2_000_000
     const blocks = await createBlockStore({ clock: systemClock }, { directory, maxBytes })
     cluster = new Cluster(blocks)
@@ -180,7 +180,7 @@ describe('submission', () => {
 })
 
 describe('a finished campaign', () => {
-  it('NET-5 is cleaned up once, and later messages about it are neither journaled nor processed', async () => {
+  it('NET-5 ignores late messages after its temporary data has been deleted', async () => {
     const journal = join(directory, 'journal.db')
     const requester = await cluster.requester(journal)
     const [volunteer] = await cluster.volunteers(3)
@@ -203,7 +203,7 @@ describe('a finished campaign', () => {
     database.close()
   })
 
-  it('STO-2 is cleaned up at the next start if the agent was killed first', async () => {
+  it('STO-2 is cleaned up at the next start if the agent was killed before the cleanup', async () => {
     const journal = join(directory, 'journal.db')
     const id = 'ca'.repeat(32)
     const requester = await cluster.requester(journal)

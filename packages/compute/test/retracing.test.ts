@@ -43,7 +43,7 @@ beforeAll(async () => {
 })
 afterAll(() => executor.stop())
 
-/** A node that has results for both inputs. `counted` is awaited after each run of a task. */
+/** Creates a trace service that holds results for both inputs, and awaits `counted` after each replay. */
 function volunteer(counted: () => Promise<void>) {
   const leaseData = new LeaseDataStore()
   const manifest = { module: digestOf(module), resources: RESOURCES, requester: IDENTITY.id }
@@ -90,7 +90,7 @@ function volunteer(counted: () => Promise<void>) {
   }
 }
 
-it('CMP-8 never signs the state of one task as that of another, even if a lease ends during its replay', async () => {
+it("CMP-8 a worker signs the right task's trace even if another lease ends during its own replay", async () => {
   const places = [1n, 300_000n] as const
   const honest = await volunteer(async () => {}).ask(1, places)
   const first = Promise.withResolvers<void>()

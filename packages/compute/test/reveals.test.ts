@@ -19,7 +19,7 @@ import { honest, silent } from './support/function-executor.ts'
 import { gatedWork } from './support/gated.ts'
 import { largeTasks, MAX_OUTPUT_BYTES_OF_TESTS } from './support/large-tasks.ts'
 
-/** Longer than any stall on a busy machine. */
+/** Reveal timeout in milliseconds, long enough to survive a stall on a busy machine. */
 const REVEAL_TIMEOUT = 1500
 
 let cluster: Cluster
@@ -55,7 +55,7 @@ async function run(
 }
 
 describe('large outputs', () => {
-  it('CMP-9 are fetched sequentially from each worker, without blame for the time that this takes', async () => {
+  it('CMP-9 are downloaded one at a time from each worker, without timing out the waiting ones', async () => {
     const running = new Map<NodeId, number>()
     let most = 0
     const lost = await run(6, (mesh) =>
@@ -101,7 +101,7 @@ describe('large outputs', () => {
     expect(ended).toBe(begun)
   })
 
-  it('NET-5 do not count against the worker when its bandwidth is saturated, for reveals or downloads', async () => {
+  it("NET-5 are retried without a penalty when the worker's bandwidth limit delays them", async () => {
     const refusals = new Map<string, number>()
     const limited = (name: string): void => {
       const times = refusals.get(name) ?? 0
@@ -124,7 +124,7 @@ describe('large outputs', () => {
     expect(lost).toEqual([])
   })
 
-  it('NET-5 are limited per reveal response to a byte budget, but at least one is included', async () => {
+  it('NET-5 are limited to 16 MiB per reveal response, which always includes at least one', async () => {
     const { identity, mesh } = await cluster.volunteer()
     const consents = {
       covering: () => undefined,

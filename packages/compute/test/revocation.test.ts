@@ -12,8 +12,8 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-describe('revocation', () => {
-  it('CON-5 kills running tasks at once, and reports the work as stopped when they have exited', async () => {
+describe('revoking a consent', () => {
+  it('CON-5 kills its running tasks at once', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer(() => new Promise(() => {}), { init: { slots: 2 } })
     await requester.submit(campaignOf(4))
@@ -29,7 +29,7 @@ describe('revocation', () => {
     expect(acts.indexOf('revoked')).toBeGreaterThan(acts.indexOf('used'))
   })
 
-  it('CON-5 notifies the requester, which reassigns the work without a penalty', async () => {
+  it('CON-5 makes the requester reassign the work without a penalty', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const lost: { node: string; reason: string }[] = []
     const offers: string[] = []
@@ -53,7 +53,7 @@ describe('revocation', () => {
       .toContain('told')
   })
 
-  it('CON-5 reassigns the work of a node that cannot report the revocation itself', async () => {
+  it('CON-5 makes the requester reassign the work even if the worker has stopped', async () => {
     const requester = await cluster.requester(':memory:', { silence: 30_000 })
     const lost: string[] = []
     requester.onEvent((event) => {
@@ -67,7 +67,7 @@ describe('revocation', () => {
     await expect.poll(() => lost).toEqual(['consent/revoked'])
   })
 
-  it('CON-5 makes the requester refuse the token from any sender, every time', async () => {
+  it('CON-5 makes the requester refuse later offers with its token', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer()
     volunteer.registry.revoke(volunteer.consent, 'a test')
@@ -84,7 +84,7 @@ describe('revocation', () => {
     await expect(answer).rejects.toMatchObject({ code: 'mesh/refused', details: { code: 'consent/revoked' } })
   })
 
-  it('CON-5 erases the blocks of the consent, and keeps those that other consents need', async () => {
+  it('CON-5 erases only the blocks that were stored under it', async () => {
     const requester = await cluster.requester()
     const blocks = createMemoryBlockStore()
     const volunteer = await cluster.volunteer(honest, { blocks })
@@ -132,7 +132,7 @@ describe('revocation', () => {
     await expect.poll(() => blocks.size()).toBe(0)
   })
 
-  it('CON-1 makes no offer if the consent ends while the offer is delayed', async () => {
+  it('CON-1 prevents an offer that was still waiting for its random delay', async () => {
     const requester = await cluster.requester()
     const offers: string[] = []
     requester.onEvent(({ type }) => offers.push(type))

@@ -20,7 +20,7 @@ function shares(): Map<string, number> {
 }
 
 describe('node selection', () => {
-  it('RTE-1 prefers the best-scored nodes when there is a surplus, but gives new nodes a chance', () => {
+  it('RTE-1 gives most, but not all, tasks to the best-scored idle nodes', () => {
     const given = shares()
     const best = NAMES.slice(-3).reduce((sum, name) => sum + (given.get(name) ?? 0), 0)
     expect(best).toBeGreaterThan(230)
@@ -35,7 +35,7 @@ describe('node selection', () => {
     expect(new Set(nodes).size).toBe(3)
   })
 
-  it('CMP-4 gives a failing node less work across campaigns, and restores its share when it responds', () => {
+  it('CMP-4 gives less work to a node that failed in other campaigns until it returns a result', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 40 })
     const offer = (name: string, failures?: FailureStreak): void => {
       driver.feed({
@@ -62,7 +62,7 @@ describe('node selection', () => {
     expect(driver.assign().filter(({ node }) => node === 'b')).toHaveLength(5)
   })
 
-  it("CMP-3 RTE-1 spreads a task over operators regardless of their nodes' scores", () => {
+  it("CMP-3 RTE-1 spreads a task's replicas over different operators regardless of their nodes' scores", () => {
     const driver = new CoordinatorDriver({ f: 1 })
     for (const [i, name] of NAMES.entries()) {
       driver.feed({

@@ -23,7 +23,7 @@ const RESOURCES = {
   // Long enough to enable checkpoint migration, and for a slow machine.
   wallTime: 400_000,
 }
-/** Twin primes below 480 million: half a second of work on a fast machine, in steps of milliseconds. */
+/** Task input: find the twin primes below 480 million. It takes about half a second, in steps of a few milliseconds. */
 const INPUT = new Uint8Array(new BigUint64Array([0n, 480_000_000n]).buffer)
 const SPEC = { inputs: [INPUT], resources: RESOURCES, deadline: 500_000 }
 
@@ -43,7 +43,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true })
 })
 
-/** The executor, and the requests that it received. */
+/** Wraps the executor to record the requests that it receives. */
 function watched(): { executor: Executor; requests: ExecutionRequest[] } {
   const requests: ExecutionRequest[] = []
   const execute: Executor['execute'] = (request) => {
@@ -59,7 +59,7 @@ async function undisturbed(module: Uint8Array): Promise<ExecutionOutcome> {
   return (await executor.execute({ module: bytes, input: INPUT, limits: RESOURCES })).outcome
 }
 
-describe('tasks with step()', () => {
+describe('stepwise tasks', () => {
   it('WSM-5 CMP-4 resume from their checkpoint after a restart, with the same result', async () => {
     const module = await loadModule('twin-primes')
     const expected = await undisturbed(module)
@@ -86,7 +86,7 @@ describe('tasks with step()', () => {
     ledger.close()
   })
 
-  it('WSM-5 CMP-4 resume on another node when theirs does not return and f is 0', async () => {
+  it('WSM-5 CMP-4 resume on another node with f = 0 when their node leaves', async () => {
     const module = await loadModule('twin-primes')
     const expected = await undisturbed(module)
     const fetched: string[] = []

@@ -29,7 +29,7 @@ const MIB = 1024 * 1024
 const CHUNKS = 13
 const IMAGE = Buffer.alloc((CHUNKS - 1) * MIB + 5, 'eleven byte')
 for (let i = 0; i < CHUNKS; i++) IMAGE[i * MIB] = i
-/** A range that crosses two chunks. */
+/** A byte range that crosses a chunk boundary. */
 const [START, END] = [3 * MIB - 10, 3 * MIB + 10]
 const WAIT = { timeout: 20_000 }
 
@@ -88,7 +88,7 @@ async function outputsOf(requester: Awaited<ReturnType<Cluster['requester']>>, i
 }
 
 describe('storing shared data', () => {
-  it('CMP-11 reads back every range, and stores equal chunks once', async () => {
+  it('CMP-11 returns the original bytes for any range, even after storing the image twice', async () => {
     const image = await store()
     const size = cluster.blocks.size()
     expect(await store()).toEqual(image)
@@ -106,7 +106,7 @@ describe('storing shared data', () => {
     }
   })
 
-  it('CMP-11 refuses an image above the limit or the storage before reading it, and a truncated one', async () => {
+  it('CMP-11 refuses an image that is too large or truncated', async () => {
     await expect(store(IMAGE, MAX_SHARED_BYTES + 1)).rejects.toThrow('1 byte to 16 GiB')
     await expect(store(IMAGE, IMAGE.length, 5e6)).rejects.toThrow('--storage-gb')
     expect(cluster.blocks.size()).toBe(0)
@@ -121,7 +121,7 @@ describe('storing shared data', () => {
     })
   })
 
-  it('CMP-11 needs a feature only for what older nodes cannot do, and binds results to the image', async () => {
+  it('CMP-11 declares only the protocol features that the campaign needs in its manifest', async () => {
     const manifestOf = (spec: Parameters<typeof campaignOf>[1]) => {
       const inputs = { list: digestOf(IMAGE), count: 1, largest: 1 }
       const parts = { identity: cluster.requesterIdentity, random: cluster.random }
@@ -146,7 +146,7 @@ describe('storing shared data', () => {
 })
 
 describe('sending shared data', () => {
-  it('CMP-11 sends each chunk to a volunteer once, and none for a second campaign', async () => {
+  it('CMP-11 sends each chunk to a volunteer only once, even across campaigns', async () => {
     const [requester, one, shared] = [await cluster.requester(), await volunteer(), await store()]
     for (const count of [5, 2]) {
       const id = await requester.submit(campaignOf(count, { shared, f: 0 }))
@@ -180,37 +180,40 @@ describe('sending shared data', () => {
     rmSync(directory, { recursive: true })
   })
 
-  it.each(['serves', 'fails'])('CMP-11 completes a download with another volunteer that %s', async (peer) => {
-    const requester = await cluster.requester()
-    const finish = Promise.withResolvers<void>()
-    const task: TaskFunction = (request) => finish.promise.then(() => readRange(request))
-    const first = await volunteer({ task })
-    const id = await requester.submit(campaignOf(40, { shared: await store(), f: 0 }))
-    await vi.waitFor(() => expect(first.downloads).toHaveLength(CHUNKS), WAIT)
-    // The requester sends nothing until the other volunteer has been asked.
-    const asked = Promise.withResolvers<void>()
-    const before = async (from: NodeId): Promise<void> => {
-      if (from !== first.id) return asked.promise
-      asked.resolve()
-      if (peer === 'fails') throw new AskeeError('mesh/not-found', 'other bytes')
-    }
-    const second = await volunteer({ before })
-    await vi.waitFor(() => expect(second.downloads).toHaveLength(CHUNKS), WAIT)
-    const fromPeer = second.downloads.filter(({ from }) => from === first.id)
-    expect(fromPeer.length >= 4).toBe(peer === 'serves')
-    const [{ digest }] = second.downloads as [{ digest: Digest; from: NodeId }]
-    expect(first.worker.mayFetch(second.id, digest)).toBe(true)
-    // Serving counts against the consent's bandwidth.
-    const rateBefore = (await first.worker.use([first.consent])).bytesPerSecond
-    await first.worker.paceServing(second.id, digest, 500 * MIB)
-    expect((await first.worker.use([first.consent])).bytesPerSecond).toBeGreaterThan(2 * rateBefore)
-    first.registry.revoke(first.consent, 'a test')
-    expect(first.worker.mayFetch(second.id, digest)).toBe(false)
-    finish.resolve()
-    expect(await outputsOf(requester, id)).toEqual(Array(40).fill(IMAGE.subarray(START, END)))
-  })
+  it.each(['serves', 'fails'])(
+    'CMP-11 completes a download when a second volunteer %s the chunk requests',
+    async (peer) => {
+      const requester = await cluster.requester()
+      const finish = Promise.withResolvers<void>()
+      const task: TaskFunction = (request) => finish.promise.then(() => readRange(request))
+      const first = await volunteer({ task })
+      const id = await requester.submit(campaignOf(40, { shared: await store(), f: 0 }))
+      await vi.waitFor(() => expect(first.downloads).toHaveLength(CHUNKS), WAIT)
+      // The requester sends nothing until the other volunteer has been asked.
+      const asked = Promise.withResolvers<void>()
+      const before = async (from: NodeId): Promise<void> => {
+        if (from !== first.id) return asked.promise
+        asked.resolve()
+        if (peer === 'fails') throw new AskeeError('mesh/not-found', 'other bytes')
+      }
+      const second = await volunteer({ before })
+      await vi.waitFor(() => expect(second.downloads).toHaveLength(CHUNKS), WAIT)
+      const fromPeer = second.downloads.filter(({ from }) => from === first.id)
+      expect(fromPeer.length >= 4).toBe(peer === 'serves')
+      const [{ digest }] = second.downloads as [{ digest: Digest; from: NodeId }]
+      expect(first.worker.mayFetch(second.id, digest)).toBe(true)
+      // Serving counts against the consent's bandwidth.
+      const rateBefore = (await first.worker.use([first.consent])).bytesPerSecond
+      await first.worker.paceServing(second.id, digest, 500 * MIB)
+      expect((await first.worker.use([first.consent])).bytesPerSecond).toBeGreaterThan(2 * rateBefore)
+      first.registry.revoke(first.consent, 'a test')
+      expect(first.worker.mayFetch(second.id, digest)).toBe(false)
+      finish.resolve()
+      expect(await outputsOf(requester, id)).toEqual(Array(40).fill(IMAGE.subarray(START, END)))
+    },
+  )
 
-  it('CON-1 serves shared data only to the holder of a current ticket of the requester', async () => {
+  it('CON-1 serves other volunteers only if they hold a valid ticket from the requester', async () => {
     const [requester, one] = [await cluster.requester(), await volunteer()]
     const campaign = await requester.submit(campaignOf(1, { shared: await store(), f: 0 }))
     await requester.wait(campaign)
@@ -238,7 +241,7 @@ describe('sending shared data', () => {
 
 describe('cached shared data', () => {
   it.each([0, 1])(
-    'CON-1 is not given to a requester that only names it (its block %i is lost)',
+    'CON-1 is not used for a requester that knows its digests but cannot supply block %i',
     async (lost) => {
       const [requester, shared] = [await cluster.requester(), await store()]
       const digests = [shared.digest, ...(await storedChunks(cluster.blocks, shared))]
@@ -267,7 +270,7 @@ describe('cached shared data', () => {
     expect(one.blocks.size()).toBe(0)
   })
 
-  it('CON-2 makes way for the next image within the disk limit, and a larger image is refused unsent', async () => {
+  it('CON-2 is evicted to fit the next image within the disk limit', async () => {
     const [requester, one] = [await cluster.requester(), await volunteer({ storageGbMax: 0.02 })]
     for (const bytes of [IMAGE, IMAGE.map((byte) => byte + 1)]) {
       const id = await requester.submit(campaignOf(1, { shared: await store(bytes), f: 0 }))

@@ -5,7 +5,7 @@ import { honest, type TaskFunction } from './support/function-executor.ts'
 
 /** How long a reconnected node has to report its leases. Generous, because the machine may be busy. */
 const SILENCE = 2000
-/** Longer than both that timeout and the disconnect grace period. */
+/** Duration of the simulated sleep: longer than both `SILENCE` and the disconnect grace period. */
 const SLEEP = 1.5 * SILENCE
 const MINUTE = 60_000
 
@@ -15,8 +15,8 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-describe('volunteers that sleep or disconnect', () => {
-  it('CMP-4 tasks wait for the only volunteer during a long disconnection', async () => {
+describe('a campaign with sleeping machines or skewed clocks', () => {
+  it('CMP-4 waits for its only volunteer during a long disconnection', async () => {
     const requester = await cluster.requester(':memory:', { silence: SILENCE })
     const wake = Promise.withResolvers<void>()
     const task: TaskFunction = async (request) => {
@@ -45,7 +45,7 @@ describe('volunteers that sleep or disconnect', () => {
     expect(tasks[0]?.replicas).toBe(1)
   })
 
-  it('CMP-4 a requester that slept does not time out its volunteers', async () => {
+  it('CMP-4 does not time out its volunteers after the requester has slept', async () => {
     // Simulates sleep: the clocks advance while nothing runs.
     let slept = 0
     const clock = {
@@ -77,7 +77,7 @@ describe('volunteers that sleep or disconnect', () => {
   it.each([
     { which: 'ahead', minutes: 4 },
     { which: 'behind', minutes: -4 },
-  ])('CMP-10 nodes cooperate when a clock is four minutes $which', async ({ minutes }) => {
+  ])("CMP-10 finishes when the requester's clock is four minutes $which", async ({ minutes }) => {
     const now = (): number => Date.now() + minutes * MINUTE
     const clock = { now, monotonic: () => systemClock.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })

@@ -120,8 +120,8 @@ const states = ({ worker }: Volunteer, of: string): string[] =>
     .leases.filter(({ consent }) => consent === of)
     .map(({ state }) => state)
 
-describe('a requester that serves blocks slowly', () => {
-  it('CON-5 does not delay the end of another consent', async () => {
+describe('a worker with a slow block download', () => {
+  it('CON-5 stops the work of another revoked consent without waiting for the download', async () => {
     const { volunteer, fetching } = await volunteerOf(4)
     const slow = await requesterOf(volunteer)
     const other = await requesterOf(volunteer)
@@ -139,7 +139,7 @@ describe('a requester that serves blocks slowly', () => {
     ['module', { module: SLOW, tasks: 3 }],
     ['input', { module: QUICK, tasks: 3, input: SLOW }],
   ])(
-    'NET-5 does not delay other requesters, even with one slot, when the slow block is the %s',
+    "NET-5 still runs other requesters' tasks on a single slot when the slow block is the %s",
     async (_, wish) => {
       const { volunteer, fetching } = await volunteerOf(1)
       const slow = await requesterOf(volunteer)
@@ -167,7 +167,7 @@ describe('a requester that serves blocks slowly', () => {
     expect(most).toBe(2)
   })
 
-  it('CMP-4 keeps fetching a block only while a lease needs it', async () => {
+  it('CMP-4 aborts the download once no lease needs the block', async () => {
     const { volunteer, fetching } = await volunteerOf(2)
     const slow = await requesterOf(volunteer)
     const first = await assign(volunteer, slow, { module: SLOW, tasks: 1 })
@@ -185,8 +185,8 @@ describe('a requester that serves blocks slowly', () => {
   })
 })
 
-describe('the Semaphore semaphore', () => {
-  it('NET-5 removes aborted waiters from the queue, and grants nothing to an aborted caller', async () => {
+describe('Semaphore', () => {
+  it('NET-5 skips a waiter whose signal is aborted', async () => {
     const budget = new Semaphore(2)
     const { promise, resolve } = Promise.withResolvers<void>()
     const first = budget.use(1, () => promise)

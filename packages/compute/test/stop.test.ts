@@ -19,7 +19,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true })
 })
 
-it('SBX-5 DSH-1 stop() resolves only after all tasks have exited and their CPU time is recorded', async () => {
+it('SBX-5 DSH-1 Worker.stop() resolves only after all tasks have exited and their CPU time is recorded', async () => {
   const journal = join(directory, 'ledger.db')
   const tasks = createFunctionExecutor(silent)
   let running = 0

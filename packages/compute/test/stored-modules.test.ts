@@ -7,7 +7,7 @@ const bytes = new Uint8Array(9 * 2 ** 20).fill(1).fill(2, 5 * 2 ** 20)
 const module = { bytes, digest: digestOf(bytes), memoryBytes: 65_536, entry: 'run' } as const
 const permit = { consent: 'c' } as never
 
-/** A disk with room for `capacity` blocks, and a function that starts a worker's store on it. */
+/** Creates a fake disk that holds `capacity` blocks, and a `start` function that opens a module store on it. */
 function machine(capacity: number) {
   const disk = new Map<Digest, Uint8Array>()
   const pins = new Set<Uint8Array>()
@@ -40,7 +40,7 @@ describe('large instrumented modules', () => {
     expect(await start().load(permit, 'key')).toBeUndefined()
   })
 
-  it('WSM-8 are shared while in use, even when the disk has no room for them', async () => {
+  it('WSM-8 are shared in memory while in use, even when they do not fit on disk', async () => {
     const { pins, start } = machine(1)
     const modules = start()
     await modules.save(permit, 'key', module)

@@ -19,8 +19,8 @@ const RESOURCES = { fuel: 1_000_000n as Fuel, memoryBytes: 65_536, outputBytes: 
 
 afterEach(() => void vi.restoreAllMocks())
 
-describe('modules in disputes', () => {
-  it('CMP-8 ignores the memory guard of a module with step, which a verifier replays with the manifest limit', () => {
+describe('the memory guard', () => {
+  it("CMP-8 is ignored for a stepwise module, which fraud proofs replay with the manifest's limit", () => {
     const guarded = (entry: string): Uint8Array => {
       const builder = new ModuleBuilder().memory(1, 100).exportMemory()
       const func = builder.func([], [], [], [])
@@ -33,7 +33,7 @@ describe('modules in disputes', () => {
 
 describe('checkpoints that share chunks', () => {
   it.each(['pinned', 'unpinned'])(
-    'WSM-5 deleting a checkpoint that is %s keeps the chunks of another saved task',
+    'WSM-5 keep their shared chunks when one of them is deleted while %s',
     async (state) => {
       const disk = new Map<Digest, Uint8Array>()
       const gated = {
@@ -110,7 +110,7 @@ describe('a task run', () => {
     { availableMemory: 1024 * MIB, starts: [0, 10, 20, 30] },
     { availableMemory: 0, starts: [0] },
   ])(
-    'WSM-5 makes scheduled checkpoints only if memory allows: $availableMemory bytes free',
+    'WSM-5 makes scheduled checkpoints only if enough memory is free ($availableMemory bytes)',
     async ({ availableMemory, starts }) => {
       vi.spyOn(process, 'availableMemory').mockReturnValue(availableMemory)
       const time = new VirtualTime()
@@ -147,7 +147,7 @@ describe('a task run', () => {
     expect(await Promise.race([ended, time.advance(1).then(() => 'running')])).toBe('running')
   })
 
-  it('CON-2 keeps counting its own CPU time after resuming from a newer agreed checkpoint', async () => {
+  it('CON-2 keeps counting the CPU time used locally after resuming from a newer agreed checkpoint', async () => {
     const executor = new SteppingExecutor(5)
     const remote = { fuel: 1n, cpuTime: 50_000 }
     const { ended, reports } = start(executor, new VirtualTime(), { localSpent: 30_000, remote })
@@ -211,7 +211,7 @@ describe('a task run', () => {
   })
 })
 
-describe('a nearly full disk limit', () => {
+describe('a worker near its disk limit', () => {
   let cluster: Cluster
   beforeEach(() => {
     cluster = new Cluster()

@@ -4,7 +4,7 @@ import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const FAMILIAR = ['anna', 'bert', 'carl'] as NodeId[]
 
-/** Counts the unknown nodes per task when 40 of them join three known nodes with `slots` slots. */
+/** Returns how many unknown nodes each task gets when 40 unknown nodes join three known ones. */
 function strangersIn(tasks: number): number[] {
   const driver = new CoordinatorDriver({ count: tasks })
   for (const name of FAMILIAR) driver.join(name)
@@ -20,7 +20,7 @@ function strangersIn(tasks: number): number[] {
 }
 
 describe('nodes that never computed for this requester', () => {
-  it('CMP-3 TRU-5 cannot decide a task on their own while known nodes have capacity', () => {
+  it('CMP-3 TRU-5 get at most one replica of a task while known nodes have capacity', () => {
     expect(strangersIn(3)).toEqual([1, 1, 1])
   })
 

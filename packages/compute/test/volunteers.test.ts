@@ -98,7 +98,7 @@ describe('the reason for an expired campaign', () => {
     driver.feed({ type: 'lost', losses })
   }
 
-  it('CON-5 CMP-3 waits for a volunteer whose consent is suspended, and continues when it offers again', () => {
+  it("CON-5 CMP-3 is not set while a volunteer's consent is suspended and it may offer again", () => {
     for (const count of [1, 3]) {
       const driver = new CoordinatorDriver({ f: 0, count })
       driver.join('a')
@@ -116,7 +116,7 @@ describe('the reason for an expired campaign', () => {
     }
   })
 
-  it('CON-5 CMP-3 stops waiting for a suspended volunteer at the deadline or when its consent expires', () => {
+  it('CON-5 CMP-3 counts a volunteer whose consent was suspended, revoked or expired as gone', () => {
     for (const end of ['consent/suspended', 'consent/revoked', 'consent/expired']) {
       const driver = new CoordinatorDriver({ f: 0 })
       driver.join('a')

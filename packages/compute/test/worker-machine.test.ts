@@ -98,7 +98,7 @@ describe('the worker state machine', () => {
     expect(assign(['5', '6']).refused).toEqual([{ lease: '6', code: 'compute/busy' }])
   })
 
-  it('NET-5 caps a lease at the time for a full queue and at the deadline, whatever the requester asks for', () => {
+  it('NET-5 caps a requested lease duration at the deadline and at the time that a full queue takes', () => {
     const far = (id: string): { lease: LeaseId; task: number; expiresIn: number; inputBytes: number } => ({
       lease: id as LeaseId,
       task: Number(id),
@@ -187,7 +187,7 @@ describe('the worker state machine', () => {
     expect(state.leases.size).toBe(0)
   })
 
-  it('CMP-6 accepts credit only for its own receipt, in the same campaign, up to the fuel used', () => {
+  it("CMP-6 accepts credit only if it cites the worker's own receipt and does not exceed the fuel used", () => {
     const receipt = digestOf(utf8('receipt'))
     const credited = (
       more: Partial<(WorkerEvent & { type: 'settled' })['settlements'][number]>,
@@ -217,7 +217,7 @@ describe('the worker state machine', () => {
     expect(state.failed).toBe(1)
   })
 
-  it('CMP-4 counts failed runs as failures, but not leases that lost their consent or never started', () => {
+  it('CMP-4 does not count leases that lost their consent or never started as failed tasks', () => {
     assign(['1', '2', '3'])
     feed({ type: 'consent-ended', now, leases: ['1' as LeaseId], code: 'consent/suspended' })
     feed({ type: 'failed', now, lease: '2' as LeaseId, code: 'consent/suspended' })
@@ -231,7 +231,7 @@ describe('the worker state machine', () => {
     expect(state.failed).toBe(1)
   })
 
-  it('CMP-4 ends an expired lease, and drops an unclaimed result after its campaign ends', () => {
+  it('CMP-4 drops leases and unclaimed results once they expire', () => {
     assign(['1', '2'])
     compute('1')
     now += 1000
@@ -262,7 +262,7 @@ describe('the worker state machine', () => {
     expect(state.total.busy).toBe(0)
   })
 
-  it('CMP-4 lists live leases before committed ones in a heartbeat', () => {
+  it('CMP-4 lists uncommitted leases before committed ones in a heartbeat', () => {
     const lease = (id: number, stage: 'committed' | 'running') => ({
       id: `${id}` as LeaseId,
       campaign: CAMPAIGN,

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 export type CircuitOperation =
   | {
       readonly do: 'prove'
-      /** The smaller factor first. */
+      /** The two factors in decimal, the smaller first. */
       readonly factors: readonly [string, string]
       /** Directory that caches proving keys, to speed up later proofs. */
       readonly cache: string
@@ -50,7 +50,7 @@ interface Program {
   prove(...inputs: unknown[]): Promise<{ readonly proof: { toJSON(): { readonly proof: string } } }>
 }
 
-/** @returns the proof when proving; `right` or `wrong` when verifying */
+/** Runs a circuit request. Returns the proof when proving, and `right` or `wrong` when verifying. */
 export async function run(input: Uint8Array): Promise<Uint8Array> {
   const task = JSON.parse(Buffer.from(input).toString()) as CircuitTask
   const o1js = (await import(task.o1js)) as O1js
@@ -92,7 +92,7 @@ async function verify(
   return (await o1js.verify(claimed, key)) ? 'right' : 'wrong'
 }
 
-/** Any change here changes the verification key, and therefore the statement's name. */
+/** Defines the circuit. Any change here changes the verification key, and therefore `FACTORS_STATEMENT`. */
 function programOf({ Field, ZkProgram, Provable }: O1js): Program {
   return ZkProgram({
     name: 'askee-factors',

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { FACTORS_STATEMENT } from './key.ts'
 import { type Claim, numberOf } from './statement.ts'
 
-/** An o1js proof has about 25,000 characters. */
+/** Maximum length of an encoded proof. An o1js proof has about 25,000 characters. */
 const MAX_PROOF_CHARACTERS = 60_000
 /** Maximum size of a task output that contains a proof. */
 export const MAX_ANSWER_BYTES = 65_536

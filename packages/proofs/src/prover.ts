@@ -53,7 +53,7 @@ export interface Prover {
 
 export type ProvingLimits = Omit<BuiltinProgramLimits, 'outputBytes'>
 
-/** @param folder the `npm install --prefix` directory of o1js, which also holds its key cache */
+/** Creates a prover. `folder` is where o1js was installed with `npm install --prefix`, and also holds its key cache. */
 export function createProver(components: PortableExecutorComponents, folder: string): Prover {
   const o1jsFolder = join(folder, 'node_modules/o1js')
   const cache = join(folder, 'keys')

@@ -3,7 +3,7 @@ import { AskeeError, domainHash, utf8 } from '@askee/core'
 
 /** Maximum size of the number to factor. */
 const MAX_BITS = 120n
-/** The digits of the largest number, plus a line ending. */
+/** Maximum input size: the decimal digits of the largest number, plus a line ending. */
 const MAX_INPUT_BYTES = 39
 
 /** What a proof is bound to, so that it cannot be reused by another node or for another task. */
@@ -40,7 +40,7 @@ export function numberOf(input: Uint8Array): bigint {
   return number
 }
 
-/** Both factors, the smaller first. Null unless the answer is a nontrivial factor in decimal digits. */
+/** Returns both factors, the smaller first, if `answer` is a nontrivial factor of `number` in decimal; else null. */
 export function factorsOf(number: bigint, answer: Uint8Array): readonly [bigint, bigint] | null {
   const factor = BigInt(digitsOf(answer) ?? 0)
   if (factor <= 1n || factor >= number || number % factor !== 0n) return null
@@ -48,13 +48,13 @@ export function factorsOf(number: bigint, answer: Uint8Array): readonly [bigint,
   return factor < other ? [factor, other] : [other, factor]
 }
 
-/** Hashes the rest of the claim to 248 bits, which fit in every field of the proof's curves. */
+/** Hashes the claim's fields other than the input to 248 bits, which fit in a field element of the proof system. */
 export function bindingOf({ campaign, task, node, deadline }: Omit<Claim, 'input'>): bigint {
   const digest = domainHash('askee/proof/1', utf8([campaign, task, node, deadline].join('/')))
   return BigInt(`0x${digest.slice(0, 62)}`)
 }
 
-/** Accepts only canonical decimal digits, with an optional line ending. */
+/** Returns the decimal digits in `bytes`, or null unless they are a canonical number with an optional line ending. */
 function digitsOf(bytes: Uint8Array): string | null {
   if (bytes.byteLength > MAX_INPUT_BYTES) return null
   return /^(0|[1-9]\d*)\r?\n?$/.exec(Buffer.from(bytes).toString('latin1'))?.[1] ?? null

@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 
-/** One way to reach something: a relay, or one of several providers. */
+/** A candidate node for reaching a destination: a relay, or one of several providers of a block. */
 export interface Path {
   readonly node: NodeId
   /** Score from 0 to 1. A path with 0 is used only if there is no other. */

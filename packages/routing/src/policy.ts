@@ -6,12 +6,12 @@ interface Trials {
   readonly mean: number
 }
 
-/** The outcomes of each strategy, for one kind of content. */
+/** The trial count and mean reward of each routing strategy, for one kind of task. */
 export type StrategyStats = Readonly<Partial<Record<Strategy, Trials>>>
 
-/** Discount per trial. About a thousand trials count, so the choice adapts when the mesh changes. */
+/** Factor by which older trials are discounted per new trial. About the last thousand count, so the choice adapts. */
 const DISCOUNT = 0.999
-/** Weight of the exploration term. Rewards of one strategy rarely vary by more. */
+/** Weight of the exploration term in the UCB1 bound. One strategy's rewards rarely vary by more than this. */
 const EXPLORATION = 0.2
 
 /**

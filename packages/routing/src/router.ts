@@ -22,11 +22,11 @@ export interface Router {
    * @returns its failures since its last result, if any
    */
   met(node: NodeId, operator?: NodeId): FailureStreak | undefined
-  /** Creates the router for a campaign whose tasks have this kind of content. */
+  /** Creates the router for one campaign. `content` is the campaign's task kind. */
   open(content: string): CampaignRouter
   /** Chooses nearby relays of different operators and networks. Excluded nodes are a last resort. */
   relays(known: readonly Relay[], count: number, taken?: readonly Relay[]): readonly NodeId[]
-  /** The node's rank among all that offered to work. Undefined if it did not offer. */
+  /** Returns the node's rank among all nodes that offered to work, or undefined if it made no offer. */
   placeOf(node: NodeId): Rank | undefined
 }
 
@@ -39,7 +39,7 @@ export interface Relay {
   readonly isUsed: boolean
 }
 
-/** A node's position by its score over all kinds of content: it ranks above `before` of the `others`. */
+/** A node's rank by its score over all task kinds. It scores higher than `before` of the `others` other nodes. */
 export interface Rank {
   readonly before: number
   readonly others: number
@@ -98,12 +98,13 @@ interface NodeStats {
   operator?: NodeId | undefined
   latency: Milliseconds | null
   failures?: FailureStreak | undefined
-  /** Keyed by kind of content. */
+  /** The node's success rate and speed, by task kind. */
   readonly skills: Map<string, Skill>
 }
 
 /**
- * @param judge called when a node offers to work; by default all nodes are unknown
+ * Creates a router.
+ * @param judge returns a node's trust scores when it offers to work; by default all nodes are unknown
  * @param mayWork whether a node is eligible for work; by default all are
  */
 export function createRouter(
@@ -121,7 +122,7 @@ export function createRouter(
     return stats
   }
 
-  /** @param speed 0 for no result, 0.5 for average speed, always below 1 */
+  /** Records a lease's outcome. `speed` is 0 for no result, 0.5 for average speed, and always below 1. */
   const learn = (content: string, node: NodeId, strategy: Strategy, speed: number): void => {
     strategyStats.set(content, recordReward(strategyStats.get(content) ?? {}, strategy, speed))
     const { skills } = statsOf(node)

@@ -2,13 +2,13 @@ import type { Milliseconds } from '@askee/core'
 
 /** The inputs to a node's score. All but the latency range from 0 to 1. */
 export interface Candidate {
-  /** Success rate with this kind of content. */
+  /** The node's success rate on this kind of task. */
   readonly affinity: number
   /** The node's reputation. */
   readonly trust: number
   /** Fraction of the node's capacity in use. */
   readonly load: number
-  /** Relative speed on this kind of content; 0.5 is average. */
+  /** The node's relative speed on this kind of task; 0.5 is average. */
   readonly capability: number
   /** Probability that the node gives wrong results. */
   readonly anomaly: number
@@ -17,6 +17,7 @@ export interface Candidate {
 }
 
 /**
+ * Strategies for ranking nodes.
  * - `semantic`: the combined score
  * - `trust-first`, `least-loaded`, `lowest-latency`, `capability-match`: one factor alone
  * - `redundant`: the combined score, for several nodes that share few risks (`disjointPaths`)
@@ -31,7 +32,9 @@ export const STRATEGIES = [
 ] as const
 export type Strategy = (typeof STRATEGIES)[number]
 
-/** The score that a certain anomaly removes. Newcomers, whose anomaly is high, keep more than half. */
+/**
+ * Fraction of its score that a node loses at an anomaly of 1. Newcomers, whose anomaly is high, keep more than half.
+ */
 export const ANOMALY_PENALTY = 0.5
 /** The latency that scores 0.5, also assumed when none was measured. */
 const REFERENCE_LATENCY: Milliseconds = 100

@@ -13,8 +13,8 @@ const paths = fc.uniqueArray(path, { selector: ({ node }) => node, maxLength: 8 
 const inCommon = (one: Path, others: readonly Path[]): number =>
   one.risks.filter((risk) => others.some(({ risks }) => risks.includes(risk))).length
 
-describe('disjoint paths', () => {
-  it('RTE-2 RTE-3 minimize shared risks, prefer higher scores, and avoid paths that score 0', () => {
+describe('path selection', () => {
+  it('RTE-2 RTE-3 prefers paths that share the fewest risks, then those with higher scores', () => {
     fc.assert(
       fc.property(paths, fc.nat(4), paths, (all, count, taken) => {
         const useful = all.filter(({ worth }) => worth > 0)
@@ -34,7 +34,7 @@ describe('disjoint paths', () => {
     )
   })
 
-  it('RTE-3 prefer nearby relays of different operators and networks, and avoid excluded nodes', () => {
+  it('RTE-3 prefers nearby relays of different operators and networks', () => {
     const [near, sibling, neighbour, far] = ['near', 'sibling', 'neighbour', 'far'] as NodeId[] as [
       NodeId,
       NodeId,

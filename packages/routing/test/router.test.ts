@@ -23,7 +23,7 @@ function play(
   return { chosen, experience }
 }
 
-describe('the adaptive policy', () => {
+describe('strategy selection', () => {
   it('RTE-2 learns the best strategy, and adapts when rewards change', () => {
     const first = play({ semantic: 0.4, 'trust-first': 0.6, 'least-loaded': 0.4 }, 2000)
     expect(first.chosen.get('trust-first')).toBeGreaterThan(1400)

@@ -14,8 +14,8 @@ const candidate: fc.Arbitrary<Candidate> = fc.record({
 
 const PERFECT: Candidate = { affinity: 1, trust: 1, load: 0, capability: 1, anomaly: 0, latency: 0 }
 
-describe('the score', () => {
-  it('RTE-1 weights content 30 %, trust 30 %, load 20 % and capability 20 %', () => {
+describe("a node's routing score", () => {
+  it('RTE-1 weights affinity 30 %, trust 30 %, load 20 % and capability 20 %', () => {
     expect(scoreOf(PERFECT)).toBeCloseTo(1, 12)
     expect(scoreOf({ ...PERFECT, affinity: 0 })).toBeCloseTo(0.7, 12)
     expect(scoreOf({ ...PERFECT, trust: 0 })).toBeCloseTo(0.7, 12)
@@ -51,7 +51,7 @@ describe('the score', () => {
     )
   })
 
-  it('RTE-2 ranks first the node that is best by the chosen strategy', () => {
+  it('RTE-2 is highest for the node that is best at the factor that the strategy uses', () => {
     const plain = { ...PERFECT, affinity: 0.5, trust: 0.5, load: 0.5, capability: 0.5, latency: 100 }
     const nodes: Record<string, Candidate> = {
       trusted: { ...plain, trust: 0.9 },

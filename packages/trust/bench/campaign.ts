@@ -59,15 +59,15 @@ export interface CampaignOutcome {
   readonly harmed: number
 }
 
-/** One identity of a computer. */
+/** A simulated volunteer's identity. A whitewashing attacker's computer gets a new one each time it is caught. */
 interface Volunteer {
   readonly computer: number
   readonly name: NodeId
   readonly isMalicious: boolean
   state: TrustState
-  /** Number of its results that were judged. */
+  /** Number of the volunteer's results that were judged. */
   seen: number
-  /** The node whose vote last quarantined it. */
+  /** The node whose vote last quarantined this volunteer. */
   accuser: Volunteer | null
 }
 
@@ -195,7 +195,7 @@ function draw(eligible: Volunteer[], drawn: readonly Volunteer[], random: Random
   return chosen
 }
 
-/** Mirrors `TrustStore.accuse`. */
+/** Applies a wrong result to the volunteer's trust state, with the same rules as `TrustStore.accuse`. */
 function accuse(
   volunteer: Volunteer,
   judges: readonly Volunteer[],

@@ -5,13 +5,13 @@ import { VirtualTime } from '@askee/core/testing'
 import { type Database, openDatabase } from '@askee/store'
 import { createTrustStore, TRUST_MIGRATIONS, type TrustStore } from '@askee/trust'
 
-/** Observations of each node. */
+/** Number of observations per node. */
 const SEEN = 10
-/** Every hundredth node gives a wrong result. */
+/** One in this many nodes gives a wrong result. */
 const FAULTY = 100
 
 /**
- * Feeds the agent's trust store, over a database in memory, with the results of this many nodes.
+ * Creates an in-memory trust store and records the results of this many nodes in it.
  * @param after called after each observation
  */
 function observe(
@@ -35,7 +35,7 @@ function observe(
   return { store, database }
 }
 
-/** CPU milliseconds to observe this many nodes. */
+/** Returns the CPU milliseconds that it takes to record the results of this many nodes. */
 function timeOf(nodes: number, after?: (store: TrustStore) => void): number {
   const before = process.cpuUsage()
   observe(nodes, after).database.close()
@@ -48,12 +48,12 @@ export interface DetectionFigures {
   readonly observation: number
   /** Log-log slope of time between 1,000 and 100,000 nodes: 1 is linear, 2 is quadratic. */
   readonly slope: number
-  /** The same figures if all nodes are judged again at every observation, among 100 nodes and from 25 to 100. */
+  /** Baseline that re-evaluates all nodes at every observation: CPU milliseconds per observation among 100 nodes. */
   readonly anew: number
   readonly anewSlope: number
 }
 
-/** Measures M-9, the cost of finding nodes that give wrong results. Takes some ten seconds. */
+/** Measures the CPU cost of finding nodes that give wrong results (M-9). Takes about ten seconds. */
 export function measureDetection(): DetectionFigures {
   // Warms up the compiler.
   timeOf(5000)
@@ -67,7 +67,7 @@ export function measureDetection(): DetectionFigures {
   }
 }
 
-/** Measures M-10: megabytes of heap and database pages in which a trust store keeps this many nodes, all of them read. */
+/** Measures the heap and database size, in megabytes, of a trust store with this many nodes loaded (M-10). */
 export function measureMemory(nodes: number): number {
   setFlagsFromString('--expose-gc')
   const collect: () => void = runInNewContext('gc')

@@ -14,7 +14,7 @@ import { anomalyOf, type Tally } from '@askee/trust'
 interface Rating {
   readonly from: string
   readonly to: string
-  /** −10 to 10. */
+  /** The rating, from −10 to 10. */
   readonly value: number
 }
 
@@ -40,7 +40,7 @@ function truthOf(ratings: readonly Rating[]): { trusted: Set<string>; bad: Set<s
   return { trusted, bad }
 }
 
-/** A rating of 10 counts as one good observation, one of −5 as half a bad one. */
+/** Computes each member's anomaly score. A rating of 10 counts as one good observation, and −10 as one bad one. */
 function anomalies(ratings: readonly Rating[]): Map<string, number> {
   const tallies = new Map<string, Tally>()
   for (const { to, value } of ratings) {
@@ -71,8 +71,9 @@ function eigenTrust(ratings: readonly Rating[]): Map<string, number> {
 }
 
 /**
- * Probability that a bad member scores higher than another one, with its 95 % interval (E. DeLong, D. DeLong, D. Clarke-Pearson,
- * "Comparing the Areas under Two or More Correlated Receiver Operating Characteristic Curves", Biometrics 1988).
+ * Computes the area under the ROC curve, the probability that a bad member scores higher than another member, with its
+ * 95 % confidence interval (E. DeLong, D. DeLong, D. Clarke-Pearson, "Comparing the Areas under Two or More Correlated
+ * Receiver Operating Characteristic Curves", Biometrics 1988).
  */
 export function areaUnderCurve(
   bad: readonly number[],

@@ -5,7 +5,10 @@ import { ATTACKS, type Attack, type CampaignModel, type CampaignOutcome, modelCa
 const SEEDS = 10
 const MODEL = { volunteers: 200, f: 1, tasks: 6000, days: 28 } as const satisfies Partial<CampaignModel>
 
-/** Averages over several seeds: the rate of wrong results in each half, and honest nodes' time without work. */
+/**
+ * Simulates an attack with several seeds. Returns the mean rate of wrong results in the first and second half of the
+ * run, and the fraction of time that honest nodes were excluded.
+ */
 export function resistance(
   attack: Attack,
   malicious: number,

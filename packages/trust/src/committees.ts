@@ -1,11 +1,13 @@
-/** If a fifth of all nodes lie, one in ten million committees of this size has a lying majority. */
+/**
+ * Number of values per group in `robustMedian`. If a fifth of all nodes lie, one group in ten million has a lying
+ * majority.
+ */
 export const COMMITTEE_SIZE = 64
 
 /**
- * A median of medians that tolerates a minority of arbitrary values. Each committee takes its median,
- * repeatedly, until one value is left. O(n).
- * @param values in an order that an attacker cannot choose, so that liars do not share a committee;
- * overwritten
+ * A median of medians that tolerates a minority of arbitrary values. Each group of `COMMITTEE_SIZE` values is replaced
+ * by its median, repeatedly, until one value is left. O(n).
+ * @param values overwritten; their order must not be under an attacker's control, so that liars do not share a group
  */
 export function robustMedian(values: Float64Array): number {
   let left = values

@@ -21,10 +21,9 @@ export function isProvenFault({ offence, isProven = false }: Fault): boolean {
 }
 
 /**
- * Returns the trust state after a fault, and the accuser. Each accuser quarantines at most one node at a
- * time, so colluders cannot exclude more nodes than they number and take over the vote.
- * @param before the node's record as of `now`
- * @param hasQuarantined whether a node's vote currently holds another in quarantine
+ * Returns a node's trust state and accuser after a fault. Each accuser can quarantine only one node at a time, so a
+ * group of colluders cannot exclude more honest nodes than it has members.
+ * @param hasQuarantined whether a node's vote currently holds another node in quarantine
  */
 export function applyFault(
   { standing, word: earlier }: Pick<KnownNode, 'standing' | 'word'>,

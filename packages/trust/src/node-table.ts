@@ -31,7 +31,7 @@ export interface ZoneChange {
   readonly cause: ZoneChangeCause
   /** The task on which a fault was found. */
   readonly task: TaskId | null
-  /** For a wrong result, how many nodes agreed on another one: 0 if this node computed it itself, null if there is a proof. */
+  /** For a wrong result, how many nodes outvoted it: 0 if the referee disproved it, and null if there is a proof. */
   readonly against: number | null
 }
 
@@ -39,7 +39,7 @@ export interface ZoneChange {
 export interface NodeTable {
   read(node: NodeId): KnownNode | undefined
   all(): readonly KnownNode[]
-  /** Nodes that this node's vote quarantined. Some may have been released since. */
+  /** Returns the nodes that the given node's vote quarantined. Some may have been released since. */
   quarantinedBy(node: NodeId): readonly KnownNode[]
   changes(node: NodeId): readonly ZoneChange[]
   /** Writes all records and changes in one transaction. */
@@ -59,7 +59,7 @@ interface Row {
   readonly word: NodeId | null
 }
 
-/** @param database opened with TRUST_MIGRATIONS */
+/** Opens the node table in a database that was opened with `TRUST_MIGRATIONS`. */
 export function openNodeTable(database: Database): NodeTable {
   const select = database.prepare('SELECT * FROM nodes WHERE node = ?')
   const selectAll = database.prepare('SELECT * FROM nodes ORDER BY seen DESC')

@@ -29,7 +29,10 @@ export function reputationOf(evidence: Evidence): number {
 
 const INITIAL_REPUTATION = reputationOf(noEvidence(0))
 
-/** The value that a minimum reputation is compared with. It is 0 for a new node, so any positive minimum excludes those. */
+/**
+ * Returns the reputation to compare with a campaign's minimum: 0 unless the node scores above a newcomer, so that any
+ * positive minimum excludes newcomers.
+ */
 export function provenReputation(reputation: number): number {
   return reputation > INITIAL_REPUTATION ? reputation : 0
 }

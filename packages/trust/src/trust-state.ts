@@ -51,7 +51,7 @@ function fadedAt({ evidence, zone }: TrustState, now: Timestamp): Timestamp {
 
 /**
  * Returns the state after an observation.
- * @param reported results that others saw; they can only bring trust sooner
+ * @param reported the node's accuracy as other observers report it; it can only make the node trusted sooner
  */
 export function applyObservation(
   before: TrustState,
@@ -75,7 +75,7 @@ export function applyObservation(
 
 /**
  * Isolates a node after a publicly verifiable proof, such as two contradictory signed documents.
- * @param at when they were signed, so that all nodes end the isolation at the same time
+ * @param at when the documents were signed, so that all nodes end the isolation at the same time
  */
 export function applyProof(before: TrustState, now: Timestamp, at = now): TrustState {
   const { evidence, zone, since, until } = applyObservation(before, 'wrong', now)
@@ -106,7 +106,7 @@ export function clearSuspicion({ evidence }: TrustState, now: Timestamp): TrustS
   return updateZone({ evidence: decayed(evidence, now), zone: 'monitored', since: now, until: null }, now)
 }
 
-/** Discards a node's judged results and makes it `monitored`, for when its accuser is in doubt too. */
+/** Discards a node's judged results and makes it `monitored`. Used when the node's accuser is not credible either. */
 export function resetAccuracy({ evidence }: TrustState, now: Timestamp): TrustState {
   return {
     evidence: { ...decayed(evidence, now), accuracy: { good: 0, bad: 0 } },

@@ -72,7 +72,7 @@ export interface TrustStore extends Startable {
   standing(node: NodeId): TrustState
   /** Nodes in the `trusted` zone. Decay is applied once a day. */
   readonly trusted: ReadonlySet<NodeId>
-  /** Nodes with enough judged results, right or wrong, that their identity cost work to build. */
+  /** Nodes with at least `MIN_FAMILIAR_RESULTS` judged results. Unlike new identities, these cost work to create. */
   readonly familiar: ReadonlySet<NodeId>
   /** All known nodes, most recently seen first. */
   list(): readonly KnownNode[]
@@ -99,13 +99,13 @@ export interface TrustStoreComponents {
   readonly logger: Logger
 }
 
-/** Judged results after which a node is no longer a newcomer. The same number of right results earns trust. */
+/** Number of judged results after which a node is no longer a newcomer. As many correct results make it trusted. */
 export const MIN_FAMILIAR_RESULTS = 11
 /** Observations are batched for this long. A crash loses at most one batch, and never a fault. */
 const WRITE_PERIOD: Milliseconds = 1000
 const MINUTE: Milliseconds = 60_000
 const DAY: Milliseconds = 24 * 3_600_000
-/** Maximum duration of a campaign, plus an allowance for clock skew. */
+/** How far in the future a proof's timestamp may lie: the longest deadline of a base manifest, plus clock skew. */
 const MAX_CAMPAIGN_DURATION: Milliseconds = 2 * DAY + 300_000
 /** Retention period. Older evidence has decayed to less than a millionth. */
 const RETENTION: Milliseconds = 90 * DAY
@@ -120,7 +120,7 @@ export function createTrustStore({ database, ...components }: TrustStoreComponen
   })
 }
 
-/** The same rules without a database, reports or proofs, for simulations. */
+/** Creates an in-memory trust store for simulations. It applies the same rules, without reports or proofs. */
 export function createMemoryTrust(clock: Pick<Clock, 'now'>): TrustRecords {
   const never = () => () => {}
   const unreported = { of: () => noEvidence(clock.now()) }
@@ -143,7 +143,7 @@ interface Tables<Reports> {
   readonly nodes: NodeTable
   readonly proofs: ProofTable
   reports(trusted: ReadonlySet<NodeId>): Reports
-  /** Writes without waiting for the disk. */
+  /** Runs a write without waiting for the disk to sync. */
   writeLate(write: () => void): void
 }
 

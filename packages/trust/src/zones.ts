@@ -3,6 +3,7 @@ import { betaCdf } from './beta.ts'
 import { HALF_LIFE, type Tally } from './evidence.ts'
 
 /**
+ * The trust zones that a node can be in.
  * - `trusted`: has a long record of right results
  * - `monitored`: gets work; newcomers start here
  * - `quarantined`: gets no new work until its fault has decayed
@@ -34,15 +35,12 @@ export function nextZone(zone: Zone, anomaly: number): Zone {
   return zone
 }
 
-/**
- * The weight of wrong results, with no right ones, at which the anomaly score equals the quarantine
- * threshold.
- */
+/** The decayed count of wrong results at which a quarantine ends, because the anomaly score falls to the threshold. */
 const RELEASE_WEIGHT = Math.log(1 - QUARANTINE_THRESHOLD) / Math.log(TOLERATED_ERROR_RATE) - 1
 
 const MINUTE = 60_000
 
-/** How long wrong results of this weight quarantine a node, in whole minutes. One wrong result gives a week. */
+/** Returns the quarantine duration for a decayed count of wrong results, rounded up to minutes. One gives a week. */
 export function quarantineDuration(bad: number): Milliseconds {
   return Math.ceil((HALF_LIFE * Math.log2(bad / RELEASE_WEIGHT)) / MINUTE) * MINUTE
 }

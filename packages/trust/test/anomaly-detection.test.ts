@@ -11,7 +11,7 @@ function reports(nodes: readonly (readonly (readonly [number, number])[])[]): Re
 }
 
 describe('anomaly detection from reports', () => {
-  it('TRU-3 ignores a minority that slanders or flatters', () => {
+  it('TRU-3 ignores a minority of observers that give falsely bad or good reports', () => {
     const observers = 20
     const number = fc.double({ min: 0, max: 1e12, noNaN: true })
     const liars = fc.array(fc.tuple(number, number), { maxLength: observers / 2 - 1 })
@@ -29,7 +29,7 @@ describe('anomaly detection from reports', () => {
     )
   })
 
-  it('TRU-4 returns a committee median in the honest range when a fifth of the nodes lie', () => {
+  it('TRU-4 keeps the robust median within the range of honest values when a fifth of the nodes lie', () => {
     const nodes = 5000
     const lies = fc.constantFrom(-1e300, 1e300, 0, Number.MAX_VALUE)
     fc.assert(

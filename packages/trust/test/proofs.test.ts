@@ -87,7 +87,7 @@ describe('the proof exchange', () => {
     expect(early.book.mayWork('traitor' as NodeId)).toBe(false)
   })
 
-  it('TRU-3 rejects invalid proofs and forwards a valid one only once', async () => {
+  it('TRU-3 forwards only valid proofs, and each of them only once', async () => {
     const { book: store, exchange, mesh } = await join('dora')
     const rules = proofTopics({ book: store, kinds: KINDS }).get(PROOFS_TOPIC)
     const verdict = (kind: string, documents: Uint8Array[]) =>
@@ -150,7 +150,7 @@ describe('proofs in the trust store', () => {
     expect([store.mayWork(LIAR), store.wants(proof), store.convicted()]).toEqual([true, false, []])
   })
 
-  it('TRU-5 about invented nodes do not crowd out proofs about nodes that worked here', () => {
+  it('TRU-5 about unknown nodes do not evict proofs about nodes that worked here', () => {
     const store = createStore()
     store.observe(LIAR, 'finished')
     for (let i = 0; i < MAX_PROOFS; i++) expect(store.isolate(proofOf(`made up ${i}`))).toBe(true)
@@ -159,7 +159,7 @@ describe('proofs in the trust store', () => {
     expect(store.convicted()).toHaveLength(MAX_PROOFS)
   })
 
-  it('TRU-5 about invented nodes are rejected when nearly expired, and deleted after expiry', async () => {
+  it('TRU-5 about unknown nodes are not kept near or after their expiry', async () => {
     const store = createStore()
     await store.start()
     stops.push(() => store.stop())

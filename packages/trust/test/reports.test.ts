@@ -43,7 +43,7 @@ function createStore(): TrustStore {
   return createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
 }
 
-/** Makes the observers trusted, and stores a report about the newcomer from each. */
+/** Makes each observer trusted, and stores its report about the newcomer. */
 function addReports(store: TrustStore, observers: readonly Identity[], good: number, bad = 0): void {
   for (const observer of observers) {
     times(11, () => store.observe(observer.id, 'right'))
@@ -73,7 +73,7 @@ describe('reported evidence', () => {
     )
   })
 
-  it('TRU-3 brings trust after six right results instead of eleven, except after a wrong result', () => {
+  it('TRU-3 makes a node trusted after six correct results instead of eleven, unless it gave a wrong one', () => {
     const [alone, withReports, wronged] = [createStore(), createStore(), createStore()]
     addReports(withReports, observers, 20)
     addReports(wronged, observers, 20)

@@ -68,7 +68,7 @@ describe('reputation', () => {
   })
 })
 
-describe('zones', () => {
+describe('trust zones', () => {
   it('TRU-2 follow the anomaly score, with hysteresis', () => {
     expect((['trusted', 'monitored', 'quarantined'] as const).map((zone) => nextZone(zone, 0.5))).toEqual([
       'trusted',
@@ -88,7 +88,7 @@ describe('zones', () => {
     expect(after(initialTrustState(0), 'right', 11, 0).zone).toBe('trusted')
   })
 
-  it('TRU-2 quarantine any node for a week after a wrong result, and restore trust after 14 right ones', () => {
+  it('TRU-2 quarantine a node for a week after a wrong result, however good its record', () => {
     const faulty = applyObservation(after(initialTrustState(0), 'right', 1000, 0), 'wrong', 0)
     expect(faulty.zone).toBe('quarantined')
     expect(mayWork(faulty)).toBe(false)
@@ -125,7 +125,7 @@ describe('zones', () => {
     expect(trustStateAt(state, 28 * DAY).zone).toBe('monitored')
   })
 
-  it('TRU-2 lose trust through decay at the same time whenever they are queried', () => {
+  it('TRU-2 record the same time for a loss of trust by decay, whenever the state is queried', () => {
     const trusted = after(initialTrustState(0), 'right', 20, 0)
     const [early, late] = [20, 40].map((days) => trustStateAt(trusted, days * DAY))
     expect(early?.zone).toBe('monitored')

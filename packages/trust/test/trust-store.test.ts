@@ -100,7 +100,7 @@ describe('the trust store', () => {
     expect([...(await open()).trusted]).toEqual([ANNA])
   })
 
-  it('TRU-2 MON-3 RTE-3 quarantines a suspected impostor until an hour after the last alarm, and notifies listeners once', async () => {
+  it('TRU-2 MON-3 RTE-3 quarantines a suspected impostor until an hour after the last alarm', async () => {
     const store = await open()
     const notified: NodeId[] = []
     store.onStopped((node) => notified.push(node))

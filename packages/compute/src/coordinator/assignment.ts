@@ -23,10 +23,10 @@ import { missingReplicas } from './votes.ts'
 /** Candidate nodes considered per task. In a larger pool, a random sample is as good and keeps the cost constant. */
 const SAMPLE_SIZE = 64
 
-/** One in this many replicas ignores routing scores, so that new nodes can earn a score. */
+/** Routing scores are ignored for one in this many replicas, so that new nodes can earn a score. */
 const EXPLORE_ONE_IN = 8
 
-/** Accepted results are reopened only while fewer tasks than this wait for a node, which keeps each step short. */
+/** No more accepted tasks are reopened once this many tasks are waiting for a node, which keeps each step short. */
 const MAX_WAITING_TASKS = 256
 
 type Assign = CoordinatorEvent & { type: 'assign' }
@@ -38,7 +38,7 @@ interface Pool {
   readonly available: readonly NodeRecord[]
   readonly settled: boolean
   readonly entropy: Entropy
-  /** Set if the campaign may accept a result from a single node. */
+  /** Counts of unreplicated work; null if the campaign cannot accept a result from a single node. */
   readonly singles: UnreplicatedWork | null
   readonly trusted: ReadonlySet<NodeId>
   readonly isUnknown: (node: NodeRecord) => boolean
@@ -100,7 +100,10 @@ export function assign(ctx: Context, event: Assign): void {
   }
 }
 
-/** Whether an adaptive task has neither a referee nor a replica on a trusted node. One person may control f+1 untrusted nodes. */
+/**
+ * Whether a task of an adaptive campaign without a referee has replicas only on untrusted nodes. Such a task needs 2f+1
+ * replicas, because one person may control f+1 untrusted nodes.
+ */
 function hasOnlyUntrustedReplicas(
   { config, leases }: CoordinatorState,
   task: TaskRecord,
@@ -157,7 +160,7 @@ function poolOf(
   }
 }
 
-/** Replicates the unreplicated results that no later vote of their node would confirm. */
+/** Spot-checks the last unreplicated results of idle nodes, which will cast no later vote that could confirm them. */
 function replicateLastResults(ctx: Context, { unchecked }: UnreplicatedWork): void {
   for (const index of tasksToSpotCheck(ctx.state, ctx.now)) {
     const node = ctx.state.leases.get(ctx.state.tasks[index]?.single as LeaseId)?.node
@@ -197,7 +200,9 @@ function assignRetries(ctx: Context, pool: Pool): void {
   state.retry = left
 }
 
-/** Whether the task's next replica checks answers in doubt: for an audit, or because only newcomers have answered. */
+/**
+ * Whether the task's next replica goes to a random node, as it does for an audit or if only newcomers have answered.
+ */
 function isDrawnAtRandom({ leases, nodes }: CoordinatorState, pool: Pool, task: TaskRecord): boolean {
   if (task.needsAuditor) return true
   if (task.lastReplica !== 'released' || task.leases.length === 0) return false
@@ -218,7 +223,7 @@ function assignAuditors(ctx: Context, pool: Pool, index: number, task: TaskRecor
 /** Summary of the nodes that hold a replica of a task. */
 interface ReplicaHolders {
   readonly operators: Set<NodeId>
-  /** Whether one of them has never computed for this requester. */
+  /** Whether any of these nodes has never computed for this requester. */
   hasUnknownNode: boolean
 }
 
@@ -260,7 +265,7 @@ function assignReplicas(ctx: Context, pool: Pool, index: number, task: TaskRecor
   }
 }
 
-/** The first `size` nodes of the pool that may take the task; `size` per engine if engines must be diverse. */
+/** Returns the first `size` nodes that may take the task, or `size` nodes per engine if engines must be diverse. */
 function sample(ctx: Context, pool: Pool, task: TaskRecord, size: number): NodeRecord[] {
   const isDiverse = ctx.state.config.engines === 'diverse'
   const taken = new Map<EngineName | null, number>()

@@ -6,18 +6,21 @@ import { canTakeTaskNow } from './pool.ts'
 import { plannedReplicas } from './referee.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 
-/** Leases beyond its window that a node may get as an auditor. Without them, only the fastest nodes would ever audit. */
+/** How many leases an auditor may hold beyond its lease window. Otherwise only the fastest nodes would ever audit. */
 const AUDITOR_OVERLOAD = 2
 /** Candidates considered per draw, which keeps the cost constant in a large pool. */
 const SAMPLE_SIZE = 64
-/** Last replicas are held back only with this many tasks for each slot, where waiting for them costs little time. */
+/**
+ * Minimum number of tasks per slot for a campaign to defer each task's last replica. With fewer tasks, the delay would
+ * slow the campaign noticeably.
+ */
 const MIN_TASKS_PER_SLOT = 4
-/** Answers beyond its slots that a newcomer may have waiting for confirmation before it gets no new task. */
+/** A newcomer gets no new task while its unconfirmed results exceed its slots by more than this number. */
 const MAX_UNCONFIRMED = 1
 
 /**
- * Draws a node to check the answers to a task. Speed and routing scores play no part, because inventing an answer is the fastest
- * way to get one. Nodes of other owners that the requester has known for some time come first.
+ * Picks a random node to audit a task, preferring known nodes whose operator holds no replica of the task. Speed and
+ * routing scores are ignored, because a node that fabricates results is the fastest.
  */
 export function drawAuditor(
   { state, now }: Context,
@@ -47,8 +50,8 @@ export function drawAuditor(
 }
 
 /**
- * Whether new tasks start without their last replica, which is assigned only after another has answered. Colluders then
- * have to lie before they know who checks them.
+ * Whether new tasks defer their last replica until another replica has returned a result. Colluders then have to lie
+ * before they know which node will check them.
  */
 export function isHeldBack({ config }: CoordinatorState, available: readonly NodeRecord[]): boolean {
   const replicas = plannedReplicas(config)
@@ -58,7 +61,7 @@ export function isHeldBack({ config }: CoordinatorState, available: readonly Nod
   return config.count >= MIN_TASKS_PER_SLOT * available.length * slots
 }
 
-/** The newcomers that must wait until others have confirmed their answers, however fast they are. */
+/** Returns the newcomers that have too many unconfirmed results to be given new tasks. */
 export function overloadedNewcomers(
   { leases }: CoordinatorState,
   newcomers: readonly NodeRecord[],

@@ -5,14 +5,14 @@ import { AUDIT_PART, canAffordAudit, plannedReplicas, refereeBudget, startRefere
 import type { CoordinatorState, LeaseRecord, TaskRecord, Witness } from './state.ts'
 import { leasesByStage } from './votes.ts'
 
-/** The share of results that a further volunteer computes in an `audited` campaign, and the most that chance may make of it. */
+/** The probability that a result of an `audited` campaign is audited by a volunteer. */
 const VOLUNTEER_RATE = 0.05
 const MAX_VOLUNTEER_RATE = 0.1
-/** The share in any campaign, once several nodes have lied together. */
+/** The probability of a volunteer audit in any campaign once collusion has been detected. */
 const CONSPIRACY_RATE = 0.2
-/** A task that was answered within this time is either short or was not computed. */
+/** A result that arrives within this time may be fabricated, so the referee checks how long a task really takes. */
 const QUICK_ANSWER: Milliseconds = 3000
-/** The same if another replica is still running, although it has had several times as long. */
+/** Replaces `QUICK_ANSWER` as the threshold for a suspiciously fast result while another replica is still running. */
 const EARLY_ANSWER: Milliseconds = 600_000
 
 /** The longest time that any of these leases took to commit. */
@@ -21,8 +21,8 @@ export function slowestTurnaround(leases: readonly LeaseRecord[]): Milliseconds 
 }
 
 /**
- * Whether these answers came quickly, while the referee has not yet seen how long a task takes. It then computes one before any
- * is accepted: either that is cheap, or the answers were invented.
+ * Whether the votes arrived suspiciously fast while the referee has not yet timed any task. The referee then runs this
+ * task first: either the task is cheap, or the results were fabricated.
  */
 export function isUncalibrated(
   state: CoordinatorState,
@@ -35,8 +35,8 @@ export function isUncalibrated(
 }
 
 /**
- * Decides once whether equal answers are audited, and by whom. The draw depends on the requester's secret and on the
- * commitments, so no node can know it before it has committed.
+ * Decides, once per task, whether its matching results are audited and by whom. The random choice depends on the
+ * requester's secret and on the commitments, so no node can predict it before committing.
  */
 export function drawAudit(
   ctx: Context,
@@ -74,8 +74,8 @@ function volunteerRate({ config, referee }: CoordinatorState): number {
 }
 
 /**
- * Whether a result must be computed again. That is so if one of its witnesses is a proven liar. Lesser doubts, such as a
- * conspiracy among other nodes, are removed by a witness that is an auditor or has been cleared.
+ * Whether an accepted result must be recomputed. It must if a node that voted for it is a proven liar. It also must if
+ * a voter is suspected or collusion was detected, unless an auditor or a cleared node voted for it.
  */
 export function needsConfirmation(
   { nodes, referee, accusations, config }: CoordinatorState,

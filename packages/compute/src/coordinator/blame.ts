@@ -2,12 +2,12 @@ import { causeOf, isVolunteerLimit } from './failures.ts'
 
 /**
  * How a lost lease is attributed to its node.
- * - `failure`: the node's fault; counts against the node for this task, and against the task.
- * - `strike`: the node's or the network's fault; it gets less work and backs off, but is never excluded.
+ * - `failure`: the node is at fault; the loss uses up its attempts at this task and counts as a failure of the task.
+ * - `strike`: the node or the network is at fault; the node gets less work and backs off, but is never excluded.
  * - `rest`: the node is overloaded.
- * - `misfit`: its consent can never allow this task; its backoff grows until it completes another one.
+ * - `misfit`: the node's consent can never allow this task; its backoff grows until it completes another task.
  * - `away`: the node is unreachable or its tasks are frozen; its result still counts if it returns in time.
- * - `none`: nobody is at fault.
+ * - `none`: the node is not at fault.
  */
 export type Blame = 'failure' | 'strike' | 'rest' | 'misfit' | 'away' | 'none'
 
@@ -43,7 +43,7 @@ const ABSENCES: ReadonlySet<string> = new Set([
   // The machine fell asleep or was shut down during a long task.
   'interrupted',
 ])
-/** Normal events in the life of a volunteer's machine. */
+/** Loss reasons that come from normal use of a volunteer's machine, and carry no penalty. */
 const BLAMELESS: ReadonlySet<string> = new Set(['frozen', 'interrupted', 'compute/queued'])
 const UNATTRIBUTED: ReadonlySet<string> = new Set(['accused', 'not-needed', 'undelivered'])
 

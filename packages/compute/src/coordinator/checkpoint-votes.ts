@@ -5,7 +5,7 @@ import type { EngineName } from './types.ts'
 
 /** A checkpoint as one replica reports it. */
 export interface ReportedCheckpoint {
-  /** Digest of its index. */
+  /** Digest of the checkpoint's index, the block that lists its chunks. */
   readonly index: Digest
   readonly fuel: bigint
   readonly cpuTime: Milliseconds
@@ -15,25 +15,28 @@ interface Vote extends ReportedCheckpoint {
   readonly engine: EngineName | null
 }
 
-/** Reports remembered per node and task: a replica may be most of a day ahead of the others. */
+/** Maximum checkpoint reports stored per node and task. One replica may be almost a day ahead of the others. */
 const MAX_VOTES = 2048
-/** After an upload a node is not asked again for this multiple of its duration, so uploads take a quarter of the time at most. */
+/**
+ * Pause between two checkpoint uploads of a node, as a multiple of the last upload's duration. It limits uploading to a
+ * quarter of the node's time.
+ */
 const UPLOAD_PAUSE = 3
 
 /**
- * Decides which checkpoints of a campaign the requester downloads: those that f+1 distinct nodes reported, since one of them is
- * honest. Not journaled: after a restart the replicas agree on a later checkpoint.
+ * Decides which checkpoints the requester downloads: those that f+1 distinct nodes reported, because at least one of
+ * these nodes is honest. The votes are not journaled; after a restart the replicas agree on a later checkpoint.
  */
 export class CheckpointVotes {
   readonly #votes = new Map<number, Map<NodeId, Vote[]>>()
-  /** Tasks with a download under way, and when it began. */
+  /** The start time of each task's checkpoint download in progress. */
   readonly #downloads = new Map<number, Milliseconds>()
   readonly #busyUntil = new Map<NodeId, Milliseconds>()
 
   /**
-   * Counts a report.
-   * @param now monotonic
-   * @returns the checkpoint if it should be downloaded from this lease's node now; the caller then calls `downloaded`
+   * Records a replica's checkpoint report as a vote.
+   * @param now monotonic time
+   * @returns the checkpoint if the caller should now download it from the lease's node and then call `downloaded`
    */
   add(
     state: CoordinatorState,
@@ -62,13 +65,13 @@ export class CheckpointVotes {
     return { ...report, cpuTime: Math.min(...equal.map(({ cpuTime }) => cpuTime)) }
   }
 
-  /** The download has ended, whether or not it succeeded. */
+  /** Records that a checkpoint download ended, successfully or not, and starts the node's upload pause. */
   downloaded({ task, node }: Pick<LeaseRecord, 'task' | 'node'>, now: Milliseconds): void {
     this.#busyUntil.set(node, now + UPLOAD_PAUSE * (now - (this.#downloads.get(task) ?? now)))
     this.#downloads.delete(task)
   }
 
-  /** The task is decided. */
+  /** Discards the checkpoint votes of a decided task. */
   forget(task: number): void {
     this.#votes.delete(task)
   }

@@ -71,9 +71,9 @@ function isRejected({ check }: LeaseRecord): boolean {
 }
 
 /**
- * Nodes with low priority in a checked campaign: those with a rejected result, until another result shows who is at
- * fault, and those whose first result awaits its check. Fabricating results is fast, so a cheating node would otherwise
- * hold most tasks by then.
+ * Returns the nodes that get low priority in a campaign with a checker: those with a rejected result on an undecided
+ * task, and those whose first result is still unchecked. Fabricating results is fast, so a cheating node would
+ * otherwise take most tasks before it is caught.
  */
 export function suspectNodes(state: CoordinatorState): ReadonlySet<NodeId> {
   const suspects = new Set<NodeId>()

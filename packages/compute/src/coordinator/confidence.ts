@@ -4,32 +4,32 @@ import type { CoordinatorState } from './state.ts'
 
 /** How thoroughly a campaign's results were verified. */
 export interface Confidence {
-  /** Accepted results. */
+  /** Number of accepted results. */
   readonly results: number
-  /** Results that were drawn at random and computed once more, by a volunteer or by the requester. */
+  /** Number of results that were chosen at random and recomputed by a volunteer or by the requester. */
   readonly audited: number
-  /** Answers that were proven wrong. */
+  /** Number of results that were proven wrong. */
   readonly lies: number
-  /** Results that were computed again after a lie. */
+  /** Number of results that were recomputed after a node was caught cheating. */
   readonly recomputed: number
   /** Tasks whose result was replaced or withdrawn after it had been accepted. */
   readonly corrected: readonly number[]
-  /** With 95 % confidence no more results than this are wrong, provided that at most half of the volunteers collude. */
+  /** Upper bound on the number of wrong results, at 95 % confidence, if at most half of the volunteers collude. */
   readonly wrongAtMost: number
-  /** Tasks that the requester computed itself, and how many its budget covers. */
+  /** Number of tasks that the requester computed itself. */
   readonly refereed: number
   readonly refereeBudget: number
 }
 
 /** One minus the confidence level. */
 const ALPHA = 0.05
-/** The probability that a volunteer who audits a lie exposes it, if half of the volunteers collude. */
+/** The probability that a volunteer's audit exposes a wrong result, assuming that half of the volunteers collude. */
 const HONEST_SHARE = 0.5
 
 /**
- * Reports on a campaign with a referee. If an audit exposes each wrong result with probability q, then n of them all escape with
- * probability (1 - q)^n; the bound is the largest n for which that is at least 5 %. Results that a majority decided against a
- * different answer are added in full.
+ * Computes the verification statistics of a campaign; undefined if it has no referee. If audits expose each wrong
+ * result with probability q, n wrong results all escape with probability (1 - q)^n. `wrongAtMost` is the largest n for
+ * which that probability is at least 5 %, plus the number of disputed results that only a majority decided.
  */
 export function confidenceOf(state: CoordinatorState): Confidence | undefined {
   if (state.config.referee === undefined) return undefined

@@ -132,7 +132,7 @@ function close(ctx: Context, index: number, task: TaskRecord, outcome: TaskOutco
   }
 }
 
-/** Accepts the referee's result if there is one, and otherwise that of the winners. */
+/** Accepts a result for the task: the referee's if the referee ran the task, otherwise that of the winning leases. */
 export function accept(ctx: Context, index: number, task: TaskRecord, winners: readonly LeaseRecord[]): void {
   const { config } = ctx.state
   const vote = task.reference?.vote ?? winners[0]?.vote
@@ -211,7 +211,10 @@ function settleDecidedTask(ctx: Context, index: number, task: TaskRecord): void 
   }
 }
 
-/** @param wrong the number of wrong answers to the task */
+/**
+ * Credits a lease whose result is correct.
+ * @param wrong the number of wrong results for the task
+ */
 function creditAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong: number): void {
   // An unreplicated result is no evidence for the node's reputation.
   const isEvidence = task.single === undefined && !lease.isSettled
@@ -223,8 +226,8 @@ function creditAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong:
 }
 
 /**
- * Handles an answer that differs from the accepted result. With a referee, only its own result justifies an accusation, and
- * not even that if the node resumed from a checkpoint that others may have forged.
+ * Handles a result that differs from the accepted one. In a campaign with a referee, the node is accused only if the
+ * referee ran the task and the node did not resume from another node's checkpoint, which may have been forged.
  */
 function rejectAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, against: readonly Digest[]): void {
   const isMisled = task.checkpoint !== undefined || lease.isResumed

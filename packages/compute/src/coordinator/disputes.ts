@@ -3,7 +3,7 @@ import { settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { groupVotes, type LeasesByStage, leasesByStage } from './votes.ts'
 
-/** Two leases with different results whose nodes support disputes; undefined if more replicas are needed instead. */
+/** Picks two leases with different results whose nodes support disputes. Returns undefined if there is no such pair. */
 function disputantsOf(
   { config, nodes }: CoordinatorState,
   task: TaskRecord,
@@ -36,7 +36,7 @@ export function awaitOrStartDispute(
   )
 }
 
-/** Starts bisecting two different answers. Returns false if their nodes cannot take part. */
+/** Starts a dispute between two different results of a task. Returns false if their nodes cannot take part. */
 export function startDispute(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): boolean {
   const disputants = disputantsOf(ctx.state, task, groupVotes(stages.revealed))
   if (disputants === undefined) return false

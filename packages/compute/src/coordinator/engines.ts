@@ -4,7 +4,7 @@ import { groupVotes, leasesByStage, missingReplicas } from './votes.ts'
 
 type HasEngine = Pick<NodeRecord, 'engine'>
 
-/** The engine shared by all entries that report one, or null if there are several or none. */
+/** Returns the engine that all the given nodes or leases report, or null if they report several or none. */
 export function onlyEngine(all: Iterable<HasEngine>): EngineName | null {
   let only: EngineName | null = null
   for (const { engine } of all) {
@@ -14,7 +14,7 @@ export function onlyEngine(all: Iterable<HasEngine>): EngineName | null {
   return only
 }
 
-/** Whether the entries cover as many engines as the campaign requires. Unreported engines do not count. */
+/** Whether the given nodes or leases cover as many engines as the campaign requires. Unknown engines do not count. */
 export function meetsEnginePolicy(
   { engines }: Pick<CoordinatorConfig, 'engines'>,
   all: readonly HasEngine[],
@@ -24,8 +24,8 @@ export function meetsEnginePolicy(
 }
 
 /**
- * The engine that the task's next replica may not run on, or null: that of f+1 equal votes which are all from one engine,
- * and that of all replicas so far when the next one is the last.
+ * Returns the engine that the task's next replica must not use, or null. An engine is excluded if the referee used it,
+ * if it alone produced f+1 equal votes, or if all replicas so far use it and only one remains to be assigned.
  */
 export function excludedEngine(state: CoordinatorState, task: TaskRecord): EngineName | null {
   if (state.config.engines !== 'diverse') return null
@@ -36,7 +36,7 @@ export function excludedEngine(state: CoordinatorState, task: TaskRecord): Engin
   return onlyEngine([...live, ...committed, ...asked, ...revealed])
 }
 
-/** The engine of f+1 equal votes that do not count yet, because no other engine agrees. */
+/** If a diverse campaign has f+1 equal votes that all come from one engine, returns that engine; otherwise null. */
 export function singleEngineMajority(
   config: CoordinatorConfig,
   revealed: readonly LeaseRecord[],
@@ -59,7 +59,7 @@ export function missingEngineReason(engine: EngineName): string {
   return `needs an engine other than ${engine}`
 }
 
-/** Why a task with f+1 votes each for two results is undecidable. */
+/** Returns the reason reported for a task that is undecidable because two results have f+1 votes each. */
 export function contradictionReason(one: readonly HasEngine[], other: readonly HasEngine[]): string {
   const engines = [onlyEngine(one), onlyEngine(other)]
   const differ = engines[0] !== engines[1] && !engines.includes(null)

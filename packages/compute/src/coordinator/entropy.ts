@@ -11,12 +11,12 @@ export class Entropy {
     this.#seed = seed
   }
 
-  /** 128 bits. */
+  /** Returns the next pseudorandom 128-bit lease id. */
   leaseId(): LeaseId {
     return this.#draw().slice(0, 32) as LeaseId
   }
 
-  /** Uniform in [0, 2^32). */
+  /** Returns the next pseudorandom integer, uniform in [0, 2^32). */
   word(): number {
     return Number.parseInt(this.#draw().slice(0, 8), 16)
   }

@@ -15,7 +15,7 @@ import type {
 
 /** An input to the coordinator. The type names match the actions of the TLA+ specification. */
 export type CoordinatorEvent =
-  /** A node offered itself; its consent was verified. */
+  /** A node offered to work, and its consent was verified. */
   | {
       readonly type: 'offered'
       readonly now: Timestamp
@@ -30,7 +30,7 @@ export type CoordinatorEvent =
       readonly queue: number
       /** Protocol features that the node supports; absent for nodes of the first release. */
       readonly features?: readonly Feature[]
-      /** Its consecutive failures in other campaigns and the time of the last; absent if it has succeeded since. */
+      /** The node's consecutive failures in other campaigns; absent if its last task succeeded. */
       readonly failures?: FailureStreak
       /** A departed node to evict because the campaign is at its node limit. */
       readonly replaces: NodeId | null
@@ -46,16 +46,16 @@ export type CoordinatorEvent =
       readonly type: 'committed'
       readonly now: Timestamp
       readonly node: NodeId
-      /** Digest of the signed document. */
+      /** Digest of the signed document that contains the commitments. */
       readonly document: Digest
       readonly commits: readonly { readonly lease: LeaseId; readonly hash: Digest }[]
     }
-  /** Signed receipts, each checked for signature, campaign, task, module and input. */
+  /** A node revealed results. The signature, campaign, task, module and input of each receipt have been checked. */
   | {
       readonly type: 'revealed'
       readonly now: Timestamp
       readonly node: NodeId
-      /** Digest of the signed document. */
+      /** Digest of the signed document that contains the receipts. */
       readonly document: Digest
       readonly reveals: readonly Reveal[]
     }
@@ -66,14 +66,14 @@ export type CoordinatorEvent =
       readonly node: NodeId
       readonly lease: LeaseId
       readonly verdict: CheckVerdict
-      /** Why there is no verdict; otherwise empty. */
+      /** Why the checker gave no verdict; empty if it gave one. */
       readonly remark: string
     }
   /** The node is transferring large outputs, so its reveal timeouts restart. */
   | { readonly type: 'progressed'; readonly now: Timestamp; readonly node: NodeId }
   /** A volunteer has received more of the shared data. */
   | { readonly type: 'downloaded'; readonly now: Timestamp }
-  /** Leases that will give no result: silent, expired, failed, withheld, unreachable. */
+  /** These leases will yield no result, for example because they expired or their node is unreachable. */
   | {
       readonly type: 'lost'
       readonly now: Timestamp
@@ -88,7 +88,7 @@ export type CoordinatorEvent =
       readonly node: NodeId
       readonly leases: readonly LeaseId[]
     }
-  /** The requester has a checkpoint of the task. */
+  /** The requester has downloaded a single node's checkpoint of the task. */
   | {
       readonly type: 'saved'
       readonly now: Timestamp
@@ -103,7 +103,7 @@ export type CoordinatorEvent =
       readonly node: NodeId
       readonly lease: LeaseId
       readonly cpuTime: Milliseconds
-      /** Decimal. */
+      /** Fuel used so far, as a decimal string. */
       readonly fuel: string
     }
   /** The requester has downloaded a checkpoint that f+1 nodes agreed on. */
@@ -120,7 +120,7 @@ export type CoordinatorEvent =
       readonly task: number
       readonly leases: Disputants
     } & DisputeOutcome)
-  /** The requester has run a task itself. `reference` is null if its machine could not finish it. */
+  /** The requester has run a task itself. `reference` is the result, or null if the run could not finish. */
   | {
       readonly type: 'refereed'
       readonly now: Timestamp
@@ -134,7 +134,7 @@ export type CoordinatorEvent =
   | { readonly type: 'cancelled'; readonly now: Timestamp; readonly reason: string }
   /** The requester restarted. Effects that may not have run are emitted again. */
   | { readonly type: 'resumed'; readonly now: Timestamp }
-  /** Hands out leases. Their ids come from `entropy` (32 hexadecimal digits, fresh each time). */
+  /** Requests an assignment round. Lease ids are derived from `entropy`, 32 fresh hexadecimal digits. */
   | {
       readonly type: 'assign'
       readonly now: Timestamp
@@ -158,9 +158,9 @@ export interface Reveal {
   readonly vote: Vote
   /** Digest over module, input, output, trap and fuel. */
   readonly claim: Digest
-  /** 32 bytes in hexadecimal. */
+  /** The commitment's nonce: 32 bytes in hexadecimal. */
   readonly nonce: string
-  /** Set if the node says that it resumed from a checkpoint of other nodes. */
+  /** Set if the node reports that it resumed from a checkpoint made by other nodes. */
   readonly isResumed?: true
 }
 
@@ -174,7 +174,7 @@ export type CoordinatorEffect =
       readonly task: number
       readonly expiresIn: number
     }
-  /** Notifications for listeners: a node registered, a lease committed. */
+  /** Notifies listeners that a node has registered for the campaign. */
   | { readonly type: 'registered'; readonly node: NodeId }
   | {
       readonly type: 'committed'
@@ -197,7 +197,7 @@ export type CoordinatorEffect =
   | { readonly type: 'dispute'; readonly task: number; readonly leases: Disputants }
   /** Run the task in the requester's own sandbox. */
   | ({ readonly type: 'referee' } & RefereeRun)
-  /** An accepted result is in doubt. The task will be accepted again, with the same result or another, or become undecidable. */
+  /** An accepted result is in doubt, so its task is undecided again. It will be accepted anew or become undecidable. */
   | { readonly type: 'reopened'; readonly task: number }
   | ({ readonly type: 'settle'; readonly lease: LeaseId } & SettlementRecord)
   | { readonly type: 'accepted'; readonly task: number; readonly output: Digest }
@@ -212,9 +212,9 @@ export type CoordinatorEffect =
       readonly lease: LeaseId
       readonly reason: string
     }
-  /** Monitor a committed lease of an unreachable node, whose heartbeats must list it when it returns. */
+  /** Monitor a committed lease whose node is unreachable. When the node returns, its heartbeats must list the lease. */
   | { readonly type: 'watch'; readonly lease: LeaseId; readonly node: NodeId }
-  /** The task advanced, which earns its lease up to this much more time. */
+  /** Extend the lease by up to `by` milliseconds, because its task made progress. */
   | { readonly type: 'renew'; readonly lease: LeaseId; readonly by: Milliseconds }
   /** Stop expecting heartbeats for the lease. */
   | { readonly type: 'unwatch'; readonly lease: LeaseId }

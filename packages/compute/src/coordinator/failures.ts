@@ -8,7 +8,10 @@ import {
   type TaskRecord,
 } from './state.ts'
 
-/** `time` and `memory` are the campaign's limits; `volunteer-time` and `volunteer-memory` are a volunteer's lower ones. */
+/**
+ * Why a task failed. `time` and `memory` mean that it exceeded the campaign's limit; `volunteer-time` and
+ * `volunteer-memory`, that it exceeded a volunteer's lower limit.
+ */
 export type FailureCause = 'time' | 'memory' | 'volunteer-time' | 'volunteer-memory' | 'module' | 'engine'
 
 /** Why volunteers could not compute a task. */
@@ -23,7 +26,7 @@ export interface TaskFailure {
   readonly volunteers: number
 }
 
-/** Codes with which a worker reports that a task exceeded its own limits, which are below the campaign's. */
+/** Error codes for a task that exceeded the volunteer's own limits, which are lower than the campaign's. */
 export const OVER_VOLUNTEER_TIME = 'consent/task-time'
 export const OVER_VOLUNTEER_MEMORY = 'consent/task-memory'
 
@@ -36,11 +39,11 @@ const MESSAGES: Readonly<Record<FailureCause, string>> = {
   engine: 'the engine failed',
 }
 
-/** Attempts of one node at one task. Repeating helps only where the failure may be the machine's. */
+/** Maximum attempts of one node at one task. Failures that a retry is unlikely to fix use up several attempts. */
 export const MAX_ATTEMPTS = 4
 const ATTEMPTS: Readonly<Partial<Record<FailureCause, number>>> = { time: 1, module: 2, memory: 2 }
 
-/** The cause that a worker's error code stands for; undefined if the lease was lost without a failure of the task. */
+/** Maps a worker's error code to a failure cause; undefined if the code does not mean that the task itself failed. */
 export function causeOf(code: string): FailureCause | undefined {
   if (code === 'fault/wall-time') return 'time'
   if (code === 'fault/host-memory') return 'memory'
@@ -50,7 +53,7 @@ export function causeOf(code: string): FailureCause | undefined {
   return code.startsWith('fault/') || code === 'compute/internal' ? 'engine' : undefined
 }
 
-/** How many of a node's attempts a failure uses up. */
+/** Returns how many of a node's `MAX_ATTEMPTS` at a task a failure with this code uses up. */
 export function attemptsUsedBy(code: string): number {
   const cause = causeOf(code)
   return MAX_ATTEMPTS / ((cause && ATTEMPTS[cause]) ?? MAX_ATTEMPTS)
@@ -60,7 +63,7 @@ export function isVolunteerLimit(code: string): boolean {
   return code === OVER_VOLUNTEER_TIME || code === OVER_VOLUNTEER_MEMORY
 }
 
-/** Remembers a failure that a worker reported, for the researcher and for `hasFailed`. */
+/** Records a task failure that a worker reported, for the campaign report and for deciding when to give up. */
 export function recordFailure(
   { changes }: Context,
   task: TaskRecord,
@@ -74,8 +77,8 @@ export function recordFailure(
 }
 
 /**
- * Whether to give up on a task that nobody is computing. That takes failures of 2f+3 owners, or a period in which no known volunteer
- * could take it. So a single volunteer cannot fail a task that another one can compute.
+ * Whether to give up on a task that no node is computing. It must have failed for 2f+3 operators, or have had no
+ * eligible volunteer for a grace period, so that one volunteer cannot fail a task that another can compute.
  */
 export function hasFailed({ state, now }: Context, task: TaskRecord): boolean {
   if (task.failures === undefined) return false
@@ -104,7 +107,10 @@ function hasRunningTasks({ leases }: CoordinatorState): boolean {
   return leases.values().some(({ stage, away }) => stage === 'live' && !away)
 }
 
-/** The most frequent failure of a task without a result. The campaign's own limits say more than a volunteer's, so they come first. */
+/**
+ * Returns the most frequent failure of a task without a result. Failures caused by a volunteer's own limits count only
+ * if there are no others.
+ */
 export function failureOf({ failures, outcome }: TaskRecord): TaskFailure | undefined {
   if (failures === undefined || outcome?.kind === 'accepted') return undefined
   const all: FailureRecord[] = Object.values(failures)
@@ -122,7 +128,7 @@ export function failureOf({ failures, outcome }: TaskRecord): TaskFailure | unde
   }
 }
 
-/** The reason of a task that ends with this failure. */
+/** Formats a failure as the reason why its task is undecidable. */
 export function describeFailure({ message, volunteers }: TaskFailure): string {
   return `failed on ${volunteers === 1 ? '1 volunteer' : `${volunteers} volunteers`}: ${message}`
 }

@@ -8,13 +8,13 @@ import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
 /** Longest wait for an absent replica before another node gets its task. */
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 
-/** The lease, if this node holds it. Messages about other nodes' leases are ignored even if validly signed. */
+/** Returns the lease only if this node holds it, so that a node's messages cannot affect other nodes' leases. */
 export function leaseOf(ctx: Context, lease: LeaseId, node: NodeId): LeaseRecord | undefined {
   const record = ctx.state.leases.get(lease)
   return record?.node === node ? record : undefined
 }
 
-/** Takes a lease off its node's load when it stops being live. */
+/** Stops monitoring a lease that has committed or ended, and subtracts it from its node's in-flight count. */
 export function releaseLeaseSlot(ctx: Context, lease: LeaseRecord): void {
   if (lease.stage === 'live' || lease.away) ctx.effects.push({ type: 'unwatch', lease: lease.id })
   if (lease.stage === 'live' && !lease.away) changeLoad(ctx, lease.node, -1)
@@ -37,8 +37,8 @@ function removeLease(ctx: Context, lease: LeaseRecord): void {
 }
 
 /**
- * Handles a lease that yields no result for now. An unreachable node's lease is kept while its task is undecided; any
- * other is removed. The task then needs another replica, so the caller must evaluate it.
+ * Handles a lost lease. The lease is removed, unless its node is only unreachable and the task is still undecided. The
+ * task then needs another replica, so the caller must re-evaluate the task.
  * @param blame overrides the classification derived from `cause`
  */
 export function loseLease(
@@ -77,8 +77,8 @@ export function loseLease(
 }
 
 /**
- * Marks a node that lost a lease after committing to it. A delayed reveal request or a dispute shows a node that its
- * task is replicated, and a cheating node would then disappear until the other replicas finish.
+ * Marks a node that committed to a result but never revealed it, so that its results are always replicated. A cheater
+ * can tell from a delayed reveal request that it is being checked, and would otherwise escape by disappearing.
  */
 function markWithholder({ state, changes }: Context, { node: id, commitment }: LeaseRecord): void {
   const node = state.nodes[id]

@@ -27,14 +27,19 @@ export interface LivenessLoss {
   readonly lease: LeaseId
   readonly node: NodeId
   /**
+   * Why the lease is lost.
    * - `silent`: no message from the node, which may be asleep; the lease stays monitored
-   * - `forgotten`: the node is online but lacks the lease; `undelivered`: it may never have received it
+   * - `forgotten`: the node is online but no longer has the lease
+   * - `undelivered`: the node is online but may never have received the lease
    * - `expired`: heartbeats continued until the lease expired, but no commitment arrived
    */
   readonly reason: 'silent' | 'expired' | 'forgotten' | 'undelivered'
 }
 
-/** @param silence time without a message after which a lease or node counts as silent; a few heartbeat intervals */
+/**
+ * Creates an empty failure detector.
+ * @param silence how long a lease or node may go without a message before it counts as silent
+ */
 export function initialLiveness(silence: Milliseconds): LivenessState {
   return { leases: new Map(), nodes: new Map(), silence }
 }

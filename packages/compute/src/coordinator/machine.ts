@@ -28,9 +28,9 @@ export interface CoordinatorStep {
 }
 
 /**
- * The coordinator of one campaign. Deterministic: the same state and event give the same state and effects. `state`
- * is changed in place and returned (see CoordinatorState). An event about a lease, node or task that is not known,
- * or that comes twice or too late, changes nothing.
+ * Applies one event to a campaign's coordinator, mutating and returning `state`. Deterministic: the same state and
+ * event give the same state and effects. Duplicate and late events, and events about unknown leases, nodes or tasks,
+ * change nothing.
  */
 export function step(state: CoordinatorState, event: CoordinatorEvent): CoordinatorStep {
   const ctx: Context = { state, now: event.now, effects: [], changes: new Set() }

@@ -8,7 +8,10 @@ import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord, Task
 const MAX_SLOTS = 64
 /** Maximum uncommitted leases per node, however fast. It limits how many tasks one stalled node can block. */
 const MAX_WINDOW = 256
-/** Time that a consent must have left where the time limit is only a ceiling: most tasks are shorter, and checkpoints save the rest. */
+/**
+ * Minimum remaining lifetime of a node's consent if the campaign's time limit is only a ceiling. The full limit is not
+ * required, because most tasks are shorter and longer ones save checkpoints.
+ */
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 
 /** Registers a node with its capabilities, or updates its record (CMP-10). */
@@ -81,7 +84,7 @@ export function isEligible(state: CoordinatorState, node: NodeRecord, now: Times
   )
 }
 
-/** The terms for a node that does not support the campaign's extension; undefined if it does or there is none. */
+/** Returns the base manifest's terms if the node does not support the campaign's manifest extension; else undefined. */
 export function baseTermsFor(
   { config, nodes }: CoordinatorState,
   node: NodeId,

@@ -5,14 +5,14 @@ import { leaseOf, settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { leasesByStage, missingReplicas } from './votes.ts'
 
-/** The smallest CPU share of a consent is 1 %, so CPU time takes at most this multiple on the clock. */
+/** Maximum ratio of wall-clock time to CPU time, because the smallest CPU share that a consent can set is 1 %. */
 const MAX_THROTTLING = 100
-/** A replacement with more CPU time than this is not cancelled in favor of a returning node. */
+/** A replacement replica that has used more CPU time than this is not cancelled when the original node returns. */
 const MAX_DISCARDED_TIME: Milliseconds = 600_000
 
 /**
- * Records a replica's progress, which renews its lease and the campaign. Renewals end at twice the task's time limit, which leaves
- * room for work that is repeated after a crash.
+ * Records a replica's progress, which renews its lease and the campaign. Renewals stop once the replica has used twice
+ * the task's time limit; the margin allows for work repeated after a crash.
  */
 export function recordProgress(ctx: Context, event: CoordinatorEvent & { type: 'advanced' }): void {
   const lease = leaseOf(ctx, event.lease, event.node)
@@ -41,7 +41,7 @@ export function isExpired({ state: { config, advancedAt }, now }: Context): bool
   return config.stallTimeout !== undefined && now >= (advancedAt ?? now) + config.stallTimeout
 }
 
-/** Records a downloaded checkpoint. Absent replicas that are behind it are cancelled: resuming from it is quicker. */
+/** Records a downloaded checkpoint, and cancels the away leases that have made less progress than the checkpoint. */
 export function recordCheckpoint(
   ctx: Context,
   event: CoordinatorEvent & { type: 'checkpoint-stored' },
@@ -57,8 +57,8 @@ export function recordCheckpoint(
 }
 
 /**
- * Cancels the least advanced replicas of a long task that has more than it needs, after an absent one has returned.
- * The returning node's progress is unverified, so it displaces only replicas that have done little.
+ * Cancels the least advanced replicas of a task that has too many after an away node returned. That node's progress is
+ * unverified, so other nodes' replicas are cancelled only if they have used little CPU time.
  */
 export function cancelSurplus(ctx: Context, task: TaskRecord, returned: LeaseRecord): void {
   const { state } = ctx
@@ -74,7 +74,7 @@ export function cancelSurplus(ctx: Context, task: TaskRecord, returned: LeaseRec
   }
 }
 
-/** The state of a task's most advanced replica, or of its checkpoint; undefined before the first report. */
+/** Returns the progress of a task's most advanced replica or checkpoint; undefined before the first report. */
 export function progressOf(
   state: CoordinatorState,
   task: TaskRecord,

@@ -4,20 +4,20 @@ import type { Context } from './context.ts'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultOrder, TaskRecord } from './state.ts'
 
 /**
- * One in this many results of a trusted node is spot-checked. A node that cheats occasionally gets fewer wrong results
- * than this accepted, on average, before it is caught.
+ * One in this many results of a trusted node is spot-checked. On average, a node that cheats occasionally is caught
+ * before this many of its wrong results are accepted.
  */
 export const SPOT_CHECK_ONE_IN = 32
 
 /**
- * At least one of this many consecutive results of a node is spot-checked, so a run of wrong results of this length is
+ * Maximum number of results from one spot check of a node to the next. A run of this many wrong results is therefore
  * caught before any of them is accepted.
  */
 const MAX_SPOT_CHECK_INTERVAL = 10
 
 /**
- * Later results of a node that other nodes must confirm before its unreplicated result is accepted. This catches a node
- * that alternates correct and wrong results.
+ * How many of a node's later results other nodes must confirm before its unreplicated result is accepted. Requiring
+ * several catches a node that alternates correct and wrong results.
  */
 export const CONFIRMATIONS = 4
 
@@ -31,9 +31,9 @@ const MAX_UNTRUSTED_TASKS = 3
 export interface UnreplicatedWork {
   /** Number of unreplicated tasks. */
   count: number
-  /** Nodes with unreplicated results that no later result confirms. Their next vote checks those too. */
+  /** Nodes that have unconfirmed unreplicated results. Such a node's next vote also serves to confirm those results. */
   readonly unchecked: Set<NodeId>
-  /** Undecided tasks of each node. */
+  /** Number of undecided tasks of each node. */
   readonly undecided: Map<NodeId, number>
 }
 
@@ -86,9 +86,9 @@ export function unreplicatedWork(state: CoordinatorState): UnreplicatedWork {
 }
 
 /**
- * The next step for an unreplicated task: the lease to reveal, `wait`, or `vote` to require f+1 nodes after all. A vote
- * is needed when the result is drawn for a spot check (which its node cannot know before committing), when the node is
- * lost, or when another replica exists.
+ * Decides the next step for an unreplicated task. Returns the lease to reveal, `wait`, or `vote` if the task now needs
+ * f+1 nodes because it was chosen for a spot check, lost its node or has another replica. A node cannot predict a spot
+ * check before it commits.
  */
 export function nextUnreplicatedStep(
   ctx: Context,
@@ -114,9 +114,8 @@ export function nextUnreplicatedStep(
 }
 
 /**
- * Whether to keep waiting for an away node's unreplicated task, for example while the owner uses the computer. Other
- * nodes can take new tasks meanwhile. A node that has committed is not awaited: it may be a cheater waiting for others
- * to compute the result.
+ * Whether to keep waiting for an unreplicated task whose node is away, while other nodes can take new tasks. There is
+ * no wait for a node that has committed, because it may be a cheater waiting for others to compute the result.
  */
 function isAwaited({ state, now }: Context, { stage, issued }: LeaseRecord): boolean {
   const { config, nextFresh } = state
@@ -135,8 +134,8 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
 }
 
 /**
- * Counts an unreplicated answer, and returns one in how many is checked. With a referee a node's first answers in a campaign are
- * checked more often: its votes on the tasks of others say little, because colluders can tell that they are not alone there.
+ * Counts an unreplicated result of the node, and returns n such that one in n is spot-checked. With a referee, a node's
+ * first results are checked more often, because colluders can behave honestly on tasks that they know to be replicated.
  */
 function spotCheckInterval({ state, changes }: Context, id: NodeId): number {
   const node = state.nodes[id]
@@ -200,9 +199,10 @@ export function confirmedUnreplicated(state: CoordinatorState): LeaseRecord[] {
 }
 
 /**
- * The confirmed unreplicated results to accept before they reach `CONFIRMATIONS`: all of them when nothing else is
- * undecided; those of idle nodes when the campaign's last tasks are slow; and the oldest when the `provisional` limit
- * is nearly reached.
+ * Returns the unreplicated results to accept early, with at least one confirmation but fewer than `CONFIRMATIONS`:
+ * - all of them, when no other task is undecided
+ * - those of idle nodes, when the campaign's last tasks are slow
+ * - the oldest, when the `provisional` limit is nearly reached
  * @param length the current number of unreplicated tasks
  */
 export function unreplicatedToAccept(state: CoordinatorState, now: Timestamp, length: number): LeaseRecord[] {
@@ -247,8 +247,8 @@ function lastUnreplicated(
 }
 
 /**
- * The tasks to spot-check among those last results. Each check involves f more nodes and confirms their results too, so
- * a fraction of the nodes is enough.
+ * Picks tasks to spot-check among the last unreplicated results of idle nodes. Each check involves f other nodes and
+ * confirms their results too, so only one in f+1 is picked.
  */
 export function tasksToSpotCheck(state: CoordinatorState, now: Timestamp): number[] {
   const due = lastUnreplicated(state, now).filter((lease) => !isConfirmed(state, lease))

@@ -9,7 +9,7 @@ export interface StateRecord {
   readonly value: string | null
 }
 
-/** Serializes the parts of the state under these keys. */
+/** Serializes the parts of the state that these keys name, one journal record per key. */
 export function recordsOf(state: CoordinatorState, keys: Iterable<RecordKey>): StateRecord[] {
   return [...keys].map((key) => {
     const value = partAt(state, key)

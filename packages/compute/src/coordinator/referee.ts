@@ -5,9 +5,9 @@ import type { RefereeRun, Reference } from './types.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
-/** CPU time that the referee may use even beyond its share, so that small campaigns of short tasks are covered. */
+/** CPU time that the referee may use regardless of its budget, so that it can check small campaigns of short tasks. */
 const MIN_ALLOWANCE: Milliseconds = 30_000
-/** Each run counts at least this much against that allowance, for starting it. */
+/** Minimum CPU time charged for one referee run, to cover its start-up cost. */
 const MIN_CHARGE: Milliseconds = 500
 
 /** The number of replicas that a task gets when all nodes agree. */
@@ -16,18 +16,21 @@ export function plannedReplicas({ f, adaptive, audited }: CoordinatorConfig): nu
   return audited ? f + 1 : 2 * f + 1
 }
 
-/** How many whole tasks the referee may compute: its share of the planned computations, or of the actual ones if those are more. */
+/**
+ * Returns how many tasks the referee may compute: a fixed share of the campaign's planned or actual replica count,
+ * whichever is larger.
+ */
 export function refereeBudget({ config, referee }: CoordinatorState): number {
   const share = config.referee?.share ?? 0
   if (share === 0) return 0
   return Math.max(1, Math.floor(share * Math.max(config.count * plannedReplicas(config), referee.answers)))
 }
 
-/** The part of the budget that is reserved for audits, and the most that they may take. Disputes have the rest. */
+/** The fraction of the referee's budget that is reserved for audits. Disputes may use the rest. */
 export const AUDIT_PART = 1 / 3
 const MAX_AUDIT_PART = 1 / 2
 
-/** Whether the referee can afford another audit. Disputes cannot use up the reserved part, so liars cannot end the audits. */
+/** Whether the referee's budget allows another audit. Part of it is reserved, so disputes cannot crowd out audits. */
 export function canAffordAudit(state: CoordinatorState): boolean {
   const { computed, audits = 0, failures = 0 } = state.referee
   const budget = refereeBudget(state)
@@ -35,7 +38,7 @@ export function canAffordAudit(state: CoordinatorState): boolean {
   return audits + 1 <= part * budget
 }
 
-/** Whether the referee can afford another dispute. It always can for f+1 of them, each of which removes a liar. */
+/** Whether the referee's budget allows another dispute. At least f+1 are allowed, because each one exposes a liar. */
 function canAffordDispute(state: CoordinatorState): boolean {
   const { computed, audits = 0, failures = 0, shortRuns = 0 } = state.referee
   const budget = refereeBudget(state)
@@ -43,13 +46,13 @@ function canAffordDispute(state: CoordinatorState): boolean {
   return budget > 0 && computed + failures - audits - shortRuns < Math.max(state.config.f + 1, allowed)
 }
 
-/** A run within the minimum allowance, or undefined if that is used up. */
+/** Plans a referee run that is limited to the remaining `MIN_ALLOWANCE` of CPU time; undefined if none remains. */
 export function shortRun(state: CoordinatorState, task: number): RefereeRun | undefined {
   const timeLimit = Math.ceil(MIN_ALLOWANCE - state.referee.cpuTime)
   return refereeBudget(state) > 0 && timeLimit > 0 ? { task, timeLimit } : undefined
 }
 
-/** The run with which the referee can settle a dispute, or undefined if it cannot afford one or has failed at the task. */
+/** Plans a referee run to settle a dispute; undefined if the budget is used up or the referee failed at this task. */
 export function disputeRun(state: CoordinatorState, index: number, task: TaskRecord): RefereeRun | undefined {
   if (task.hasRefereeFailed) return undefined
   return canAffordDispute(state) ? { task: index } : shortRun(state, index)

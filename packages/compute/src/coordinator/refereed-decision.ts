@@ -12,19 +12,19 @@ import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import type { Reference } from './types.ts'
 import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey } from './votes.ts'
 
-/** The last replica of a long task is not held back beyond this time, because checkpoints need f+1 running replicas. */
+/** Maximum time for which a task's last replica is deferred, because agreed checkpoints need f+1 running replicas. */
 const MAX_HOLD: Milliseconds = 600_000
-/** A replica that reports no progress is never considered late before this time. */
+/** Minimum time before a replica that reports no progress is considered late. */
 const MIN_LATENESS: Milliseconds = 30_000
 
-/** A task that took less than this is cheaper to run whole than to bisect. */
+/** Minimum task duration for a dispute to use bisection. Rerunning a shorter task is cheaper. */
 const MIN_BISECTED: Milliseconds = 30_000
 
 /** The next step for a task of a campaign with a referee. */
 export type RefereedStep =
   | { readonly kind: 'accepted'; readonly winners: readonly LeaseRecord[] }
   | { readonly kind: 'undecidable'; readonly reason: string }
-  /** No answers differ, but fewer than f+1 are there. */
+  /** All results so far are equal, but there are fewer than f+1. */
   | { readonly kind: 'no-quorum' }
   | { readonly kind: 'waiting' }
 
@@ -38,8 +38,9 @@ interface OpenTask {
 }
 
 /**
- * Decides a task of a campaign with a referee. Different answers are settled by the requester's own execution, never by a
- * majority while the budget lasts. Equal answers of f+1 nodes are accepted unless they are drawn for an audit or in doubt.
+ * Decides the next step for a task in a campaign with a referee. If results differ, the requester runs the task itself
+ * while its budget lasts. f+1 equal results are accepted unless they are chosen for an audit or their nodes are
+ * suspected.
  */
 export function nextRefereedStep(
   ctx: Context,
@@ -69,7 +70,10 @@ export function nextRefereedStep(
   return { kind: 'no-quorum' }
 }
 
-/** The votes for a result that may be kept if the campaign ends now: none differs, and they are as many as were ever needed. */
+/**
+ * Returns the task's votes if they are unanimous and reach the quorum, so that the result can be kept when the campaign
+ * ends early.
+ */
 export function unopposedVotes(state: CoordinatorState, task: TaskRecord): LeaseRecord[] | undefined {
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
   if (votes === undefined || other !== undefined || task.reference !== undefined) return undefined
@@ -87,7 +91,9 @@ function releaseLastReplica(ctx: Context, { index, task, stages }: OpenTask): vo
   wantReplicas(ctx, index, task, task.wanted + 1)
 }
 
-/** Accepts the referee's result. Where engines must be diverse, a node with another engine must have given it too. */
+/**
+ * Accepts the referee's result. In a diverse campaign, a node with another engine must first return the same result.
+ */
 function followReference(ctx: Context, open: OpenTask, reference: Reference): RefereedStep {
   const { config } = ctx.state
   const { revealed } = open.stages
@@ -134,7 +140,7 @@ function settleDispute(
   return { kind: 'undecidable', reason: `${stages.revealed.length} answers do not all agree, and ${cause}` }
 }
 
-/** Accepts equal answers of f+1 nodes, once the remaining replicas and any audit have had their turn. */
+/** Accepts f+1 equal results, after waiting for the remaining replicas and for any audit. */
 function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): RefereedStep {
   const { state } = ctx
   const { index, task, stages } = open
@@ -174,7 +180,10 @@ function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): R
   return WAITING
 }
 
-/** Whether to wait a little for answers beyond the first f+1. One that comes later still reopens the task if it differs. */
+/**
+ * Whether to wait briefly for the replicas beyond the first f+1. A different result that arrives after the wait still
+ * reopens the task.
+ */
 function awaitsReplicas(ctx: Context, { index, task, stages }: OpenTask): boolean {
   const { state, now } = ctx
   const { stragglerFloor, stragglerFactor } = state.config.policy
@@ -205,7 +214,7 @@ function requireAuditor({ changes }: Context, { index, task }: OpenTask): void {
   changes.add(`task/${index}`)
 }
 
-/** Asks for one more answer unless one is outstanding. Returns false if the task has had too many. */
+/** Requests one more replica unless one is outstanding. Returns false if the task has exceeded its replica limit. */
 function addReplica(ctx: Context, { index, task, stages }: OpenTask): boolean {
   const isWaiting = stages.live.length + stages.committed.length + stages.asked.length > 0
   wantReplicas(ctx, index, task, isWaiting ? 0 : stages.revealed.length + 1)

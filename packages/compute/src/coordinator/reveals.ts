@@ -6,8 +6,8 @@ import type { LeaseRecord, TaskRecord } from './state.ts'
 import { type LeasesByStage, missingReplicas } from './votes.ts'
 
 /**
- * A result that took this much CPU time is collected at once, because its machine may be off by the time the others finish. Only the
- * requester sees it, so no replica can copy it.
+ * CPU time above which a result is revealed without waiting for other replicas, because its machine may be off by the
+ * time they finish. Only the requester sees the result, so no replica can copy it.
  */
 const LONG_TASK: Milliseconds = 60_000
 

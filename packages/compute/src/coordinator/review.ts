@@ -6,8 +6,9 @@ import type { Vote } from './types.ts'
 import { leasesByStage, voteKey } from './votes.ts'
 
 /**
- * Records who gave the accepted result. A node is cleared if, without it, f+1 lies would have passed.
- * @param wrong the number of wrong answers to the task
+ * Records a node that voted for the accepted result. If it alone contradicted f+1 wrong results and the referee
+ * confirmed its result, it becomes a cleared node.
+ * @param wrong the number of wrong results for the task
  */
 export function recordWitness(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong: number): void {
   const { state, changes } = ctx
@@ -74,7 +75,7 @@ export function markStopped(ctx: Context, id: NodeId): void {
   doubtNode(ctx, id)
 }
 
-/** Notes whether the result that is being accepted replaces another. */
+/** Marks the task as corrected if the result being accepted differs from one that was accepted earlier. */
 export function recordCorrection(ctx: Context, task: TaskRecord, vote: Vote): void {
   const { delivered } = task
   delete task.delivered
@@ -84,7 +85,9 @@ export function recordCorrection(ctx: Context, task: TaskRecord, vote: Vote): vo
   if (delivered.witnesses > 1) recordConspiracy(ctx)
 }
 
-/** Puts every result in doubt that neither an auditor nor a cleared node confirms. */
+/**
+ * Records that collusion was detected, and schedules a review of all results that no auditor or cleared node confirmed.
+ */
 export function recordConspiracy(ctx: Context): void {
   if (ctx.state.referee.hasConspiracy) return
   ctx.state.referee.hasConspiracy = true
@@ -97,7 +100,7 @@ function scheduleReview({ state, changes }: Context): void {
 }
 
 /**
- * Continues the review: reopens up to `limit` accepted results whose witnesses are in doubt.
+ * Continues the review of accepted results: reopens up to `limit` tasks whose voters are no longer credible.
  * @returns the reopened tasks, which the caller must evaluate
  */
 export function reviewResults(ctx: Context, limit: number): number[] {
@@ -120,7 +123,7 @@ export function reviewResults(ctx: Context, limit: number): number[] {
   return reopened
 }
 
-/** Makes an accepted task undecided again. Its witnesses become revealed leases, so that their votes are counted as before. */
+/** Makes an accepted task undecided again. Its voters' leases are restored as revealed, so their votes still count. */
 export function reopenTask({ state, changes, effects }: Context, index: number, task: TaskRecord): void {
   if (task.outcome?.kind !== 'accepted') return
   const { vote } = task.outcome

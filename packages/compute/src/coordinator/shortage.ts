@@ -13,7 +13,7 @@ export function isStuck({ stuckSince, active, tasks }: CoordinatorState): boolea
   return false
 }
 
-/** Tracks since when a task has needed a replica that no registered node could take. */
+/** Updates the task's `stuckSince`: the time since which it has needed a replica that no registered node can take. */
 export function trackStuckTask(ctx: Context, index: number, task: TaskRecord): void {
   const { state, now } = ctx
   const barred = excludedEngine(state, task)
@@ -27,7 +27,7 @@ export function trackStuckTask(ctx: Context, index: number, task: TaskRecord): v
   task.stuckSince = since
 }
 
-/** Tracks since when the unassigned tasks have had no eligible node, once any node has registered. */
+/** Updates the campaign's `stuckSince`: the time since which no registered node can take the unassigned tasks. */
 export function trackUnassignedTasks(ctx: Context): void {
   const { state, now } = ctx
   const isWaiting = state.nextFresh < state.config.count && Object.keys(state.nodes).length > 0
@@ -45,7 +45,10 @@ export function describeShortage(ctx: Context, index: number, task: TaskRecord):
   return shortage(ctx, task, isFresh ? null : excludedEngine(ctx.state, task))
 }
 
-/** @param barred the engine that cannot contribute further votes to the task */
+/**
+ * Describes why the task lacks volunteers.
+ * @param barred the engine that cannot contribute further votes to the task
+ */
 function shortage(ctx: Context, task: TaskRecord, barred: EngineName | null): string {
   const { state, now } = ctx
   const { config } = state

@@ -37,18 +37,20 @@ export interface CoordinatorState {
   open: number
   /** When the pool last gained a node, or 0. */
   poolChangedAt: Timestamp
-  /** Since when unassigned tasks have had no eligible node, although nodes had registered. */
+  /** The time since which none of the registered nodes has been eligible for the unassigned tasks. */
   stuckSince: Timestamp | null
   /** Set once the checker has passed a result, which shows that it works. */
   isCheckerProven?: true
-  /** The longest turnaround of an accepted result, with a checker or a referee; absent before the first. */
+  /**
+   * The longest time from assignment to commitment of any accepted result. Tracked only with a checker or a referee.
+   */
   slowestRight?: Milliseconds
   /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
   advancedAt?: Timestamp
   /** Unused unless the campaign has a referee. */
   readonly referee: RefereeState
   readonly accusations: AccusationRecord[]
-  /** Decimal fuel by node. */
+  /** The fuel credited to each node, as a decimal string. */
   readonly credit: Record<NodeId, string>
   /** Each node's latest results that other nodes confirmed, oldest first (see `provisional.ts`). */
   readonly confirmed: Record<NodeId, readonly ResultOrder[]>
@@ -63,21 +65,21 @@ export interface CoordinatorConfig {
   readonly deadline: Timestamp
   /** The campaign also expires when no task advances for this long. */
   readonly stallTimeout?: Milliseconds
-  /** Present if the campaign has an extension: what applies instead to nodes without the feature `long-tasks`. */
+  /** The base manifest's terms, which apply to nodes without the feature `long-tasks`. Absent without an extension. */
   readonly base?: {
     readonly deadline: Timestamp
-    /** Whether they give the module less memory than it declares. */
+    /** Whether these terms give the module less memory than it declares. */
     readonly hasLessMemory: boolean
   }
   readonly minReputation: number
   readonly wallTime: Milliseconds
-  /** Absent in older journals, where it means `any`. */
+  /** Which engines must agree on a result. Absent in older journals, where it means `any`. */
   readonly engines?: EnginePolicy
   /** Set if a trusted node may compute a task alone. */
   readonly adaptive?: AdaptivePolicy
-  /** Set if f+1 nodes get each task. Without this or `adaptive`, 2f+1 do. */
+  /** Set if each task gets f+1 replicas. Without this or `adaptive`, each gets 2f+1. */
   readonly audited?: true
-  /** Absent if a checker or the majority decides, as in all campaigns of earlier versions. */
+  /** The referee's settings. Absent if a checker or the majority decides, as in all campaigns of earlier versions. */
   readonly referee?: RefereePolicy
   /** If set, only nodes with a signed claim that they sandbox tasks get work. */
   readonly claims?: true
@@ -90,7 +92,7 @@ export interface CoordinatorConfig {
 
 /** Timeouts and limits for scheduling. Times are in milliseconds. */
 export interface CoordinatorPolicy {
-  /** Added to a lease's computed length: fetching, queueing, a slow network. */
+  /** Extra time added to each lease for fetching, queueing and network delays. */
   readonly leaseSlack: Milliseconds
   /** Minimum wait for stragglers once f+1 replicas have committed. */
   readonly stragglerFloor: Milliseconds
@@ -98,28 +100,30 @@ export interface CoordinatorPolicy {
   readonly stragglerFactor: number
   /** A reveal that has not arrived within this time, including its outputs, counts as withheld. */
   readonly revealTimeout: Milliseconds
-  /** With a small pool, how long it must be unchanged before tasks start on fewer than 2f+1 nodes. */
+  /** How long a small pool of nodes must stay unchanged before tasks start on fewer than 2f+1 nodes. */
   readonly poolSettle: Milliseconds
-  /** After this multiple of 2f+1 failures, a task backs off exponentially between replicas. */
+  /** A task's new replicas are delayed with exponential backoff once it has failed `lossFactor` × (2f+1) times. */
   readonly lossFactor: number
-  /** After this multiple of 2f+1 votes without a decision, a task is undecidable. */
+  /** A task is undecidable after `voteFactor` × (2f+1) votes without a decision. */
   readonly voteFactor: number
-  /** Back-off of a node after its n-th loss in a row: base times 2^(n-1), at most the cap. */
+  /** A node's backoff after its first lost lease. It doubles with each consecutive loss, up to `backoffCap`. */
   readonly backoffBase: Milliseconds
   readonly backoffCap: Milliseconds
   /** Back-off of a node that reported being busy. */
   readonly busyBackoff: Milliseconds
-  /** Leases beyond its slots that a node gets before it is known to be quick. */
+  /** How many leases a node initially gets beyond its number of slots. */
   readonly prefetch: number
   /** A commitment within this time of the assignment grows the node's lease window. */
   readonly quickTurnaround: Milliseconds
-  /** A commitment later than this shrinks the window. */
+  /** A commitment that takes longer than this after the assignment shrinks the node's lease window. */
   readonly slowTurnaround: Milliseconds
-  /** How long a task that failed on every volunteer waits for a new one. Missing in older journals, like the next two. */
+  /**
+   * How long a task that failed on every volunteer waits for a new volunteer. Older journals lack the grace periods.
+   */
   readonly failureGrace: Milliseconds
-  /** The wait instead if the task only exceeded the volunteers' own limits, or some volunteer completed it. */
+  /** Replaces `failureGrace` if the task only exceeded the volunteers' own limits, or some volunteer completed it. */
   readonly misfitGrace: Milliseconds
-  /** The wait instead while a volunteer that has not failed at the task is offline or paused. */
+  /** Replaces `failureGrace` while a volunteer that has not failed at the task is offline or paused. */
   readonly absenceGrace: Milliseconds
 }
 
@@ -157,9 +161,9 @@ export interface TaskRecord {
   tried: Record<NodeId, { readonly failures: number; readonly until: Timestamp }>
   /** Nodes whose consent rules this task out, each with the id of that consent. */
   misfits?: Record<NodeId, string>
-  /** When stragglers are no longer waited for. */
+  /** The time at which the task stops waiting for slow replicas. */
   stragglersUntil: Timestamp | null
-  /** Since when no node has been eligible for the task. */
+  /** The time since which no node has been eligible for the task. */
   stuckSince: Timestamp | null
   outcome: TaskOutcome | null
   /** The leases in an ongoing dispute, or `over` after an inconclusive one. */
@@ -176,36 +180,36 @@ export interface TaskRecord {
   cpuTime?: Milliseconds
   /** How many votes for the accepted result came from each engine; missing while there is none. */
   agreed?: Readonly<Partial<Record<EngineName, number>>>
-  /** `held`: the last replica is assigned only after another has answered. `released`: that has happened. */
+  /** `held` while the last replica is deferred until another replica returns a result; `released` afterwards. */
   lastReplica?: 'held' | 'released'
   /** Who was drawn to audit the result; absent before the draw. */
   audit?: 'referee' | 'volunteer' | 'none'
   /** Set if the task had a single replica and was drawn for a spot check. */
   isSpotChecked?: true
-  /** Set while the task needs the answer of a node that is drawn at random. */
+  /** Set while the task needs a result from an auditor, a node chosen at random. */
   needsAuditor?: true
   reference?: Reference
-  /** With a referee: the nodes that were offered the task's checkpoint. */
+  /** The nodes that were offered the task's checkpoint. Tracked only in campaigns with a referee. */
   resumers?: readonly NodeId[]
   /** Set if the requester's machine could not compute the task. */
   hasRefereeFailed?: true
   /** The nodes that gave the accepted result, unless the referee computed it. */
   witnesses?: readonly Witness[]
-  /** The result that was accepted before the task was reopened, and its number of witnesses. */
+  /** The result that was accepted before the task was reopened, and how many nodes had voted for it. */
   delivered?: { readonly vote: Vote; readonly witnesses: number }
-  /** Set if the task was computed again after a lie. */
+  /** Set if the task was recomputed after a node was caught cheating. */
   isRecomputed?: true
   /** Set if an accepted result was replaced by another. */
   isCorrected?: true
 }
 
-/** What is kept of a lease whose result was accepted, so that the task can be reopened. */
+/** The fields of an accepted lease that are retained so that its task can be reopened. */
 export type Witness = Pick<LeaseRecord, 'id' | 'node' | 'engine' | 'receipt' | 'isResumed' | 'isAuditor'>
 
 export interface AgreedCheckpoint {
-  /** Digest of the block that lists its chunks. */
+  /** Digest of the block that lists the checkpoint's chunks. */
   readonly index: Digest
-  /** Decimal. */
+  /** Fuel used up to the checkpoint, as a decimal string. */
   readonly fuel: string
   readonly cpuTime: Milliseconds
   readonly bytes: number
@@ -223,7 +227,7 @@ export type TaskOutcome =
       readonly receipts: readonly Digest[]
       /** Set if the checker passed the result; absent if equal votes decided. */
       readonly checked?: true
-      /** Set if a majority decided between different answers, because the referee could not. */
+      /** Set if the results differed and a majority decided, because the referee could not run the task. */
       readonly contested?: true
     }
   | { readonly kind: 'undecidable'; readonly reason: string }
@@ -232,10 +236,10 @@ export type TaskOutcome =
 export const DEADLINE_PASSED = 'the deadline passed'
 
 type LeaseStage =
-  /** Sent or held by the worker, nothing committed. */
+  /** Assigned to the worker, which has not committed to a result yet. */
   | 'live'
   | 'committed'
-  /** Asked to reveal. */
+  /** The worker has been asked to reveal its result. */
   | 'asked'
   | 'revealed'
 
@@ -254,14 +258,14 @@ export interface LeaseRecord {
    * before the decision.
    */
   away?: true
-  /** While it is away: no replacement is assigned before this time. */
+  /** For an away lease, the time before which no replacement is assigned. */
   awaitedUntil?: Timestamp
-  /** While it is away: its task is frozen because a person uses the machine. */
+  /** Set if the lease is away because its task is frozen while a person uses the machine. */
   frozen?: true
-  /** The node's last report; missing for short tasks and older nodes. */
+  /** The node's last progress report; absent for short tasks and older nodes. */
   progress?: {
     readonly cpuTime: Milliseconds
-    /** Decimal. */
+    /** Fuel used so far, as a decimal string. */
     readonly fuel: string
     /** The sum of all increases of `cpuTime`. */
     readonly spent: Milliseconds
@@ -273,13 +277,13 @@ export interface LeaseRecord {
   vote: Vote | null
   /** The checker's verdict and, if it gave none, the reason; absent until checked. */
   check?: { readonly verdict: CheckVerdict; readonly remark: string }
-  /** The signed document with its receipt. */
+  /** Digest of the signed document that contains the lease's receipt. */
   receipt: Digest | null
-  /** Set if the node was offered a checkpoint of other nodes, and says that it resumed from it. */
+  /** Set if the node was offered a checkpoint made by other nodes, and reports that it resumed from it. */
   isResumed?: true
   /** Set if the node was drawn at random to compute the task from its start, after others had answered. */
   isAuditor?: true
-  /** Set on a witness of a reopened task. Its node has been credited and no longer holds the result. */
+  /** Set if the lease was restored for a reopened task. Its node is already credited and no longer holds the result. */
   isSettled?: true
 }
 
@@ -290,7 +294,7 @@ export interface NodeRecord {
   readonly id: NodeId
   consent: string
   consentExpires: Timestamp
-  /** Who granted the consent: the operator of the node. */
+  /** The node's operator, who granted the consent. */
   operator: NodeId
   reputation: number
   /** The engine that the node reports; null in older journals. */
@@ -308,11 +312,14 @@ export interface NodeRecord {
   isCleared?: true
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   isDoubted?: true
-  /** Set while the node is excluded for what it did outside this campaign. Only with a referee. */
+  /** Set while the node is excluded for misbehavior outside this campaign. Tracked only with a referee. */
   isStopped?: true
   /** Set while the node computes a task that others have decided. It gets no new work meanwhile. */
   isBehind?: true
-  /** Number of tasks that the node has answered alone since a trusted node was last caught. Only with a referee. */
+  /**
+   * Number of the node's unreplicated results since a trusted node was last caught cheating. Tracked only with a
+   * referee.
+   */
   singles?: number
   /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
   isSecretive?: true
@@ -320,12 +327,12 @@ export interface NodeRecord {
   inFlight: number
   /** Current limit on `inFlight`. */
   window: number
-  /** Losses since the last success. */
+  /** Number of leases that the node has lost since its last commitment. */
   strikes: number
   backoffUntil: Timestamp
-  /** Set if its consent allows too little disk space for the last task that it tried. */
+  /** Set if the node's consent allows too little disk space for the last task that it tried. */
   cramped?: true
-  /** It is not present because its owner or its rules paused it. */
+  /** Set if the node is absent because its owner or its rules paused it. */
   paused?: true
 }
 
@@ -334,7 +341,9 @@ export interface AccusationRecord {
   readonly task: number
   readonly lease: LeaseId
   readonly offence: 'wrong-result' | 'broken-commitment'
-  /** Digests of signed documents: its commitment, its receipts, and those of the nodes that outvoted it. */
+  /**
+   * Digests of the signed evidence: the node's commitment and receipts, and the receipts of the nodes that outvoted it.
+   */
   readonly evidence: readonly Digest[]
   /** Digest of a publicly verifiable fraud proof; absent if there is none. */
   readonly proof?: Digest
@@ -345,9 +354,9 @@ export interface AccusationRecord {
 export interface SettlementRecord {
   readonly node: NodeId
   readonly outcome: 'accepted' | 'rejected' | 'cancelled'
-  /** Decimal fuel. */
+  /** The credited fuel, as a decimal string. */
   readonly credit: string
-  /** The document with the receipt. */
+  /** Digest of the signed document that contains the lease's receipt. */
   readonly receipt: Digest | null
 }
 

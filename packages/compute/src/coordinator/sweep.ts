@@ -61,7 +61,7 @@ function backUpSlowReplicas(ctx: Context, index: number): void {
   ctx.changes.add(`task/${index}`)
 }
 
-/** Absent replicas that did not return in time are replaced. They still count if they return before the decision. */
+/** Ends the wait for away leases that did not return in time, so that their tasks get replacement replicas. */
 function stopAwaiting({ state, now, changes }: Context): void {
   for (const lease of state.leases.values()) {
     if (lease.awaitedUntil === undefined || now < lease.awaitedUntil) continue

@@ -26,7 +26,8 @@ export type EngineName = EngineDescription['engine']
 /** Settings for accepting unreplicated results from trusted nodes. */
 export interface AdaptivePolicy {
   /**
-   * 32 bytes in hexadecimal that select the results to spot-check. The manifest's nonce is a prefix of their digest.
+   * The secret that selects results to spot-check: 32 bytes in hexadecimal. The manifest's nonce is a prefix of its
+   * digest.
    */
   readonly secret: string
   /** Maximum number of unreplicated, undecided tasks at a time. */
@@ -35,36 +36,38 @@ export interface AdaptivePolicy {
 
 /** Settings of a campaign whose requester settles disagreements by running tasks itself. */
 export interface RefereePolicy {
-  /** 32 bytes in hexadecimal that select the results to audit. */
+  /** The secret that selects results to audit: 32 bytes in hexadecimal. */
   readonly secret: string
   /** The share of the campaign's computations that the requester may do itself, from 0 to 1. */
   readonly share: number
 }
 
 export interface RefereeState {
-  /** Number of tasks that the referee has computed, and the CPU time of all its runs. */
+  /** Number of tasks that the referee has computed. */
   computed: number
   cpuTime: Milliseconds
-  /** Number of runs that were audits, and of runs that this machine could not finish within the campaign's limits. */
+  /** Number of referee runs that were audits. */
   audits?: number
   failures?: number
-  /** Number of tasks that it computed within the minimum allowance. */
+  /** Number of tasks that the referee computed outside its budget, within its minimum CPU time allowance. */
   shortRuns?: number
   /** Number of leases that were committed. */
   answers: number
   /** Number of audits that were given to volunteers. */
   volunteerAudits: number
-  /** The referee runs one task at a time: a verdict often settles other disputes too. */
+  /** The current run. The referee runs one task at a time, because one result often settles other disputes too. */
   running?: RefereeRun
   /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
   hasConspiracy?: true
-  /** The next accepted result to review after a node lost its credibility; absent when none is left. */
+  /** Index of the next task to review after a node came under suspicion; absent when no review is pending. */
   reviewFrom?: number
 }
 
 export interface RefereeRun {
   readonly task: number
-  /** A CPU time limit below the campaign's, for a run that only the minimum allowance covers. */
+  /**
+   * A CPU time limit below the campaign's. Set for a run outside the referee's budget, within its minimum allowance.
+   */
   readonly timeLimit?: Milliseconds
 }
 
@@ -78,7 +81,7 @@ export interface Reference {
 export interface Vote {
   readonly output: Digest
   readonly trap: TrapCode | null
-  /** Decimal. */
+  /** Fuel used, as a decimal string. */
   readonly fuel: string
 }
 

@@ -7,13 +7,13 @@ import type { EngineName } from './types.ts'
 
 /** Counts of the nodes that offered to work on a campaign, by availability. */
 export interface Volunteers {
-  /** Could be given work, now or after a pause. */
+  /** Nodes that can be given work, now or after a backoff. */
   readonly ready: number
   /** The ready nodes by reported engine. */
   readonly engines: Readonly<Partial<Record<EngineName, number>>>
-  /** Offline or currently without consent; they may offer again. */
+  /** Nodes that are offline or currently without consent; they may offer again. */
   readonly gone: number
-  /** Proven wrong in this campaign. */
+  /** Nodes that were proven wrong in this campaign. */
   readonly accused: number
   /** Nodes whose consent would expire within one task's time limit. */
   readonly ending: number
@@ -23,18 +23,21 @@ export interface Volunteers {
   readonly disreputable: number
   /** Nodes without the software claims that the campaign requires. */
   readonly unattested: number
-  /** Of those that are `gone`: paused by their owners or rules. Missing when 0, like the next two. */
+  /** The `gone` nodes that were paused by their owners or rules. Absent when 0. */
   readonly paused?: number
-  /** Of those that are `ready`: their tasks are frozen while a person uses the machine. */
+  /** The `ready` nodes whose tasks are frozen while a person uses the machine. Absent when 0. */
   readonly frozen?: number
-  /** Of those that are `ready`: an undecided task needs more memory or time than they allow. */
+  /** The `ready` nodes that allow less memory or time than an undecided task needs. Absent when 0. */
   readonly limited?: number
 }
 
 /** Why the offer of a node that could work for other campaigns was refused. */
 export type OfferRefusal = 'disreputable' | 'unattested' | 'paused'
 
-/** @param turnedAway nodes whose offers were refused */
+/**
+ * Counts the campaign's volunteers by availability.
+ * @param turnedAway nodes whose offers were refused
+ */
 export function countVolunteers(
   state: CoordinatorState,
   now: Timestamp,

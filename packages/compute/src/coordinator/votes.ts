@@ -1,7 +1,7 @@
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import type { Vote } from './types.ts'
 
-/** Two votes are equal when output digest, trap and fuel are. */
+/** Returns a key that is equal for votes with the same output digest, trap and fuel. */
 export function voteKey(vote: Vote): string {
   return `${vote.output}/${vote.trap ?? ''}/${vote.fuel}`
 }
@@ -25,7 +25,7 @@ export function leasesByStage(state: CoordinatorState, task: TaskRecord): Leases
   return out
 }
 
-/** How many more replicas the task needs. Away replicas count as present while they are awaited. */
+/** Returns how many more replicas the task needs. An away lease counts as a replica until its `awaitedUntil` time. */
 export function missingReplicas(state: CoordinatorState, task: TaskRecord): number {
   const present = task.leases.filter((id) => {
     const lease = state.leases.get(id)

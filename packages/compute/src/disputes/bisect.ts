@@ -1,7 +1,7 @@
 import type { Fuel } from '@askee/core'
 import { isSameTracePoint, MAX_TRACE_POINTS, type TracePoint } from '../protocol/trace.ts'
 
-/** One value for each of the two nodes in a dispute, the challenger's first. */
+/** One value for each of the two nodes in a dispute. */
 export type Pair<T> = readonly [T, T]
 
 /** The interval in which two runs of a task diverge: from a state they agree on to a point where they differ. */
@@ -13,7 +13,7 @@ export interface Divergence {
   readonly isClosed?: true
 }
 
-/** The fuel values at which to query both nodes next. Empty when the interval cannot be narrow further. */
+/** Returns the fuel values at which to query both nodes next; empty if the interval cannot be narrowed further. */
 export function nextQuery({ from, until, isClosed }: Divergence): Fuel[] {
   const first = (from?.reached ?? 0n) + 1n
   const [one, other] = until
@@ -29,7 +29,7 @@ export function nextQuery({ from, until, isClosed }: Divergence): Fuel[] {
   return [...new Set(places)] as Fuel[]
 }
 
-/** Narrows the interval, given both nodes' answers for its query points. */
+/** Narrows the interval of divergence, given the trace points that both nodes returned for the last query. */
 export function narrow({ from, until }: Divergence, [one, other]: Pair<readonly TracePoint[]>): Divergence {
   let last = from
   for (const [index, place] of one.entries()) {

@@ -34,7 +34,7 @@ const proofSchema = z.strictObject({
   input: blobField(COMMON_INPUT_BYTES),
   /** A state of the task and the signed trace that contains its digest, or null for the start of the task. */
   from: z.strictObject({ state: blobField(MAX_STATE_BYTES), trace: blobField(MAX_TRACE_BYTES) }).nullable(),
-  /** What the same node signed as following from that state: a trace, or the receipts of its result. */
+  /** The same node's signed claim of what follows that state: a trace, or the receipts of its result. */
   said: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('trace'), document: blobField(MAX_TRACE_BYTES) }),
     z.strictObject({ kind: z.literal('receipts'), document: blobField(MAX_RECEIPTS_BYTES) }),
@@ -108,7 +108,7 @@ interface ProofSubject {
   readonly input: Digest
 }
 
-/** The fuel used at the proof's starting state. Throws unless the node signed that state. */
+/** Returns the fuel used at the proof's starting state. Throws unless the accused node signed that state. */
 function startingFuel({ state, trace }: NonNullable<FraudProof['from']>, subject: ProofSubject): bigint {
   const digest = digestOf(state)
   const place = tracePointsOf(trace, subject).find((one) => !one.end && one.digest === digest)

@@ -10,12 +10,12 @@ export interface ReplayableTask {
   readonly module: Digest
   /** The instrumented module. */
   readonly bytes: Uint8Array
-  /** The digest of `bytes`, if they are the conversion of a module with `run`. */
+  /** Digest of `bytes`. Set only if instrumentation converted the module from `run` to `step`. */
   readonly converted?: Digest
   readonly input: Uint8Array
   /** Fuel limit of the whole task. */
   readonly fuel: Fuel
-  /** Runs a module. Unless the task is converted, it also requests a checkpoint immediately. */
+  /** Runs the given module. Unless the task was converted to `step`, it also requests a checkpoint immediately. */
   readonly run: (
     module: Uint8Array,
     range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt'>,
@@ -28,7 +28,10 @@ export interface ReplayedState {
   readonly state: Uint8Array | null
 }
 
-/** The final trace point that a receipt claims. It lies past the fuel limit, which no run can exceed. */
+/**
+ * Converts the result that a receipt claims into the run's final trace point. Its position is just past the fuel limit,
+ * so that it follows every other point.
+ */
 export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel): TracePoint {
   return {
     at: (limit + 1n) as Fuel,

@@ -3,12 +3,12 @@ import { campaignField } from './fields.ts'
 
 export const campaignStatusQuestionSchema = z.strictObject({ v: z.literal(1), campaign: campaignField })
 
-/** A requester's unsigned report of a campaign's progress. It is only displayed. */
+/** A requester's unsigned report of a campaign's progress, used only for display. */
 export const campaignStatusSchema = z
   .strictObject({
     tasks: z.number().int().positive(),
     decided: z.number().int().nonnegative(),
-    /** The median fuel of the tasks that finished without a trap, to two digits; 0 if there are none. */
+    /** Median fuel of the tasks that finished without a trap, to two significant digits; 0 if there are none. */
     medianFuel: z.number().nonnegative(),
   })
   .refine(({ tasks, decided }) => decided <= tasks)

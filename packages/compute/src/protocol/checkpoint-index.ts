@@ -12,17 +12,17 @@ const MIN_CHUNK_BYTES = MIB
 export const MAX_CHUNK_BYTES = 4 * MIB
 /** Size of one index entry: a digest and a length. */
 const ENTRY_BYTES = 36
-/** Enough for 4 GiB of memory and the largest output, in chunks of the minimum size. */
+/** Maximum size of a checkpoint's index: enough for 4 GiB of memory and the largest output in minimum-size chunks. */
 export const MAX_INDEX_BYTES = 4200 * ENTRY_BYTES
 
-/** The table of the rolling hash: the first four bytes of the SHA-256 of each byte value. */
+/** Lookup table of the Gear rolling hash: the first four bytes of the SHA-256 of each byte value. */
 const GEAR = Int32Array.from({ length: 256 }, (_, byte) =>
   createHash('sha256').update(Uint8Array.of(byte)).digest().readInt32BE(0),
 )
 
 /**
- * Splits a checkpoint into views of it. Boundaries depend on the content, so that memory that did not change gives the same chunks
- * even when it moves within the checkpoint. Every node must split alike: replicas compare the digests of their indexes.
+ * Splits a checkpoint by content-defined chunking, without copying, so that unchanged memory gives the same chunks even
+ * if it moves. All nodes must split identically, because replicas compare the digests of their chunk indexes.
  */
 export function* splitCheckpoint(checkpoint: Uint8Array): Generator<Uint8Array> {
   for (let start = 0; start < checkpoint.byteLength; ) {
@@ -36,7 +36,7 @@ export function* splitCheckpoint(checkpoint: Uint8Array): Generator<Uint8Array> 
   }
 }
 
-/** The block that lists a checkpoint's chunks in order. Its digest identifies the checkpoint. */
+/** Encodes the index block, which lists a checkpoint's chunks in order. Its digest identifies the checkpoint. */
 export function encodeIndex(chunks: readonly Chunk[]): Uint8Array {
   const index = Buffer.alloc(chunks.length * ENTRY_BYTES)
   for (const [i, { digest, bytes }] of chunks.entries()) {
@@ -46,7 +46,7 @@ export function encodeIndex(chunks: readonly Chunk[]): Uint8Array {
   return new Uint8Array(index)
 }
 
-/** @throws AskeeError `compute/checkpoint` */
+/** Parses a checkpoint's index block. @throws AskeeError `compute/checkpoint` if it is malformed */
 export function decodeIndex(index: Uint8Array): Chunk[] {
   const { byteLength } = index
   if (byteLength === 0 || byteLength > MAX_INDEX_BYTES || byteLength % ENTRY_BYTES !== 0) {
@@ -64,9 +64,9 @@ export function totalBytes(chunks: readonly Chunk[]): number {
 }
 
 /**
- * Reads a checkpoint one chunk at a time.
- * @param read returns a block that it has verified against its digest, or undefined
- * @throws AskeeError `compute/checkpoint` when a chunk is missing or has another size
+ * Reassembles a checkpoint from its chunks, reading one at a time.
+ * @param read returns a chunk's bytes, verified against its digest, or undefined if it is missing
+ * @throws AskeeError `compute/checkpoint` if a chunk is missing or has the wrong size
  */
 export async function joinCheckpoint(
   chunks: readonly Chunk[],

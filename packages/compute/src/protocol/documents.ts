@@ -18,7 +18,9 @@ const RECEIPTS_DOMAIN = 'askee/receipts/1'
 const SETTLEMENT_DOMAIN = 'askee/settlement/1'
 
 const MAX_COMMITMENT_BYTES = 128 * 1024
-/** Maximum receipts per signature. They are batched because verifying a signature is half the cost of a receipt. */
+/**
+ * Maximum receipts in one signed document. Batching amortizes the signature check, which is half of a receipt's cost.
+ */
 export const MAX_RECEIPTS = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
 const MAX_SETTLEMENT_BYTES = 128 * 1024
@@ -26,14 +28,14 @@ const MAX_SETTLEMENT_BYTES = 128 * 1024
 const plainCommitmentSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignField,
-  /** One signature covers a batch: signing each alone would cost a tenth of the throughput. */
+  /** A batch of commitments under one signature. Signing each separately would cost a tenth of the throughput. */
   commitments: z
     .array(z.strictObject({ lease: leaseField, hash: digestField }))
     .min(1)
     .max(MAX_BATCH),
 })
 
-/** Maximum provable commitments per signature, so that they fit into one gossip message with their receipts. */
+/** Maximum commitments in one version 2 document, so that it fits into one gossip message with the receipts. */
 export const MAX_PROVABLE = 128
 
 const provableCommitmentSchema = z.strictObject({
@@ -50,7 +52,10 @@ const provableCommitmentSchema = z.strictObject({
 const commitmentSchema = z.discriminatedUnion('v', [plainCommitmentSchema, provableCommitmentSchema])
 
 const receiptsSchema = z.strictObject({
-  /** 2: the tasks resumed from checkpoints of other nodes. A requester could have forged those, so the receipts prove nothing to others. */
+  /**
+   * Version 2 marks tasks that resumed from other nodes' checkpoints. Such receipts cannot serve in a fraud proof,
+   * because the requester could have forged the checkpoints.
+   */
   v: z.literal([1, 2]),
   campaign: campaignField,
   node: nodeField,
@@ -65,7 +70,7 @@ const receiptsSchema = z.strictObject({
         output: digestField,
         trap: trapField,
         fuel: fuelField,
-        /** Opens the commitment, so that any third party can check the receipt against it. */
+        /** The commitment's nonce, with which any third party can check the receipt against the commitment. */
         nonce: bytesField(32),
       }),
     )
@@ -80,7 +85,7 @@ const settlementSchema = z.strictObject({
     .array(
       z.strictObject({
         lease: leaseField,
-        /** `cancelled`: the result is no longer needed. It is not a judgment of the work. */
+        /** The decision on the lease. `cancelled` means that the result is no longer needed, not that it was wrong. */
         outcome: z.enum(['accepted', 'rejected', 'cancelled']),
         credit: fuelField,
         /** Digest of the signed receipts that the credit is for (CMP-6). */

@@ -1,6 +1,6 @@
 /**
- * - `any`: votes count whatever engine they come from
- * - `diverse`: a result counts only when nodes with at least two engines agree on it, so that a fault of one engine, which
- *   all its honest nodes share, cannot pass for the right answer
+ * Which WebAssembly engines must agree on a result.
+ * - `any`: votes count regardless of their engine
+ * - `diverse`: at least two engines must agree, so that a bug in one engine cannot produce an accepted result
  */
 export type EnginePolicy = 'any' | 'diverse'

@@ -3,9 +3,9 @@ import { FACTORS_STATEMENT } from '@askee/proofs'
 /**
  * Protocol features added since the first release. A worker lists its features in its offer, and the requester lists
  * its own in the response. A feature is never used with a peer that did not list it.
- * To add a message, give it a new name in `names.ts`, add a feature here, and send it only to nodes with that feature.
- * To add something that a campaign's tasks depend on, list the feature in the manifest's `needs`. Released messages and
- * manifests never change.
+ * Released messages and manifests never change. To add a message, give it a new name in `names.ts`, add a feature here,
+ * and send it only to nodes with that feature. If a campaign's tasks depend on a feature, list it in the manifest's
+ * `needs`.
  */
 export const FEATURES = [
   /** Inputs of up to 256 MiB instead of 16 MiB. */

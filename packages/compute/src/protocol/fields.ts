@@ -11,7 +11,7 @@ import { publicKeyFromNodeId } from '@askee/keys'
 import { isTrapCode, type TrapCode } from '@askee/wasm'
 import { z } from 'zod'
 
-/** Schemas of single fields, shared by all documents of this package. */
+/** Schema of a SHA-256 digest in hexadecimal. */
 
 export const digestField = z.custom<Digest>(isDigest, 'expected a SHA-256 in hexadecimal')
 export const campaignField = z.custom<CampaignId>(isDigest, 'expected a campaign id')

@@ -5,15 +5,15 @@ import { z } from 'zod'
 import { blobField, campaignField, nodeField } from './fields.ts'
 import { IMAGE_CHUNK_BYTES } from './shared-image.ts'
 
-/** The messages with which volunteers of one campaign fetch its shared data from each other. */
+/** Signature domain of the tickets with which volunteers fetch a campaign's shared data from each other. */
 
 const DOMAIN = 'askee/image-ticket/1'
 const MAX_TICKET_BYTES = 512
 const MAX_CHUNKS = MAX_SHARED_BYTES / IMAGE_CHUNK_BYTES
-/** Other volunteers that the requester names in one answer. */
+/** Maximum number of other volunteers that the requester lists in one response. */
 export const MAX_SOURCES = 4
 
-/** `missing`: the number of chunks that the volunteer still needs. */
+/** A volunteer's request for other sources of the shared data. `missing` is the number of chunks that it lacks. */
 export const sourcesQuestionSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignField,
@@ -25,7 +25,7 @@ export const sourcesAnswerSchema = z.strictObject({
 })
 
 export const chunksQuestionSchema = z.strictObject({ v: z.literal(1), ticket: blobField(MAX_TICKET_BYTES) })
-/** One bit for each chunk of the list, lowest bit first: whether it may be fetched. Missing bytes count as 0. */
+/** A bitmap of the chunks that a volunteer can serve, least significant bit first. Omitted bytes count as 0. */
 export const chunksAnswerSchema = z.strictObject({ chunks: blobField(MAX_CHUNKS / 8) })
 
 const ticketSchema = z.strictObject({
@@ -46,7 +46,10 @@ export function signTicket(identity: Identity, ticket: Ticket): Uint8Array {
   return signDocument(identity, DOMAIN, { v: 1, ...ticket })
 }
 
-/** The caller must check that `signer` is the campaign's requester. @throws AskeeError `codec/*`, `signature/*` */
+/**
+ * Verifies a ticket's signature. The caller must check that `signer` is the campaign's requester.
+ * @throws AskeeError `codec/*`, `signature/*`
+ */
 export function verifyTicket(bytes: Uint8Array): Ticket & { readonly signer: NodeId } {
   const { value, signer } = verifyDocument(bytes, DOMAIN, ticketSchema, { maxBytes: MAX_TICKET_BYTES })
   return { ...value, signer }

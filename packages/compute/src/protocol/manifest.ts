@@ -13,7 +13,10 @@ const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
 const HOUR = 3_600_000
 
-/** Maximum duration in milliseconds of a task of each kind (CMP-1), and of a campaign without an extension. */
+/**
+ * For each task kind, the maximum duration in milliseconds of a task, and of a campaign that has no manifest extension
+ * (CMP-1).
+ */
 export const KIND_DEADLINES: Readonly<Record<TaskKind, number>> = {
   'ml-training': 24 * HOUR,
   'data-processing': 8 * HOUR,
@@ -24,7 +27,7 @@ export const KIND_DEADLINES: Readonly<Record<TaskKind, number>> = {
 export const MAX_CAMPAIGN_DURATION = 90 * 24 * HOUR
 
 const MAX_TASKS = 100_000
-/** Allows 21 replicas per task. More would cost more than the protection is worth. */
+/** Largest allowed `f`, which gives 21 replicas per task. More would cost more than the protection is worth. */
 const MAX_F = 10
 const MAX_PURPOSE_LENGTH = 2000
 
@@ -93,8 +96,8 @@ type BaseManifest = z.output<typeof manifestSchema>
 export type Manifest = BaseManifest & { readonly ceilings?: boolean }
 
 /**
- * Replaces the deadline and time limit of the signed manifest that it contains, for nodes with the feature `long-tasks`. Older nodes
- * work under the contained manifest, and forward the extension like any manifest that needs a newer version.
+ * Schema of a manifest extension, which wraps a signed manifest and overrides its deadline and time limit for nodes
+ * with the feature `long-tasks`. Older nodes work under the wrapped manifest and only forward the extension.
  */
 const extensionSchema = z
   .strictObject({
@@ -105,7 +108,9 @@ const extensionSchema = z
     needs: z.tuple([z.literal('long-tasks' satisfies Feature)]),
     manifest: blobField(MAX_MANIFEST_BYTES),
     wallTime: common.resources.shape.wallTime,
-    /** Whether a node whose own limits are lower may take tasks, and hand back those that exceed them. */
+    /**
+     * Whether nodes with lower limits than the campaign's may take tasks, handing back any that exceed those limits.
+     */
     ceilings: z.boolean(),
   })
   .refine((e) => e.deadline > e.created && e.deadline - e.created <= MAX_CAMPAIGN_DURATION, {
@@ -115,7 +120,7 @@ const extensionSchema = z
 
 type Extension = z.output<typeof extensionSchema>
 
-/** The readable part of a manifest that needs a newer version of Askee. */
+/** The fields that this version can still read in a manifest from a newer version of Askee. */
 const newerSchema = z.object({
   v: z.number().int().min(3),
   requester: nodeField,
@@ -138,12 +143,12 @@ export function manifestVersion(
   return engines === 'any' ? { v: 1 } : { v: 2, engines }
 }
 
-/** Tasks with a time limit up to this many milliseconds restart instead of migrating, to save the checkpoint cost. */
+/** Time limit in milliseconds above which a task may migrate to another node. Shorter tasks restart instead. */
 const LONG_TASK = 300_000
 
 /**
- * Whether a task may resume from the checkpoint of a single other node, under the feature `checkpoints`. With f ≥ 1 a liar could
- * then vote through an honest node.
+ * Whether a task may resume from a single other node's checkpoint (feature `checkpoints`). This needs f = 0, because a
+ * liar's forged checkpoint would otherwise make an honest node vote for a wrong result.
  */
 export function allowsUnagreedCheckpoints(manifest: Manifest): boolean {
   const { f, resources } = manifest
@@ -172,11 +177,11 @@ export interface SignedManifest {
   readonly id: CampaignId
   readonly manifest: Manifest
   readonly bytes: Uint8Array
-  /** Present if `bytes` is an extension: the manifest that it contains. That one gives the campaign its id. */
+  /** If `bytes` is a manifest extension, the manifest that it wraps. The campaign's id comes from that manifest. */
   readonly base?: SignedManifest
 }
 
-/** The manifest that nodes without the feature `long-tasks` work under. */
+/** Unwraps a manifest extension. Nodes without the feature `long-tasks` work under the returned manifest. */
 export function baseOf(signed: SignedManifest): SignedManifest {
   return signed.base ?? signed
 }

@@ -1,16 +1,17 @@
 import { surveyModule, type TrapCode } from '@askee/wasm'
 
 /**
- * A module with a memory guard traps with this code when a node refuses it memory below its declared maximum. So an older node that
- * allows less gives either the right result or this trap, and never the output of a program whose allocation failed.
+ * The trap that a module with a memory guard raises when it is refused memory below its declared maximum. A node with
+ * less memory thus returns the right result or this trap, never the output of a program whose allocation failed.
  */
 export const MEMORY_GUARD_TRAP: TrapCode = 'integer-overflow'
 
 const PAGE_BYTES = 65_536
 
 /**
- * The memory limit that a guarded module names in an export, or undefined for other modules. The guard of a module with
- * `step` is ignored: fraud proofs replay it with the manifest's limit, so any other limit could frame an honest node.
+ * Returns the memory limit that a module's memory guard declares, or undefined if it has no guard. Guards of stepwise
+ * modules are ignored: fraud proofs replay them with the manifest's limit, so any other limit could frame an honest
+ * node.
  */
 export function guardedMemoryBytes(module: Uint8Array): number | undefined {
   const { exports } = surveyModule(module)

@@ -23,7 +23,7 @@ const batch = <S extends z.ZodType>(item: S) => z.array(item).max(MAX_BATCH)
 const leases = batch(leaseField)
 const refusals = batch(z.strictObject({ lease: leaseField, code: codeField }))
 
-/** Unknown feature names are allowed, because the sender may be newer. */
+/** Schema of a feature list. Unknown names are allowed, because the sender may run a newer version. */
 const features = z.array(z.string().min(1).max(MAX_FEATURE_LENGTH)).max(MAX_FEATURES)
 
 const offerFields = {
@@ -58,7 +58,7 @@ const assignedLease = z.strictObject({
   lease: leaseField,
   task: z.number().int().nonnegative(),
   input: digestField,
-  /** The input itself when it is small, else null: fetch it as a block. */
+  /** The input's bytes, or null if the input is too large to send inline and must be fetched as a block. */
   bytes: blobField(INLINE_INPUT_BYTES).nullable(),
   /** Time until the lease expires, in milliseconds. It is relative because clocks differ between machines. */
   expiresIn: z.number().int().positive(),
@@ -71,10 +71,10 @@ export const assignSchema = z.strictObject({
 export const savedAssignSchema = z.strictObject({
   v: z.literal(2),
   ...assignFields,
-  /** `saved`: another node's checkpoint of the task, or null. */
+  /** The assigned leases. Each has `saved`, another node's checkpoint of the task, or null. */
   leases: batch(assignedLease.extend({ saved: savedProgress.nullable() })),
 })
-/** `index`: digest of the block that lists its chunks. `cpuTime`: milliseconds from the start of the task. */
+/** Identifies a checkpoint by `index`, the digest of its chunk list. `cpuTime` is the task's CPU time so far, in ms. */
 const chunkedCheckpoint = z.strictObject({
   index: digestField,
   fuel: fuelField,
@@ -104,13 +104,13 @@ export const commitSchema = z.strictObject({
 
 export const revealSchema = z.strictObject({ v: z.literal(1), campaign: campaignField, leases })
 export const revealAnswerSchema = z.strictObject({
-  /** Signed Receipts about the leases in `reveals`, or null when there are none. */
+  /** The signed receipts for the leases in `reveals`, or null if there are none. */
   document: blobField(MAX_RECEIPTS_BYTES + ENVELOPE).nullable(),
   reveals: z
     .array(
       z.strictObject({
         lease: leaseField,
-        /** The output itself when it is small, else null: fetch it as a block. */
+        /** The output's bytes, or null if the output is too large to send inline and must be fetched as a block. */
         output: blobField(INLINE_OUTPUT_BYTES).nullable(),
       }),
     )
@@ -132,13 +132,13 @@ export const progressSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignField,
   lease: leaseField,
-  /** Milliseconds from the start of the task. */
+  /** CPU time that the task has used so far, in milliseconds. */
   cpuTime: z.number().int().nonnegative(),
   fuel: fuelField,
   /** A new checkpoint, which the requester may download. */
   checkpoint: chunkedCheckpoint.nullable(),
 })
-/** `keep`: the index of the checkpoint that the requester is downloading from this lease. */
+/** Response to a progress report. `keep` identifies a checkpoint that the requester is still downloading. */
 export const progressAnswerSchema = z.strictObject({ keep: digestField.nullable() })
 
 export const pausedSchema = z.strictObject({
@@ -151,7 +151,7 @@ export const traceQuestionSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignField,
   lease: leaseField,
-  /** The input itself when it is small, else null: fetch it as a block. */
+  /** The input's bytes, or null if the input is too large to send inline and must be fetched as a block. */
   input: blobField(INLINE_INPUT_BYTES).nullable(),
   /** The fuel values to report on, in ascending order. */
   at: z.array(fuelField).min(1).max(MAX_TRACE_POINTS),
@@ -164,7 +164,7 @@ export const traceAnswerSchema = z.strictObject({
   state: blobField(MAX_STATE_BYTES).nullable(),
 })
 
-/** `challenge`: 32 random bytes chosen by the requester. */
+/** A request for a worker's software claims. `challenge` is 32 random bytes chosen by the requester. */
 export const claimsQuestionSchema = z.strictObject({ v: z.literal(1), challenge: blobField(32) })
 
 /** A signed Settlement. */

@@ -19,7 +19,7 @@ export const PROTOCOLS = {
   progress: '/askee/compute/progress/1',
   /** worker → requester: a consent covers the campaign, but the worker is paused. Feature `long-tasks`. */
   paused: '/askee/compute/paused/1',
-  /** worker → requester: leases still held. */
+  /** worker → requester: a heartbeat that lists the leases that the worker still holds. */
   heartbeat: '/askee/compute/heartbeat/1',
   /** Like `heartbeat`, for frozen tasks. Feature `frozen-tasks`. */
   frozen: '/askee/compute/frozen/1',
@@ -39,7 +39,7 @@ export const PROTOCOLS = {
   sources: '/askee/compute/sources/1',
   /** worker → requester: a request for the campaign's progress, to show to the volunteer. Feature `campaign-status`. */
   campaignStatus: '/askee/compute/campaign-status/1',
-  /** worker → worker: a request for the chunks of shared data that may be fetched. Feature `shared-data`. */
+  /** worker → worker: asks which chunks of the shared data the peer can serve. Feature `shared-data`. */
   chunks: '/askee/compute/chunks/1',
 } as const satisfies Record<string, ProtocolName>
 
@@ -47,14 +47,17 @@ const MIB = 1024 * 1024
 
 /** Maximum number of entries in any batch. */
 export const MAX_BATCH = 512
-/** Inputs up to this size travel inside the assignment; larger ones are fetched as blocks. Bytes. */
+/** Maximum size in bytes of an input that is sent inline in an assignment. Larger inputs are fetched as blocks. */
 export const INLINE_INPUT_BYTES = 16 * 1024
-/** Outputs up to this size travel inside the reveal; larger ones are fetched as blocks. Bytes. */
+/** Maximum size in bytes of an output that is sent inline in a reveal. Larger outputs are fetched as blocks. */
 export const INLINE_OUTPUT_BYTES = 64 * 1024
-/** Payload after which a batch is cut, so that it stays below `maxRequestBytes` with its framing. */
+/** Maximum payload bytes in one batch, so that the framed message stays below `maxRequestBytes`. */
 export const BATCH_PAYLOAD_BYTES = 512 * 1024
 export const MAX_MESSAGE_BYTES = MIB
-/** Maximum size of an assignment from a requester that got no offer: enough for a manifest and a few leases. */
+/**
+ * Maximum size of an assignment from a requester to which this worker made no offer. It fits a manifest and a few
+ * leases.
+ */
 export const MAX_UNSOLICITED_ASSIGN_BYTES = 16 * 1024
 /** Maximum total output size in one reveal, inline or not. A single output is always allowed. */
 export const REVEAL_OUTPUT_BYTES = 16 * MIB
@@ -63,7 +66,7 @@ export const MAX_CHECKPOINT_BYTES = 64 * MIB
 /** Maximum state size of a task that can be disputed. */
 export const MAX_STATE_BYTES = 16 * MIB
 export const MAX_MODULE_BYTES = 256 * MIB
-/** The sizes that every node accepts. Larger ones need the features `large-modules` and `large-outputs`. */
+/** The module size that every node accepts. Larger modules need the feature `large-modules`. */
 export const COMMON_MODULE_BYTES = 16 * MIB
 export const COMMON_OUTPUT_BYTES = 16 * MIB
 export const MAX_INPUT_BYTES = 256 * MIB
@@ -71,8 +74,8 @@ export const MAX_INPUT_BYTES = 256 * MIB
 export const COMMON_INPUT_BYTES = 16 * MIB
 
 /**
- * Per-peer limits (NET-5). A busy pair of nodes exchanges at most one batch per 10 ms in each direction, so 200 per
- * second leaves headroom without admitting a flood. Offers are much rarer.
+ * Per-peer limits for protocols that carry batches (NET-5). A busy pair of nodes exchanges at most one batch per 10 ms
+ * in each direction, so 200 per second leaves headroom without admitting a flood.
  */
 const BATCHES: ProtocolLimits = {
   maxRequestBytes: MAX_MESSAGE_BYTES,

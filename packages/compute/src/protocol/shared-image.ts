@@ -13,7 +13,7 @@ import type { Manifest } from './manifest.ts'
 
 /** An image is stored as blocks of this size; the last one may be shorter. */
 export const IMAGE_CHUNK_BYTES = 1024 * 1024
-/** The unit in which a reader decrypts and caches, and how many of them it caches. */
+/** Size of the pieces in which an image reader decrypts and caches data. */
 const PIECE_BYTES = 256 * 1024
 const CACHED_PIECES = 128
 
@@ -29,7 +29,10 @@ export function sharedOf(manifest: Manifest): ImageRef | undefined {
   return manifest.v === 3 ? manifest.shared : undefined
 }
 
-/** What claims and receipts name as their module. With shared data it covers the image too, because results depend on it. */
+/**
+ * Returns the digest that identifies a campaign's program in claims and receipts: the module's digest, combined with
+ * that of the shared data if there is any, because results depend on both.
+ */
 export function programOf(manifest: Manifest): Digest {
   const image = sharedOf(manifest)
   if (image === undefined) return manifest.module
@@ -60,14 +63,14 @@ export function decodeChunkList(image: ImageRef, list: Uint8Array): Digest[] {
   )
 }
 
-/** The chunks of an image in the local store. @throws AskeeError `compute/shared` */
+/** Reads the digests of an image's chunks from the local store. @throws AskeeError `compute/shared` */
 export async function storedChunks(blocks: BlockStore, image: ImageRef): Promise<Digest[]> {
   const list = await blocks.get(image.digest)
   if (list === undefined) throw notStored(image)
   return decodeChunkList(image, list)
 }
 
-/** Opens an image in the local store. It and its reads reject with AskeeError `compute/shared` if a block is missing. */
+/** Opens an image in the local store. Opening and reading throw AskeeError `compute/shared` if a block is missing. */
 export async function openImage(blocks: BlockStore, image: ImageRef): Promise<SharedData> {
   return imageReader(image, await storedChunks(blocks, image), (...range) => blocks.readRange(...range))
 }

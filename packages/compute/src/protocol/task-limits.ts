@@ -3,12 +3,12 @@ import { MIN_PROCESS_BYTES } from '@askee/sandbox'
 import type { Manifest } from './manifest.ts'
 import { COMMON_OUTPUT_BYTES } from './names.ts'
 
-/** Bytes reserved for a result whose maximum size is only a ceiling. */
+/** Bytes reserved for each result if the campaign's limits are only ceilings. */
 const TYPICAL_OUTPUT_BYTES = 256 * 1024
 
 /**
- * The limits that a consent must allow for the campaign's tasks. With ceilings, any consent that can run a task
- * qualifies.
+ * Returns the memory and time that a consent must allow for the campaign. If the campaign's limits are only ceilings,
+ * these are the minimum needed to run any task.
  */
 export function requiredLimits({ resources, ceilings }: Manifest): {
   readonly memoryBytes: number

@@ -9,7 +9,7 @@ export const MAX_TRACE_POINTS = 4
 export const MAX_TRACE_BYTES = 8 * 1024
 
 const tracePointSchema = z.strictObject({
-  /** The requested fuel value. The point is the first step boundary at or after it, or the end of the task. */
+  /** The requested fuel value. The trace point is the first step boundary at or after this value, or the task's end. */
   at: fuelField,
   /** The fuel actually used at that point. */
   reached: fuelField,
@@ -23,7 +23,10 @@ const traceSchema = z.strictObject({
   campaign: campaignField,
   node: nodeField,
   input: digestField,
-  /** For a module with `run`: the digest of its conversion to `step`. The states depend on it, and it differs between versions. */
+  /**
+   * For a module converted from `run` to `step`, the converted module's digest. Task states depend on the conversion,
+   * which differs between Askee versions.
+   */
   converted: digestField.optional(),
   places: z
     .array(tracePointSchema)
@@ -37,7 +40,10 @@ export type TracePoint = z.output<typeof tracePointSchema>
 /** A node's signed report of a task's intermediate states. */
 export type Trace = z.output<typeof traceSchema>
 
-/** Whether the points are ascending and consistent: a point that overshoots the next one must equal it. */
+/**
+ * Whether the trace points can come from one run: they ascend, and if a point's step reaches the next requested fuel
+ * value, both points have the same state.
+ */
 function isOneRun(places: readonly TracePoint[]): boolean {
   return places.every((place, index) => {
     const before = places[index - 1]

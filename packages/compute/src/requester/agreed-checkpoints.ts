@@ -33,7 +33,7 @@ export interface AgreedCheckpointsComponents {
   readonly logger: Logger
   readonly loop: CoordinatorLoop
   readonly find: (id: CampaignId) => Campaign | undefined
-  /** Whether the node registered for any campaign here. Constant time. */
+  /** Whether the node has registered for any of this requester's campaigns. */
   readonly isRegistered: (node: NodeId) => boolean
 }
 
@@ -44,21 +44,27 @@ interface Pinned {
   users: number
 }
 
-/** A download slower than this is abandoned, so that one node cannot block a task's checkpoints. Bytes a millisecond (0.25 Mbit/s). */
+/**
+ * Minimum download rate in bytes per millisecond (0.25 Mbit/s). Slower downloads are abandoned, so that one node cannot
+ * block a task's checkpoints.
+ */
 const MIN_DOWNLOAD_RATE = 31
 const DOWNLOAD_SLACK = 60_000
 
-/** Receives progress reports, downloads the checkpoints that f+1 replicas agree on, and serves them to replacements. */
+/**
+ * Receives progress reports, downloads the checkpoints that f+1 replicas agree on, and serves them to nodes that take
+ * over a task.
+ */
 export class AgreedCheckpoints {
   readonly #components: AgreedCheckpointsComponents
   readonly #maxBytes: number
   readonly #votes = new WeakMap<Campaign, CheckpointVotes>()
-  /** The newest checkpoint of each task, by `keyOf`. */
+  /** The newest checkpoint of each task, keyed by campaign id and task index. */
   readonly #current = new Map<string, Pinned>()
-  /** Checkpoints that replacements are downloading. */
+  /** The checkpoints that nodes may download to resume a task, by node and lease. */
   readonly #lent = new Map<NodeId, Map<LeaseId, Pinned>>()
   readonly #borrowers = new Map<LeaseId, NodeId>()
-  /** The index that is being downloaded from each lease. */
+  /** For each lease, the index digest of the checkpoint that is being downloaded from its node. */
   readonly #downloads = new Map<LeaseId, Digest>()
   readonly #all = new Set<Pinned>()
   #bytes = 0
@@ -68,7 +74,10 @@ export class AgreedCheckpoints {
     this.#maxBytes = init.checkpointBytes
   }
 
-  /** Handles progress reports until the returned function is called. Blocks then stay on disk for the next start. */
+  /**
+   * Registers the handler for progress reports. The returned function unregisters it and unpins all checkpoints,
+   * leaving them on disk for the next start.
+   */
   open(): () => void {
     const limits = PROTOCOL_LIMITS.progress
     const close = this.#components.mesh.handle(PROTOCOLS.progress, limits, async ({ from, body }) => {
@@ -86,7 +95,7 @@ export class AgreedCheckpoints {
     }
   }
 
-  /** Pins the checkpoints that the journal names. A task whose index is lost or damaged waits for its next checkpoint. */
+  /** Pins the checkpoints recorded in the journal after a restart, skipping any whose index block is missing. */
   async restore(campaign: Campaign): Promise<void> {
     const { blocks } = this.#components
     const { active, tasks } = campaign.state
@@ -102,7 +111,10 @@ export class AgreedCheckpoints {
     }
   }
 
-  /** The checkpoint that a new lease resumes from, if any. Its node may download it until it reports progress. */
+  /**
+   * Returns the checkpoint that a new lease should resume from, or null. The lease's node may download that checkpoint
+   * until it first reports progress.
+   */
   lend(
     campaign: Campaign,
     { lease, node, task }: { readonly lease: LeaseId; readonly node: NodeId; readonly task: number },
@@ -116,7 +128,7 @@ export class AgreedCheckpoints {
     return { index: checkpoint.index, fuel: BigInt(checkpoint.fuel) as Fuel, cpuTime: checkpoint.cpuTime }
   }
 
-  /** Whether the block belongs to a checkpoint that was lent to the peer. */
+  /** Whether the block belongs to a checkpoint that the peer was assigned to resume from. */
   isFor(peer: NodeId, digest: Digest): boolean {
     return (
       this.#lent
@@ -126,7 +138,7 @@ export class AgreedCheckpoints {
     )
   }
 
-  /** Deletes what decided tasks and ended leases no longer need. */
+  /** Deletes the checkpoints that are no longer needed because these effects decide a task or end a lease. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     for (const effect of effects) {
       if (effect.type === 'unwatch') this.#reclaim(effect.lease)
@@ -165,7 +177,7 @@ export class AgreedCheckpoints {
     })
   }
 
-  /** Never rejects: after a failure the task keeps its older checkpoint. Chunks that are here already are not downloaded again. */
+  /** Downloads an agreed checkpoint's missing chunks. Never rejects: on failure the task keeps its older checkpoint. */
   async #download(
     campaign: Campaign,
     { id, node, task }: LeaseRecord,
@@ -213,8 +225,9 @@ export class AgreedCheckpoints {
   }
 
   /**
-   * Rejects a local block that belongs to no checkpoint, such as another campaign's input: it would be served to the
-   * next replica. Chunks of other tasks' checkpoints are allowed, because tasks often have identical memory regions.
+   * Throws if a checkpoint names a local block that is not checkpoint data, such as another campaign's input, which
+   * would then leak to the next replica. Chunks of other checkpoints are allowed, because tasks often share memory
+   * contents.
    */
   async #assertNotPrivate(digest: Digest): Promise<void> {
     if (!(await this.#components.blocks.has(digest))) return

@@ -10,7 +10,7 @@ export interface AnnouncerComponents {
 }
 
 export interface AnnouncerInit {
-  /** Minimum and maximum interval between announcements of one campaign. */
+  /** Minimum interval between announcements of one campaign; `longest` is the maximum. */
   readonly first: Milliseconds
   readonly longest: Milliseconds
 }

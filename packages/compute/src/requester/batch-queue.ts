@@ -9,8 +9,8 @@ export class BatchQueue<T> {
   #running = false
 
   /**
-   * @param take how many of the queued items make the next batch, at least 1
-   * @param send never rejects
+   * @param take returns how many of the queued items go into the next batch, at least 1
+   * @param send sends one batch; must never reject
    */
   constructor(take: (queue: readonly T[]) => number, send: (batch: T[]) => Promise<void>) {
     this.#take = take

@@ -14,7 +14,7 @@ import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
 import { isWorkingFor } from './campaign-blocks.ts'
 
-/** How long a status is reused, because computing it reads every task. */
+/** How long a campaign's status is cached, because computing it reads every task. */
 const MAX_AGE: Milliseconds = 2000
 
 /**

@@ -24,7 +24,7 @@ export interface Campaign {
   readonly submitted: number
   /** Digests of the inputs, in order. */
   readonly inputs: readonly Digest[]
-  /** Digests of the chunks of its shared data, while it runs. */
+  /** Digests of the chunks of the campaign's shared data; set while the campaign runs. */
   chunks: readonly Digest[]
   state: CoordinatorState
   readonly liveness: LivenessState
@@ -34,7 +34,7 @@ export interface Campaign {
   pending: PendingEvent[]
   /** Aborts the campaign's pending operations. */
   readonly abort: AbortController
-  /** Makes its blocks evictable again. */
+  /** Functions that unpin the campaign's blocks. */
   readonly unpin: (() => void)[]
   readonly finished: PromiseWithResolvers<void>
 }
@@ -70,7 +70,7 @@ export async function readInput(
   return input
 }
 
-/** The part of an execution request that gives it the campaign's shared data, if there is any. */
+/** Opens the campaign's shared data, if any, and returns it as the `shared` field of an execution request. */
 export async function sharedDataFor(
   blocks: BlockStore,
   { signed }: Campaign,
@@ -84,7 +84,7 @@ export function encodeInputList(inputs: readonly Digest[]): Uint8Array {
   return fromHex(inputs.join(''))
 }
 
-/** The digests of an input list. */
+/** Decodes the input list block into the inputs' digests. */
 export function decodeInputList(bytes: Uint8Array): Digest[] {
   const out: Digest[] = []
   for (let at = 0; at < bytes.byteLength; at += 32) out.push(toHex(bytes.subarray(at, at + 32)) as Digest)

@@ -6,7 +6,7 @@ import type { Journal } from './journal.ts'
 import { type CampaignIdentity, findCampaign } from './lookup.ts'
 import { type ReportSource, summaryOf } from './report.ts'
 
-/** What stays in memory of a campaign that has ended and is fully settled. The rest is in the journal. */
+/** The in-memory summary of a campaign that has ended and is fully settled. Its full state is in the journal. */
 interface EndedCampaign extends CampaignIdentity {
   readonly summary: CampaignSummary
 }

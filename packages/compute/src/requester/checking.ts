@@ -44,7 +44,7 @@ export interface ResultCheckerComponents {
   readonly loop: CoordinatorLoop
   readonly clock: Clock
   readonly logger: Logger
-  /** Started when the first result needs a check. */
+  /** The executor that runs checkers. It is started when the first result needs a check. */
   readonly checkExecutor?: Executor
   readonly prover?: Prover
 }
@@ -76,7 +76,7 @@ export class ResultChecker {
     await executor?.stop()
   }
 
-  /** Never rejects: any error becomes the verdict `none`. */
+  /** Checks one result and reports the verdict to the coordinator. Never rejects: errors become the verdict `none`. */
   async #check(campaign: Campaign, { lease, node, task, output }: Check): Promise<void> {
     const { loop, clock, logger } = this.#components
     const { signal } = campaign.abort
@@ -193,7 +193,7 @@ export function checkerInput(input: Uint8Array, answer: Uint8Array): Uint8Array 
   return concat(length, input, answer)
 }
 
-/** Only a checker that completed and wrote `right` or `wrong` has a verdict, so a crash never passes a result. */
+/** Converts a checker's outcome to a verdict. Any outcome but the output `right` or `wrong` gives `none`. */
 function verdictOf(outcome: ExecutionOutcome): Verdict {
   if (outcome.kind === 'fault') return noVerdict(`${outcome.code}: ${outcome.message}`)
   if (outcome.kind !== 'completed') return noVerdict(outcome.kind)

@@ -25,13 +25,13 @@ export interface LegacyCheckpointsComponents {
   readonly logger: Logger
   readonly loop: CoordinatorLoop
   readonly find: (id: CampaignId) => Campaign | undefined
-  /** Whether the node registered for any campaign here. Constant time. */
+  /** Whether the node has registered for any of this requester's campaigns. */
   readonly isRegistered: (node: NodeId) => boolean
 }
 
 /**
- * Checkpoints of workers without the feature `long-tasks`: one block, from one node. Used only with f = 0, because a liar could
- * otherwise vote through the honest node that resumes from its checkpoint.
+ * Handles the single-block checkpoints of workers without the feature `long-tasks`. No other replica confirms them, so
+ * they are used only with f = 0: a forged one would make the node that resumes from it vote for a wrong result.
  */
 export class LegacyCheckpoints {
   readonly #components: LegacyCheckpointsComponents
@@ -94,7 +94,7 @@ export class LegacyCheckpoints {
     return given
   }
 
-  /** Downloads and pins a checkpoint. Never rejects: without it, a replacement restarts the task. */
+  /** Downloads and pins a checkpoint. Never rejects: on failure, the next node runs the task from the start. */
   async #download(campaign: Campaign, { id, node, task }: LeaseRecord, saved: SavedProgress): Promise<void> {
     const { mesh, blocks, clock, loop, logger } = this.#components
     try {

@@ -26,7 +26,7 @@ export interface RequesterComponents {
   readonly results?: BlockStore
   /** External reputation scores, used where they exceed the score from the requester's own journal. */
   readonly reputation?: ReputationSource
-  /** Nodes whose results may stay unreplicated for a while. Default: none. */
+  /** Nodes whose results may be accepted provisionally without a second replica. Default: none. */
   readonly trusted?: ReadonlySet<NodeId>
   /**
    * Nodes that have computed for this requester before. A task goes to at most one unknown node while known nodes have
@@ -40,7 +40,7 @@ export interface RequesterComponents {
   /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
   readonly onConsent?: ConsentListener
-  /** Runs checkers and the referee's tasks, and is started on first use. Without it, campaigns have neither. */
+  /** Runs checkers and the referee's tasks; started on first use. Without it, campaigns have no checker or referee. */
   readonly checkExecutor?: Executor
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover

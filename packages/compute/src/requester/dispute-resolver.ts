@@ -31,13 +31,13 @@ import type { Journal, SignedEvidence } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
 /**
- * Both nodes recompute the task, and parts of it repeatedly. Their timeout is this multiple of the slower node's
- * turnaround, capped at the task's time limit, plus a start-up allowance.
+ * The time that nodes get to answer trace requests, as a multiple of the slower node's original turnaround, because
+ * they rerun parts of the task repeatedly. It is capped at the task's time limit, and a start-up allowance is added.
  */
 const TIMEOUT_FACTOR = 3
 const STARTUP_ALLOWANCE: Milliseconds = 20_000
 const STRAGGLER_FLOOR: Milliseconds = 3000
-/** Maximum wait for earlier disputes. After that, another replica decides the task. */
+/** Maximum time that a dispute waits in the queue. After that it is dropped, and another replica decides the task. */
 const MAX_QUEUE_WAIT: Milliseconds = 20_000
 
 type Dispute = CoordinatorEffect & { type: 'dispute' }
@@ -66,7 +66,7 @@ export interface DisputeResolverInit {
 interface Party {
   readonly lease: LeaseRecord
   readonly receipts: Uint8Array
-  /** Monotonic deadline for all its responses. */
+  /** Monotonic deadline for all of this party's responses. */
   readonly deadline: Milliseconds
   /** Monotonic deadline for the current request. */
   until: Milliseconds
@@ -94,7 +94,7 @@ class UnresponsiveError extends Error {
 export class DisputeResolver {
   readonly #components: DisputeResolverComponents
   readonly #init: DisputeResolverInit
-  /** One dispute at a time, because each may hold several task states in memory. */
+  /** Allows one dispute at a time, because each may hold several task states in memory. */
   readonly #semaphore = new Semaphore(1)
 
   constructor(components: DisputeResolverComponents, init: DisputeResolverInit) {
@@ -107,7 +107,9 @@ export class DisputeResolver {
     for (const effect of effects) if (effect.type === 'dispute') void this.#settle(campaign, effect)
   }
 
-  /** Never rejects: after an inconclusive dispute the referee or more replicas decide the task. */
+  /**
+   * Runs one dispute and reports its outcome to the coordinator. Never rejects: errors make the dispute inconclusive.
+   */
   async #settle(campaign: Campaign, dispute: Dispute): Promise<void> {
     const { loop, clock, timers, logger } = this.#components
     const { signal } = campaign.abort

@@ -29,11 +29,11 @@ export interface Draft {
   readonly config: CoordinatorConfig
   /** Digests of the inputs, in order. */
   readonly inputs: readonly Digest[]
-  /** Digests of the chunks of its shared data. */
+  /** Digests of the chunks of the campaign's shared data. */
   readonly chunks: readonly Digest[]
   /** Blobs to write to the journal. */
   readonly blobs: readonly (readonly [Digest, Uint8Array])[]
-  /** Functions that unpin its blocks. */
+  /** Functions that unpin the campaign's blocks. */
   readonly unpin: readonly (() => void)[]
 }
 

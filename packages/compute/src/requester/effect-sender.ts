@@ -104,7 +104,10 @@ export class EffectSender {
     this.#queues.delete(campaign)
   }
 
-  /** @param inputs cache of inputs already read for other replicas; null if an input is not sent inline */
+  /**
+   * Starts monitoring a new lease and queues its assignment message.
+   * @param inputs cache of inputs already read, by task; null for an input that is not sent inline
+   */
   #assign(campaign: Campaign, effect: Assign, inputs: Map<number, Uint8Array | null>): void {
     const now = this.#components.clock.monotonic()
     monitorLease(campaign.liveness, effect.lease, effect.node, now, now + effect.expiresIn)
@@ -240,7 +243,7 @@ export class EffectSender {
   }
 }
 
-/** The size of the next batch, whose leases must share one consent and fit into one message. */
+/** Returns how many queued assignments go into the next batch. They must share a consent and fit into one message. */
 function assignBatch(queue: readonly QueuedAssign[]): number {
   const consent = queue[0]?.effect.consent
   let size = 0

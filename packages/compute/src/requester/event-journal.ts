@@ -78,7 +78,7 @@ class EventReader {
     for (const key of step(this.state, event).changes) this.changes.add(key)
   }
 
-  /** Recreates the leases that the event reveals, in their state just before it. */
+  /** Recreates the leases that a `revealed` event refers to, in the state that they had just before the event. */
   #restoreLeases({ node, document, now, reveals }: Of<'revealed'>): void {
     const tasks = this.#tasksIn(document, node)
     for (const { lease: id } of reveals) {

@@ -36,7 +36,10 @@ import type { Campaign } from './campaign.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { ReputationSource } from './reputation.ts'
 
-/** Receives the consent under which a node offers, and whether it allows its reliability to be shared (`told`). */
+/**
+ * Called with the consent in each accepted offer. `conduct` is `told` if the consent allows reports on the node's
+ * reliability to be shared.
+ */
 export type ConsentListener = (
   node: NodeId,
   agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },
@@ -56,7 +59,7 @@ export interface HandlerComponents {
   readonly random: Random
   /** This node's Askee version. Older nodes get no work in campaigns that require software claims. */
   readonly version: string
-  /** Whether the node registered for any campaign here. Constant time. */
+  /** Whether the node has registered for any of this requester's campaigns. */
   readonly isRegistered: (node: NodeId) => boolean
 }
 
@@ -106,7 +109,7 @@ function running(components: HandlerComponents, id: CampaignId): Campaign {
   return campaign
 }
 
-/** CMP-10: a node registers with its capabilities and the consent under which it would work. */
+/** Validates a node's offer and consent, and registers the node for the campaign (CMP-10). */
 async function handleOffer(
   components: HandlerComponents,
   from: NodeId,
@@ -264,7 +267,7 @@ async function handleCommit(
   return encode({ drop: leasesNotHeld(campaign, from, named) })
 }
 
-/** Checks a commitment's deadline and inputs. A broken commitment is provable only if they are correct. */
+/** Throws unless a commitment names the right deadline and inputs, which a proof of a broken commitment needs. */
 function assertCommitmentMatches(
   { state, signed, inputs }: Campaign,
   { deadline, commitments }: ProvableCommitment,
@@ -332,7 +335,7 @@ function handleFrozen(components: HandlerComponents, from: NodeId, body: Uint8Ar
   return encode({ drop })
 }
 
-/** A cheap admission check before a message of up to 1 MiB is decoded (NET-5). */
+/** Rejects unregistered nodes before their message, which may be up to 1 MiB, is decoded (NET-5). */
 function assertKnown({ isRegistered }: HandlerComponents, from: NodeId): void {
   if (!isRegistered(from)) {
     throw new AskeeError('compute/not-registered', `${from} has not offered itself for any campaign`)
@@ -345,7 +348,7 @@ function assertRegistered(campaign: Campaign, from: NodeId): void {
   }
 }
 
-/** The leases that this node does not hold. A lease with an undelivered settlement still counts as held. */
+/** Returns the given leases that the sender does not hold. A lease with an undelivered settlement counts as held. */
 function leasesNotHeld(campaign: Campaign, from: NodeId, leases: readonly LeaseId[]): LeaseId[] {
   const { state } = campaign
   return leases.filter(

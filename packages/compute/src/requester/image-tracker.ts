@@ -24,14 +24,14 @@ export interface ImageTrackerComponents {
   readonly clock: Clock
   readonly random: Random
   readonly loop: CoordinatorLoop
-  /** Whether the node registered for any campaign here. Constant time. */
+  /** Whether the node has registered for any of this requester's campaigns. */
   readonly isRegistered: (node: NodeId) => boolean
   readonly find: (id: CampaignId) => Campaign | undefined
 }
 
 const TICKET_LIFETIME: Milliseconds = MAX_CLOCK_SKEW + 60_000
 
-/** The volunteers that have asked about one campaign, and the fewest chunks that each has reported missing. */
+/** The volunteers that are fetching one campaign's shared data, and how many chunks each still lacks. */
 interface Swarm {
   readonly nodes: NodeId[]
   readonly missing: Map<NodeId, number>

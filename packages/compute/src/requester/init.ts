@@ -3,7 +3,7 @@ import { type CoordinatorPolicy, DEFAULT_POLICY } from '../coordinator/state.ts'
 
 /** Options of a requester. All times in milliseconds; the defaults suit the open internet. */
 export interface RequesterInit {
-  /** File of the journal, or `:memory:`. */
+  /** Path of the journal's database file, or `:memory:`. */
   readonly journal: string
   /** This node's Askee version. Older nodes get no work in campaigns that require software claims. Default 0.0. */
   readonly version?: string
@@ -27,7 +27,7 @@ export interface RequesterInit {
   readonly announceLongest?: Milliseconds
   /** Maximum number of registered nodes per campaign. Default 10,000. */
   readonly maxNodes?: number
-  /** Bytes of the block store that checkpoints may take; beyond that tasks keep their older ones. Default 512 MiB. */
+  /** Maximum total size of stored checkpoints. At the limit, tasks keep their older checkpoints. Default 512 MiB. */
   readonly checkpointBytes?: number
 }
 

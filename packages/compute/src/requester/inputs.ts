@@ -11,7 +11,7 @@ import {
 import { putPinned } from '../pinned-block.ts'
 import { INLINE_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 
-/** Total bytes of small inputs that are journaled and sent inline with assignments. The rest are fetched as blocks. */
+/** Maximum total size of the small inputs that are journaled and sent inline. Other inputs are fetched as blocks. */
 const JOURNALED_BYTES = 32 * 1024 * 1024
 
 /** A campaign's inputs, stored until it ends. */
@@ -26,8 +26,8 @@ export interface StoredInputs {
 }
 
 /**
- * Stores and pins all inputs, or none on failure. Apart from the small ones, only one is in memory at a time.
- * @param inputs bytes, or the digest of a block in the local store
+ * Stores and pins all inputs, or none on failure. Large inputs are processed one at a time to limit memory use.
+ * @param inputs each input's bytes, or the digest of a block in the local store
  * @throws AskeeError `compute/spec`, `compute/unknown-input`, `blocks/full`
  */
 export async function storeInputs(

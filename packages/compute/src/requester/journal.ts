@@ -7,7 +7,7 @@ import { runToEnd } from './generators.ts'
 /** One campaign's changes in one group commit. Written atomically. */
 export interface JournalEntry {
   readonly campaign: CampaignId
-  /** The current values of the changed parts of its state. */
+  /** The current values of the changed parts of the campaign's state. */
   readonly records: readonly StateRecord[]
   readonly outputs: readonly Uint8Array[]
   /** Digests of outputs that are already on disk as separate files. */
@@ -38,12 +38,12 @@ type Blob = readonly [Digest, Uint8Array]
 const PAGE_SIZE = 500
 
 /**
- * The requester's durable state: decisions, written before their effects run, and the data that they refer to. Reading
- * recomputes no decision, so assignments and accepted results survive a change of rules between versions.
+ * The requester's durable state: its decisions, written before their effects run, and the data that they refer to.
+ * Decisions are stored, not replayed, so they stay valid when a new version changes the rules.
  */
 export interface Journal {
   /**
-   * Writes a new campaign in pages. It exists only once the last page is written.
+   * Writes a new campaign in several transactions. The campaign exists only once the last one has committed.
    * @yields between transactions
    */
   create(
@@ -51,7 +51,7 @@ export interface Journal {
     config: CoordinatorConfig,
     blobs: readonly Blob[],
   ): Generator<void>
-  /** One transaction for all entries: a group commit. */
+  /** Writes all entries in one transaction (group commit). */
   append(entries: readonly JournalEntry[]): void
   /** All campaigns, oldest first. They are read lazily, because together they may not fit in memory. */
   load(): Iterable<JournaledCampaign>
@@ -86,7 +86,7 @@ const DELETE_ORPHANED_BLOBS = `
   )
   DELETE FROM blobs WHERE campaign IN (SELECT id FROM named WHERE id NOT IN (SELECT id FROM campaigns))`
 
-/** A journal in `database`, which was opened with JOURNAL_MIGRATIONS. */
+/** Creates a journal in a database that was opened with `JOURNAL_MIGRATIONS`. */
 export function createJournal(database: Database): Journal {
   const insertCampaign = database.prepare(
     'INSERT INTO campaigns (id, manifest, config, submitted) VALUES (?, ?, ?, ?)',

@@ -24,7 +24,7 @@ export interface CoordinatorLoopComponents {
   readonly journal: Journal
   /** The write-ahead log of the journal's database, which is synced asynchronously. */
   readonly log: DeferredSync
-  /** Nodes whose results may stay unreplicated for a while. */
+  /** Nodes whose results may be accepted provisionally without a second replica. */
   readonly trusted: ReadonlySet<NodeId>
   /** Nodes that have computed for this requester before; absent if that is not tracked. */
   readonly familiar?: ReadonlySet<NodeId>
@@ -67,7 +67,10 @@ export class CoordinatorLoop {
     this.#carryOut = carryOut
   }
 
-  /** Resolves when the event is on disk. @throws AskeeError `compute/stopped`, `compute/journal` */
+  /**
+   * Queues an event for the campaign's coordinator, and resolves when its changes are on disk.
+   * @throws AskeeError `compute/stopped`, `compute/journal`
+   */
   feed(campaign: Campaign, event: CoordinatorEvent, attachments: Attachments = {}): Promise<void> {
     if (this.#stopped) return Promise.reject(new AskeeError('compute/stopped', 'the requester has stopped'))
     const done = Promise.withResolvers<void>()
@@ -137,7 +140,8 @@ export class CoordinatorLoop {
   }
 
   /**
-   * Waits until a committed transaction is on disk, retrying because it cannot be rolled back, then runs its effects.
+   * Syncs a committed transaction to disk, then runs its effects. A failed sync is retried, because the transaction
+   * cannot be rolled back.
    */
   async #syncAndAcknowledge(stepped: readonly Stepped[]): Promise<void> {
     const { log, timers } = this.#components

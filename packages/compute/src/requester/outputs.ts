@@ -6,11 +6,11 @@ import type { Journal } from './journal.ts'
 /** Outputs above this many bytes are stored as separate files, and the journal holds only their digests. */
 const MAX_JOURNALED_OUTPUT_BYTES = 64 * 1024
 
-/** An output that is already on disk, or is written with its event. */
+/** A stored output: either already in its own file, or to be written to the journal with its event. */
 interface StoredOutput {
-  /** What to journal with the event. */
+  /** The data to write to the journal together with the event. */
   readonly attachments: Attachments
-  /** Call once the event is journaled. From then on the journal entry retains the file. */
+  /** Unpins the output's file. Call it once the event is journaled; the journal entry then keeps the file alive. */
   readonly release: () => void
 }
 

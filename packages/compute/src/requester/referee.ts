@@ -19,7 +19,7 @@ import type { Journal } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { OutputStore } from './outputs.ts'
 
-/** Tasks that the requester computes at a time, across all campaigns. */
+/** Maximum number of tasks that the referee runs concurrently, across all campaigns. */
 const MAX_CONCURRENT_RUNS = 2
 const RETRY_DELAY: Milliseconds = 1000
 
@@ -52,7 +52,7 @@ export class Referee {
     this.#components = components
   }
 
-  /** Runs the `referee` effects, and stops a run whose task has been decided without it. */
+  /** Executes the `referee` effects, and aborts a referee run whose task has been decided meanwhile. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     for (const effect of effects) {
       if (effect.type === 'referee') void this.#run(campaign, effect)
@@ -69,7 +69,7 @@ export class Referee {
     this.#modules.delete(id)
   }
 
-  /** Never rejects: any failure is reported to the coordinator, which then asks volunteers. */
+  /** Runs one task and reports the result or failure to the coordinator. Never rejects. */
   async #run(campaign: Campaign, run: RefereeRun): Promise<void> {
     const { loop, clock, logger, outputs } = this.#components
     const { task } = run
@@ -101,7 +101,7 @@ export class Referee {
     }
   }
 
-  /** Retries while the journal cannot be written, because the campaign waits for the end of the run. */
+  /** Reports a failed run to the coordinator. Retries until it is journaled, because the campaign waits for it. */
   async #reportFailure(campaign: Campaign, task: number, signal: AbortSignal): Promise<void> {
     const { loop, clock, timers } = this.#components
     while (!signal.aborted) {

@@ -135,7 +135,7 @@ function resultOf({ output, trap, fuel }: Vote): NonNullable<TaskOverview['resul
   return { output, trap, fuel: BigInt(fuel) as Fuel }
 }
 
-/** An accusation with its evidence: the accused node's own documents first. */
+/** Builds an accusation with its evidence from the journal. The accused node's own documents come first. */
 export function accusationOf(
   journal: Journal,
   campaign: Pick<ReportSource, 'signed'>,

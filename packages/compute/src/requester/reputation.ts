@@ -2,7 +2,7 @@ import type { NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
 import { wilsonLowerBound } from '@askee/trust'
 
-/** Provides a reputation score from 0 to 1 for each node. A trust package can implement it. */
+/** Provides a reputation score from 0 to 1 for each node. */
 export interface ReputationSource {
   of(node: NodeId): number
 }

@@ -13,7 +13,7 @@ export interface RevealResponse {
   readonly document: Uint8Array
   /** Reveals with inline outputs, and those outputs. */
   readonly shown: { readonly reveals: Reveal[]; readonly outputs: Uint8Array[] }
-  /** Reveals whose outputs are to be fetched. */
+  /** Reveals whose outputs were too large to send inline, and must be fetched as blocks. */
   readonly large: Reveal[]
   /** Leases that the worker refused, does not know, or revealed with an invalid output. */
   readonly lost: { lease: LeaseId; reason: string }[]

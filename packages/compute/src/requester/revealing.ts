@@ -37,21 +37,21 @@ export interface RevealCollectorInit {
 
 /** Maximum bytes of large outputs being downloaded at once, across all workers. */
 const FETCH_BUDGET_BYTES = 64 * 1024 * 1024
-/** The same for outputs above the common size, which count by their real size. A larger one is downloaded alone. */
+/** Maximum bytes being downloaded at once for outputs above 16 MiB. An output above this limit is downloaded alone. */
 const HUGE_FETCH_BUDGET_BYTES = 256 * 1024 * 1024
 /** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
 const MIN_BANDWIDTH = 125
 
 /**
- * Requests reveals and downloads their outputs. Large outputs are fetched sequentially per worker, each journaled
- * before the next, within a shared byte budget. The reveal timeout runs only while nothing arrives.
+ * Requests reveals and downloads the outputs. Each worker's large outputs are fetched and journaled one at a time,
+ * within a byte budget that all workers share. The reveal timeout does not run during a download.
  */
 export class RevealCollector {
   readonly #components: RevealCollectorComponents
   readonly #init: RevealCollectorInit
   readonly #budget = new Semaphore(FETCH_BUDGET_BYTES)
   readonly #hugeBudget = new Semaphore(HUGE_FETCH_BUDGET_BYTES)
-  /** Keyed by campaign and digest, so that a slow worker cannot delay an output that another worker also has. */
+  /** Races downloads of the same output, so that a slow worker cannot delay an output that another worker also has. */
   readonly #downloads = new DownloadRace()
 
   constructor(components: RevealCollectorComponents, init: RevealCollectorInit) {
@@ -59,7 +59,9 @@ export class RevealCollector {
     this.#init = init
   }
 
-  /** Never rejects: leases that cannot be revealed are reported as lost. */
+  /**
+   * Collects a worker's results for these leases. Never rejects: leases that cannot be revealed are reported as lost.
+   */
   async reveal(campaign: Campaign, node: NodeId, batch: readonly LeaseId[]): Promise<void> {
     const { clock, timers, ask } = this.#components
     let left = batch
@@ -97,7 +99,7 @@ export class RevealCollector {
     }
   }
 
-  /** Whether to stop retrying. */
+  /** Whether to stop retrying a reveal request that failed with this code. */
   #isFinal(campaign: Campaign, node: NodeId, code: string, waited: Milliseconds): boolean {
     // A full local disk is not the worker's fault.
     if (code === 'compute/journal') return false

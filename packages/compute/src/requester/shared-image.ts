@@ -11,7 +11,7 @@ import {
   storedChunks,
 } from '../protocol/shared-image.ts'
 
-/** Chunks that are written at once, so that their syncs overlap. */
+/** Number of chunks written concurrently, so that their disk syncs overlap. */
 const CONCURRENT_WRITES = 8
 
 /**

@@ -45,10 +45,10 @@ type Spec = Omit<CampaignSpec, 'inputs'>
 /** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
 const MIN_BANDWIDTH = 125
 
-/** Nodes without the feature `long-tasks` offer no more memory than this. */
+/** The most memory, in bytes, that a node without the feature `long-tasks` offers. */
 const OLDER_NODE_MEMORY = 1024 ** 3
 
-/** Admitting a language runtime takes seconds, and every campaign in that language has the same one. */
+/** Cache of module admission results. Admitting a language runtime takes seconds, and many campaigns share one. */
 const admissions = new BoundedMap<string, Admission>(16)
 
 /**
@@ -125,7 +125,10 @@ export function prepare(
   return extendManifest(components.identity, signed, { deadline: created + duration, wallTime, ceilings })
 }
 
-/** The limits for nodes that do not know extensions. Less memory would change the results of a module without a guard. */
+/**
+ * Returns the memory and time limits for nodes that do not support manifest extensions. Memory is lowered only for a
+ * module with a memory guard, because less memory could change the results of any other module.
+ */
 function baselineOf(
   { module, resources, baseline = resources }: Spec,
   admission: Partial<Pick<Admission, 'memory'>>,
@@ -198,7 +201,10 @@ export async function assertProvableInputs(
   }
 }
 
-/** Whether different results can be bisected. A fraud proof holds no shared data, and one engine's verdict would not do where engines are compared. */
+/**
+ * Whether the campaign supports disputes by bisection. The task must fit into a fraud proof, which excludes shared
+ * data, and the campaign must not be `diverse`, because a proof is checked on only one engine.
+ */
 export function isDisputable(
   { engines, shared, module }: Pick<CampaignSpec, 'engines' | 'shared' | 'module'>,
   largest: number,
@@ -261,7 +267,7 @@ export function adaptivePolicyOf(
 
 /**
  * Derives the coordinator's configuration from a manifest.
- * @param largest the most bytes that must reach a worker within one lease
+ * @param largest the most bytes that a worker may have to download for one lease
  */
 export function configOf(
   { id, manifest, base }: SignedManifest,

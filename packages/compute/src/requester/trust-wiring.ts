@@ -6,7 +6,7 @@ import type { CampaignEvent } from '../api.ts'
 import { incidentOf } from '../coordinator/blame.ts'
 import type { RequesterComponents } from './components.ts'
 
-/** Leases that a node loses within this time count as one failure, because they have one cause. */
+/** Leases that a node loses within this window count as one failure, because they probably share a cause. */
 const FAILURE_WINDOW: Milliseconds = 1000
 
 /** The parts of a requester that depend on its trust in volunteers. The agent and the simulator both use them. */

@@ -9,7 +9,7 @@ import type { CoordinatorLoop } from './loop.ts'
 
 /** The loss reason for leases under a revoked consent. */
 const REVOKED = 'consent/revoked'
-/** A timer that fires later than this indicates that the machine slept or the process was suspended. */
+/** A timer that is late by more than this indicates that the machine slept or the process was suspended. */
 const SUSPEND_THRESHOLD: Milliseconds = 1000
 
 export interface WorkerMonitorComponents {
@@ -73,7 +73,7 @@ export class WorkerMonitor {
     }
   }
 
-  /** Discounts the time in which this node was suspended from workers' silence and reveal timeouts. */
+  /** Extends the workers' silence and reveal timeouts by the time for which this node was suspended. */
   #discountSuspension(campaign: Campaign, span: Milliseconds): void {
     const { clock, loop } = this.#components
     discountSuspension(campaign.liveness, span, clock.monotonic())

@@ -2,7 +2,7 @@
 export class ActiveRuns {
   readonly #byConsent = new Map<string, Set<Promise<void>>>()
 
-  /** @param run must never reject */
+  /** Tracks a run until it finishes. The promise must never reject. */
   add(consent: string, run: Promise<void>): void {
     const runs = this.#byConsent.get(consent) ?? new Set()
     this.#byConsent.set(consent, runs.add(run))

@@ -3,10 +3,10 @@ import type { AdmittedWork } from '../api.ts'
 import { isLive } from './capacity.ts'
 import type { WorkerLease } from './state.ts'
 
-/** The code sent to requesters while the owner admits no work. They wait for this node and do not penalize it. */
+/** The error code sent to requesters while the worker is paused. They wait for this node and do not penalize it. */
 export const NOT_NOW = 'consent/suspended'
 
-/** The lease stages that may continue at each admission level. */
+/** For each `AdmittedWork` level, the stages in which a lease may continue. */
 const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]>> = {
   all: ['queued', 'fetching', 'running'],
   begun: ['fetching', 'running'],
@@ -14,7 +14,7 @@ const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]
   nothing: [],
 }
 
-/** The leases that must end at this admission level. */
+/** Returns the leases that must end because this `AdmittedWork` level does not allow their stage. */
 export function endedBy(work: AdmittedWork, leases: Iterable<WorkerLease>): LeaseId[] {
   const ended = [...leases].filter((lease) => isLive(lease) && !KEPT_STAGES[work].includes(lease.stage))
   return ended.map(({ id }) => id)

@@ -49,9 +49,9 @@ export interface CheckpointExchangeComponents {
 
 /** Approximate size of a report and its response. */
 const MESSAGE_BYTES = 512
-/** Kept short, because a result waits for its last progress report. */
+/** Timeout of a progress report. It is short, because a finished task's commitment waits for its last report. */
 const REPORT_TIMEOUT: Milliseconds = 5000
-/** Tasks with less CPU time than this are short. Their final reports are limited, because each costs as much as a tiny task. */
+/** CPU time below which a task's final progress report is rate-limited, because it costs as much as a tiny task. */
 const SHORT_TASK: Milliseconds = 1000
 const SHORT_REPORT_INTERVAL: Milliseconds = 100
 const SHORT_REPORT_BURST = 100
@@ -59,9 +59,11 @@ const SHORT_REPORT_BURST = 100
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
   readonly #components: CheckpointExchangeComponents
-  /** The checkpoints of each lease that its requester may download, oldest first: index digest to withdraw function. */
+  /**
+   * For each lease, the checkpoints offered to its requester, oldest first: index digest → function that withdraws it.
+   */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
-  /** When the allowance for reports of short tasks is full again, on the monotonic clock. */
+  /** The monotonic time at which the token bucket for short tasks' final reports is full again. */
   #refilledAt: Milliseconds = 0
 
   constructor(components: CheckpointExchangeComponents) {
@@ -73,7 +75,7 @@ export class CheckpointExchange {
     return manifest.ceilings !== undefined || this.#components.supports(manifest.requester, 'long-tasks')
   }
 
-  /** `whole` if an older requester would download a checkpoint of this size, which it does as one block. */
+  /** Chooses how to store a checkpoint: `whole` (one block) if an older requester will download it, else `chunks`. */
   formOf(permit: Permit, bytes: number): 'chunks' | 'whole' {
     const { manifest } = permit
     const isWanted =
@@ -82,8 +84,8 @@ export class CheckpointExchange {
   }
 
   /**
-   * Downloads the checkpoint that an assignment names; undefined if the requester has lost it or it is damaged.
-   * @param maxBytes the memory that a task may use here
+   * Downloads the checkpoint named in an assignment. Returns undefined if the checkpoint is missing or damaged.
+   * @param maxBytes this node's memory limit for a task
    * @throws AskeeError `mesh/*` if the requester cannot be reached, `consent/*`
    */
   async download(
@@ -117,7 +119,7 @@ export class CheckpointExchange {
     }
   }
 
-  /** Lets the requester download a new checkpoint and notifies it. Never rejects. */
+  /** Makes a new checkpoint available for download and notifies the requester. Never rejects. */
   async offer(
     permit: Permit,
     lease: LeaseId,

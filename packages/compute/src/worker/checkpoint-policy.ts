@@ -9,16 +9,19 @@ export interface CheckpointPolicy {
 
 /** Checkpoints above this size are made less often, to reduce disk writes. */
 const CHEAP_BYTES = 64 * 1024 ** 2
-/** Caps on the scaling, so that even the largest task is saved every few minutes. */
+/**
+ * Maximum factor by which a large checkpoint lengthens the fuel interval, so that tasks are saved every few minutes.
+ */
 const MAX_FUEL_SCALE = 4
 const MAX_PERIOD_SCALE = 2
 
-/** A task that is interrupted with less unsaved CPU time than this is killed at once: saving it would take about as long. */
+/** Minimum unsaved CPU time for which an interrupted task is checkpointed. Less work is as quick to redo as to save. */
 export const MIN_UNSAVED: Milliseconds = 500
 
 /**
- * When to make a task's next checkpoint: at `stopAt` or after `period` of CPU time, whichever comes first. Both intervals double with
- * the size of the checkpoint, up to a limit, so replicas that differ by a doubling still meet at every second stop.
+ * Schedules a task's next checkpoint: at fuel `stopAt` or after `period` of CPU time, whichever comes first. Both
+ * intervals grow with the checkpoint's size in powers of two, so that replicas with different intervals still share
+ * stopping points.
  * @param last the checkpoint that the task resumes from
  */
 export function nextCheckpoint(

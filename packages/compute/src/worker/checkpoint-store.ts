@@ -3,13 +3,13 @@ import type { Checkpoint } from '@askee/sandbox'
 import { type Chunk, encodeIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
 import type { GatedWork, Permit } from './gated-work.ts'
 
-/** A checkpoint in the block store. Its blocks are pinned until every holder has released it. */
+/** A reference-counted checkpoint in the block store. Its blocks are pinned until the last reference is released. */
 export interface StoredCheckpoint {
   readonly index: Digest
   readonly chunks: readonly Chunk[]
-  /** Adds a holder. */
+  /** Adds a reference, which must be released with `release`. */
   retain(): void
-  /** @param blocks `keep` leaves the blocks on disk until the consent needs the space */
+  /** Releases a reference. With `keep`, the unpinned blocks stay on disk until the consent needs the space. */
   release(blocks: 'delete' | 'keep'): void
 }
 
@@ -24,6 +24,7 @@ export class CheckpointStore {
   }
 
   /**
+   * Stores and pins a checkpoint.
    * @param form `whole` for a requester that downloads checkpoints as one block
    * @param isReferenced whether a saved task still needs a block, which is then never deleted on release
    * @throws AskeeError `consent/*`, `blocks/full`, or an I/O error; the partial checkpoint is then deleted

@@ -26,7 +26,7 @@ export interface WorkerComponents {
   readonly consents: ConsentGate
   /** Whether a task may reuse the process of an earlier task under the same consent. Default: always. */
   readonly mayFollow?: (question: WorkRequest) => boolean
-  /** Lifts a freeze that is imposed from outside, so that tasks that are being stopped can reach a checkpoint. */
+  /** Unfreezes tasks that the freezer has suspended, so that tasks that are being stopped can save a checkpoint. */
   readonly thaw?: () => void
   /** Notifies the worker synchronously when consents end. */
   readonly endings: ConsentEndEvents

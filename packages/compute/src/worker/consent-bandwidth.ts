@@ -9,7 +9,7 @@ export interface ConsentBandwidthComponents {
   readonly timers: Timers
 }
 
-/** Transport overhead. TCP, IP, Noise and yamux add 5 to 7 %, and sessions add a few hundred bytes per message. */
+/** Ratio of wire bytes to payload bytes. TCP, IP, Noise and yamux add 5 to 7 %. */
 const OVERHEAD_FACTOR = 1.08
 const OVERHEAD_BYTES = 512
 
@@ -17,7 +17,7 @@ const OVERHEAD_BYTES = 512
 interface Account {
   readonly bucket: TokenBucket
   readonly requester: NodeId
-  /** Any token of the consent. */
+  /** The id of any token in the consent's renewal chain. */
   readonly token: string
   /** Measures the bytes transferred. */
   readonly meter: RateMeter
@@ -112,7 +112,7 @@ export class ConsentBandwidth {
     account?.meter.add(more)
   }
 
-  /** Undefined for an unknown consent, for which the consent gate refuses all work anyway. */
+  /** Returns the consent's bandwidth account, creating it if needed; undefined if the consent is unknown. */
   #accountOf(token: string): Account | undefined {
     const limits = this.#components.consents.limitsOf(token)
     if (limits === undefined) return undefined

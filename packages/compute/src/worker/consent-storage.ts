@@ -19,7 +19,7 @@ export class ConsentStorage {
     this.#components = components
   }
 
-  /** Counts the files left by earlier runs, from their sizes alone, and evicts what exceeds a limit. */
+  /** Measures the files left from before a restart, without reading them, and evicts any that exceed a limit. */
   async start(): Promise<void> {
     const { holdings, consents } = this.#components
     this.#quotas.clear()

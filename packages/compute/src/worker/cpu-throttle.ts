@@ -26,7 +26,7 @@ export interface TaskUse {
 const THROTTLE_PERIOD: Milliseconds = 100
 const SAMPLE_PERIOD: Milliseconds = 1000
 
-/** Controls all running tasks. It freezes them together, on request and briefly when they exceed the CPU limit. */
+/** Freezes and thaws all running tasks together: on request, and briefly whenever they exceed the CPU limit. */
 export class CpuThrottle {
   readonly #clock: Clock
   readonly #timers: Timers
@@ -89,7 +89,7 @@ export class CpuThrottle {
     return this.#processors
   }
 
-  /** @param consents tokens of one consent */
+  /** Returns the highest CPU and memory use of any task that runs under one of these consent tokens. */
   useOf(consents: readonly string[]): TaskUse {
     const own = [...this.#running].filter(({ consent }) => consents.includes(consent))
     return {

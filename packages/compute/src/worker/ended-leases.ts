@@ -4,8 +4,8 @@ import type { LeaseId, NodeId } from '@askee/core'
 const MAX_ENTRIES = 4096
 
 /**
- * Remembers why leases ended for lack of consent. The failure report can cross a reveal request in transit, and
- * answering that request with "unknown lease" would count as a failure of this node.
+ * Remembers the leases that ended with their consent, and the reasons. A reveal request may arrive before the requester
+ * learns of the end, and answering it with "unknown lease" would count as this node's failure.
  */
 export class EndedLeases {
   readonly #codes = new Map<LeaseId, { readonly requester: NodeId; readonly code: string }>()
@@ -25,7 +25,7 @@ export class EndedLeases {
     return this.#requesters.has(requester)
   }
 
-  /** Filters the leases to the requester's ended ones, each with its error code. */
+  /** Returns those of the given leases that belong to the requester and have ended, each with its error code. */
   among(leases: readonly LeaseId[], requester: NodeId): { lease: LeaseId; code: string }[] {
     return leases.flatMap((lease) => {
       const ended = this.#codes.get(lease)

@@ -16,7 +16,7 @@ export type WorkerEvent =
       readonly consent: string | null
       readonly capable: 'capable' | 'incapable'
     }
-  /** Leases arrived from `from`. `refusal` is the error code of the consent check, or null if it passed. */
+  /** The peer `from` assigned leases. `refusal` is the error code of the consent check, or null if it passed. */
   | {
       readonly type: 'assigned'
       readonly now: Timestamp
@@ -31,7 +31,7 @@ export type WorkerEvent =
       /** Free disk space under the consent, and the space that each result may need, in bytes (CON-2). */
       readonly disk: { readonly room: number; readonly each: number }
       readonly module: Digest
-      /** The campaign's limits for one task. */
+      /** The campaign's time limit for one task, in milliseconds. */
       readonly wallTime: number
       readonly outputBytes: number
       readonly leases: readonly {
@@ -52,7 +52,7 @@ export type WorkerEvent =
       readonly outputBytes: number
       readonly fuel: Fuel
     }
-  /** This node could not or may not run the task. The code is not a result of the task. */
+  /** This node could not or may not run the task. `code` is a fault of the node, and is never voted on. */
   | { readonly type: 'failed'; readonly now: Timestamp; readonly lease: LeaseId; readonly code: string }
   /** The consent of these leases has ended. No result may be sent, even a finished one. */
   | {
@@ -91,7 +91,7 @@ export type WorkerEvent =
     }
   /** The machine slept or its clock changed: no task could run for `span` milliseconds. */
   | { readonly type: 'slept'; readonly now: Timestamp; readonly span: number }
-  /** The requesters of these leases renew them while their tasks advance. */
+  /** Marks leases as renewable: their requesters extend them as long as their tasks make progress. */
   | { readonly type: 'renewable'; readonly now: Timestamp; readonly leases: readonly LeaseId[] }
   /** Checks for expired leases. */
   | { readonly type: 'sweep'; readonly now: Timestamp }
@@ -112,7 +112,7 @@ export type WorkerEffect =
       readonly campaign: CampaignId
       readonly requester: NodeId
       readonly consent: string
-      /** The end of the lease. */
+      /** When the lease ends, after which the commitment is no longer sent. */
       readonly until: Timestamp
     }
   /** Report to the requester that the lease failed. */

@@ -78,7 +78,10 @@ export async function execute(
   }
 }
 
-/** Waits for a slot. A long task of another requester may hold it for hours, so the lease is handed back if the requester allows that. */
+/**
+ * Runs the task once a slot is free. Another task may hold the slot for hours, so after `queueTimeout` the lease is
+ * handed back if its requester supports that.
+ */
 async function inSlot<T>(
   { slots, timers, exchange, queueTimeout }: ExecutionComponents,
   { permit, data }: RunnableTask,

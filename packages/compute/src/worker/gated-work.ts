@@ -33,14 +33,14 @@ const MIB = 1024 * 1024
 const HOUR = 3_600_000
 /** Up to this bandwidth, in Mbit/s, compression saves more time than it takes. */
 const MAX_COMPRESSED_MBPS = 200
-/** Nodes that know one of these features also serve compressed blocks. */
+/** Protocol features that imply that a node can serve compressed blocks. */
 const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
 /** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
 
 export interface GatedWorkComponents {
   readonly mesh: Mesh
-  /** Where large outputs wait for their reveal. */
+  /** The block store that holds large outputs until they are revealed. */
   readonly blocks: BlockStore
   readonly executor: Executor
   readonly prover?: Prover
@@ -84,14 +84,14 @@ export function consentQuestionOf(
  */
 export class GatedWork {
   readonly #components: GatedWorkComponents
-  /** Downloads in progress, by requester and digest. Their blocks are recorded before they have arrived. */
+  /** Downloads in progress, by requester and digest. Their blocks do not count as the requester's until they arrive. */
   readonly #unproven = new Map<string, Set<object>>()
 
   constructor(components: GatedWorkComponents) {
     this.#components = components
   }
 
-  /** @throws AskeeError with the code of the refusal */
+  /** Checks that the consent allows the campaign, and returns its permissions. @throws AskeeError `consent/*` */
   check({ consent, manifest }: Permit): ConsentPermissions {
     return this.#components.consents.check(
       consent,
@@ -99,7 +99,10 @@ export class GatedWork {
     )
   }
 
-  /** What one task may use here: the lowest of the campaign's, the consent's and the machine's limits. @throws as `check` */
+  /**
+   * Returns one task's limits: the lowest of the campaign's, the consent's and the machine's.
+   * @throws AskeeError `consent/*`
+   */
   limitsOf(permit: Permit): { readonly cpuTime: Milliseconds; readonly processBytes: number } {
     const { resources, tasks } = this.check(permit)
     const memory = Math.min(
@@ -114,9 +117,9 @@ export class GatedWork {
   }
 
   /**
-   * Returns a block of the campaign from the local store or from its requester.
-   * @param options `signal` aborts when no task needs the block, as when the consent ends; `keep: false` stores nothing; `from`
-   * names another provider
+   * Returns a block of the campaign from the local store, or downloads it.
+   * @param options `signal` aborts the download; `keep: false` skips storing the block; `from` is the peer to download
+   *   from, by default the requester
    */
   async fetch(
     permit: Permit,
@@ -172,8 +175,9 @@ export class GatedWork {
   }
 
   /**
-   * Pins a block of the campaign, and counts it for the consent, until the returned function is called.
-   * @param source where to fetch the block if it is not stored; without one, such a block gives undefined
+   * Pins a block of the campaign, and counts it against the consent's disk limit, until the returned function is
+   * called.
+   * @param source where to fetch the block if it is not stored; if omitted, a missing block returns undefined
    * @throws AskeeError `consent/*`, `mesh/*`, `blocks/full`
    */
   async pin(
@@ -206,8 +210,8 @@ export class GatedWork {
   }
 
   /**
-   * Whether a stored block is the requester's: it sent the block, or its task made it. Digests are public, so a requester that
-   * merely names one must not get another's data from this node's store.
+   * Whether a stored block came from this requester or from one of its tasks. Digests are public, so naming a digest
+   * must not give a requester access to another requester's data.
    */
   #owns({ manifest: { requester } }: Permit, digest: Digest): boolean {
     const { holdings, consents } = this.#components
@@ -215,7 +219,7 @@ export class GatedWork {
     return holdings.holdersOf(digest).some((token) => consents.limitsOf(token)?.requester === requester)
   }
 
-  /** Reads a part of a block that `pin` pinned, unless it is damaged. */
+  /** Reads a byte range of a pinned block. Returns undefined if the block is damaged. */
   async keptRange(
     permit: Permit,
     digest: Digest,
@@ -351,7 +355,7 @@ export class GatedWork {
     return isSupported && this.check(permit).resources.bandwidthMbpsMax <= MAX_COMPRESSED_MBPS
   }
 
-  /** Never rejects: an I/O error during accounting must not lose finished work or crash the agent. */
+  /** Releases a disk reservation. Never rejects: an I/O error must not lose finished work or crash the agent. */
   async #release(reservation: Reservation | undefined): Promise<void> {
     try {
       await reservation?.release()
@@ -360,7 +364,7 @@ export class GatedWork {
     }
   }
 
-  /** If the consent ended during a write, erases the data that reached the disk after the erasure, and throws. */
+  /** Throws if the consent has ended, after erasing any data that a write in progress stored under it. */
   async #eraseIfEnded({ consent }: Permit): Promise<void> {
     const { blocks, holdings, executor, consents } = this.#components
     if (!consents.hasEnded(consent)) return

@@ -47,7 +47,7 @@ export interface WorkerHandlers {
   received(from: NodeId, consent: string | undefined, bytes: number): void
   /** Resolves when the bandwidth limit allows a response of `bytes` to `from`. */
   pace(from: NodeId, consent: string | undefined, bytes: number, signal: AbortSignal): Promise<void>
-  /** @throws AskeeError with the reason if one of the leases may no longer be revealed */
+  /** Throws an AskeeError with the reason if any of these leases may no longer be revealed. */
   assertRevealable(from: NodeId, leases: readonly LeaseId[]): void
 }
 
@@ -146,7 +146,7 @@ async function paced(
   return answer
 }
 
-/** A cheap check before decoding a message of up to 1 MiB (NET-5). */
+/** Rejects a peer that has no lease here before its message, which may be up to 1 MiB, is decoded (NET-5). */
 function assertHolds(handlers: WorkerHandlers, from: NodeId): void {
   if (!handlers.holdsLeaseOf(from)) throw new AskeeError('compute/no-lease', 'no lease of yours is held here')
 }

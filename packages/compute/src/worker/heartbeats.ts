@@ -34,7 +34,7 @@ export class Heartbeats {
     }
   }
 
-  /** Never rejects. A consent has one requester. */
+  /** Sends the heartbeat for one consent's leases to their requester. Never rejects. */
   async #send(consent: string, leases: readonly WorkerLease[], signal: AbortSignal): Promise<void> {
     const { bandwidth, isHeld, isFrozen, supports } = this.#components
     this.#waiting.add(consent)

@@ -27,28 +27,31 @@ export interface ImageDownloadInit {
   fetch(index: number, from: NodeId, signal: AbortSignal): Promise<void>
 }
 
-/** Maximum concurrent requests to the requester, and to all other volunteers together. */
+/** Maximum concurrent chunk requests to the requester. */
 const REQUESTER_REQUESTS = 8
 const PEER_REQUESTS = 4
-/** Requests to the requester increase while a chunk takes less than this, so that they never time out on a slow uplink. */
+/**
+ * Target time per chunk from the requester. Concurrency grows while chunks arrive faster and shrinks otherwise, which
+ * avoids timeouts on a slow uplink.
+ */
 const TARGET_LATENCY: Milliseconds = 2000
-/** Interval between two polls of the other volunteers. The requester is asked for them at every fifth. */
+/** Interval at which other volunteers are asked which chunks they have. */
 const POLL_PERIOD: Milliseconds = 1000
 const POLLS_PER_LOOKUP = 5
-/** A volunteer that takes longer for one chunk, or fails, is not used again. */
+/** Timeout for one chunk from another volunteer. A volunteer that times out or fails is not used again. */
 const PEER_TIMEOUT: Milliseconds = 20_000
 
 /**
- * Downloads chunks from the requester and from other volunteers. The requester is asked mostly for chunks that no volunteer offers,
- * in random order, so that volunteers that start together have different chunks to exchange. One request always goes to it, so
- * that slow volunteers cannot stall the download.
+ * Downloads an image's chunks from the requester and from other volunteers. The requester mainly serves chunks that no
+ * volunteer has, in random order, so that volunteers have different chunks to exchange. At least one request to the
+ * requester is always in flight, so that slow volunteers cannot stall the download.
  */
 export class ImageDownload {
   readonly #components: ImageDownloadComponents
   readonly #init: ImageDownloadInit
   /** Chunks that are neither stored nor being fetched. */
   readonly #wanted: Set<number>
-  /** Stacks of the chunks that each volunteer offers, and of those that none does. They may contain chunks that are no longer wanted. */
+  /** A stack of the chunks that each volunteer offers. It may contain chunks that are no longer needed. */
   readonly #offers = new Map<NodeId, number[]>()
   #rare: number[]
   readonly #banned = new Set<NodeId>()
@@ -66,7 +69,10 @@ export class ImageDownload {
     this.#wanted = new Set(this.#rare)
   }
 
-  /** Settles when no request is pending any more. @throws what `fetch` throws for the requester, or the signal's reason */
+  /**
+   * Downloads all missing chunks, and settles once no request is in flight.
+   * @throws the error of a failed fetch from the requester, or the signal's reason
+   */
   async run(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
     const abort = (): void => this.#done.reject(signal.reason)
@@ -134,7 +140,7 @@ export class ImageDownload {
     this.#window = Math.max(1, Math.min(REQUESTER_REQUESTS, this.#window + change))
   }
 
-  /** Never rejects: the requester is asked instead. */
+  /** Downloads a chunk from another volunteer. Never rejects: on failure the chunk is queued for the requester. */
   async #fromPeer(index: number, peer: NodeId): Promise<void> {
     const late = new AbortController()
     const cancel = this.#components.timers.after(PEER_TIMEOUT, () => late.abort())
@@ -152,7 +158,7 @@ export class ImageDownload {
   }
 
   /**
-   * Runs until the download has ended. Any request may fail: the download then continues with what is known.
+   * Polls for other volunteers and their chunks until the download ends. Failed requests are ignored.
    * @param signal outlives the download, so that even a node with nothing to download registers as a source
    */
   async #poll(signal: AbortSignal): Promise<void> {

@@ -33,22 +33,22 @@ export interface ImageSwarmComponents {
   readonly isPaused: () => boolean
 }
 
-/** The requester's answer: other volunteers, and the ticket to show them. */
+/** The requester's list of other volunteers with the shared data, and the ticket that authorizes fetching from them. */
 export type Sources = z.output<typeof sourcesAnswerSchema>
 
 interface SeededImage {
   readonly permit: Permit
   readonly chunks: readonly Digest[]
-  /** The chunks that have been pinned for this campaign. Others may be stored for another requester. */
+  /** The chunks that are pinned for this campaign. Only these are served, because others may be another requester's. */
   readonly digests: ReadonlySet<Digest>
-  /** Until when each peer may fetch, on the monotonic clock. */
+  /** The monotonic time at which each peer's permission to fetch chunks expires. */
   readonly peers: Map<NodeId, Milliseconds>
 }
 
-/** Only the latest campaigns are served, each to a few peers at a time. */
+/** Maximum number of campaigns whose shared data is served. The most recent ones are kept. */
 const MAX_CAMPAIGNS = 8
 const MAX_PEERS = 16
-/** A peer that is still downloading asks again every few seconds. */
+/** How long a peer may fetch chunks after its last request for the chunk list. */
 const ACCESS_LIFETIME: Milliseconds = 60_000
 const REQUEST_TIMEOUT: Milliseconds = 10_000
 /** Approximate size of a request and its response, without a bitmap. */
@@ -63,7 +63,7 @@ export class ImageSwarm {
     this.#components = components
   }
 
-  /** Answers other volunteers until the returned function is called. */
+  /** Registers the handler for other volunteers' chunk queries, and returns a function that unregisters it. */
   open(): () => void {
     const close = this.#components.mesh.handle(PROTOCOLS.chunks, PROTOCOL_LIMITS.chunks, ({ from, body }) =>
       this.#answer(from, body),
@@ -74,7 +74,7 @@ export class ImageSwarm {
     }
   }
 
-  /** From now on, other volunteers of the campaign may fetch the chunks in `digests`, a set that may grow. */
+  /** Starts serving the chunks in `digests` to the campaign's other volunteers. The caller may add to the set later. */
   seed(permit: Permit, chunks: readonly Digest[], digests: ReadonlySet<Digest>): void {
     const peers = this.#seeded.get(permit.campaign)?.peers ?? new Map()
     this.#seeded.set(permit.campaign, { permit, chunks, digests, peers })
@@ -90,14 +90,20 @@ export class ImageSwarm {
     return undefined
   }
 
-  /** Registers with the requester as a source, and asks it for others. @throws AskeeError `mesh/*`, `consent/*` */
+  /**
+   * Asks the requester for other sources of the shared data, which also registers this node as a source.
+   * @throws AskeeError `mesh/*`, `consent/*`
+   */
   async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<Sources> {
     const question = { campaign: permit.campaign, missing }
     const answer = await this.#ask(permit, permit.manifest.requester, 'sources', question, signal)
     return decode(answer, sourcesAnswerSchema, PROTOCOL_LIMITS.sources.maxResponseBytes)
   }
 
-  /** Asks a volunteer which chunks it offers, by their index. @throws AskeeError `mesh/*`, `consent/*`, `codec/*` */
+  /**
+   * Asks a volunteer which chunks it can serve, and returns a predicate on chunk indexes.
+   * @throws AskeeError `mesh/*`, `consent/*`, `codec/*`
+   */
   async offered(
     permit: Permit,
     peer: NodeId,

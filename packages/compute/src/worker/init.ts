@@ -40,7 +40,7 @@ export interface WorkerInit {
   /** Maximum CPU time between checkpoints of a task with a small checkpoint. Default 120,000. */
   readonly checkpointPeriod?: Milliseconds
   /**
-   * Tasks are also saved at multiples of this fuel, where replicas compare checkpoints. Default 2^40, about a minute.
+   * Fuel interval at which tasks are checkpointed, so that replicas can compare states. Default 2^40, about a minute.
    */
   readonly checkpointFuel?: bigint
   /** Shortest time between two progress reports of a task. Default 5,000. */

@@ -65,7 +65,7 @@ export class LeaseDataStore {
     return this.outputs.consentOf(requester, digest) !== undefined
   }
 
-  /** The consent under which that output is held, if it is. Constant time. */
+  /** Returns the consent under which this output is stored for the requester, if any. Constant time. */
   consentOf(requester: NodeId, digest: Digest): string | undefined {
     return this.outputs.consentOf(requester, digest)
   }

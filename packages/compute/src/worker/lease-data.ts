@@ -9,16 +9,14 @@ export interface LeaseData {
   /** The consent token that the lease was assigned under. */
   readonly consent: string
   readonly input: Digest
-  /** The input when it came with the assignment; dropped once there is a result. */
+  /** The input's bytes if they were sent inline with the assignment. Null otherwise, and once there is a result. */
   bytes: Uint8Array | null
   readonly task: number
-  /** The checkpoint of other nodes that the assignment names. */
+  /** The checkpoint to resume from, made by other nodes and named in the assignment; null if there is none. */
   readonly saved: SavedProgress | ChunkedCheckpoint | null
   /** Aborts fetching and execution. */
   readonly abort: AbortController
-  /**
-   * Set before `abort` if the task may save a checkpoint first. Aborting this controller kills the task immediately.
-   */
+  /** Non-null if the task may save a checkpoint when `abort` fires. Aborting this controller kills the task at once. */
   suspension: AbortController | null
   /** When the running task will reach its time limit. */
   ends: Timestamp | null
@@ -29,13 +27,13 @@ export interface LeaseData {
 
 /** A result that is committed to and not yet settled. */
 export interface CommittedResult {
-  /** Null when it is kept in the block store. */
+  /** The output's bytes, or null if the output is in the block store. */
   readonly output: Uint8Array | null
   readonly outputBytes: number
   readonly outputDigest: Digest
   readonly trap: TrapCode | null
   readonly fuel: Fuel
-  /** 32 bytes. */
+  /** The commitment's 32-byte nonce. */
   readonly nonce: Uint8Array
   readonly commitment: Digest
   /** Whether the task resumed from an agreed checkpoint of other nodes. */

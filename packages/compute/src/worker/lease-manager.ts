@@ -25,7 +25,7 @@ export class LeaseManager {
     return [...this.#state.leases.values()]
   }
 
-  /** Filters the leases to those of the requester. */
+  /** Returns those of the given leases that belong to the requester. */
   of(requester: NodeId, leases: readonly LeaseId[]): WorkerLease[] {
     return leases.flatMap((id) => {
       const lease = this.get(id)

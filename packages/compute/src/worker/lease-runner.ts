@@ -35,7 +35,7 @@ export class LeaseRunner {
     running.add(lease.consent, this.#run(lease, data))
   }
 
-  /** Lets these tasks save a checkpoint when their leases are aborted next, instead of being killed. Default: all. */
+  /** Lets these leases' tasks (by default all) save a checkpoint when they are aborted, instead of being killed. */
   suspend(leases?: ReadonlySet<LeaseId>): void {
     for (const [data, { lease }] of this.#active) {
       if (leases?.has(lease.id) ?? true) data.suspension ??= new AbortController()
@@ -55,7 +55,7 @@ export class LeaseRunner {
     else if (data.result === null) this.#releaseCheckpoint(lease, reason)
   }
 
-  /** Keeps the checkpoint unless this node will not get the task again. */
+  /** Deletes an ended lease's checkpoint if this node will not get the task again, and otherwise only unpins it. */
   #releaseCheckpoint(lease: Pick<WorkerLease, 'campaign' | 'task'>, reason: string): void {
     const { saved } = this.#components
     if (reason === 'cancelled' || (causeOf(reason) ?? 'engine') !== 'engine') saved.forget(lease)

@@ -98,6 +98,7 @@ export interface Ledger {
 }
 
 /**
+ * Opens or creates the ledger.
  * @param path a file path, or `:memory:`
  * @param sealing encrypts the file if given
  * @throws AskeeError `store/*`

@@ -237,7 +237,7 @@ function settled(state: WorkerState, event: Of<'settled'>, effects: WorkerEffect
   effects.push({ type: 'credited', requester: event.from, credit: sum as Fuel })
 }
 
-/** Credit counts only if it cites a receipt from this node and does not exceed the result's fuel (CMP-6). */
+/** Returns a settlement's credit if it cites this node's receipt and is at most the result's fuel, else 0 (CMP-6). */
 function creditFor(
   lease: WorkerLease,
   { outcome, credit, receipt }: Of<'settled'>['settlements'][number],
@@ -257,7 +257,7 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
   }
 }
 
-/** The code with which a live lease ends now, or null. Renews the lease of a running task. */
+/** Returns the error code if an uncommitted lease must end now, else null. Also renews a running task's lease. */
 function expiryOf({ config }: WorkerState, lease: WorkerLease, now: number): string | null {
   if (!lease.isRenewable) return now >= lease.expires ? 'compute/expired' : null
   if (lease.stage === 'running') {

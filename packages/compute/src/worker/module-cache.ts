@@ -7,7 +7,7 @@ import type { GatedWork, Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
 import { type InstrumentedModule, StoredModules, type StoredModulesComponents } from './stored-modules.ts'
 
-/** Instrumented modules of this size are kept on disk. */
+/** Minimum size of an instrumented module that is also cached on disk. */
 const LARGE_MODULE_BYTES = 32 * 1024 * 1024
 /** Number of modules instrumented concurrently. Each may need a thread and a lot of memory. */
 const CONCURRENT_PASSES = 1

@@ -5,8 +5,9 @@ import type { Identity } from '@askee/keys'
 export type NonceSource = (campaign: CampaignId, lease: LeaseId, input: Digest) => Uint8Array
 
 /**
- * Derives nonces that are secret but deterministic. A requester that assigns a lease twice, even across a restart, gets
- * the same commitment. With random nonces it could pair one commitment with the other receipt to frame this node.
+ * Derives commitment nonces that are secret but deterministic, so that a lease assigned twice gets the same commitment,
+ * even across a restart. With random nonces, a requester could frame this node by pairing the first run's commitment
+ * with the second run's receipt.
  */
 export function createNonceSource(identity: Identity): NonceSource {
   // The signature is deterministic (RFC 8032) and is never disclosed.

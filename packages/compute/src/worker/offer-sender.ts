@@ -21,8 +21,9 @@ export class OfferSender {
   }
 
   /**
-   * @returns `over` if the offer was accepted, or `unknown` if the requester does not support this format and the offer
-   * must be resent in that of the first release
+   * Sends an offer to a requester.
+   * @returns `over` if the offer was accepted, or `unknown` if the requester supports only the first release's format,
+   *   in which case the caller must send it again
    * @throws AskeeError `mesh/*`, with the requester's error code in `details.code` if it refused
    */
   async send(

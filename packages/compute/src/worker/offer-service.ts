@@ -62,7 +62,7 @@ const CLOCK_SKEW_CODES = /^(?:envelope|session)\/(?:future|stale)$/
 
 /** How long an announcement counts as recent. A campaign that needs volunteers is announced at least once a minute. */
 const ANNOUNCEMENT_TTL_MS = 150_000
-/** These caches are bounded because any peer can announce campaigns. */
+/** Maximum number of cached announcements that no consent covers. Any peer can announce, so a bound is needed. */
 const MAX_UNCOVERED = 256
 const MAX_EXTENSIONS = 256
 
@@ -77,7 +77,7 @@ export class OfferService {
     { readonly manifest: Manifest; readonly receivedAt: Timestamp }
   >(MAX_UNCOVERED)
 
-  /** Extensions of covered campaigns. Their manifests are also announced alone, for older nodes. */
+  /** The manifest extension of each covered campaign. It takes precedence when the base manifest is announced alone. */
   readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
 
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */

@@ -34,8 +34,8 @@ export interface OutboxInit {
 const MAX_BACKOFF = 32
 
 /**
- * Interval between batches while more tasks are in progress. Each batch costs both sides messages, signatures and
- * transactions, and the worker has enough leases to stay busy.
+ * Interval between batches while more tasks are in progress. Larger batches save messages, signatures and transactions,
+ * and the delay is harmless while the worker has other leases to run.
  */
 const BUSY_PERIOD: Milliseconds = 50
 
@@ -181,7 +181,7 @@ export class Outbox {
     return { v: 2, campaign, deadline, commitments }
   }
 
-  /** Returns false if the batch must be retried. */
+  /** Sends a batch of notices to the requester. Returns false if it must be retried. */
   async #deliver(batch: readonly OutboxNotice[]): Promise<boolean> {
     const { mesh, identity } = this.#components
     const commitments = batch.filter((notice) => notice.type === 'commitment')

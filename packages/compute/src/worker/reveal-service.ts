@@ -48,7 +48,7 @@ export class RevealService {
     return answer
   }
 
-  /** @throws AskeeError with the reason if one of the leases may no longer be revealed */
+  /** Throws an AskeeError with the reason if any of these leases may no longer be revealed. */
   assertRevealable(from: NodeId, asked: readonly LeaseId[]): void {
     const [ended] = this.#endedOf(from, asked)
     if (ended !== undefined) throw new AskeeError(ended.code, 'the consent ended before the answer')

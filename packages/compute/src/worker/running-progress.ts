@@ -7,7 +7,7 @@ import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { WorkerLease } from './state.ts'
 
-/** Approximate size of a question and its response. */
+/** Approximate size of a status request and its response. */
 const MESSAGE_BYTES = 256
 const TIMEOUT: Milliseconds = 3000
 
@@ -19,7 +19,7 @@ export interface RunningProgressComponents {
   readonly supports: (requester: NodeId, feature: Feature) => boolean
 }
 
-/** Estimates how far the running tasks are. It asks each campaign's requester once. Never rejects. */
+/** Estimates the progress of the running tasks, with one status request per campaign. Never rejects. */
 export async function runningProgress(
   components: RunningProgressComponents,
   leases: readonly WorkerLease[],

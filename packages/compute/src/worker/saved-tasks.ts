@@ -24,7 +24,7 @@ import type { WorkerLease } from './state.ts'
 
 const ENVELOPE = 256
 const MAX_SAVED_BYTES = MAX_MANIFEST_BYTES + INLINE_INPUT_BYTES + MAX_INDEX_BYTES + 4096
-/** How long a checkpoint waits for a new lease of its task. */
+/** How long a checkpoint is kept after its lease ends, in case the task is assigned again. */
 const RETENTION: Milliseconds = 7 * 24 * 3_600_000
 /** A lease that is resumed after a restart has at least this long to start running. */
 const MIN_LEASE_LEFT: Milliseconds = 60_000
@@ -36,15 +36,15 @@ const savedSchema = z.strictObject({
   manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
   input: digestField,
   bytes: blobField(INLINE_INPUT_BYTES).nullable(),
-  /** Milliseconds that were left of the lease. */
+  /** The lease's remaining time when the checkpoint was saved, in milliseconds. */
   left: z.number().int().positive(),
-  /** Digest of the index. In older records, which have no `index`, the digest of the whole checkpoint. */
+  /** Digest of the checkpoint's chunk index, or of the whole checkpoint in older records without `index`. */
   checkpoint: digestField,
   index: blobField(MAX_INDEX_BYTES).optional(),
   spent: z.number().nonnegative(),
   fuel: fuelField.default(0n as Fuel),
   inherited: z.number().nonnegative().nullable().default(null),
-  /** Set once the lease has ended: when the checkpoint is deleted unless a new lease uses it. */
+  /** When the checkpoint is deleted unless a new lease resumes from it. Set once the lease has ended. */
   expires: z.number().optional(),
 })
 
@@ -56,7 +56,7 @@ export interface TaskSnapshot {
   readonly fuel: Fuel
   /** CPU time on this machine, which counts against the time limit. */
   readonly spent: Milliseconds
-  /** CPU time on other machines, if the task resumed from an agreed checkpoint of theirs. */
+  /** CPU time that other machines spent on the task; null unless it resumed from their agreed checkpoint. */
   readonly inherited: Milliseconds | null
 }
 
@@ -70,17 +70,20 @@ export interface SavedTasksComponents {
 
 interface Entry {
   record: SavedTask
-  /** Null once the blocks may be evicted: after a restart, and while no lease needs them. */
+  /** The pinned checkpoint. Null while its blocks may be evicted: after a restart, and while no lease needs them. */
   stored: StoredCheckpoint | null
 }
 
 type Task = Pick<WorkerLease, 'campaign' | 'task'>
 
-/** The newest local checkpoint of each task. It outlives restarts and its lease, so a new lease of the task resumes from it too. */
+/**
+ * Stores the newest local checkpoint of each task. It survives restarts and the end of its lease, so that a new lease
+ * of the same task can resume from it.
+ */
 export class SavedTasks {
   readonly #components: SavedTasksComponents
   readonly #entries = new Map<string, Entry>()
-  /** How often the entries name each block. Tasks of one module share chunks, whether or not they are pinned. */
+  /** Reference count of each block. Tasks of one module often share chunks. */
   readonly #references = new Map<Digest, number>()
   /** The run of each task that may still write a checkpoint. */
   readonly #runs = new Map<string, Promise<unknown>>()
@@ -89,7 +92,7 @@ export class SavedTasks {
     this.#components = components
   }
 
-  /** Loads the records of earlier runs and returns those whose leases had not ended. Unreadable ones are deleted. */
+  /** Loads the tasks saved before a restart, and returns those with an unfinished lease. Deletes unreadable records. */
   read(): SavedTask[] {
     const ledger = this.#components.ledger()
     for (const { lease, task } of ledger?.savedTasks() ?? []) {
@@ -120,7 +123,9 @@ export class SavedTasks {
     }
   }
 
-  /** Never rejects: if there is no room or the disk fails, the task keeps its older checkpoint and continues. */
+  /**
+   * Saves a task's checkpoint. Never rejects: if the write fails, the task keeps its older checkpoint and continues.
+   */
   async save(
     permit: Permit,
     lease: WorkerLease,
@@ -154,7 +159,7 @@ export class SavedTasks {
     return this.#entries.get(keyOf(task))?.record ?? { fuel: 0n as Fuel, spent: 0 }
   }
 
-  /** The task's local checkpoint. One that is damaged or partly evicted is deleted instead. */
+  /** Loads the task's local checkpoint. If it is damaged or partly evicted, deletes it and returns undefined. */
   async load(permit: Permit, task: Task): Promise<TaskSnapshot | undefined> {
     const { gated, logger } = this.#components
     const record = this.#entries.get(keyOf(task))?.record
@@ -174,7 +179,7 @@ export class SavedTasks {
     return undefined
   }
 
-  /** A new lease resumes from the task's checkpoint, so that lease is the one to continue after a restart. */
+  /** Transfers the task's saved checkpoint to a new lease, so that this lease is resumed after a restart. */
   attach({ id, consent, ...task }: WorkerLease): void {
     const entry = this.#entries.get(keyOf(task))
     // Under another token the blocks count as that token's, until the next checkpoint.
@@ -202,7 +207,7 @@ export class SavedTasks {
     this.#replace(keyOf(task), undefined)
   }
 
-  /** Deletes the checkpoints of ended consents, and those that no lease came back for. */
+  /** Deletes the checkpoints of ended consents, and those whose retention period has passed. */
   prune(hasEnded: (consent: string) => boolean): void {
     const now = this.#components.clock.now()
     for (const [key, { record }] of this.#entries) {
@@ -245,7 +250,7 @@ export class SavedTasks {
     }
   }
 
-  /** A stale record is harmless, so a full disk must not fail the task. */
+  /** Updates the ledger and only logs errors: a stale record is harmless, so a full disk must not fail the task. */
   #write(change: (ledger: Ledger) => void): void {
     const ledger = this.#components.ledger()
     try {

@@ -29,7 +29,7 @@ interface OpenImage {
   cancelClose: () => void
 }
 
-/** How long an image stays open after its last task, because opening it takes time for every chunk. */
+/** How long an image stays open after its last task ends. Reopening is slow, because every chunk must be pinned. */
 const LINGER: Milliseconds = 5000
 
 /**
@@ -75,13 +75,16 @@ export class SharedImages {
     }
   }
 
-  /** Unpins the images of these consents, or all, before it returns: a pinned block would survive the erasure. */
+  /**
+   * Closes and unpins the images of these consents (by default all). This is synchronous, because pinned blocks would
+   * survive the erasure of a consent's data.
+   */
   close(consents?: readonly string[]): void {
     for (const [key, image] of this.#open)
       if (consents?.includes(image.consent) ?? true) this.#close(key, image)
   }
 
-  /** Resolves when no download writes any more. Call `close` first. */
+  /** Resolves when all downloads have stopped writing. Call `close` first. */
   async settled(): Promise<void> {
     await Promise.all(this.#loads)
   }

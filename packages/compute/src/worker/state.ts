@@ -68,11 +68,11 @@ export interface WorkerLease {
   readonly deadline: Timestamp
   /** The bytes that the lease counts against `heldBytes`. */
   bytes: number
-  /** The fuel of its result, once there is one. Credit never exceeds it. */
+  /** The fuel that the result used, or null before there is a result. Credit never exceeds this amount. */
   fuel: Fuel | null
-  /** Digests of the revealed documents that contain its receipt, oldest first. */
+  /** Digests of the signed documents in which this lease's receipt was sent, oldest first. */
   receipts: readonly Digest[]
-  /** Its requester renews it while the task advances, so only the task's own limits and the deadline end it. */
+  /** Set if the requester renews the lease while its task makes progress, up to the task's limits and the deadline. */
   isRenewable?: true
   stage: WorkerStage
   since: Timestamp

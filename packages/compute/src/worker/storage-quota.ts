@@ -37,10 +37,10 @@ interface StoredFile {
 /** Tracks one consent's files on disk, and evicts the least recently used first. */
 export class StorageQuota {
   readonly #components: ConsentStorageComponents
-  /** Any token of the consent. */
+  /** The id of any token in the consent's renewal chain. */
   readonly token: string
   readonly #files = new Map<string, StoredFile>()
-  /** Total size of all files, and of the reserved ones. */
+  /** Total size of the consent's files, in bytes. */
   #used = 0
   #held = 0
   /** Bytes reserved for pending results. */
@@ -199,7 +199,7 @@ export class StorageQuota {
     }
   }
 
-  /** One digest may name both a block and the compiled code of that block. */
+  /** Whether a block or compiled code with this digest is counted against the quota. */
   #isCounted(digest: Digest): boolean {
     return this.#files.has(keyOf('block', digest)) || this.#files.has(keyOf('code', digest))
   }

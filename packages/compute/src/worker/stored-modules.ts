@@ -17,7 +17,7 @@ import type { Ledger } from './ledger.ts'
 export interface InstrumentedModule {
   readonly bytes: Uint8Array
   readonly digest: Digest
-  /** The limit of its linear memory. */
+  /** Maximum size of the module's linear memory. */
   readonly memoryBytes: number
   /** The entry point of the original module. Instrumentation may have converted `run` to `step`. */
   readonly entry: 'run' | 'step'
@@ -42,7 +42,9 @@ const recordSchema = z.strictObject({
  */
 export class StoredModules {
   readonly #components: StoredModulesComponents
-  /** Modules that a task or a waiting runner may still hold. Runners are reused only for the same copy. */
+  /**
+   * Weak references to the modules in use. A runner is reused only for the identical byte array, so copies are avoided.
+   */
   readonly #inUse = new Map<
     string,
     { readonly bytes: WeakRef<Uint8Array> } & Omit<InstrumentedModule, 'bytes'>
@@ -55,7 +57,7 @@ export class StoredModules {
     this.#components = components
   }
 
-  /** Undefined if the module was not saved, or a part of it is gone or damaged. */
+  /** Loads a saved module. Returns undefined if it was never saved, or if any of its blocks is missing or damaged. */
   async load(permit: Permit, key: string): Promise<InstrumentedModule | undefined> {
     const { gated, ledger } = this.#components
     const held = this.#inUse.get(key)
@@ -72,7 +74,7 @@ export class StoredModules {
     }
   }
 
-  /** Never rejects: without room on the disk, the module is instrumented again when it is next needed. */
+  /** Saves a module to disk. Never rejects: if the write fails, the module is instrumented again when next needed. */
   async save(permit: Permit, key: string, module: InstrumentedModule): Promise<void> {
     const { gated, ledger, logger } = this.#components
     const { bytes, ...rest } = this.#remember(key, module)

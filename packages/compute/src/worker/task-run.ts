@@ -33,7 +33,7 @@ export interface TaskRunComponents extends CheckpointPolicy {
 }
 
 export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes'> {
-  /** The key of its compiled code on disk; null if none is stored. */
+  /** Cache key of the module's compiled code; null if the compiled code is not cached. */
   readonly digest: InstrumentedModule['digest'] | null
   readonly permit: Permit
   readonly lease: WorkerLease
@@ -50,22 +50,22 @@ export interface ProcessOutcome {
 
 /** Interval between checks of a running task's CPU time. */
 const POLL_PERIOD: Milliseconds = 1000
-/** Reports become less frequent as a task ages, up to this interval. */
+/** Maximum interval between progress reports. The interval grows with the task's running time. */
 const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
-/** How long an interrupted task may take to deliver its checkpoint before it is killed, and the extra time per GiB of its memory. */
+/** How long an interrupted task may take to save its checkpoint before it is killed. Large tasks get longer. */
 const SUSPEND_TIMEOUT: Milliseconds = 20_000
 const SUSPEND_TIMEOUT_PER_GIB: Milliseconds = 60_000
-/** CPU time that an interrupted task may use to finish its step, and to write each GiB of its memory. */
+/** CPU time that an interrupted task may use to finish its current step. Large tasks get more. */
 const SUSPEND_CPU_TIME: Milliseconds = 1000
 const SUSPEND_CPU_TIME_PER_GIB: Milliseconds = 2000
 const SUSPEND_POLL_PERIOD: Milliseconds = 100
 
 interface Segment {
   readonly execution: Execution
-  /** CPU time that the task used before it, and after which it is saved. */
+  /** CPU time that the task had used before this segment. */
   readonly before: Milliseconds
   readonly period: Milliseconds
-  /** The volunteer's limits when it started. */
+  /** The volunteer's resource limits when this segment started. */
   readonly limits: ReturnType<GatedWork['limitsOf']>
 }
 
@@ -74,7 +74,7 @@ export class TaskRun {
   readonly #components: TaskRunComponents
   readonly #task: RunnableTask
   readonly #started: Milliseconds
-  /** Resolves when the last progress report is delivered, which the result or failure must wait for. Never rejects. */
+  /** Resolves when the last progress report is delivered; the task's outcome is sent only afterwards. Never rejects. */
   reported: Promise<void> = Promise.resolve()
   #reportedAt: Milliseconds
   #progress: TaskSnapshot | undefined
@@ -88,8 +88,8 @@ export class TaskRun {
   }
 
   /**
+   * Runs the task to its end. `isResumed` is true if the outcome depends on other nodes' agreed checkpoint.
    * @param onStart called whenever a process of the task starts
-   * @returns `isResumed`: whether the outcome depends on an agreed checkpoint of other nodes
    * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
    */
   async run(onStart: () => void): Promise<ProcessOutcome & { readonly isResumed: boolean }> {
@@ -111,7 +111,7 @@ export class TaskRun {
     }
   }
 
-  /** Runs one segment and handles its end. @returns undefined if the task continues */
+  /** Runs the task up to its next checkpoint. Returns its outcome, or undefined if it has not finished. */
   async #advance(onStart: () => void): Promise<ProcessOutcome | undefined> {
     const { saved, exchange } = this.#components
     const { permit, lease, data } = this.#task
@@ -134,7 +134,7 @@ export class TaskRun {
     return { outcome, spent }
   }
 
-  /** The local checkpoint or the requester's, whichever is further. */
+  /** Loads the local checkpoint or the requester's, whichever has made more progress. */
   async #load(): Promise<TaskSnapshot | undefined> {
     const { saved, exchange, gated } = this.#components
     const { permit, lease, data, memoryBytes } = this.#task
@@ -232,7 +232,7 @@ export class TaskRun {
     return { cpuTime: Math.floor(spent + (this.#progress?.inherited ?? 0)), fuel: this.#fuel }
   }
 
-  /** @throws AskeeError if the task hit a limit of this volunteer that is below the campaign's */
+  /** Throws an AskeeError if the task hit a limit of this volunteer that is lower than the campaign's. */
   #assertWithinOwnLimits(code: string): void {
     const { permit, memoryBytes } = this.#task
     const { ceilings, resources } = permit.manifest
@@ -262,7 +262,7 @@ export function startTask(
   return gated.run(permit, digest, { module: bytes, input, limits, ...(shared && { shared }), ...options })
 }
 
-/** Applies the governor and the end of the lease to a process, until the process is gone. */
+/** Supervises a task's process until it exits: applies freezes and the CPU limit, and stops it if its lease ends. */
 export async function supervise(
   { throttle, cpuTimeTracker, timers, logger }: TaskRunComponents,
   { lease, data }: Pick<RunnableTask, 'lease' | 'data'>,
@@ -327,7 +327,7 @@ function hasMemoryToSave(bytes: number): boolean {
   return 2 * bytes < process.availableMemory()
 }
 
-/** Asks for a checkpoint after the current step. False for a module that has none. */
+/** Requests a checkpoint after the current step. Returns false if the module does not support checkpoints. */
 export async function requestCheckpoint(execution: Execution): Promise<boolean> {
   try {
     await execution.checkpoint()

@@ -1,6 +1,6 @@
 import { AskeeError, type Clock, type Milliseconds, type Timers } from '@askee/core'
 
-/** Transfer priority. A `message` has a peer waiting for it, and goes before every `block`. */
+/** Transfer priority. A `message` is sent before any `block`, because a peer is waiting for it. */
 export type TransferPriority = 'message' | 'block'
 
 interface Waiter {
@@ -10,7 +10,7 @@ interface Waiter {
 
 /** Size of the largest message or block chunk, including framing. */
 const MIN_BURST_BYTES = 1.25 * 1024 * 1024
-/** The burst covers this much time, so that timer jitter does not waste bandwidth on a fast connection. */
+/** Minimum burst size as a duration at the full rate, so that timer jitter does not waste a fast connection. */
 const SLACK_MS = 100
 /** Maximum timer delay before the queue is checked again. Timers overflow after 24 days. */
 const MAX_TIMER_MS = 60_000
@@ -18,8 +18,8 @@ const MAX_TIMER_MS = 60_000
 const ROUNDING = 1e-6
 
 /**
- * A token bucket whose callers wait in order, messages before blocks. Outgoing bytes are paid for in advance. Bytes
- * that arrive unannounced become a debt that delays later callers.
+ * A token bucket that serves callers in order, messages before blocks. Outgoing bytes are charged before they are sent.
+ * Unsolicited incoming bytes are charged afterwards, as a debt that delays later callers.
  */
 export class TokenBucket {
   readonly #clock: Clock
@@ -39,7 +39,6 @@ export class TokenBucket {
     this.#at = this.#clock.monotonic()
   }
 
-  /** Changes the rate. */
   set bytesPerSecond(bytesPerSecond: number) {
     this.#refill()
     this.#bytesPerMs = bytesPerSecond / 1000

@@ -13,7 +13,7 @@ import type { LeaseData } from './lease-data.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { WorkerLease } from './state.ts'
 
-/** After this many milliseconds the response is "not ready", and the requester asks again. */
+/** Milliseconds after which a trace request gets the response "not ready", so that the requester asks again. */
 const RESPONSE_TIMEOUT = 2000
 /** Maximum total size of the states cached between two requests. */
 const MAX_CACHED_BYTES = 2 * MAX_STATE_BYTES
@@ -47,6 +47,7 @@ export class TraceService {
   }
 
   /**
+   * Answers a trace request by replaying the task.
    * @param lease the lease that the request refers to, if it belongs to the sender
    * @throws AskeeError `compute/busy` while another request is in progress, or the reason why it cannot be answered
    */

@@ -40,7 +40,7 @@ import type { WorkerLease } from './state.ts'
 import { workerStatus } from './status.ts'
 import { TraceService } from './trace-service.ts'
 
-/** Longest delay of one block response; the peer retries. */
+/** Maximum time that a block response waits for bandwidth. After that the request fails, and the peer retries. */
 const SERVING_WAIT_MS = 15_000
 const THAW_PERIOD_MS = 250
 
@@ -357,8 +357,8 @@ class VolunteerWorker implements Worker {
   }
 
   /**
-   * Keeps thawing the tasks, because user input would freeze them again before they reach a checkpoint and free their
-   * memory.
+   * Thaws the tasks repeatedly while they stop, because user input would otherwise freeze them again before they can
+   * save a checkpoint and exit.
    */
   #thawUntilStopped(isStopping: () => boolean): void {
     const { thaw, timers } = this.#components

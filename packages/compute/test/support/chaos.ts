@@ -43,20 +43,22 @@ const MODULE = digestOf(utf8('module'))
 const SECOND = 1000
 
 export interface ChaosInit {
-  /** Default 200. Use a distant deadline if every task must succeed: silent nodes back off for up to a minute. */
+  /**
+   * The campaign's deadline; default 200. Raise it if every task must succeed, because backoffs last up to a minute.
+   */
   readonly deadlineSeconds?: number
   readonly f: number
   readonly tasks: number
   readonly nodes: readonly Behavior[]
-  /** Scheduling choices, reused from the start when they run out. */
+  /** Numbers that decide the order and timing of messages. They are used cyclically. */
   readonly choices: readonly number[]
-  /** The state is read from the journal after this many events, as after a crash; 0 for never. */
+  /** Number of steps between simulated crashes, which reload the state from the journal; 0 for no crashes. */
   readonly crashEvery: number
-  /** Default `any`. Every second node reports V8, the others wasmtime. */
+  /** The campaign's engine policy; default `any`. Nodes alternate between wasmtime and V8. */
   readonly engines?: EnginePolicy
   /** All honest nodes with this engine give the same wrong answer. */
   readonly faultyEngine?: EngineName
-  /** Two right answers in a row make a node trusted. */
+  /** The campaign's assurance level. With `adaptive`, a node is trusted after two consecutive correct results. */
   readonly assurance?: 'strict' | 'adaptive'
 }
 
@@ -64,7 +66,7 @@ export function engineOf(node: number): EngineName {
   return node % 2 === 0 ? 'wasmtime' : 'v8'
 }
 
-/** What a node claims about a task. */
+/** Returns the output that a node reports for a task, according to its behavior and engine. */
 function answer({ nodes, faultyEngine }: ChaosInit, node: number, task: number): string {
   const behavior = nodes[node]
   if (behavior === 'liar') return `wrong by ${node} on ${task}`
@@ -97,7 +99,7 @@ export class Chaos {
   #last: CoordinatorEvent | null = null
   /** Nodes that have crashed or are about to, until they offer themselves again. */
   readonly #crashes = new Set<NodeId>()
-  /** How often each node was cut off. */
+  /** How many times each node has been disconnected. */
   readonly #blips = new Map<number, number>()
 
   constructor(init: ChaosInit) {
@@ -131,7 +133,6 @@ export class Chaos {
     return maxSteps
   }
 
-  /** Cancels the campaign. */
   cancel(reason: string): void {
     this.#feed({ type: 'cancelled', now: this.#now, reason })
   }
@@ -286,7 +287,10 @@ export class Chaos {
     this.#post({ type: 'committed', now: 0, node, document: MODULE, commits }, delay)
   }
 
-  /** A copier repeats another node's commitment; a breaker commits to something other than it will reveal. */
+  /**
+   * Returns a node's commitment. A `copier` uses another node's id in it, and a `breaker` commits to a different result
+   * than it reveals.
+   */
   #hash(i: number, behavior: Behavior, task: number, lease: LeaseId): Digest {
     const said = behavior === 'breaker' ? `other than said on ${task}` : answer(this.#init, i, task)
     const whose = behavior === 'copier' ? ('node-0' as NodeId) : (this.#names[i] as NodeId)

@@ -22,9 +22,9 @@ export interface CheaterSimulationInit {
 
 interface Answer extends Lease {
   readonly text: string
-  /** Its position in the sequence of all commitments. */
+  /** The result's position in the sequence of all commitments. */
   readonly order: number
-  /** The requester trusted the node when it gave it the task. */
+  /** Whether the requester trusted the node when it assigned the task. */
   readonly isTrusted: boolean
   isShown: boolean
 }
@@ -52,7 +52,7 @@ export class CheaterSimulation {
   #inbox: (() => readonly CoordinatorEffect[])[] = []
   /** Invariant violations. */
   readonly wrongs: string[] = []
-  /** Results that were accepted without replication. */
+  /** Number of results that were accepted without replication. */
   alone = 0
 
   constructor({ seed, f, tasks, nodes, provisional }: CheaterSimulationInit) {
@@ -147,7 +147,7 @@ export class CheaterSimulation {
     return this.#driver.feed({ type: 'lost', losses: [{ lease, node, reason }] })
   }
 
-  /** Proves a wrong result wrong, unless a party provides no trace. */
+  /** Simulates a dispute, which convicts every wrong result unless one of the nodes provides no trace. */
   #compare(task: number, leases: readonly [LeaseId, LeaseId]): readonly CoordinatorEffect[] {
     const both = leases.map((lease) => this.#answers.get(lease) as Answer)
     const silent = both
@@ -174,8 +174,8 @@ export class CheaterSimulation {
   }
 
   /**
-   * Requires f+1 votes from nodes not proven to cheat, or one from a trusted node with a later result that f others
-   * confirmed.
+   * Checks that an accepted result has f+1 votes from nodes not proven to cheat, or comes from a trusted node that has
+   * a later confirmed result.
    */
   #judge({ task, output }: { task: number; output: Digest }): void {
     const shown = [...this.#answers.values()].filter(({ isShown }) => isShown)

@@ -106,7 +106,7 @@ export class Cluster {
     this.blocks = blocks
   }
 
-  /** Starts a bare mesh node. */
+  /** Starts a mesh node without a requester or worker. */
   async node(identity: Identity, blocks?: BlockStore): Promise<Mesh> {
     const mesh = this.network.node(identity.id, { topics: this.topics, ...(blocks && { blocks }) })
     await mesh.start()

@@ -64,7 +64,7 @@ export class CoordinatorDriver {
     this.state = runToEnd(restoreState(config, [this.#journal.values()]))
   }
 
-  /** @param engine the reported engine; older nodes reported none */
+  /** Registers a node by feeding its offer. Omit `engine` to simulate an older node that reports none. */
   join(name: string, engine?: EngineName, consent = 'c0', features: readonly Feature[] = []): void {
     this.feed({
       type: 'offered',

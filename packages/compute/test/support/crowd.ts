@@ -53,11 +53,11 @@ export interface CrowdInit {
   readonly nodes: readonly Conduct[]
   /** Number of tasks in each campaign. The campaigns run sequentially with the same nodes. */
   readonly campaigns: readonly number[]
-  /** If absent, every task gets 2f+1 replicas. */
+  /** Limit on unreplicated tasks in adaptive mode. If absent, every task gets 2f+1 replicas. */
   readonly provisional?: number
   /** Whether the requester is the referee, with the default budget. Otherwise the majority decides. */
   readonly referee?: boolean
-  /** How often a trusted sneak lies. */
+  /** The probability that a trusted `sneak` node returns a wrong result. */
   readonly lies?: number
   /** Called for each step of the coordinator. */
   readonly watch?: (event: CoordinatorEvent, result: CoordinatorStep) => void
@@ -86,7 +86,7 @@ const SECOND = 1000
 export const RIGHT = digestOf(utf8('right'))
 const WRONG = digestOf(utf8('wrong'))
 
-/** Builds a pool that is honest except for its first nodes. */
+/** Returns 20 nodes, of which the first behaves as given and the others are honest. */
 export function twentyNodes(first: Conduct = 'honest'): Conduct[] {
   return [first, ...Array<Conduct>(19).fill('honest')]
 }
@@ -107,9 +107,9 @@ class Crowd {
   readonly #streaks = new Map<NodeId, number>()
   readonly #trusted = new Set<NodeId>()
   readonly #accused = new Set<NodeId>()
-  /** Right answers that each turncoat still gives. */
+  /** For each `turncoat` node, how many more correct results it returns before it starts to cheat. */
   readonly #patience = new Map<NodeId, number>()
-  /** Answers of each oscillator since it was trusted. */
+  /** For each `oscillator` node, how many results it has returned since it became trusted. */
   readonly #answers = new Map<NodeId, number>()
   #total = { results: 0, undecided: 0, replicas: 0, wrong: 0, provisional: 0 }
   #now = 1_000_000
@@ -252,7 +252,7 @@ class Crowd {
     } else if (effect.type === 'accused') this.#accused.add(effect.accusation.node)
   }
 
-  /** Whether the node loses the lease, which the requester detects after a delay. */
+  /** Decides whether a `silent` or `crasher` node loses this lease, and if so schedules the loss event. */
   #loses(node: NodeId, lease: LeaseId): boolean {
     const conduct = this.#conductOf(node)
     if (conduct !== 'silent' && (conduct !== 'crasher' || this.#random.below(2) === 0)) return false

@@ -42,14 +42,14 @@ export function createFunctionExecutor(task: TaskFunction, engine: EngineName = 
   }
 }
 
-/** The correct result of a test task: each input byte plus one. The fuel is the input length plus one. */
+/** The honest test task: adds one to each input byte. It uses the input's length plus one as fuel. */
 export const honest: TaskFunction = ({ input }) => ({
   output: input.map((byte) => (byte + 1) & 0xff),
   trap: null,
   fuel: BigInt(input.byteLength + 1) as Fuel,
 })
 
-/** A wrong result. Nodes with the same `variant` agree with each other. */
+/** Returns a task function that gives a wrong result. Nodes with the same `variant` agree with each other. */
 export function wrong(variant: number): TaskFunction {
   return ({ input }) => ({
     output: input.map((byte) => (byte + 100 + variant) & 0xff),

@@ -1,8 +1,8 @@
-/** Steps of a campaign with a referee, played on the coordinator alone. */
+/** Helpers that drive the coordinator through a campaign with a referee. */
 import type { CoordinatorConfig } from '../../src/coordinator/state.ts'
 import { CoordinatorDriver, type Lease, outputOf } from './coordinator-driver.ts'
 
-/** Longer than a quick answer, so that the referee's first audit does not interfere. */
+/** Simulated task duration in milliseconds. It is long enough not to trigger the audit of suspiciously fast results. */
 export const TASK_TIME = 5000
 export const RIGHT = { output: outputOf('right'), trap: null, fuel: '5' }
 
@@ -17,7 +17,7 @@ export function campaign(
   return driver
 }
 
-/** Nodes with capital letters collude. */
+/** Returns a node's result: wrong for colluders, whose names are capital letters, and right for the others. */
 function answerOf(node: string): string {
   return node === node.toUpperCase() ? 'wrong' : 'right'
 }
@@ -44,7 +44,7 @@ export function referee(driver: CoordinatorDriver, cpuTime = 60_000): void {
   driver.feed({ type: 'refereed', task: running.task, reference, cpuTime })
 }
 
-/** Plays until the campaign ends, with a restart in each round. */
+/** Runs the campaign to its end, restarting the coordinator in each round. */
 export function play(driver: CoordinatorDriver, say = answerOf, cpuTime = 100): void {
   for (let round = 0; round < 2000 && driver.state.phase === 'running'; round++) {
     answer(driver, driver.assign(), say)

@@ -2,13 +2,13 @@ import type { Fuel } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
 
-/** Fuel and CPU time of one step. */
+/** Fuel that one step uses. */
 export const STEP_FUEL = 1000n
 export const STEP_TIME = 1000
-/** Memory that no step changes: a few chunks. */
+/** Constant memory contents, large enough to span several checkpoint chunks. */
 const HEAP = seededRandom(7).bytes(3 * 1024 * 1024)
 
-/** An executor whose task counts steps. A test decides how far it gets, so nothing depends on the machine's speed. */
+/** An executor whose task counts steps. The test controls its progress, so nothing depends on the machine's speed. */
 export class SteppingExecutor implements Executor {
   /** The step at which each process started. */
   readonly starts: number[] = []
@@ -20,7 +20,10 @@ export class SteppingExecutor implements Executor {
   #allowed: number
   #wake = (): void => {}
 
-  /** @param options `allowed` is the step at which the task waits for `advanceTo`; `forges` corrupts its checkpoints */
+  /**
+   * @param options `allowed`: the task pauses at this step until `advanceTo` is called; `forges`: corrupt its
+   *   checkpoints
+   */
   constructor(
     steps: number,
     { allowed = steps, forges = false }: { allowed?: number; forges?: boolean } = {},

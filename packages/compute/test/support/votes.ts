@@ -5,7 +5,7 @@ import { claimDigest } from '../../src/protocol/result.ts'
 export const DOCUMENT = digestOf(utf8('document'))
 export const NONCE = '07'.repeat(32)
 
-/** The vote of a node that returns this output. */
+/** Returns the output digest and claim digest for a result with this output. */
 export function claimOf(output: string): { output: Digest; claim: Digest } {
   const digest = digestOf(utf8(output))
   const claim = claimDigest({
@@ -18,12 +18,11 @@ export function claimOf(output: string): { output: Digest; claim: Digest } {
   return { output: digest, claim }
 }
 
-/** The commitment that the node would sign. */
+/** Returns a fake digest for the node's signed receipts. */
 export function receiptsOf(node: string): Digest {
   return digestOf(utf8(`receipts of ${node}`))
 }
 
-/** The types of the effects, in order. */
 export function types(effects: readonly CoordinatorEffect[]): string[] {
   return effects.map(({ type }) => type)
 }

@@ -29,7 +29,7 @@ export const PROOFS_PROTOCOL: ProtocolName = '/askee/trust/proofs/1'
 const MAX_PROOFS_PER_RESPONSE = 16
 /** Number of responses needed to transfer a full proof table. */
 const MAX_RESPONSES = Math.ceil(MAX_PROOFS / MAX_PROOFS_PER_RESPONSE)
-/** Length of the hashed node ids in a request, short enough to list all known proofs. */
+/** Length of the hashed node ids in a request. They are short so that one request can list all known proofs. */
 const SHORT_ID_BYTES = 8
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 64 + MAX_PROOFS * (SHORT_ID_BYTES + 1),
@@ -41,7 +41,7 @@ const LIMITS: ProtocolLimits = {
 /** Initial retry delay for a peer that may still be starting. It doubles, for a minute in total. */
 const INITIAL_RETRY_DELAY: Milliseconds = 1000
 const MAX_RETRY_DELAY: Milliseconds = 32_000
-/** Per-author rate limit, enough for a requester that detects several nodes in a row. */
+/** Proofs per second that one author may publish on average. The burst allows several convictions in a row. */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
 

@@ -13,15 +13,15 @@ export interface ProofTable {
   /** The encoded proofs against these nodes. */
   read(nodes: readonly NodeId[]): readonly Uint8Array[]
   /**
-   * Whether a slot is free. An attacker can invent nodes and convict them all, so proofs about nodes that
-   * never worked here are stored only in free slots.
+   * Whether the table has space left. Proofs about nodes that never worked here must not evict others, because an
+   * attacker can create and convict any number of identities.
    */
   hasCapacity(now: Timestamp): boolean
   /** Stores a proof. If the table is full, evicts the proof that expires first. */
   put(proof: Proof, until: Timestamp, now: Timestamp): void
 }
 
-/** @param database opened with TRUST_MIGRATIONS */
+/** Opens the proof table in a database that was opened with `TRUST_MIGRATIONS`. */
 export function openProofTable(database: Database): ProofTable {
   const select = database.prepare('SELECT 1 FROM proofs WHERE node = ? AND until > ?')
   const selectNodes = database.prepare('SELECT node FROM proofs WHERE until > ? ORDER BY until DESC').pluck()

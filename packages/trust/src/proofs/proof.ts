@@ -1,7 +1,7 @@
 import { AskeeError, decode, encode, type NodeId, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 
-/** A proof must fit in one gossip message. */
+/** Maximum size of an encoded proof, which must fit in one gossip message. */
 export const MAX_PROOF_BYTES = 62 * 1024
 const MAX_DOCUMENTS = 4
 

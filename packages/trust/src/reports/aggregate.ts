@@ -3,7 +3,7 @@ import { medianOf } from '../committees.ts'
 import { CRITERIA, decayed, type Evidence, noEvidence, type Tally } from '../evidence.ts'
 import type { Report } from './report.ts'
 
-/** With fewer observers, one liar would be half of them. */
+/** Minimum number of observers for reports to count. With fewer, a single liar would be half of them. */
 const MIN_OBSERVERS = 3
 /** Reported evidence counts as at most this many direct observations. */
 export const MAX_REPORTED_WEIGHT = 5

@@ -60,10 +60,7 @@ export interface ReportExchangeComponents {
 
 /** Publishes this node's observations of consenting volunteers, and stores the reports of others. */
 export interface ReportExchange extends Startable {
-  /**
-   * Signals new observations. They are published now, or with the next report if the last is under an hour
-   * old.
-   */
+  /** Signals new observations. They are published at once, unless the last report is less than an hour old. */
   news(): void
 }
 

@@ -4,7 +4,7 @@ import type { Evidence } from '../evidence.ts'
 import { reportedEvidence } from './aggregate.ts'
 import { openReport, type Report } from './report.ts'
 
-/** How long a report counts. */
+/** How long a report stays valid. */
 const REPORT_LIFETIME: Milliseconds = 2 * 24 * 3_600_000
 
 /** A consent that allows reporting a node's reliability to others. */
@@ -23,23 +23,24 @@ export interface ReportSnapshot {
 /** Stores the newest report of each trusted observer, and which nodes this node may report on. */
 export interface ReportStore {
   /**
-   * Stores a report in place of an older one, if its observer is trusted.
-   * @returns the stored report, if it has the same timestamp but different content
+   * Stores a report from a trusted observer, replacing that observer's older one.
+   * @returns the observer's stored report if it conflicts with this one: same timestamp, different content
    */
   take(bytes: Uint8Array): Uint8Array | undefined
-  /** Takes a snapshot. Reuse it for many nodes, because filtering the observers is the costly step. */
+  /** Returns a snapshot of the valid reports. Reuse it for many nodes, because filtering the observers is costly. */
   heard(): ReportSnapshot
   /** Records a node's consent to being reported on, or removes it if null. */
   agree(node: NodeId, agreement: ReportingConsent | null): void
-  /** Removes the node's consent to reports, if it came from this consent. */
+  /** Withdraws a node's permission to be reported on, if that permission came from the given consent. */
   withdraw(node: NodeId, consent: string): void
   /** The nodes that this node may report on. */
   agreed(): ReadonlySet<NodeId>
 }
 
 /**
- * @param database opened with TRUST_MIGRATIONS
- * @param trusted nodes whose reports count. They earned that with right results, so reports are not free.
+ * Opens the report store.
+ * @param database opened with `TRUST_MIGRATIONS`
+ * @param trusted the nodes whose reports count. Trust takes correct results to earn, so fake reporters are costly.
  */
 export function openReportStore(database: Database, clock: Clock, trusted: ReadonlySet<NodeId>): ReportStore {
   const selectAll = database.prepare('SELECT bytes FROM reports').pluck()

@@ -8,9 +8,9 @@ import type { Conviction } from '../proofs/proof.ts'
 const DOMAIN = 'askee/report/1'
 /** Maximum number of nodes in one report. */
 export const MAX_REPORTED = 300
-/** Small enough that two reports fit in a proof. */
+/** Maximum size of a signed report, small enough that two fit in one proof. */
 export const MAX_REPORT_BYTES = 30 * 1024
-/** Counts saturate here; larger ones add no information. */
+/** Maximum value of a count in a report. Larger counts would add no information. */
 const MAX_COUNT = 65_535
 
 const count = z.number().int().min(0).max(MAX_COUNT)
