@@ -61,7 +61,7 @@ export function measureReplication(rule: Rule, conduct: Conduct, bad: number): R
 /** Number of consecutive valid results after which BOINC sends a host unreplicated jobs. */
 const CONSECUTIVE_VALID = 10
 /** Maximum number of correct results that a `turncoat` node returns once trusted, as in `simulateCrowd`. */
-const PATIENCE = 30
+const MAX_HONEST_RESULTS = 30
 const LIES = 0.1
 /** Length of the alternating runs of wrong and correct results of an `oscillator` node, as in `simulateCrowd`. */
 const TURN = 10
@@ -76,13 +76,13 @@ function boincRule(seed: number, nodes: readonly (Conduct | 'coalition')[]): Rep
   const random = (): number => Buffer.from(bytes.bytes(4)).readUInt32LE(0) / 2 ** 32
   const valid = nodes.map(() => 0)
   const answers = nodes.map(() => 0)
-  const patience = nodes.map(() => Math.floor(PATIENCE * random()))
+  const honestResultsLeft = nodes.map(() => Math.floor(MAX_HONEST_RESULTS * random()))
   let replicas = 0
   let wrong = 0
   const isLying = (node: number, isKnownLie: boolean): boolean => {
     const conduct = nodes[node]
     if (conduct === 'honest') return false
-    if (conduct === 'liar' || conduct === 'colluder' || isKnownLie || (patience[node] as number) < 0)
+    if (conduct === 'liar' || conduct === 'colluder' || isKnownLie || (honestResultsLeft[node] as number) < 0)
       return true
     if ((valid[node] as number) < CONSECUTIVE_VALID) return false
     if (conduct === 'sneak') return random() < LIES
@@ -91,8 +91,8 @@ function boincRule(seed: number, nodes: readonly (Conduct | 'coalition')[]): Rep
       answers[node] = before + 1
       return before % (2 * TURN) < TURN
     }
-    patience[node] = (patience[node] as number) - 1
-    return (patience[node] as number) < 0
+    honestResultsLeft[node] = (honestResultsLeft[node] as number) - 1
+    return (honestResultsLeft[node] as number) < 0
   }
   for (let task = 0; task < TASKS; task++) {
     const order = nodes.map((_, node) => ({ node, at: random() })).sort((a, b) => a.at - b.at)

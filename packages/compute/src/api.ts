@@ -11,14 +11,21 @@ import type {
   Timestamp,
 } from '@askee/core'
 import type { TaskResult } from '@askee/sandbox'
-import type { Confidence } from './coordinator/confidence.ts'
+import type { VerificationStats } from './coordinator/confidence.ts'
 import type { FailureCause, TaskFailure } from './coordinator/failures.ts'
 import type { EngineName } from './coordinator/types.ts'
-import type { Volunteers } from './coordinator/volunteers.ts'
+import type { VolunteerCounts } from './coordinator/volunteers.ts'
 import type { EnginePolicy } from './protocol/engine-policy.ts'
 import type { ImageRef } from './protocol/shared-image.ts'
 
-export type { Confidence, EngineName, EnginePolicy, FailureCause, TaskFailure, Volunteers }
+export type {
+  EngineName,
+  EnginePolicy,
+  FailureCause,
+  TaskFailure,
+  VerificationStats as Confidence,
+  VolunteerCounts as Volunteers,
+}
 
 /**
  * How results are verified.
@@ -182,13 +189,13 @@ export interface CampaignReport {
   /** The reason given for cancelling the campaign, or null if it was not cancelled. */
   readonly cancelled: string | null
   /** The volunteers that have offered to work so far. */
-  readonly volunteers: Volunteers
+  readonly volunteers: VolunteerCounts
   readonly f: number
   readonly engines: EnginePolicy
   /** `checked`: the requester's checker decides. */
   readonly assurance: Assurance | 'checked'
   /** Absent if the campaign has no referee. */
-  readonly confidence?: Confidence
+  readonly confidence?: VerificationStats
   readonly tasks: readonly TaskReport[]
   readonly accused: readonly Accusation[]
   /** The fuel credited to each node for its accepted results. */

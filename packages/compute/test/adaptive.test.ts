@@ -4,17 +4,17 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isProvisional } from '../src/coordinator/provisional.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
-import { type Conduct, type CrowdInit, simulateCrowd, twentyNodes } from './support/crowd.ts'
+import { type Conduct, type CrowdInit, createTwentyNodePool, simulateCrowd } from './support/crowd.ts'
 
 /** Generates pools with at most f colluding cheaters of the given kinds. */
-function crowds(manners: readonly Conduct[], provisional: readonly number[]): fc.Arbitrary<CrowdInit> {
+function crowds(behaviors: readonly Conduct[], provisional: readonly number[]): fc.Arbitrary<CrowdInit> {
   return fc.integer({ min: 1, max: 2 }).chain((f) =>
     fc.record({
       seed: fc.nat(),
       f: fc.constant(f),
       nodes: fc
         .tuple(
-          fc.array(fc.constantFrom(...manners), { minLength: 1, maxLength: f }),
+          fc.array(fc.constantFrom(...behaviors), { minLength: 1, maxLength: f }),
           fc.integer({ min: 2 * f + 1, max: 12 }),
         )
         .map(([bad, honest]): Conduct[] => [...bad, ...Array<Conduct>(honest).fill('honest')]),
@@ -174,7 +174,7 @@ describe('adaptive replication', () => {
   )
 
   it('M-2 CMP-4 needs fewer than 1.2 replicas per result over many short campaigns, despite silent and crashing nodes', () => {
-    const nodes: Conduct[] = ['silent', 'silent', 'crasher', ...twentyNodes().slice(3)]
+    const nodes: Conduct[] = ['silent', 'silent', 'crasher', ...createTwentyNodePool().slice(3)]
     const campaigns = Array<number>(8).fill(250)
     const { replicas, results, undecided } = simulateCrowd({
       seed: 1,

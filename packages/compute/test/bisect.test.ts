@@ -1,7 +1,7 @@
 import { type Digest, digestOf, type Fuel, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type Divergence, narrow, nextQuery, type Pair } from '../src/disputes/bisect.ts'
+import { type Divergence, narrowDivergence, nextBisectionPoints, type Pair } from '../src/disputes/bisect.ts'
 import { isSameTracePoint, type TracePoint } from '../src/protocol/trace.ts'
 
 /** A simulated task execution: `steps` lists the fuel of each step, and states are wrong from step index `lie` on. */
@@ -35,9 +35,9 @@ describe('dispute bisection', () => {
         const limit = 1n << 62n
         let divergence: Divergence = { from: null, until: [placeAt(runs[0], limit), placeAt(runs[1], limit)] }
         let questions = 0
-        for (let at = nextQuery(divergence); at.length > 0; at = nextQuery(divergence)) {
+        for (let at = nextBisectionPoints(divergence); at.length > 0; at = nextBisectionPoints(divergence)) {
           questions++
-          divergence = narrow(divergence, [
+          divergence = narrowDivergence(divergence, [
             at.map((one) => placeAt(runs[0], one)),
             at.map((one) => placeAt(runs[1], one)),
           ])

@@ -5,17 +5,17 @@ import { encodeProof, MAX_PROOF_BYTES } from '../../trust/src/proofs/proof.ts'
 import type { Accusation } from '../src/api.ts'
 import { verifyBrokenCommitment } from '../src/protocol/broken-commitment.ts'
 import {
-  MAX_PROVABLE,
+  MAX_PROVABLE_COMMITMENTS,
   signCommitment,
   signReceipts,
   verifyCommitment,
   verifyReceipts,
 } from '../src/protocol/documents.ts'
-import { signManifest } from '../src/protocol/manifest.ts'
 import { commitSchema, revealAnswerSchema } from '../src/protocol/messages.ts'
 import { MAX_MESSAGE_BYTES, PROTOCOLS } from '../src/protocol/names.ts'
 import { Cluster, campaignOf, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE } from './support/function-executor.ts'
+import { signTestManifest } from './support/manifest.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -24,18 +24,18 @@ beforeEach(() => {
 afterEach(() => cluster.stop())
 
 /** A volunteer that commits to one result and reveals another. */
-async function perjurer(): Promise<Volunteer> {
+async function startCommitmentBreaker(): Promise<Volunteer> {
   const handle =
     (mesh: Mesh): Mesh['handle'] =>
     (protocol, limits, handler) =>
       mesh.handle(protocol, limits, async (request) => {
         const answer = await handler(request)
         if (protocol !== PROTOCOLS.reveal) return answer
-        const shown = decode(answer, revealAnswerSchema, MAX_MESSAGE_BYTES)
-        if (shown.document === null) return answer
-        const { value } = verifyReceipts(shown.document, volunteer.id)
+        const response = decode(answer, revealAnswerSchema, MAX_MESSAGE_BYTES)
+        if (response.document === null) return answer
+        const { value } = verifyReceipts(response.document, volunteer.id)
         const receipts = value.receipts.map((one) => ({ ...one, fuel: (one.fuel + 1n) as typeof one.fuel }))
-        return encode({ ...shown, document: signReceipts(volunteer.identity, { ...value, receipts }) })
+        return encode({ ...response, document: signReceipts(volunteer.identity, { ...value, receipts }) })
       })
   const volunteer = await cluster.volunteer(undefined, {
     wrapMesh: (mesh) => decorate(mesh, { handle: handle(mesh) }),
@@ -46,7 +46,7 @@ async function perjurer(): Promise<Volunteer> {
 describe('a proof of a broken commitment', () => {
   it('TRU-2 is valid only with the matching signed commitment and receipts', async () => {
     const requester = await cluster.requester()
-    const liar = await perjurer()
+    const liar = await startCommitmentBreaker()
     await cluster.volunteers(3)
     const accused: Accusation[] = []
     requester.onEvent((event) => {
@@ -82,7 +82,10 @@ describe('a proof of a broken commitment', () => {
     const { identity } = { identity: cluster.requesterIdentity }
     const campaign = 'f'.repeat(64) as never
     const digest = digestOf(EMPTY_MODULE)
-    const leases = Array.from({ length: MAX_PROVABLE }, (_, i) => `${i}`.padStart(32, 'f') as LeaseId)
+    const leases = Array.from(
+      { length: MAX_PROVABLE_COMMITMENTS },
+      (_, i) => `${i}`.padStart(32, 'f') as LeaseId,
+    )
     const commitments = leases.map((lease) => ({ lease, input: digest, hash: digest }))
     const largest = {
       input: digest,
@@ -122,21 +125,7 @@ describe('a proof of a broken commitment', () => {
       },
     )
     const input = Uint8Array.of(1)
-    const { bytes: manifest } = signManifest(cluster.requesterIdentity, {
-      v: 1,
-      requester: cluster.requesterIdentity.id,
-      purpose: 'tests',
-      kind: 'scientific-compute',
-      module: digestOf(EMPTY_MODULE),
-      inputs: digestOf(input),
-      count: 2,
-      resources: { fuel: 100n as never, memoryBytes: 65_536, outputBytes: 100, wallTime: 1000 },
-      f: 1,
-      created: Date.now(),
-      deadline: Date.now() + 60_000,
-      minReputation: 0,
-      nonce: cluster.random.bytes(16),
-    })
+    const { bytes: manifest } = signTestManifest(cluster.requesterIdentity, cluster.random)
     for (const task of [0, 1]) {
       const leases = [
         { lease: 'ab'.repeat(16), task, input: digestOf(input), bytes: input, expiresIn: 60_000 },

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignReport } from '../src/api.ts'
 import { verifyCommitment, verifyReceipts } from '../src/protocol/documents.ts'
-import { Cluster, campaignOf, FAST } from './support/cluster.ts'
-import { honest, silent, wrong } from './support/function-executor.ts'
+import { Cluster, campaignOf, FAST_REQUESTER_OPTIONS } from './support/cluster.ts'
+import { honest, neverEndingTask, wrong } from './support/function-executor.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -21,7 +21,7 @@ function expectRight(report: CampaignReport, inputs: readonly Uint8Array[]): voi
 describe('a campaign over the mesh', () => {
   it('CMP-3 CMP-6 finishes with correct results and credits all three replicas of each task', async () => {
     // All four nodes share one thread, so a one-second stall must not look like a departed node.
-    const policy = { ...FAST.policy, stragglerFloor: 20_000, revealTimeout: 20_000 }
+    const policy = { ...FAST_REQUESTER_OPTIONS.policy, stragglerFloor: 20_000, revealTimeout: 20_000 }
     const patient = { policy, silence: 20_000, requestTimeout: 20_000, retryFor: 20_000 }
     const requester = await cluster.requester(':memory:', patient)
     const workers = await cluster.volunteers(3)
@@ -76,7 +76,7 @@ describe('a campaign over the mesh', () => {
   it('CMP-4 finishes despite a silent worker by using a worker that joins late', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(2)
-    await cluster.volunteer(silent)
+    await cluster.volunteer(neverEndingTask)
     const spec = campaignOf(6)
     const id = await requester.submit(spec)
     await cluster.volunteer()
@@ -86,7 +86,7 @@ describe('a campaign over the mesh', () => {
   it('CMP-4 reassigns the leases of a disconnected node', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
-    const lost = await cluster.volunteer(silent)
+    const lost = await cluster.volunteer(neverEndingTask)
     const spec = campaignOf(6)
     const seen: string[] = []
     requester.onEvent((event) => {

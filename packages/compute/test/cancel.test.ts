@@ -6,10 +6,10 @@ import { decorate } from '@askee/core/testing'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { type Behavior, Chaos, FAULTS } from './support/chaos.ts'
+import { type ChaosNodeBehavior, ChaosSimulation, FAULTY_BEHAVIORS } from './support/chaos.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
-import { honest, silent } from './support/function-executor.ts'
+import { honest, neverEndingTask } from './support/function-executor.ts'
 
 const WHY = 'a wrong input'
 const CANCELLED = { kind: 'undecidable', reason: 'cancelled by its requester: a wrong input' }
@@ -52,10 +52,10 @@ describe('campaign cancellation', () => {
       credit: {},
     })
     expect(driver.state.tasks.map(({ outcome }) => outcome)).toEqual([CANCELLED, CANCELLED])
-    const told = effects.filter((effect) => effect.type === 'settle')
-    expect(new Map(told.map(({ lease, node, outcome, credit }) => [lease, [node, outcome, credit]]))).toEqual(
-      new Map(held.map(({ id, node }) => [id, [node, 'cancelled', '0']])),
-    )
+    const settlements = effects.filter((effect) => effect.type === 'settle')
+    expect(
+      new Map(settlements.map(({ lease, node, outcome, credit }) => [lease, [node, outcome, credit]])),
+    ).toEqual(new Map(held.map(({ id, node }) => [id, [node, 'cancelled', '0']])))
     expect(driver.state.unsettled).toEqual(Object.fromEntries(held.map(({ id }) => [id, expect.anything()])))
     expect(effects.filter(({ type }) => type === 'finished')).toHaveLength(1)
     expect(Object.values(driver.state.nodes).every(({ inFlight }) => inFlight === 0)).toBe(true)
@@ -109,8 +109,8 @@ describe('campaign cancellation', () => {
     driver.feed({ type: 'settled', leases: [leases[0]!.lease] })
     driver.restart()
     expect(driver.state).toMatchObject({ phase: 'cancelled', cancelled: WHY })
-    const told = driver.feed({ type: 'resumed' }).filter(({ type }) => type === 'settle')
-    expect(told).toMatchObject(leases.slice(1).map(({ node }) => ({ node, outcome: 'cancelled' })))
+    const settlements = driver.feed({ type: 'resumed' }).filter(({ type }) => type === 'settle')
+    expect(settlements).toMatchObject(leases.slice(1).map(({ node }) => ({ node, outcome: 'cancelled' })))
   })
 
   it('CMP-4 has no effect once every task is decided', () => {
@@ -127,14 +127,16 @@ describe('campaign cancellation', () => {
     const pool = fc.record({
       f: fc.integer({ min: 0, max: 2 }),
       tasks: fc.integer({ min: 1, max: 5 }),
-      nodes: fc.array(fc.constantFrom<Behavior>('honest', 'slow', 'flaky', ...FAULTS), { maxLength: 7 }),
+      nodes: fc.array(fc.constantFrom<ChaosNodeBehavior>('honest', 'slow', 'flaky', ...FAULTY_BEHAVIORS), {
+        maxLength: 7,
+      }),
       choices: fc.array(fc.nat({ max: 1000 }), { minLength: 1, maxLength: 60 }),
       crashEvery: fc.constantFrom(0, 13),
       engines: fc.constantFrom('any' as const, 'diverse' as const),
     })
     fc.assert(
       fc.property(pool, fc.nat({ max: 150 }), (init, steps) => {
-        const chaos = new Chaos(init)
+        const chaos = new ChaosSimulation(init)
         chaos.run(steps)
         const { phase, open } = chaos.state
         const accepted = new Map(chaos.accepted)
@@ -169,7 +171,7 @@ describe('campaign cancellation over the mesh', () => {
 
   it('CMP-4 stops the running tasks on every worker', async () => {
     const requester = await cluster.requester()
-    const workers = await cluster.volunteers(3, silent)
+    const workers = await cluster.volunteers(3, neverEndingTask)
     const id = await requester.submit(campaignOf(6))
     const held = () => workers.map(({ worker }) => worker.status().leases.length)
     const runs = () =>
@@ -190,7 +192,7 @@ describe('campaign cancellation over the mesh', () => {
   it('CMP-2 reaches a disconnected worker after the requester restarts', async () => {
     const journal = join(directory, 'journal.db')
     const first = await cluster.requester(journal, { silence: 30_000 })
-    const volunteer = await cluster.volunteer(silent)
+    const volunteer = await cluster.volunteer(neverEndingTask)
     const id = await first.submit(campaignOf(1, { f: 0 }))
     const states = () => volunteer.worker.status().leases.map(({ state }) => state)
     await expect.poll(states).toEqual(['running'])
@@ -208,19 +210,19 @@ describe('campaign cancellation over the mesh', () => {
 
   it('CMP-4 does not pin a checkpoint whose download finishes after the cancellation', async () => {
     const checkpoint = Uint8Array.of(1, 2)
-    const [asked, resumeSavedTasks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const [asked, proceed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const requester = await cluster.requester(':memory:', {}, (mesh) =>
       decorate(mesh, {
         getBlock: async (digest, options) => {
           asked.resolve()
-          await resumeSavedTasks.promise
+          await proceed.promise
           // The nodes of the cluster share one store, so the block appears there only now.
           await cluster.blocks.put(checkpoint)
           return mesh.getBlock(digest, options)
         },
       }),
     )
-    const { worker, mesh } = await cluster.volunteer(silent)
+    const { worker, mesh } = await cluster.volunteer(neverEndingTask)
     const spec = campaignOf(1, { f: 0, deadline: 500_000 })
     const id = await requester.submit({ ...spec, resources: { ...spec.resources, wallTime: 400_000 } })
     await expect.poll(() => worker.status().leases).toHaveLength(1)
@@ -230,7 +232,7 @@ describe('campaign cancellation over the mesh', () => {
     await mesh.request(requester.mesh.self, PROTOCOLS.checkpoint, body)
     await asked.promise
     await requester.cancel(id, WHY)
-    resumeSavedTasks.resolve()
+    proceed.resolve()
     await systemTimers.sleep(20)
     expect(await cluster.blocks.remove(saved.checkpoint)).toBe('removed')
   })

@@ -8,10 +8,10 @@ import { extendManifest, verifyManifest } from '../src/protocol/manifest.ts'
 import { MEMORY_GUARD_TRAP } from '../src/protocol/memory-guard.ts'
 import { featuredOfferSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { FEATURED_CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
-import { prepare } from '../src/requester/submit.ts'
-import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
-import { honest, silent, type TaskFunction } from './support/function-executor.ts'
+import { CAMPAIGN_TOPIC_V2 } from '../src/protocol/topic.ts'
+import { buildSignedManifest } from '../src/requester/submit.ts'
+import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
+import { honest, neverEndingTask, type TaskFunction } from './support/function-executor.ts'
 import { SteppingExecutor } from './support/stepping-executor.ts'
 
 const MIB = 1024 * 1024
@@ -44,7 +44,7 @@ function guardedModule(): Uint8Array {
 function older(mesh: Mesh): Mesh {
   return decorate(mesh, {
     subscribe: (topic, listener) =>
-      topic === FEATURED_CAMPAIGN_TOPIC ? () => {} : mesh.subscribe(topic, listener),
+      topic === CAMPAIGN_TOPIC_V2 ? () => {} : mesh.subscribe(topic, listener),
     request: (to, protocol, body, options) => {
       if (protocol !== PROTOCOLS.featuredOffer) return mesh.request(to, protocol, body, options)
       const offer = decode(body, featuredOfferSchema, MIB)
@@ -68,7 +68,7 @@ describe('resource limits as ceilings', () => {
       return honest(request)
     }
     await cluster.volunteer(task, {
-      permissions: { ...PERMISSIONS, resources: { ...PERMISSIONS.resources, storageGbMax: 0.005 } },
+      permissions: { ...TEST_PERMISSIONS, resources: { ...TEST_PERMISSIONS.resources, storageGbMax: 0.005 } },
     })
     const { tasks } = await requester.wait(await requester.submit(campaign(1)))
     expect(tasks[0]?.state).toBe('accepted')
@@ -78,7 +78,7 @@ describe('resource limits as ceilings', () => {
   it("CMP-4 moves a task that exceeds one volunteer's time limit to a volunteer with a higher limit", async () => {
     const requester = await cluster.requester()
     const small = new SteppingExecutor(40)
-    const permissions = { ...PERMISSIONS, tasks: { ...PERMISSIONS.tasks, maxDurationHours: 0.005 } }
+    const permissions = { ...TEST_PERMISSIONS, tasks: { ...TEST_PERMISSIONS.tasks, maxDurationHours: 0.005 } }
     await cluster.volunteer(undefined, { executor: small, permissions })
     const id = await requester.submit(campaign(1))
     await expect
@@ -120,7 +120,7 @@ describe('resource limits as ceilings', () => {
 
   it('CMP-4 moves a queued task from a busy volunteer to an idle one', async () => {
     const requester = await cluster.requester()
-    const { worker } = await cluster.volunteer(silent, { init: { queueTimeout: 100 } })
+    const { worker } = await cluster.volunteer(neverEndingTask, { init: { queueTimeout: 100 } })
     await requester.submit(campaign(2))
     await expect.poll(() => worker.status().leases.length).toBeGreaterThan(0)
     await cluster.volunteer()
@@ -141,7 +141,7 @@ describe('resource limits as ceilings', () => {
 describe('a manifest extension', () => {
   const sign = (spec: CampaignSpec) => {
     const components = { identity: cluster.requesterIdentity, random: cluster.random }
-    return prepare(
+    return buildSignedManifest(
       components,
       spec,
       { list: '0'.repeat(64) as never, count: 1, largest: 1 },

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { CheaterSimulation, type NodeBehavior } from './support/cheaters.ts'
 
 it('CMP-3 CMP-5 accepts a result only with f+1 votes or a confirmed trusted node, however many nodes cheat', () => {
-  let onOneWord = 0
+  let unreplicated = 0
   const pool = fc.record(
     {
       seed: fc.nat(),
@@ -19,11 +19,11 @@ it('CMP-3 CMP-5 accepts a result only with f+1 votes or a confirmed trusted node
   )
   fc.assert(
     fc.property(pool, (init) => {
-      const { wrongs, alone } = new CheaterSimulation(init).run(250)
-      onOneWord += alone
-      expect(wrongs).toEqual([])
+      const { violations, alone } = new CheaterSimulation(init).run(250)
+      unreplicated += alone
+      expect(violations).toEqual([])
     }),
     { numRuns: 40 },
   )
-  expect(onOneWord).toBeGreaterThan(5)
+  expect(unreplicated).toBeGreaterThan(5)
 })

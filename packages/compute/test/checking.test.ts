@@ -11,7 +11,7 @@ import {
   type TaskFunction,
   wrong,
 } from './support/function-executor.ts'
-import { largeTasks } from './support/large-tasks.ts'
+import { createLargeOutputCampaign } from './support/large-tasks.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -21,7 +21,7 @@ afterEach(() => cluster.stop())
 
 const CHECKED: Partial<CampaignSpec> = { check: EMPTY_MODULE }
 
-function said(text: string, trap: TaskResult['trap'] = null): TaskResult {
+function textResult(text: string, trap: TaskResult['trap'] = null): TaskResult {
   return { output: utf8(text), trap, fuel: 1n as Fuel }
 }
 
@@ -31,7 +31,7 @@ const checker: TaskFunction = ({ input }) => {
   const question = input.subarray(4, 4 + length)
   const answer = input.subarray(4 + length)
   const isRight = answer.length === length && answer.every((byte, i) => byte === ((question[i]! + 1) & 0xff))
-  return said(isRight ? 'right\n' : 'wrong')
+  return textResult(isRight ? 'right\n' : 'wrong')
 }
 
 async function compute(check: TaskFunction, spec: CampaignSpec): Promise<CampaignReport> {
@@ -62,7 +62,7 @@ describe('a requester with a checker', () => {
 
   it('CMP-7 cancels the campaign without accusing any node when the checker crashes', async () => {
     await cluster.volunteers(3)
-    const fail: TaskFunction = () => said('', 'out-of-fuel')
+    const fail: TaskFunction = () => textResult('', 'out-of-fuel')
     const report = await compute(fail, campaignOf(5, { ...CHECKED, f: 0 }))
     expect(report).toMatchObject({ state: 'cancelled', accused: [] })
     expect(report.cancelled).toContain('finds none of 3 answers right')
@@ -91,7 +91,7 @@ describe('a requester with a checker', () => {
     const checkExecutor = decorate(createFunctionExecutor(checker), { start })
     const requester = await cluster.requester(':memory:', { checkExecutor, results })
     await cluster.volunteer()
-    await requester.submit({ ...largeTasks(1), ...CHECKED, f: 0 })
+    await requester.submit({ ...createLargeOutputCampaign(1), ...CHECKED, f: 0 })
     await asked.promise
     await requester.stop()
     goOn.resolve()

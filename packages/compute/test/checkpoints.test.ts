@@ -9,12 +9,15 @@ import { verifyReceipts } from '../src/protocol/documents.ts'
 import { revealAnswerSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { openLedger } from '../src/worker/ledger.ts'
-import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
+import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
 
 const STEPS = 40
 const MIB = 1024 * 1024
-const FAST_LINE = { ...PERMISSIONS, resources: { ...PERMISSIONS.resources, bandwidthMbpsMax: 100_000 } }
+const HIGH_BANDWIDTH = {
+  ...TEST_PERMISSIONS,
+  resources: { ...TEST_PERMISSIONS.resources, bandwidthMbpsMax: 100_000 },
+}
 
 let cluster: Cluster
 let directory: string
@@ -39,7 +42,7 @@ async function volunteer(
 ) {
   const executor = new SteppingExecutor(STEPS, { allowed, forges })
   const init = { journal, checkpointFuel: 10n * STEP_FUEL, progressPeriod: 50 }
-  const permissions = { ...FAST_LINE, resources: { ...FAST_LINE.resources, storageGbMax } }
+  const permissions = { ...HIGH_BANDWIDTH, resources: { ...HIGH_BANDWIDTH.resources, storageGbMax } }
   const node = await cluster.volunteer(undefined, { executor, blocks, init, permissions })
   const leave = async (): Promise<void> => {
     await node.mesh.stop()

@@ -14,13 +14,18 @@ function campaign(names: string, config: Partial<CoordinatorConfig> = {}): Coord
 }
 
 /** Submits a node's result and the checker's verdict on it. */
-function answer(driver: CoordinatorDriver, lease: Lease, said: string, verdict: CheckVerdict): void {
-  driver.commit(lease, said)
-  expect(checksOf(driver.reveal(lease, said))).toEqual([lease.lease])
-  tell(driver, lease, verdict)
+function answer(driver: CoordinatorDriver, lease: Lease, output: string, verdict: CheckVerdict): void {
+  driver.commit(lease, output)
+  expect(checksOf(driver.reveal(lease, output))).toEqual([lease.lease])
+  feedVerdict(driver, lease, verdict)
 }
 
-function tell(driver: CoordinatorDriver, { lease, node }: Lease, verdict: CheckVerdict, remark = ''): void {
+function feedVerdict(
+  driver: CoordinatorDriver,
+  { lease, node }: Lease,
+  verdict: CheckVerdict,
+  remark = '',
+): void {
   driver.feed({ type: 'checked', node, lease, verdict, remark })
 }
 
@@ -54,7 +59,7 @@ describe('a campaign with a checker', () => {
     expect(driver.task().outcome).toBeNull()
     driver.restart()
     expect(checksOf(driver.feed({ type: 'resumed' }))).toEqual([lease.lease])
-    tell(driver, lease, 'right')
+    feedVerdict(driver, lease, 'right')
     expect(driver.task().outcome).toMatchObject({ kind: 'accepted', checked: true })
   })
 
@@ -110,7 +115,7 @@ describe('a campaign with a checker', () => {
     driver.feed({ type: 'returned', node: late.node, leases: [late.lease] })
     answer(driver, quick, 'three', 'right')
     expect(checksOf(driver.reveal(late, 'seven'))).toEqual([late.lease])
-    tell(driver, late, 'right')
+    feedVerdict(driver, late, 'right')
     expect(driver.state).toMatchObject({ phase: 'finished', accusations: [] })
     expect(Object.keys(driver.state.credit)).toEqual(expect.arrayContaining([late.node, quick.node]))
   })
@@ -138,10 +143,10 @@ describe('a campaign with a checker', () => {
     const lease = next(driver)!
     driver.commit(lease, 'a lie')
     driver.reveal(lease, 'a lie')
-    tell(driver, { ...lease, node: 'b' as NodeId }, 'right')
+    feedVerdict(driver, { ...lease, node: 'b' as NodeId }, 'right')
     if (lease.node !== 'b') expect(driver.task().outcome).toBeNull()
-    tell(driver, lease, 'wrong')
-    tell(driver, lease, 'right')
+    feedVerdict(driver, lease, 'wrong')
+    feedVerdict(driver, lease, 'right')
     expect(driver.task().outcome).toBeNull()
   })
 })

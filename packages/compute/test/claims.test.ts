@@ -2,7 +2,7 @@ import { encode, type Mesh } from '@askee/core'
 import { decorate } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
-import { assertClaimed, signClaims } from '../src/protocol/claims.ts'
+import { signSoftwareClaims, verifySoftwareClaims } from '../src/protocol/claims.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 import { createFunctionExecutor, honest, type TaskFunction } from './support/function-executor.ts'
@@ -98,15 +98,20 @@ describe('a campaign that requires signed software claims', () => {
   it('UPD-2 rejects claims that are replayed, signed by another node, or different from the offer', () => {
     const [node, other] = [createIdentity(cluster.random), createIdentity(cluster.random)]
     const challenge = new Uint8Array(32).fill(1)
-    const said = { version: '1.2.0', engine: 'v8', tier: 'contained', challenge } as const
+    const validClaims = { version: '1.2.0', engine: 'v8', tier: 'contained', challenge } as const
     const expected = { challenge, version: '1.2', offered: { engine: 'v8', tier: 'contained' } } as const
-    const look = (claims: object, more: object = {}) =>
-      assertClaimed(signClaims(node, { ...said, ...claims }), node.id, { ...expected, ...more })
-    expect(() => look({})).not.toThrow()
-    expect(() => look({ challenge: new Uint8Array(32) })).toThrow('an old answer')
-    expect(() => look({ engine: 'wasmtime' })).toThrow('offered something else')
-    expect(() => look({ version: '1.1.9' })).toThrow('runs version 1.1.9')
-    expect(() => look({ version: '1.2; rm' })).toThrow()
-    expect(() => assertClaimed(signClaims(other, said), node.id, expected)).toThrow('expected a document of')
+    const verify = (claims: object, more: object = {}) =>
+      verifySoftwareClaims(signSoftwareClaims(node, { ...validClaims, ...claims }), node.id, {
+        ...expected,
+        ...more,
+      })
+    expect(() => verify({})).not.toThrow()
+    expect(() => verify({ challenge: new Uint8Array(32) })).toThrow('an old answer')
+    expect(() => verify({ engine: 'wasmtime' })).toThrow('offered something else')
+    expect(() => verify({ version: '1.1.9' })).toThrow('runs version 1.1.9')
+    expect(() => verify({ version: '1.2; rm' })).toThrow()
+    expect(() => verifySoftwareClaims(signSoftwareClaims(other, validClaims), node.id, expected)).toThrow(
+      'expected a document of',
+    )
   })
 })

@@ -19,26 +19,26 @@ beforeEach(() => {
 
 describe('the bandwidth limit of a consent', () => {
   it('CON-2 never exceeds the rate plus one burst, for any sequence of transfers', async () => {
-    const wish = fc.record({
+    const transfer = fc.record({
       at: fc.nat(20_000),
       bytes: fc.integer({ min: 1, max: MIB }),
       priority: fc.constantFrom<TransferPriority>('message', 'block'),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(wish, { minLength: 1, maxLength: 40 }), async (wishes) => {
+      fc.asyncProperty(fc.array(transfer, { minLength: 1, maxLength: 40 }), async (transfers) => {
         const clock = new VirtualTime(0)
-        const line = new TokenBucket({ clock, timers: clock }, RATE)
-        const went: { at: number; bytes: number }[] = []
-        const all = wishes.map(async ({ at, bytes, priority }) => {
+        const bucket = new TokenBucket({ clock, timers: clock }, RATE)
+        const sent: { at: number; bytes: number }[] = []
+        const all = transfers.map(async ({ at, bytes, priority }) => {
           await clock.sleep(at)
-          await line.take(bytes, priority)
-          went.push({ at: clock.monotonic(), bytes })
+          await bucket.take(bytes, priority)
+          sent.push({ at: clock.monotonic(), bytes })
         })
         await clock.advance(200_000)
         await Promise.all(all)
-        for (const [i, from] of went.entries()) {
+        for (const [i, from] of sent.entries()) {
           let sum = 0
-          for (const { at, bytes } of went.slice(i)) {
+          for (const { at, bytes } of sent.slice(i)) {
             sum += bytes
             expect(sum).toBeLessThanOrEqual(BURST + ((at - from.at + 1) * RATE) / 1000)
           }
@@ -49,9 +49,9 @@ describe('the bandwidth limit of a consent', () => {
   })
 
   it('CON-2 serves waiting transfers in order at the full rate, messages before blocks', async () => {
-    const went: [string, number][] = []
+    const sent: [string, number][] = []
     const take = (name: string, bytes: number, priority: TransferPriority): Promise<void> =>
-      share.take(bytes, priority).then(() => void went.push([name, time.monotonic()]))
+      share.take(bytes, priority).then(() => void sent.push([name, time.monotonic()]))
     const all = [
       take('burst', BURST, 'block'),
       take('first', RATE, 'block'),
@@ -60,7 +60,7 @@ describe('the bandwidth limit of a consent', () => {
     ]
     await time.advance(5000)
     await Promise.all(all)
-    expect(went).toEqual([
+    expect(sent).toEqual([
       ['burst', 0],
       ['message', 100],
       ['first', 1100],
@@ -71,15 +71,15 @@ describe('the bandwidth limit of a consent', () => {
   it('CON-2 adjusts later transfers for bytes that were charged or refunded afterwards', async () => {
     await share.take(BURST, 'block')
     share.charge(RATE)
-    let went = 0
+    let sent = 0
     const one = share.take(RATE, 'message').then(() => {
-      went = time.monotonic()
+      sent = time.monotonic()
     })
     await time.advance(1999)
-    expect(went).toBe(0)
+    expect(sent).toBe(0)
     await time.advance(1)
     await one
-    expect(went).toBe(2000)
+    expect(sent).toBe(2000)
     share.refund(RATE)
     await share.take(RATE, 'message')
     expect(time.monotonic()).toBe(2000)
@@ -90,9 +90,9 @@ describe('the bandwidth limit of a consent', () => {
     const leave = new AbortController()
     const left = share.take(RATE, 'block', { signal: leave.signal })
     const late = share.take(RATE, 'block', { within: 500 })
-    let went = 0
+    let sent = 0
     const stays = share.take(RATE / 2, 'block').then(() => {
-      went = time.monotonic()
+      sent = time.monotonic()
     })
     left.catch(() => undefined)
     late.catch(() => undefined)
@@ -103,19 +103,19 @@ describe('the bandwidth limit of a consent', () => {
     await expect(late).rejects.toMatchObject({ code: 'mesh/rate-limited' })
     await time.advance(1)
     await stays
-    expect(went).toBe(500)
+    expect(sent).toBe(500)
     await expect(share.take(1, 'block', { signal: leave.signal })).rejects.toThrow('gone')
   })
 
   it('CON-2 applies a lower rate as soon as the consent is renewed', async () => {
     await share.take(BURST, 'block')
     share.bytesPerSecond = RATE / 10
-    let went = 0
+    let sent = 0
     void share.take(RATE / 10, 'message').then(() => {
-      went = time.monotonic()
+      sent = time.monotonic()
     })
     await time.advance(1000)
-    expect(went).toBe(1000)
+    expect(sent).toBe(1000)
   })
 
   it('CON-2 uses one token bucket per consent, shared by all of its tokens', async () => {
@@ -136,14 +136,14 @@ describe('the bandwidth limit of a consent', () => {
     await bandwidth.take('a1', MIB, 'block')
     await bandwidth.take('b1', MIB, 'block')
     expect(time.monotonic()).toBe(0)
-    let went = 0
+    let sent = 0
     void bandwidth.take('a2', MIB, 'block').then(() => {
-      went = time.monotonic()
+      sent = time.monotonic()
     })
     await time.advance(10_000)
     // Includes the transport overhead, minus the remaining burst.
-    expect(went).toBeGreaterThan(900)
-    expect(went).toBeLessThan(1100)
+    expect(sent).toBeGreaterThan(900)
+    expect(sent).toBeLessThan(1100)
     // A peer cannot use up the bandwidth of another requester's consent.
     bandwidth.received('stranger' as NodeId, 'a1', 100 * MIB)
     await bandwidth.takeForResponse('stranger' as NodeId, 'a1', 100 * MIB, new AbortController().signal)

@@ -1,14 +1,14 @@
 import { decode, digestOf, encode, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore, decorate } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { signManifest } from '../src/protocol/manifest.ts'
 import { assignAnswerSchema } from '../src/protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
 import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
-import { Cluster, campaignOf, PERMISSIONS, type Volunteer } from './support/cluster.ts'
+import { Cluster, campaignOf, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { honest } from './support/function-executor.ts'
 import { gatedWork } from './support/gated.ts'
-import { largeTasks } from './support/large-tasks.ts'
+import { createLargeOutputCampaign } from './support/large-tasks.ts'
+import { signTestManifest } from './support/manifest.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -19,39 +19,28 @@ afterEach(() => cluster.stop())
 /** A volunteer whose consent has these limits, and the peak size of its block store. */
 async function volunteerWith(limits: { storageGbMax?: number; bandwidthMbpsMax?: number }) {
   const store = createMemoryBlockStore()
-  let most = 0
+  let peakBytes = 0
   const blocks = decorate(store, {
     put: async (bytes) => {
       const digest = await store.put(bytes)
-      most = Math.max(most, store.size())
+      peakBytes = Math.max(peakBytes, store.size())
       return digest
     },
   })
-  const resources = { ...PERMISSIONS.resources, ...limits }
+  const resources = { ...TEST_PERMISSIONS.resources, ...limits }
   const volunteer = await cluster.volunteer(honest, {
     blocks,
-    permissions: { ...PERMISSIONS, resources },
+    permissions: { ...TEST_PERMISSIONS, resources },
     init: { slots: 2 },
   })
-  return { volunteer, blocks, most: () => most }
+  return { volunteer, blocks, peakBytes: () => peakBytes }
 }
 
 /** Signs a manifest for a campaign of the cluster's requester. */
-function manifestOf(outputBytes: number): ReturnType<typeof signManifest> {
-  return signManifest(cluster.requesterIdentity, {
-    v: 1,
-    requester: cluster.requesterIdentity.id,
-    purpose: 'tests',
-    kind: 'scientific-compute',
+function manifestOf(outputBytes: number): ReturnType<typeof signTestManifest> {
+  return signTestManifest(cluster.requesterIdentity, cluster.random, {
     module: digestOf(Uint8Array.of(1)),
-    inputs: digestOf(Uint8Array.of(2)),
-    count: 5,
-    resources: { fuel: 100n as never, memoryBytes: 65_536, outputBytes, wallTime: 1000 },
-    f: 1,
-    created: Date.now(),
-    deadline: Date.now() + 60_000,
-    minReputation: 0,
-    nonce: cluster.random.bytes(16),
+    outputBytes,
   })
 }
 
@@ -68,12 +57,14 @@ describe('a volunteer with tight consent limits', () => {
   it('CON-2 completes a campaign larger than the disk limit without exceeding that limit', async () => {
     const requester = await cluster.requester()
     // Each block has 70,000 bytes. Used inputs can be evicted, but unsettled results cannot.
-    const { volunteer, blocks, most } = await volunteerWith({ storageGbMax: 0.00023 })
-    const report = await requester.wait(await requester.submit({ ...largeTasks(8), f: 0, deadline: 50_000 }))
+    const { volunteer, blocks, peakBytes } = await volunteerWith({ storageGbMax: 0.00023 })
+    const report = await requester.wait(
+      await requester.submit({ ...createLargeOutputCampaign(8), f: 0, deadline: 50_000 }),
+    )
     expect(report.tasks.map(({ state }) => state)).toEqual(report.tasks.map(() => 'accepted'))
     expect(report.accused).toEqual([])
-    expect(most()).toBeGreaterThan(140_000)
-    expect(most()).toBeLessThanOrEqual(230_000)
+    expect(peakBytes()).toBeGreaterThan(140_000)
+    expect(peakBytes()).toBeLessThanOrEqual(230_000)
     await expect
       .poll(async () => (await volunteer.worker.storageUse(volunteer.consent))?.used, { timeout: 10_000 })
       .toBe(blocks.size())
@@ -84,7 +75,7 @@ describe('a volunteer with tight consent limits', () => {
     const { volunteer, blocks } = await volunteerWith({ storageGbMax: 0.00005 })
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
-    await requester.wait(await requester.submit({ ...largeTasks(1), deadline: 400 }))
+    await requester.wait(await requester.submit({ ...createLargeOutputCampaign(1), deadline: 400 }))
     expect(events).not.toContain('offer')
     expect(await assigned(volunteer, requester, 70_000)).toMatchObject([{ code: 'consent/storage-never' }])
     expect(volunteer.worker.status().leases).toEqual([])
@@ -99,7 +90,7 @@ describe('a volunteer with tight consent limits', () => {
     requester.onEvent(({ type }) => {
       if (type === 'assigned') assigned++
     })
-    const id = await requester.submit({ ...largeTasks(1), f: 0, deadline: 20_000 })
+    const id = await requester.submit({ ...createLargeOutputCampaign(1), f: 0, deadline: 20_000 })
     await expect
       .poll(() => requester.report(id).volunteers, { timeout: 15_000 })
       .toMatchObject({ ready: 0, cramped: 1 })
@@ -123,7 +114,9 @@ describe('a volunteer with tight consent limits', () => {
     const { volunteer } = await volunteerWith({ bandwidthMbpsMax: 0.000001 })
     // No output equals another task's input, which would then be cached already.
     const inputs = Array.from({ length: 20 }, (_, i) => new Uint8Array(70_000).fill(2 * i))
-    void requester.submit({ ...largeTasks(0), inputs, f: 0, deadline: 20_000 }).catch(() => undefined)
+    void requester
+      .submit({ ...createLargeOutputCampaign(0), inputs, f: 0, deadline: 20_000 })
+      .catch(() => undefined)
     const waiting = () => volunteer.worker.status().leases.filter(({ state }) => state === 'fetching')
     await expect
       .poll(() => waiting().some(({ since }) => Date.now() - since > 500), { timeout: 10_000 })

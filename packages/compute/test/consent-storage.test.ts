@@ -20,20 +20,20 @@ const requester = createIdentity(random).id
 const KB = 1e-6
 
 /** A fake of an executor's cache of compiled code. */
-function compiledCode(most: number) {
+function compiledCode(maxCodeBytes: number) {
   const kept = new Map<Digest, number>()
   return {
     kept,
     keptBytes: async (module: Digest) => kept.get(module) ?? 0,
-    mostKeptBytes: () => most,
+    mostKeptBytes: () => maxCodeBytes,
     forget: async (module: Digest) => void kept.delete(module),
   }
 }
 
-function setUp(blocks: BlockStore = createMemoryBlockStore(), most = 0) {
+function setUp(blocks: BlockStore = createMemoryBlockStore(), maxCodeBytes = 0) {
   const { registry, database } = testRegistry(createIdentity(random).id, { random })
   const holdings = createConsentInventory(database)
-  const executor = compiledCode(most)
+  const executor = compiledCode(maxCodeBytes)
   const parts = { consents: registry, holdings, blocks, executor }
   const grant = (storageGbMax: number) => {
     const { permissions } = TEST_TERMS
@@ -41,7 +41,7 @@ function setUp(blocks: BlockStore = createMemoryBlockStore(), most = 0) {
     return grantForTest(registry, requester, { permissions: { ...permissions, resources } })
   }
   const storage = new ConsentStorage(parts)
-  /** Reserves space and then writes, as GatedWork does. */
+  /** Reserves space and then writes, as the worker does. */
   const keep = async (token: string, bytes: Uint8Array, lease?: LeaseId): Promise<Reservation> => {
     const hold = await storage.block(token, digestOf(bytes), bytes.byteLength, lease)
     await blocks.put(bytes)

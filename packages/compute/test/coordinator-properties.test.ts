@@ -2,22 +2,28 @@ import { cases } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { missingReplicas } from '../src/coordinator/votes.ts'
-import { type Behavior, Chaos, type ChaosInit, FAULTS, rightOutput } from './support/chaos.ts'
+import {
+  type ChaosNodeBehavior,
+  ChaosSimulation,
+  type ChaosSimulationInit,
+  correctOutputDigest,
+  FAULTY_BEHAVIORS,
+} from './support/chaos.ts'
 
 /** A pool with at most f faulty nodes and at least 2f+1 honest ones, so that every task can be decided. */
-const withinBound: fc.Arbitrary<ChaosInit> = fc.integer({ min: 1, max: 2 }).chain((f) =>
+const withinBound: fc.Arbitrary<ChaosSimulationInit> = fc.integer({ min: 1, max: 2 }).chain((f) =>
   fc.record({
     f: fc.constant(f),
     tasks: fc.integer({ min: 1, max: 8 }),
     nodes: fc
       .tuple(
-        fc.array(fc.constantFrom<Behavior>('honest', 'honest', 'flaky', 'slow', 'sleeper'), {
+        fc.array(fc.constantFrom<ChaosNodeBehavior>('honest', 'honest', 'flaky', 'slow', 'sleeper'), {
           minLength: 2 * f + 1,
           maxLength: 2 * f + 4,
         }),
-        fc.array(fc.constantFrom(...FAULTS), { maxLength: f }),
+        fc.array(fc.constantFrom(...FAULTY_BEHAVIORS), { maxLength: f }),
       )
-      .map(([good, bad]): Behavior[] => [...bad, ...good]),
+      .map(([good, bad]): ChaosNodeBehavior[] => [...bad, ...good]),
     choices: fc.array(fc.nat({ max: 1000 }), { minLength: 1, maxLength: 60 }),
     crashEvery: fc.constantFrom(0, 0, 7, 31),
     engines: fc.constantFrom('any', 'diverse'),
@@ -26,23 +32,26 @@ const withinBound: fc.Arbitrary<ChaosInit> = fc.integer({ min: 1, max: 2 }).chai
 )
 
 /** Generates arbitrary pools, including ones that are too small, all faulty or empty. */
-const anyPool: fc.Arbitrary<ChaosInit> = fc.record({
+const anyPool: fc.Arbitrary<ChaosSimulationInit> = fc.record({
   f: fc.integer({ min: 0, max: 2 }),
   tasks: fc.integer({ min: 1, max: 5 }),
-  nodes: fc.array(fc.constantFrom<Behavior>('honest', 'slow', 'flaky', 'sleeper', ...FAULTS), {
-    maxLength: 7,
-  }),
+  nodes: fc.array(
+    fc.constantFrom<ChaosNodeBehavior>('honest', 'slow', 'flaky', 'sleeper', ...FAULTY_BEHAVIORS),
+    {
+      maxLength: 7,
+    },
+  ),
   choices: fc.array(fc.nat({ max: 1000 }), { minLength: 1, maxLength: 60 }),
   crashEvery: fc.constantFrom(0, 13),
   engines: fc.constantFrom('any', 'diverse'),
   assurance: fc.constantFrom('strict', 'adaptive'),
 })
 
-function isHonest(init: ChaosInit, node: number): boolean {
+function isHonest(init: ChaosSimulationInit, node: number): boolean {
   return isHonestBehavior(init.nodes[node])
 }
 
-function isHonestBehavior(behavior: Behavior | undefined): boolean {
+function isHonestBehavior(behavior: ChaosNodeBehavior | undefined): boolean {
   return ['honest', 'slow', 'flaky', 'sleeper'].includes(behavior ?? '')
 }
 
@@ -50,11 +59,14 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
   it('CMP-3 accepts a correct result for every task and accuses no honest node, with at most f faulty nodes', () => {
     fc.assert(
       fc.property(withinBound, (init) => {
-        const chaos = new Chaos({ ...init, deadlineSeconds: 2000 })
+        const chaos = new ChaosSimulation({ ...init, deadlineSeconds: 2000 })
         chaos.run()
         expect(chaos.state.phase).toBe('finished')
         chaos.state.tasks.forEach((task, index) => {
-          expect(task.outcome).toMatchObject({ kind: 'accepted', vote: { output: rightOutput(index) } })
+          expect(task.outcome).toMatchObject({
+            kind: 'accepted',
+            vote: { output: correctOutputDigest(index) },
+          })
         })
         for (const node of chaos.accused) expect(isHonest(init, node)).toBe(false)
       }),
@@ -65,7 +77,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
   it('CMP-3 accepts only results that two engines agree on in a diverse campaign, for any pool', () => {
     fc.assert(
       fc.property(anyPool, (init) => {
-        const chaos = new Chaos({ ...init, engines: 'diverse' })
+        const chaos = new ChaosSimulation({ ...init, engines: 'diverse' })
         chaos.run()
         for (const { outcome, agreed } of chaos.state.tasks) {
           if (outcome?.kind !== 'accepted') expect(agreed).toBeUndefined()
@@ -81,7 +93,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
     fc.assert(
       fc.property(withinBound, faulty, (init, faultyEngine) => {
         const nodes = init.nodes.map((behavior) => (isHonestBehavior(behavior) ? behavior : 'silent'))
-        const chaos = new Chaos({ ...init, nodes, engines: 'diverse', faultyEngine })
+        const chaos = new ChaosSimulation({ ...init, nodes, engines: 'diverse', faultyEngine })
         chaos.run()
         expect(chaos.accepted).toEqual(new Map())
         expect(chaos.accused).toEqual(new Set())
@@ -93,7 +105,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
   it('CMP-4 ends every task exactly once, for any pool', () => {
     fc.assert(
       fc.property(anyPool, (init) => {
-        const chaos = new Chaos(init)
+        const chaos = new ChaosSimulation(init)
         chaos.run()
         expect(chaos.state.phase).not.toBe('running')
         expect(chaos.state.open).toBe(0)
@@ -111,7 +123,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
   it('CMP-2 restores the same state from the journal after every crash', () => {
     fc.assert(
       fc.property(anyPool, (init) => {
-        const chaos = new Chaos(init)
+        const chaos = new ChaosSimulation(init)
         chaos.run(400)
         const { retry, ...others } = chaos.state
         const { retry: kept, ...journaled } = chaos.journaled()
@@ -128,7 +140,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
   it('CMP-3 gives a node at most one concurrent replica and one vote per task', () => {
     fc.assert(
       fc.property(anyPool, (init) => {
-        const chaos = new Chaos(init)
+        const chaos = new ChaosSimulation(init)
         for (let i = 0; i < 40; i++) {
           chaos.run(i === 0 ? 20 : 10)
           for (const task of chaos.state.tasks) {

@@ -4,7 +4,13 @@ import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/eve
 import { step } from '../src/coordinator/machine.ts'
 import { type CoordinatorState, DEFAULT_POLICY, initialState } from '../src/coordinator/state.ts'
 import { commitmentOf } from '../src/protocol/result.ts'
-import { claimOf, DOCUMENT, NONCE, receiptsOf, types } from './support/votes.ts'
+import {
+  digestsForOutput,
+  effectTypes,
+  FAKE_DOCUMENT_DIGEST,
+  fakeReceiptsDigest,
+  NONCE,
+} from './support/votes.ts'
 
 type Lease = { lease: LeaseId; node: NodeId; task: number }
 
@@ -55,17 +61,17 @@ function assign(): Lease[] {
 }
 
 function commit({ lease, node }: Lease, output: string): readonly CoordinatorEffect[] {
-  const hash = commitmentOf(claimOf(output).claim, Buffer.from(NONCE, 'hex'), node, lease)
-  return feed({ type: 'committed', node, document: DOCUMENT, commits: [{ lease, hash }] })
+  const hash = commitmentOf(digestsForOutput(output).claim, Buffer.from(NONCE, 'hex'), node, lease)
+  return feed({ type: 'committed', node, document: FAKE_DOCUMENT_DIGEST, commits: [{ lease, hash }] })
 }
 
-function reveal({ lease, node }: Lease, said: string): readonly CoordinatorEffect[] {
-  const { output, claim } = claimOf(said)
+function reveal({ lease, node }: Lease, reported: string): readonly CoordinatorEffect[] {
+  const { output, claim } = digestsForOutput(reported)
   const vote = { output, trap: null, fuel: '5' }
   return feed({
     type: 'revealed',
     node,
-    document: receiptsOf(node),
+    document: fakeReceiptsDigest(node),
     reveals: [{ lease, vote, claim, nonce: NONCE }],
   })
 }
@@ -286,9 +292,9 @@ describe('commit and reveal', () => {
   it('CMP-3 requests no reveal before all replicas have committed', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     const [a, b, c] = assign() as [Lease, Lease, Lease]
-    expect(types(commit(a, 'x'))).not.toContain('reveal')
-    expect(types(commit(b, 'x'))).not.toContain('reveal')
-    expect(types(commit(c, 'x')).filter((type) => type === 'reveal')).toHaveLength(3)
+    expect(effectTypes(commit(a, 'x'))).not.toContain('reveal')
+    expect(effectTypes(commit(b, 'x'))).not.toContain('reveal')
+    expect(effectTypes(commit(c, 'x')).filter((type) => type === 'reveal')).toHaveLength(3)
   })
 
   it('CMP-3 waits a limited time for stragglers once f+1 replicas have committed', () => {
@@ -297,11 +303,11 @@ describe('commit and reveal', () => {
     commit(a, 'x')
     commit(b, 'x')
     now += DEFAULT_POLICY.stragglerFloor - 1
-    expect(types(feed({ type: 'sweep' }))).not.toContain('reveal')
+    expect(effectTypes(feed({ type: 'sweep' }))).not.toContain('reveal')
     now += 1
-    expect(types(feed({ type: 'sweep' })).filter((type) => type === 'reveal')).toHaveLength(2)
+    expect(effectTypes(feed({ type: 'sweep' })).filter((type) => type === 'reveal')).toHaveLength(2)
     reveal(a, 'x')
-    expect(types(reveal(b, 'x'))).toContain('finished')
+    expect(effectTypes(reveal(b, 'x'))).toContain('finished')
     expect(state.tasks[0]!.outcome?.kind).toBe('accepted')
   })
 
@@ -312,7 +318,7 @@ describe('commit and reveal', () => {
     expect(commit(leases[0], 'y')).toEqual([])
     commit(leases[1], 'x')
     commit(leases[2], 'x')
-    expect(types(reveal(leases[0], 'y'))).toContain('accused')
+    expect(effectTypes(reveal(leases[0], 'y'))).toContain('accused')
   })
 
   it('CMP-3 accuses a node whose reveal does not match its commitment, and discards the vote', () => {
@@ -326,13 +332,13 @@ describe('commit and reveal', () => {
       accusation: {
         node: leases[0].node,
         offence: 'broken-commitment',
-        evidence: [DOCUMENT, receiptsOf(leases[0].node)],
+        evidence: [FAKE_DOCUMENT_DIGEST, fakeReceiptsDigest(leases[0].node)],
       },
     })
     reveal(leases[2], 'x')
     expect(state.tasks[0]!.outcome).toMatchObject({
       kind: 'accepted',
-      receipts: [receiptsOf(leases[1].node), receiptsOf(leases[2].node)],
+      receipts: [fakeReceiptsDigest(leases[1].node), fakeReceiptsDigest(leases[2].node)],
     })
   })
 
@@ -352,16 +358,16 @@ describe('commit and reveal', () => {
     reveal(b, 'x')
     expect(state.phase).toBe('running')
     now += DEFAULT_POLICY.revealTimeout
-    expect(types(feed({ type: 'sweep' }))).toContain('finished')
+    expect(effectTypes(feed({ type: 'sweep' }))).toContain('finished')
     expect(state.leases.get(c.lease)).toBeUndefined()
   })
 })
 
 describe('deciding a task', () => {
-  function vote(said: Record<string, string>): Lease[] {
+  function vote(reported: Record<string, string>): Lease[] {
     const leases = assign()
-    for (const lease of leases) commit(lease, said[lease.node] as string)
-    for (const lease of leases) reveal(lease, said[lease.node] as string)
+    for (const lease of leases) commit(lease, reported[lease.node] as string)
+    for (const lease of leases) reveal(lease, reported[lease.node] as string)
     return leases
   }
 
@@ -396,7 +402,7 @@ describe('deciding a task', () => {
     for (const lease of leases) if (lease.node !== 'liar') reveal(lease, 'x')
     expect(state.tasks[0]!.outcome?.kind).toBe('accepted')
     expect(state.phase).toBe('running')
-    expect(types(reveal(leases.find(({ node }) => node === 'liar')!, 'lie'))).toEqual([
+    expect(effectTypes(reveal(leases.find(({ node }) => node === 'liar')!, 'lie'))).toEqual([
       'judged',
       'settle',
       'accused',
@@ -418,7 +424,7 @@ describe('deciding a task', () => {
     for (const name of ['a', 'b']) join(name)
     now += 3000
     const [first] = assign() as [Lease]
-    const saved = { checkpoint: DOCUMENT, bytes: 1, spent: 1 }
+    const saved = { checkpoint: FAKE_DOCUMENT_DIGEST, bytes: 1, spent: 1 }
     feed({ type: 'saved', node: first.node, lease: first.lease, saved })
     expect(state.tasks[0]!.checkpoint).toEqual(saved)
     feed({ type: 'departed', node: first.node, reason: 'disconnected' })
@@ -448,7 +454,7 @@ describe('deciding a task', () => {
     for (const name of ['a', 'b', 'c']) join(name)
     assign()
     now = state.config.deadline
-    expect(types(feed({ type: 'sweep' })).filter((type) => type === 'undecidable')).toHaveLength(3)
+    expect(effectTypes(feed({ type: 'sweep' })).filter((type) => type === 'undecidable')).toHaveLength(3)
     expect(state.phase).toBe('expired')
     expect(state.leases.size).toBe(0)
   })
@@ -461,7 +467,7 @@ describe('deciding a task', () => {
     for (const lease of leases.slice(0, 2)) reveal(lease, 'x')
     expect(state.tasks[0]!.outcome?.kind).toBe('accepted')
     now = state.config.deadline
-    expect(types(feed({ type: 'sweep' }))).toEqual(['settle', 'finished'])
+    expect(effectTypes(feed({ type: 'sweep' }))).toEqual(['settle', 'finished'])
     expect(state.phase).toBe('finished')
     expect(state.leases.size).toBe(0)
     expect(state.nodes[leases[2]!.node]!.strikes).toBe(0)
@@ -474,7 +480,7 @@ describe('deciding a task', () => {
     const leases = assign()
     for (const lease of leases) commit(lease, 'x')
     for (const lease of leases) if (lease.task === 0) reveal(lease, 'x')
-    const effects = types(feed({ type: 'resumed' }))
+    const effects = effectTypes(feed({ type: 'resumed' }))
     expect(effects.filter((type) => type === 'reveal')).toHaveLength(3)
     expect(effects.filter((type) => type === 'settle')).toHaveLength(3)
   })

@@ -101,17 +101,17 @@ describe('a campaign that asks for engine diversity', () => {
 
   it('CMP-1 is announced with a version 2 manifest, unlike a default campaign', async () => {
     const requester = await cluster.requester()
-    const heard = new Map<string, unknown>()
+    const announced = new Map<string, unknown>()
     requester.mesh.subscribe(CAMPAIGN_TOPIC, ({ body }) => {
       const { id, manifest } = verifyManifest(body)
-      heard.set(id, manifest)
+      announced.set(id, manifest)
     })
     const plain = await requester.submit(campaignOf(1))
     const diverse = await requester.submit(campaignOf(1, DIVERSE))
-    await expect.poll(() => heard.size).toBe(2)
-    expect(heard.get(plain)).toMatchObject({ v: 1 })
-    expect(heard.get(plain)).not.toHaveProperty('engines')
-    expect(heard.get(diverse)).toMatchObject({ v: 2, engines: 'diverse' })
+    await expect.poll(() => announced.size).toBe(2)
+    expect(announced.get(plain)).toMatchObject({ v: 1 })
+    expect(announced.get(plain)).not.toHaveProperty('engines')
+    expect(announced.get(diverse)).toMatchObject({ v: 2, engines: 'diverse' })
     expect([requester.report(plain).engines, requester.report(diverse).engines]).toEqual(['any', 'diverse'])
   })
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { meetsEnginePolicy, onlyEngine } from '../src/coordinator/engines.ts'
+import { findSharedEngine, meetsEnginePolicy } from '../src/coordinator/engines.ts'
 import type { EngineName } from '../src/coordinator/types.ts'
 import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
 
@@ -89,7 +89,7 @@ describe('engine diversity: assignment', () => {
       meetsEnginePolicy({ engines: 'diverse' }, nodes(...engines))
     expect([counts(null, null), counts('v8', null), counts(null, 'v8'), counts()]).not.toContain(true)
     expect(counts('v8', null, 'wasmtime')).toBe(true)
-    expect(onlyEngine(nodes(null, 'v8', null))).toBe('v8')
+    expect(findSharedEngine(nodes(null, 'v8', null))).toBe('v8')
   })
 
   it('CMP-3 ignores engines unless the campaign requires diversity', () => {

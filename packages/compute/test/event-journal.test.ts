@@ -16,7 +16,7 @@ import { createJournal, type Journal } from '../src/requester/journal.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 
 /** A campaign report that the first release produced from the fixture journal. */
-interface Said {
+interface FixtureReport {
   readonly id: CampaignId
   readonly state: string
   readonly accused: readonly { readonly node: NodeId; readonly task: string; readonly offence: string }[]
@@ -25,7 +25,7 @@ interface Said {
 }
 
 const fixture = (name: string): Buffer => readFileSync(new URL(`fixtures/${name}`, import.meta.url))
-const [over, running] = JSON.parse(fixture('event-journal.json').toString()) as [Said, Said]
+const [over, running] = JSON.parse(fixture('event-journal.json').toString()) as [FixtureReport, FixtureReport]
 
 let directory: string
 let path: string
@@ -45,7 +45,7 @@ function opened<T>(use: (journal: Journal) => T): T {
   }
 }
 
-function resultsOf(journal: Journal, id: CampaignId, state: CoordinatorState): Said['tasks'] {
+function resultsOf(journal: Journal, id: CampaignId, state: CoordinatorState): FixtureReport['tasks'] {
   return state.tasks.map(({ outcome }) => {
     if (outcome?.kind !== 'accepted') return null
     const { output, fuel, trap } = outcome.vote

@@ -1,13 +1,13 @@
 import { type CampaignId, digestOf, encode, type LeaseId, type Mesh, systemTimers } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { signManifest } from '../src/protocol/manifest.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
 import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
-import { Cluster, PERMISSIONS, type Volunteer } from './support/cluster.ts'
+import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honest } from './support/function-executor.ts'
 import { gatedWork } from './support/gated.ts'
+import { signTestManifest } from './support/manifest.ts'
 
 const INPUT = Uint8Array.of(1, 2, 3)
 const LONG = { timeout: 30_000 }
@@ -19,37 +19,23 @@ beforeEach(() => {
 afterEach(() => cluster.stop())
 
 function manifestOf() {
-  return signManifest(cluster.requesterIdentity, {
-    v: 1,
-    requester: cluster.requesterIdentity.id,
-    purpose: 'tests',
-    kind: 'scientific-compute',
-    module: digestOf(EMPTY_MODULE),
-    inputs: digestOf(INPUT),
-    count: 5,
-    resources: { fuel: 100n as never, memoryBytes: 65_536, outputBytes: 100, wallTime: 1000 },
-    f: 1,
-    created: Date.now(),
-    deadline: Date.now() + 60_000,
-    minReputation: 0,
-    nonce: cluster.random.bytes(16),
-  })
+  return signTestManifest(cluster.requesterIdentity, cluster.random)
 }
 
 /** A volunteer with this bandwidth limit, and a requester that counts the messages it receives. */
 async function pairOf(bandwidthMbpsMax: number, task = honest) {
-  const heard = { offer: 0, commit: 0, heartbeat: 0 }
+  const received = { offer: 0, commit: 0, heartbeat: 0 }
   const mesh = await cluster.node(cluster.requesterIdentity)
   for (const name of ['offer', 'commit', 'heartbeat'] as const) {
     mesh.handle(PROTOCOLS[name], PROTOCOL_LIMITS[name], async () => {
-      heard[name]++
+      received[name]++
       return encode({ drop: [] })
     })
   }
   await mesh.putBlock(EMPTY_MODULE)
-  const resources = { ...PERMISSIONS.resources, bandwidthMbpsMax }
-  const volunteer = await cluster.volunteer(task, { permissions: { ...PERMISSIONS, resources } })
-  return { heard, mesh, volunteer }
+  const resources = { ...TEST_PERMISSIONS.resources, bandwidthMbpsMax }
+  const volunteer = await cluster.volunteer(task, { permissions: { ...TEST_PERMISSIONS, resources } })
+  return { received, mesh, volunteer }
 }
 
 /** Assigns the volunteer one task of a new campaign. */
@@ -72,29 +58,29 @@ const leaseOf = (n: number): LeaseId => `${n}`.padStart(32, '0') as LeaseId
 
 describe('a consent whose bandwidth is exhausted', () => {
   it('CON-2 sends no heartbeat, notice, offer or reveal until the bandwidth limit allows it', async () => {
-    const resumeSavedTasks = Promise.withResolvers<void>()
+    const proceed = Promise.withResolvers<void>()
     // The second task finishes after the bandwidth is exhausted.
     let tasks = 0
-    const { heard, mesh, volunteer } = await pairOf(0.000001, async (request) => {
-      if (++tasks === 2) await resumeSavedTasks.promise
+    const { received, mesh, volunteer } = await pairOf(0.000001, async (request) => {
+      if (++tasks === 2) await proceed.promise
       return honest(request)
     })
     const first = await assign(mesh, volunteer, leaseOf(1))
     await mesh.publish(CAMPAIGN_TOPIC, manifestOf().bytes)
     await assign(mesh, volunteer, leaseOf(2))
-    await expect.poll(() => Object.values(heard).every((times) => times > 0), LONG).toBe(true)
-    expect(heard.commit).toBe(1)
+    await expect.poll(() => Object.values(received).every((times) => times > 0), LONG).toBe(true)
+    expect(received.commit).toBe(1)
     await spend(mesh, volunteer)
-    resumeSavedTasks.resolve()
+    proceed.resolve()
     await expect.poll(() => volunteer.worker.status().completed, LONG).toBe(2)
     // Let messages in flight arrive.
     await systemTimers.sleep(200)
-    const before = { ...heard }
+    const before = { ...received }
     await mesh.publish(CAMPAIGN_TOPIC, manifestOf().bytes)
     const asked = encode({ v: 1, campaign: first, leases: [leaseOf(1)] })
     const answer = mesh.request(volunteer.id, PROTOCOLS.reveal, asked, { timeout: 500 })
     await expect(answer).rejects.toMatchObject({ code: 'mesh/timeout' })
-    expect(heard).toEqual({ ...before, commit: 1 })
+    expect(received).toEqual({ ...before, commit: 1 })
     // The reveal was processed, and only its response is delayed.
     expect(volunteer.worker.status().leases.map(({ state }) => state)).toContain('revealed')
   }, 60_000)

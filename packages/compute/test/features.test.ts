@@ -2,10 +2,10 @@ import { decode, encode, type Mesh, type ProtocolName, systemClock, systemTimers
 import { decorate, seededRandom } from '@askee/core/testing'
 import { createIdentity, signDocument } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
-import { manifestVersion, needsOf, signManifest, verifyManifest } from '../src/protocol/manifest.ts'
+import { manifestVersion, requiredFeatures, signManifest, verifyManifest } from '../src/protocol/manifest.ts'
 import { featuredOfferSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { CAMPAIGN_TOPIC, computeTopics, FEATURED_CAMPAIGN_TOPIC, topicOf } from '../src/protocol/topic.ts'
+import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2, computeTopics, topicForManifest } from '../src/protocol/topic.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 
 /** The protocols that the first release supports. */
@@ -97,23 +97,23 @@ describe('campaigns that need a feature', () => {
     expect(manifestVersion('diverse', [])).toEqual({ v: 2, engines: 'diverse' })
     const needing = manifestVersion('any', ['large' as never])
     expect(needing).toEqual({ v: 3, engines: 'any', needs: ['large'] })
-    expect([{ v: 1 }, { v: 2 }, needing].map(topicOf)).toEqual([
+    expect([{ v: 1 }, { v: 2 }, needing].map(topicForManifest)).toEqual([
       CAMPAIGN_TOPIC,
       CAMPAIGN_TOPIC,
-      FEATURED_CAMPAIGN_TOPIC,
+      CAMPAIGN_TOPIC_V2,
     ])
   })
 
   it('NET-3 are forwarded by nodes that lack the feature, on a topic that the first release does not use', async () => {
     const newer = signed(manifest({ v: 7, needs: ['from-the-future'] }, { shape: 'unknown here' }))
-    expect(await verdict(FEATURED_CAMPAIGN_TOPIC, newer)).toBe('accept')
+    expect(await verdict(CAMPAIGN_TOPIC_V2, newer)).toBe('accept')
     expect(await verdict(CAMPAIGN_TOPIC, newer)).toBe('reject')
-    expect(await verdict(FEATURED_CAMPAIGN_TOPIC, signed(manifest({ v: 1 })))).toBe('reject')
+    expect(await verdict(CAMPAIGN_TOPIC_V2, signed(manifest({ v: 1 })))).toBe('reject')
     expect(() => verifyManifest(newer)).toThrow(/needs a newer version of Askee.*from-the-future/)
   })
 
   it('CMP-1 exclude those with a version 1 manifest', () => {
     const { bytes } = signManifest(identity, manifest({ v: 1 }) as never)
-    expect(needsOf(verifyManifest(bytes).manifest)).toEqual([])
+    expect(requiredFeatures(verifyManifest(bytes).manifest)).toEqual([])
   })
 })

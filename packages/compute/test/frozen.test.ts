@@ -51,6 +51,7 @@ describe('a volunteer who uses the computer', () => {
       })
       await expect.poll(() => worker.status().leases.map(({ state }) => state)).toEqual(['running'])
       worker.admit('frozen')
+      await expect.poll(() => lost).toEqual(reasons)
       // Longer than the task's time limit and its lease.
       await sleep(4 * SILENCE)
       expect(lost).toEqual(reasons)

@@ -1,10 +1,10 @@
 import { digestOf, encode, type NodeId } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { signManifest } from '../src/protocol/manifest.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { registerWorkerHandlers, type WorkerHandlers } from '../src/worker/handlers.ts'
 import { Cluster } from './support/cluster.ts'
+import { signTestManifest } from './support/manifest.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -47,21 +47,7 @@ const lease = 'ab'.repeat(16)
 describe('bandwidth accounting in the protocol handlers of a worker', () => {
   it('CON-2 charges a request before waiting to respond, so a short timeout does not avoid the charge', async () => {
     const { received, ask, requester } = await exhaustedHandlers(true)
-    const manifest = signManifest(requester, {
-      v: 1,
-      requester: requester.id,
-      purpose: 'tests',
-      kind: 'scientific-compute',
-      module: campaign,
-      inputs: campaign,
-      count: 5,
-      resources: { fuel: 100n as never, memoryBytes: 65_536, outputBytes: 10, wallTime: 1000 },
-      f: 1,
-      created: Date.now(),
-      deadline: Date.now() + 60_000,
-      minReputation: 0,
-      nonce: cluster.random.bytes(16),
-    }).bytes
+    const manifest = signTestManifest(requester, cluster.random).bytes
     const bytes = new Uint8Array(10_000)
     const leases = [{ lease, task: 0, input: campaign, bytes, expiresIn: 1000 }]
     const assign = encode({ v: 1, manifest, consent: cited, leases })

@@ -4,7 +4,7 @@ import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { COMMON_INPUT_BYTES, MAX_INPUT_BYTES } from '../src/protocol/names.ts'
 import { storeInputs } from '../src/requester/inputs.ts'
-import { prepare } from '../src/requester/submit.ts'
+import { buildSignedManifest } from '../src/requester/submit.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 
 const time = new VirtualTime()
@@ -54,7 +54,7 @@ describe('inputs of a campaign', () => {
     const components = { identity: createIdentity(cluster.random), random: seededRandom(2) }
     const manifestOf = (largest: number, deepStack = false) => {
       const inputs = { list: digestOf(new Uint8Array()), count: 1, largest }
-      return prepare(components, campaignOf(1), inputs, { deepStack }, 0).manifest
+      return buildSignedManifest(components, campaignOf(1), inputs, { deepStack }, 0).manifest
     }
     expect(manifestOf(COMMON_INPUT_BYTES).v).toBe(1)
     expect(manifestOf(COMMON_INPUT_BYTES + 1)).toMatchObject({ v: 3, needs: ['large-inputs'] })

@@ -23,19 +23,19 @@ it("CMP-6 a worker's credit and signed settlements survive a restart", async () 
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(honest, { init: { journal } })
   await cluster.volunteers(2)
-  const boss = cluster.requesterIdentity.id
+  const requesterId = cluster.requesterIdentity.id
   await requester.wait(await requester.submit(campaignOf(5)))
-  await expect.poll(() => worker.status().credit.get(boss)).toBe(20n)
+  await expect.poll(() => worker.status().credit.get(requesterId)).toBe(20n)
   await requester.wait(await requester.submit(campaignOf(5)))
-  await expect.poll(() => worker.status().credit.get(boss)).toBe(40n)
+  await expect.poll(() => worker.status().credit.get(requesterId)).toBe(40n)
   await worker.stop()
   const ledger = openLedger(journal)
-  expect(ledger.credit()).toEqual(new Map([[boss, 40n]]))
-  const signed = ledger.documents().flatMap((bytes) => verifySettlement(bytes, boss).value.settlements)
+  expect(ledger.credit()).toEqual(new Map([[requesterId, 40n]]))
+  const signed = ledger.documents().flatMap((bytes) => verifySettlement(bytes, requesterId).value.settlements)
   expect(signed.reduce((sum, { credit }) => sum + credit, 0n)).toBe(40n)
   ledger.close()
   const next = await cluster.volunteer(honest, { init: { journal } })
-  expect(next.worker.status().credit.get(boss)).toBe(40n)
+  expect(next.worker.status().credit.get(requesterId)).toBe(40n)
 })
 
 it("DSH-1 a worker's CPU time per requester survives a restart", async () => {
@@ -43,11 +43,11 @@ it("DSH-1 a worker's CPU time per requester survives a restart", async () => {
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(honest, { init: { journal } })
   await cluster.volunteers(2)
-  const boss = cluster.requesterIdentity.id
+  const requesterId = cluster.requesterIdentity.id
   await requester.wait(await requester.submit(campaignOf(5)))
   // The function executor reports 3 ms per task.
-  await expect.poll(() => worker.status().worked).toEqual(new Map([[boss, 15]]))
+  await expect.poll(() => worker.status().worked).toEqual(new Map([[requesterId, 15]]))
   await worker.stop()
   const next = await cluster.volunteer(honest, { init: { journal } })
-  expect(next.worker.status().worked).toEqual(new Map([[boss, 15]]))
+  expect(next.worker.status().worked).toEqual(new Map([[requesterId, 15]]))
 })

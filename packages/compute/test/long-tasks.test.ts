@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { incidentOf } from '../src/coordinator/blame.ts'
 import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
 import type { CoordinatorEffect } from '../src/coordinator/events.ts'
-import { failureOf } from '../src/coordinator/failures.ts'
+import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
 import {
   findLostLeases,
   initialLiveness,
@@ -56,7 +56,7 @@ class Driver extends CoordinatorDriver {
   }
 }
 
-function mishaps(effects: readonly CoordinatorEffect[]): unknown[] {
+function incidents(effects: readonly CoordinatorEffect[]): unknown[] {
   return effects.flatMap((effect) => (effect.type === 'lease-lost' ? [incidentOf(effect.reason)] : []))
 }
 
@@ -87,12 +87,12 @@ describe('a long task', () => {
     const leases = driver.assign()
     for (const lease of leases) driver.advance(lease, HOUR)
     driver.now += 2 * HOUR
-    expect(mishaps(driver.lose(leases[4] as Lease, 'silent'))).toEqual([undefined])
+    expect(incidents(driver.lose(leases[4] as Lease, 'silent'))).toEqual([undefined])
     const effects = leases
       .slice(0, 3)
       .flatMap((lease) => [...driver.commit(lease, 'x'), ...driver.reveal(lease, 'x')])
     expect(driver.task()).toMatchObject({ outcome: { kind: 'accepted' }, cpuTime: HOUR })
-    expect(mishaps(effects)).toEqual([undefined])
+    expect(incidents(effects)).toEqual([undefined])
     expect(Object.values(driver.state.nodes).map(({ strikes }) => strikes)).toEqual([0, 0, 0, 0, 0])
   })
 
@@ -179,7 +179,7 @@ describe('a task that fails on volunteers', () => {
       const driver = new Driver(['a'], { f: 0 })
       expect(driver.run(2 * MINUTE, code)).toBe(attempts)
       expect(driver.state.phase).toBe('finished')
-      expect(failureOf(driver.task())).toMatchObject({ cause, code, volunteers: 1 })
+      expect(summarizeTaskFailure(driver.task())).toMatchObject({ cause, code, volunteers: 1 })
     },
   )
 
@@ -199,7 +199,7 @@ describe('a task that fails on volunteers', () => {
     driver.arrive('honest')
     driver.vote(driver.assign(), () => 'x')
     expect(driver.task().outcome?.kind).toBe('accepted')
-    expect(failureOf(driver.task())).toBeUndefined()
+    expect(summarizeTaskFailure(driver.task())).toBeUndefined()
   })
 
   it('CMP-4 is not given up after failing on one volunteer while it is frozen on another', () => {
@@ -214,7 +214,7 @@ describe('a task that fails on volunteers', () => {
     const driver = new Driver(['a', 'b', 'c', 'd'], { f: 0 })
     expect(driver.run(4 * MINUTE, 'consent/task-memory')).toBe(4)
     expect(driver.task().outcome).toBeNull()
-    expect(failureOf(driver.task())).toMatchObject({ cause: 'volunteer-memory', volunteers: 4 })
+    expect(summarizeTaskFailure(driver.task())).toMatchObject({ cause: 'volunteer-memory', volunteers: 4 })
     driver.run(2 * MINUTE, 'consent/task-memory')
     expect(driver.task().outcome?.kind).toBe('undecidable')
   })

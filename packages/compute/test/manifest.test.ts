@@ -2,7 +2,7 @@ import { digestOf, type Fuel, utf8 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { createIdentity, signDocument } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
-import { enginesOf, type Manifest, signManifest, verifyManifest } from '../src/protocol/manifest.ts'
+import { enginePolicyOf, type Manifest, signManifest, verifyManifest } from '../src/protocol/manifest.ts'
 
 const identity = createIdentity(seededRandom(1))
 const DIGEST = digestOf(utf8('anything'))
@@ -39,7 +39,7 @@ describe('a campaign manifest', () => {
       const read = verifyManifest(bytes)
       expect(read.manifest).toEqual(manifest)
       expect(read.id).toBe(id)
-      expect(enginesOf(read.manifest)).toBe(engines)
+      expect(enginePolicyOf(read.manifest)).toBe(engines)
     }
   })
 

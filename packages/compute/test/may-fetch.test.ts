@@ -3,7 +3,7 @@ import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { encodeInputList } from '../src/requester/campaign.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
-import { EMPTY_MODULE, honest, silent } from './support/function-executor.ts'
+import { EMPTY_MODULE, honest, neverEndingTask } from './support/function-executor.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -14,8 +14,8 @@ afterEach(() => cluster.stop())
 describe('block access control', () => {
   it('CMP-9 CON-1 serves the module and inputs only to nodes that work for the running campaign', async () => {
     const requester = await cluster.requester()
-    const known = await cluster.volunteer(silent)
-    const stranger = createIdentity(cluster.random).id
+    const known = await cluster.volunteer(neverEndingTask)
+    const unknownPeer = createIdentity(cluster.random).id
     const spec = campaignOf(3)
     const id = await requester.submit(spec)
     const inputs = spec.inputs.map((input) => digestOf(input))
@@ -23,7 +23,7 @@ describe('block access control', () => {
     const open = (peer: NodeId): boolean[] => artefacts.map((digest) => requester.mayFetch(peer, digest))
     expect(open(known.id)).toEqual([false, false, false, false, false])
     await expect.poll(() => open(known.id)).toEqual([true, true, true, true, true])
-    expect(open(stranger)).toEqual([false, false, false, false, false])
+    expect(open(unknownPeer)).toEqual([false, false, false, false, false])
     expect(open('constructor' as NodeId)).toEqual([false, false, false, false, false])
     expect(requester.mayFetch(known.id, digestOf(Uint8Array.of(9)))).toBe(false)
     await requester.cancel(id, 'enough')
@@ -32,7 +32,7 @@ describe('block access control', () => {
 
   it('GOV-4 CMP-9 serves the module to a paused node only while it still holds leases', async () => {
     const requester = await cluster.requester()
-    const { id: node, worker } = await cluster.volunteer(silent)
+    const { id: node, worker } = await cluster.volunteer(neverEndingTask)
     const id = await requester.submit(campaignOf(3))
     const states = (): string[] => worker.status().leases.map(({ state }) => state)
     await expect.poll(states).toEqual(expect.arrayContaining(['running', 'queued']))
@@ -46,7 +46,7 @@ describe('block access control', () => {
 
   it('CMP-9 serves a module that two campaigns share until both have ended', async () => {
     const requester = await cluster.requester()
-    const known = await cluster.volunteer(silent)
+    const known = await cluster.volunteer(neverEndingTask)
     const [first, second] = [await requester.submit(campaignOf(1)), await requester.submit(campaignOf(1))]
     for (const id of [first, second]) {
       await expect.poll(() => requester.report(id).volunteers.ready).toBe(1)
@@ -60,18 +60,18 @@ describe('block access control', () => {
   it("CMP-3 CMP-9 serves an output only to its lease's requester, while the lease is held", async () => {
     const requester = await cluster.requester()
     const { worker } = await cluster.volunteer(honest)
-    await cluster.volunteer(silent)
-    await cluster.volunteer(silent)
-    const stranger = createIdentity(cluster.random).id
+    await cluster.volunteer(neverEndingTask)
+    await cluster.volunteer(neverEndingTask)
+    const unknownPeer = createIdentity(cluster.random).id
     const id = await requester.submit(campaignOf(1))
     const output = digestOf(Uint8Array.of(1, 1, 8))
-    const boss = cluster.requesterIdentity.id
-    expect(worker.mayFetch(boss, output)).toBe(false)
+    const requesterId = cluster.requesterIdentity.id
+    expect(worker.mayFetch(requesterId, output)).toBe(false)
     await expect.poll(() => worker.status().leases[0]?.state).toBe('committed')
-    expect(worker.mayFetch(boss, output)).toBe(true)
-    expect(worker.mayFetch(stranger, output)).toBe(false)
-    expect(worker.mayFetch(boss, digestOf(Uint8Array.of(1)))).toBe(false)
+    expect(worker.mayFetch(requesterId, output)).toBe(true)
+    expect(worker.mayFetch(unknownPeer, output)).toBe(false)
+    expect(worker.mayFetch(requesterId, digestOf(Uint8Array.of(1)))).toBe(false)
     await requester.cancel(id, 'enough')
-    await expect.poll(() => worker.mayFetch(boss, output)).toBe(false)
+    await expect.poll(() => worker.mayFetch(requesterId, output)).toBe(false)
   })
 })

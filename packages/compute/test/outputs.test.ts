@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 import { Cluster } from './support/cluster.ts'
 import { honest, type TaskFunction } from './support/function-executor.ts'
-import { largeTasks, MAX_OUTPUT_BYTES_OF_TESTS } from './support/large-tasks.ts'
+import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
 let cluster: Cluster
 let directory: string
@@ -44,18 +44,18 @@ describe('large outputs', () => {
   it('STO-2 CMP-9 are stored as separate files and survive a restart', async () => {
     await cluster.volunteers(3)
     let requester = await cluster.requester(journal, { results: await files() })
-    const id = await requester.submit(largeTasks(4))
+    const id = await requester.submit(createLargeOutputCampaign(4))
     const { tasks } = await requester.wait(id)
     expect(tasks.map(({ result }) => result?.output[0])).toEqual([1, 2, 3, 4])
     await requester.stop()
     await requester.mesh.stop()
-    expect(journaled()).toBeLessThan(MAX_OUTPUT_BYTES_OF_TESTS)
+    expect(journaled()).toBeLessThan(LARGE_OUTPUT_BYTES)
     const results = await files()
     const stray = await results.put(new Uint8Array(100))
     requester = await cluster.requester(journal, { results })
     expect((await requester.wait(id)).tasks).toEqual(tasks)
     const digest = digestOf(tasks[0]!.result!.output)
-    expect(await requester.outputSize(id, digest)).toBe(MAX_OUTPUT_BYTES_OF_TESTS)
+    expect(await requester.outputSize(id, digest)).toBe(LARGE_OUTPUT_BYTES)
     // A file that a crash left without a journal entry.
     expect(await results.has(stray)).toBe(false)
     expect(() => requester.report(id)).toThrow(expect.objectContaining({ code: 'compute/large-results' }))
@@ -65,10 +65,10 @@ describe('large outputs', () => {
     const results = await files()
     const requester = await cluster.requester(journal, { results })
     await cluster.volunteers(3)
-    await requester.wait(await requester.submit(largeTasks(1)))
+    await requester.wait(await requester.submit(createLargeOutputCampaign(1)))
     const own: TaskFunction = async (request) => ({
       ...(await honest(request)),
-      output: new Uint8Array(MAX_OUTPUT_BYTES_OF_TESTS).fill(99),
+      output: new Uint8Array(LARGE_OUTPUT_BYTES).fill(99),
     })
     await cluster.volunteer(own)
     await cluster.volunteer(own)
@@ -76,9 +76,9 @@ describe('large outputs', () => {
     requester.onEvent((event) => {
       if (event.type === 'accused') accused.push(event.accusation.offence)
     })
-    await requester.wait(await requester.submit({ ...largeTasks(6), f: 2 }))
+    await requester.wait(await requester.submit({ ...createLargeOutputCampaign(6), f: 2 }))
     expect(accused).toContain('wrong-result')
-    await expect.poll(() => Math.floor(results.size() / results.diskBytes(MAX_OUTPUT_BYTES_OF_TESTS))).toBe(6)
+    await expect.poll(() => Math.floor(results.size() / results.diskBytes(LARGE_OUTPUT_BYTES))).toBe(6)
   })
 
   it("STO-2 are retried while the requester's disk is full, without blaming the workers", async () => {
@@ -93,10 +93,10 @@ describe('large outputs', () => {
     requester.onEvent((event) => {
       if (event.type === 'lease-lost') lost.push(event.reason)
     })
-    const { state, tasks } = await requester.wait(await requester.submit(largeTasks(2)))
+    const { state, tasks } = await requester.wait(await requester.submit(createLargeOutputCampaign(2)))
     expect([state, tasks.map(({ result }) => result?.output.byteLength)]).toEqual([
       'finished',
-      [MAX_OUTPUT_BYTES_OF_TESTS, MAX_OUTPUT_BYTES_OF_TESTS],
+      [LARGE_OUTPUT_BYTES, LARGE_OUTPUT_BYTES],
     ])
     expect(refusals).toBeGreaterThan(3)
     expect(lost).toEqual([])

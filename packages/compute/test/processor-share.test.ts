@@ -4,7 +4,7 @@ import { createNativeExecutor, type Execution, type Executor, locateNative } fro
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { taskCpuPercent } from '../src/worker/task-cpu-percent.ts'
-import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
+import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
 import { honest } from './support/function-executor.ts'
 
 /** A module with one page of memory whose `run` loops forever. */
@@ -23,8 +23,8 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-function allowing(cpuPercentMax: number): typeof PERMISSIONS {
-  return { ...PERMISSIONS, resources: { ...PERMISSIONS.resources, cpuPercentMax } }
+function allowing(cpuPercentMax: number): typeof TEST_PERMISSIONS {
+  return { ...TEST_PERMISSIONS, resources: { ...TEST_PERMISSIONS.resources, cpuPercentMax } }
 }
 
 describe('the CPU limit of one task', () => {
@@ -60,7 +60,7 @@ describe('the CPU limit of one task', () => {
     await cluster.volunteer(noting('crowded'), { permissions: allowing(50), init })
     await requester.wait(await requester.submit(campaignOf(3)))
     expect(given).toEqual({ narrow: new Set([12]), wide: new Set([100]), crowded: new Set([25]) })
-    expect(memory).toEqual(new Set([PERMISSIONS.resources.ramMbMax * 1024 * 1024]))
+    expect(memory).toEqual(new Set([TEST_PERMISSIONS.resources.ramMbMax * 1024 * 1024]))
   })
 })
 

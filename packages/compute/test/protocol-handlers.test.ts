@@ -4,12 +4,18 @@ import { decorate } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { ExecutionRequest, TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { signManifest } from '../src/protocol/manifest.ts'
 import { assignAnswerSchema, dropSchema } from '../src/protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
-import { Cluster, campaignOf, FAST, PERMISSIONS, type Volunteer } from './support/cluster.ts'
+import {
+  Cluster,
+  campaignOf,
+  FAST_REQUESTER_OPTIONS,
+  TEST_PERMISSIONS,
+  type Volunteer,
+} from './support/cluster.ts'
 import { EMPTY_MODULE, honest } from './support/function-executor.ts'
+import { signTestManifest } from './support/manifest.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -37,27 +43,18 @@ async function refusal(promise: Promise<unknown>): Promise<unknown> {
   return error.code === 'mesh/refused' ? (error.details as { code: string }).code : error.code
 }
 
-async function stranger(): Promise<{ identity: Identity; mesh: Mesh }> {
+async function startUnknownPeer(): Promise<{ identity: Identity; mesh: Mesh }> {
   const identity = createIdentity(cluster.random)
   return { identity, mesh: await cluster.node(identity) }
 }
 
 /** A manifest signed by `identity`, as it would be announced. */
 function manifestOf(identity: Identity, created = Date.now(), purpose = 'tests'): Uint8Array {
-  return signManifest(identity, {
-    v: 1,
-    requester: identity.id,
-    purpose,
-    kind: 'scientific-compute',
+  return signTestManifest(identity, cluster.random, {
     module: digestOf(Uint8Array.of(1)),
-    inputs: digestOf(Uint8Array.of(2)),
-    count: 5,
-    resources: { fuel: 100n as never, memoryBytes: 65_536, outputBytes: 10, wallTime: 1000 },
-    f: 1,
     created,
-    deadline: created + 60_000,
-    minReputation: 0,
-    nonce: cluster.random.bytes(16),
+    purpose,
+    outputBytes: 10,
   }).bytes
 }
 
@@ -98,8 +95,8 @@ function lossesOf(
 describe('consent enforcement', () => {
   it('CON-1 makes no offer without a consent that covers the campaign', async () => {
     const requester = await cluster.requester()
-    const tasks = { ...PERMISSIONS.tasks, kinds: ['ml-training' as const] }
-    const { worker } = await cluster.volunteer(honest, { permissions: { ...PERMISSIONS, tasks } })
+    const tasks = { ...TEST_PERMISSIONS.tasks, kinds: ['ml-training' as const] }
+    const { worker } = await cluster.volunteer(honest, { permissions: { ...TEST_PERMISSIONS, tasks } })
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
     expect(worker.hasUncovered(requester.mesh.self)).toBe(false)
@@ -236,7 +233,7 @@ describe('consent enforcement', () => {
   })
 
   it('CON-1 stops a running task when its consent ends', async () => {
-    const policy = { ...FAST.policy, stragglerFloor: 2000 }
+    const policy = { ...FAST_REQUESTER_OPTIONS.policy, stragglerFloor: 2000 }
     const requester = await cluster.requester(':memory:', { policy, silence: 10_000 })
     const { gate, end } = closable()
     const revoked = await cluster.volunteer(() => new Promise(() => {}), { gate })
@@ -304,7 +301,7 @@ describe('consent enforcement', () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer()
     const id = await requester.submit(campaignOf(1))
-    const { mesh } = await stranger()
+    const { mesh } = await startUnknownPeer()
     const capabilities = { engine: 'v8', tier: 'process', slots: 1, queue: 4, memoryBytes: 1e9 }
     const offer = (token: string): Promise<unknown> =>
       mesh.request(
@@ -321,7 +318,7 @@ describe('protocol message validation', () => {
   it("CMP-1 refuses an assignment from any node but the manifest's signer", async () => {
     const volunteer = await cluster.volunteer()
     const requester = await cluster.node(cluster.requesterIdentity)
-    const { mesh, identity } = await stranger()
+    const { mesh, identity } = await startUnknownPeer()
     const ask = async (from: Mesh, manifest: Uint8Array): Promise<unknown> => {
       const body = assignment(manifest, volunteer.consent)
       const answer = await from.request(volunteer.id, PROTOCOLS.assign, body)
@@ -371,7 +368,7 @@ describe('protocol message validation', () => {
     await cluster.volunteers(1, () => new Promise(() => {}))
     await expect.poll(() => volunteer.worker.status().leases[0]?.state).toBe('committed')
     const lease = volunteer.worker.status().leases[0]!.lease
-    const { mesh } = await stranger()
+    const { mesh } = await startUnknownPeer()
     const question = encode({ v: 1, campaign: id, leases: [lease] })
     const asked = refusal(mesh.request(volunteer.id, PROTOCOLS.reveal, question))
     expect(await asked).toBe('compute/no-lease')
@@ -401,7 +398,7 @@ describe('handling of invalid messages', () => {
     await cluster.volunteers(2, () => new Promise(() => {}))
     const id = await requester.submit(campaignOf(1))
     await expect.poll(() => volunteer.worker.status().leases.length).toBe(1)
-    const { mesh } = await stranger()
+    const { mesh } = await startUnknownPeer()
     const bodies = [
       new Uint8Array(),
       Uint8Array.of(0xff, 0xff),
@@ -442,7 +439,7 @@ describe('handling of invalid messages', () => {
 
   it('NET-5 rate-limits a flood of requests', async () => {
     await cluster.requester()
-    const { mesh } = await stranger()
+    const { mesh } = await startUnknownPeer()
     const flood = Array.from({ length: PROTOCOL_LIMITS.offer.burst + 50 }, () =>
       refusal(mesh.request(cluster.requesterIdentity.id, PROTOCOLS.offer, encode({}))),
     )
@@ -452,7 +449,7 @@ describe('handling of invalid messages', () => {
   it('NET-5 refuses commitments and heartbeats until their sender has registered', async () => {
     const requester = await cluster.requester()
     const id = await requester.submit(campaignOf(1))
-    const { mesh } = await stranger()
+    const { mesh } = await startUnknownPeer()
     const to = cluster.requesterIdentity.id as NodeId
     const lease = toHex(cluster.random.bytes(16))
     const commit = encode({ v: 1, campaign: id, document: null, failed: [{ lease, code: 'fault/engine' }] })
@@ -469,7 +466,7 @@ describe('handling of invalid messages', () => {
 
   it('NET-5 refuses a large assignment without decoding it if the worker made no offer to the sender', async () => {
     const volunteer = await cluster.volunteer()
-    const { mesh } = await stranger()
+    const { mesh } = await startUnknownPeer()
     const body = cluster.random.bytes(17 * 1024)
     expect(await refusal(mesh.request(volunteer.id, PROTOCOLS.assign, body))).toBe('compute/not-offered')
   })

@@ -3,7 +3,7 @@ import type { Prover } from '@askee/proofs'
 import { createFakeProver } from '@askee/proofs/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec, Requester } from '../src/api.ts'
-import { Cluster, campaignOf, PERMISSIONS, type Volunteer } from './support/cluster.ts'
+import { Cluster, campaignOf, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { createFunctionExecutor, type TaskFunction } from './support/function-executor.ts'
 
 const SMALLER = 1_000_000_007n
@@ -26,8 +26,11 @@ function proving(text = String(NUMBER), more: Partial<CampaignSpec> = {}): Campa
 
 /** Starts a volunteer whose consent allows enough resources for proofs. */
 function volunteer(prover: Prover | undefined, task = finds(String(SMALLER))): Promise<Volunteer> {
-  const resources = { ...PERMISSIONS.resources, ramMbMax: 1024 }
-  return cluster.volunteer(task, { permissions: { ...PERMISSIONS, resources }, ...(prover && { prover }) })
+  const resources = { ...TEST_PERMISSIONS.resources, ramMbMax: 1024 }
+  return cluster.volunteer(task, {
+    permissions: { ...TEST_PERMISSIONS, resources },
+    ...(prover && { prover }),
+  })
 }
 
 function requester(prover = createFakeProver()): Promise<Requester> {

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignReport, CampaignSpec } from '../src/api.ts'
 import { verifyManifest } from '../src/protocol/manifest.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
-import { nonceOf } from '../src/requester/submit.ts'
+import { deriveManifestNonce } from '../src/requester/submit.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 import { honest, type TaskFunction, wrong } from './support/function-executor.ts'
 
@@ -92,6 +92,6 @@ describe('a requester with adaptive replication', () => {
     database.close()
     const { v, nonce } = verifyManifest(Uint8Array.from(manifest)).manifest
     const { secret } = JSON.parse(config).adaptive as { secret: Digest }
-    expect({ v, nonce }).toEqual({ v: 1, nonce: nonceOf(secret) })
+    expect({ v, nonce }).toEqual({ v: 1, nonce: deriveManifestNonce(secret) })
   })
 })

@@ -2,7 +2,7 @@ import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { confidenceOf } from '../src/coordinator/confidence.ts'
 import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
-import { answer, campaign, play, RIGHT, referee, revealAll, TASK_TIME } from './support/refereed.ts'
+import { answer, CORRECT_VOTE, campaign, play, referee, revealAll, TASK_TIME } from './support/refereed.ts'
 
 function accused({ state }: CoordinatorDriver): string {
   return [...new Set(state.accusations.map(({ node }) => node))].sort().join('')
@@ -10,7 +10,7 @@ function accused({ state }: CoordinatorDriver): string {
 
 function wrongResults({ state }: CoordinatorDriver): number {
   return state.tasks.filter(
-    ({ outcome }) => outcome?.kind !== 'accepted' || outcome.vote.output !== RIGHT.output,
+    ({ outcome }) => outcome?.kind !== 'accepted' || outcome.vote.output !== CORRECT_VOTE.output,
   ).length
 }
 
@@ -47,7 +47,7 @@ describe('a disagreement between replicas', () => {
       leases.filter(({ node }) => node === 'c'),
     )
     referee(driver)
-    expect(driver.task()).toMatchObject({ outcome: { vote: RIGHT }, isCorrected: true })
+    expect(driver.task()).toMatchObject({ outcome: { vote: CORRECT_VOTE }, isCorrected: true })
     expect(accused(driver)).toBe('AB')
   })
 
@@ -80,7 +80,7 @@ describe('a disagreement between replicas', () => {
   it("CMP-12 does not lead to accusing a node that resumed from other nodes' checkpoint", () => {
     const driver = campaign('ABc')
     const leases = driver.assign()
-    const checkpoint = { index: RIGHT.output, fuel: '1', cpuTime: 1, bytes: 1 }
+    const checkpoint = { index: CORRECT_VOTE.output, fuel: '1', cpuTime: 1, bytes: 1 }
     driver.feed({ type: 'checkpoint-stored', task: 0, checkpoint })
     for (const lease of driver.state.leases.values()) if (lease.node === 'B') lease.isResumed = true
     answer(driver, leases)

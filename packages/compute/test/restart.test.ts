@@ -9,7 +9,7 @@ import { dropSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import type { RequesterInit } from '../src/requester/init.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
-import { Cluster, campaignOf, FAST, type Volunteer } from './support/cluster.ts'
+import { Cluster, campaignOf, FAST_REQUESTER_OPTIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honest, type TaskFunction, wrong } from './support/function-executor.ts'
 
 let cluster: Cluster
@@ -29,11 +29,11 @@ const unhurried: TaskFunction = async (request) => {
 }
 
 /** Longer timeouts, because a busy machine stalls processes for longer than in-memory tests usually wait. */
-const PATIENT: Partial<RequesterInit> = {
+const LONG_TIMEOUTS: Partial<RequesterInit> = {
   silence: 5000,
   disconnectGrace: 2000,
   requestTimeout: 5000,
-  policy: { ...FAST.policy, revealTimeout: 10_000 },
+  policy: { ...FAST_REQUESTER_OPTIONS.policy, revealTimeout: 10_000 },
 }
 
 describe('a restarted requester', () => {
@@ -42,7 +42,7 @@ describe('a restarted requester', () => {
     await cluster.volunteers(4, unhurried)
     const accepted = new Map<string, number>()
     const spec = campaignOf(40)
-    let requester = await cluster.requester(journal, PATIENT)
+    let requester = await cluster.requester(journal, LONG_TIMEOUTS)
     let id: Awaited<ReturnType<typeof requester.submit>> | undefined
     for (let life = 0; life < 4; life++) {
       requester.onEvent((event) => {
@@ -54,7 +54,7 @@ describe('a restarted requester', () => {
       const before = accepted.size
       await requester.stop()
       await requester.mesh.stop()
-      requester = await cluster.requester(journal, PATIENT)
+      requester = await cluster.requester(journal, LONG_TIMEOUTS)
       const kept = requester.report(id).tasks.filter(({ state }) => state === 'accepted')
       expect(kept.length).toBeGreaterThanOrEqual(before)
     }
@@ -106,10 +106,10 @@ describe('a restarted requester', () => {
     let requester = await cluster.requester(journal)
     const id = await requester.submit(campaignOf(12))
     const report = await requester.wait(id)
-    await new Promise((resolve) => setTimeout(resolve, 200))
+    const database = openDatabase(journal, JOURNAL_MIGRATIONS)
+    await expect.poll(() => database.prepare('SELECT tidy FROM campaigns').pluck().get()).toBe(1)
     await requester.stop()
     await requester.mesh.stop()
-    const database = openDatabase(journal, JOURNAL_MIGRATIONS)
     expect(database.prepare('SELECT agreed FROM conduct WHERE node = ?').get(liar.id)).toEqual({ agreed: 0 })
     database.close()
     requester = await cluster.requester(journal)
@@ -187,19 +187,19 @@ describe('a finished campaign', () => {
     const id = await requester.submit(campaignOf(2))
     const { tasks } = await requester.wait(id)
     const database = openDatabase(journal, JOURNAL_MIGRATIONS)
-    const look = (sql: string): unknown[] => database.prepare(sql).pluck().all()
-    await expect.poll(() => look('SELECT tidy FROM campaigns')).toEqual([1])
+    const query = (sql: string): unknown[] => database.prepare(sql).pluck().all()
+    await expect.poll(() => query('SELECT tidy FROM campaigns')).toEqual([1])
     const outputs = tasks.map(({ result }) => digestOf(result?.output as Uint8Array))
-    expect(look('SELECT digest FROM blobs ORDER BY digest')).toEqual([...new Set(outputs)].sort())
-    expect(look("SELECT digest FROM documents WHERE kind = 'commitment'")).toEqual([])
-    const records = look('SELECT value FROM records')
+    expect(query('SELECT digest FROM blobs ORDER BY digest')).toEqual([...new Set(outputs)].sort())
+    expect(query("SELECT digest FROM documents WHERE kind = 'commitment'")).toEqual([])
+    const records = query('SELECT value FROM records')
     const lease = 'ab'.repeat(16)
     const body = encode({ v: 1, campaign: id, document: null, failed: [{ lease, code: 'fault/engine' }] })
     const to = cluster.requesterIdentity.id
     const answer = await (volunteer as Volunteer).mesh.request(to, PROTOCOLS.commit, body)
     expect(decode(answer, dropSchema, 1000).drop).toEqual([lease])
     await new Promise((resolve) => setTimeout(resolve, 50))
-    expect(look('SELECT value FROM records')).toEqual(records)
+    expect(query('SELECT value FROM records')).toEqual(records)
     database.close()
   })
 

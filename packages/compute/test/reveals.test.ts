@@ -13,11 +13,11 @@ import type { CampaignSpec } from '../src/api.ts'
 import { verifyReceipts } from '../src/protocol/documents.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Semaphore } from '../src/semaphore.ts'
-import { revealOf } from '../src/worker/reveal.ts'
-import { Cluster, FAST, PERMISSIONS } from './support/cluster.ts'
-import { honest, silent } from './support/function-executor.ts'
+import { buildRevealResponse } from '../src/worker/reveal.ts'
+import { Cluster, FAST_REQUESTER_OPTIONS, TEST_PERMISSIONS } from './support/cluster.ts'
+import { honest, neverEndingTask } from './support/function-executor.ts'
 import { gatedWork } from './support/gated.ts'
-import { largeTasks, MAX_OUTPUT_BYTES_OF_TESTS } from './support/large-tasks.ts'
+import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
 /** Reveal timeout in milliseconds, long enough to survive a stall on a busy machine. */
 const REVEAL_TIMEOUT = 1500
@@ -34,7 +34,7 @@ async function run(
   wrap: (mesh: Mesh) => Mesh,
   more: Partial<CampaignSpec> = {},
 ): Promise<string[]> {
-  const policy = { ...FAST.policy, revealTimeout: REVEAL_TIMEOUT }
+  const policy = { ...FAST_REQUESTER_OPTIONS.policy, revealTimeout: REVEAL_TIMEOUT }
   const requester = await cluster.requester(
     ':memory:',
     { policy, silence: 10_000, requestTimeout: 5000 },
@@ -45,11 +45,13 @@ async function run(
   requester.onEvent((event) => {
     if (event.type === 'lease-lost') lost.push(event.reason)
   })
-  const report = await requester.wait(await requester.submit({ ...largeTasks(count), ...more }))
+  const report = await requester.wait(
+    await requester.submit({ ...createLargeOutputCampaign(count), ...more }),
+  )
   expect(report.state).toBe('finished')
   for (const task of report.tasks) {
     expect(task.state).toBe('accepted')
-    expect(task.result?.output.byteLength).toBe(MAX_OUTPUT_BYTES_OF_TESTS)
+    expect(task.result?.output.byteLength).toBe(LARGE_OUTPUT_BYTES)
   }
   return lost
 }
@@ -57,13 +59,13 @@ async function run(
 describe('large outputs', () => {
   it('CMP-9 are downloaded one at a time from each worker, without timing out the waiting ones', async () => {
     const running = new Map<NodeId, number>()
-    let most = 0
+    let peak = 0
     const lost = await run(6, (mesh) =>
       decorate(mesh, {
         getBlock: async (digest, options) => {
           const node = options?.providers?.[0] as NodeId
           running.set(node, (running.get(node) ?? 0) + 1)
-          most = Math.max(most, running.get(node) ?? 0)
+          peak = Math.max(peak, running.get(node) ?? 0)
           await systemTimers
             .sleep(REVEAL_TIMEOUT / 5, options?.signal)
             .finally(() => running.set(node, (running.get(node) ?? 0) - 1))
@@ -71,7 +73,7 @@ describe('large outputs', () => {
         },
       }),
     )
-    expect(most).toBe(1)
+    expect(peak).toBe(1)
     expect(lost).toEqual([])
   })
 
@@ -128,7 +130,7 @@ describe('large outputs', () => {
     const { identity, mesh } = await cluster.volunteer()
     const consents = {
       covering: () => undefined,
-      check: () => PERMISSIONS,
+      check: () => TEST_PERMISSIONS,
       hasEnded: () => false,
       limitsOf: (consent: string) => ({
         consent,
@@ -139,13 +141,13 @@ describe('large outputs', () => {
       }),
     }
     const gated = gatedWork({ mesh, consents })
-    const held = (sizes: number[]): Parameters<typeof revealOf>[2] =>
+    const held = (sizes: number[]): Parameters<typeof buildRevealResponse>[2] =>
       sizes.map((mib, task) => {
         const output = new Uint8Array(mib * 1024 * 1024)
         const common = { campaign: digestOf(output) as never, task, consent: '0'.repeat(32) }
         return {
           lease: { ...common, id: `${task}`.padStart(32, '0') as LeaseId } as never,
-          materials: {
+          data: {
             signed: { manifest: { module: digestOf(output), resources: {} } },
             input: digestOf(new Uint8Array()),
           } as never,
@@ -162,7 +164,12 @@ describe('large outputs', () => {
         }
       })
     const named = async (sizes: number[]): Promise<number> => {
-      const answer = await revealOf({ gated, identity }, digestOf(new Uint8Array()) as never, held(sizes), [])
+      const answer = await buildRevealResponse(
+        { gated, identity },
+        digestOf(new Uint8Array()) as never,
+        held(sizes),
+        [],
+      )
       return verifyReceipts(answer.document as Uint8Array, identity.id).value.receipts.length
     }
     expect(await named([6, 6, 6])).toBe(2)
@@ -174,10 +181,10 @@ describe('large outputs', () => {
     const requester = await cluster.requester()
     const blocks = createMemoryBlockStore(400_000)
     await cluster.volunteer(honest, { blocks })
-    const other = await cluster.volunteer(silent)
-    await cluster.volunteer(silent)
-    const id = await requester.submit(largeTasks(2))
-    const output = digestOf(new Uint8Array(MAX_OUTPUT_BYTES_OF_TESTS).fill(1))
+    const other = await cluster.volunteer(neverEndingTask)
+    await cluster.volunteer(neverEndingTask)
+    const id = await requester.submit(createLargeOutputCampaign(2))
+    const output = digestOf(new Uint8Array(LARGE_OUTPUT_BYTES).fill(1))
     await expect.poll(() => blocks.has(output)).toBe(true)
     for (let i = 0; i < 10; i++) await blocks.put(new Uint8Array(60_000).fill(i + 50))
     expect(await blocks.has(output)).toBe(true)
@@ -194,19 +201,19 @@ describe('large outputs', () => {
   it('NET-5 are downloaded concurrently only up to a byte budget', async () => {
     const budget = new Semaphore(100)
     let held = 0
-    let most = 0
+    let peak = 0
     const sizes = [60, 60, 30, 500, 10, 10, 40, 100, 1]
     await Promise.all(
       sizes.map((bytes) =>
         budget.use(bytes, async () => {
           held += Math.min(bytes, 100)
-          most = Math.max(most, held)
+          peak = Math.max(peak, held)
           await new Promise((resolve) => setTimeout(resolve, 5))
           held -= Math.min(bytes, 100)
         }),
       ),
     )
-    expect(most).toBeLessThanOrEqual(100)
-    expect(most).toBeGreaterThan(60)
+    expect(peak).toBeLessThanOrEqual(100)
+    expect(peak).toBeGreaterThan(60)
   })
 })

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
 import { honest } from './support/function-executor.ts'
-import { largeTasks } from './support/large-tasks.ts'
+import { createLargeOutputCampaign } from './support/large-tasks.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -91,7 +91,7 @@ describe('revoking a consent', () => {
     const own = await blocks.put(Uint8Array.of(1, 2, 3))
     await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteer(() => new Promise(() => {}))
-    void requester.submit(largeTasks(2))
+    void requester.submit(createLargeOutputCampaign(2))
     await expect.poll(() => volunteer.worker.status().completed).toBe(2)
     expect(blocks.size()).toBeGreaterThan(100)
     const { tokens } = volunteer.registry.revoke(volunteer.consent, 'a test')
@@ -106,7 +106,7 @@ describe('revoking a consent', () => {
     const requester = await cluster.requester()
     const blocks = createMemoryBlockStore()
     const arrived = Promise.withResolvers<void>()
-    const resumeSavedTasks = Promise.withResolvers<void>()
+    const proceed = Promise.withResolvers<void>()
     const volunteer = await cluster.volunteer(honest, {
       blocks,
       wrapMesh: (mesh) =>
@@ -114,7 +114,7 @@ describe('revoking a consent', () => {
           getBlock: async (digest, options) => {
             const bytes = await mesh.getBlock(digest, options)
             arrived.resolve()
-            await resumeSavedTasks.promise
+            await proceed.promise
             return bytes
           },
         }),
@@ -127,7 +127,7 @@ describe('revoking a consent', () => {
     await volunteer.holdings.erase(tokens, blocks)
     const late = await blocks.put(new Uint8Array(10).fill(9))
     volunteer.holdings.note(tokens[0] as string, late)
-    resumeSavedTasks.resolve()
+    proceed.resolve()
     await volunteer.worker.untilStopped(tokens)
     await expect.poll(() => blocks.size()).toBe(0)
   })

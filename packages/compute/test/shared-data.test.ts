@@ -17,12 +17,12 @@ import { createIdentity } from '@askee/keys'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { signTicket } from '../src/protocol/image-sources.ts'
-import { needsOf, verifyManifest } from '../src/protocol/manifest.ts'
+import { requiredFeatures, verifyManifest } from '../src/protocol/manifest.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { openImage, programOf, storedChunks } from '../src/protocol/shared-image.ts'
+import { openImage, programDigest, storedChunks } from '../src/protocol/shared-image.ts'
 import { storeImage } from '../src/requester/shared-image.ts'
-import { prepare } from '../src/requester/submit.ts'
-import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
+import { buildSignedManifest } from '../src/requester/submit.ts'
+import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
 import type { TaskFunction } from './support/function-executor.ts'
 
 const MIB = 1024 * 1024
@@ -74,11 +74,11 @@ async function volunteer({
         return bytes
       },
     })
-  const resources = { ...PERMISSIONS.resources, storageGbMax, bandwidthMbpsMax: 100_000 }
+  const resources = { ...TEST_PERMISSIONS.resources, storageGbMax, bandwidthMbpsMax: 100_000 }
   const started = await cluster.volunteer(task, {
     blocks,
     wrapMesh,
-    permissions: { ...PERMISSIONS, resources },
+    permissions: { ...TEST_PERMISSIONS, resources },
   })
   return { ...started, blocks, downloads }
 }
@@ -125,18 +125,19 @@ describe('storing shared data', () => {
     const manifestOf = (spec: Parameters<typeof campaignOf>[1]) => {
       const inputs = { list: digestOf(IMAGE), count: 1, largest: 1 }
       const parts = { identity: cluster.requesterIdentity, random: cluster.random }
-      return verifyManifest(prepare(parts, campaignOf(1, spec), inputs, { deepStack: false }, 1).bytes)
-        .manifest
+      return verifyManifest(
+        buildSignedManifest(parts, campaignOf(1, spec), inputs, { deepStack: false }, 1).bytes,
+      ).manifest
     }
     const { resources } = campaignOf(1)
     const [plain, one, other] = [{}, { shared: await store() }, { shared: await store(utf8('x')) }].map(
       manifestOf,
     )
-    expect([plain?.v, needsOf(one!)]).toEqual([1, ['shared-data']])
-    expect(new Set([plain!, one!, other!].map(programOf)).size).toBe(3)
-    expect(programOf(plain!)).toBe(plain?.module)
-    expect(needsOf(manifestOf({ module: new Uint8Array(17 * MIB) }))).toEqual(['large-modules'])
-    expect(needsOf(manifestOf({ resources: { ...resources, outputBytes: 1024 * MIB } }))).toEqual([
+    expect([plain?.v, requiredFeatures(one!)]).toEqual([1, ['shared-data']])
+    expect(new Set([plain!, one!, other!].map(programDigest)).size).toBe(3)
+    expect(programDigest(plain!)).toBe(plain?.module)
+    expect(requiredFeatures(manifestOf({ module: new Uint8Array(17 * MIB) }))).toEqual(['large-modules'])
+    expect(requiredFeatures(manifestOf({ resources: { ...resources, outputBytes: 1024 * MIB } }))).toEqual([
       'large-outputs',
     ])
     expect(() => manifestOf({ resources: { ...resources, outputBytes: 1024 * MIB + 1 } })).toThrow(
@@ -248,7 +249,7 @@ describe('cached shared data', () => {
       const id = await requester.submit(campaignOf(1, { shared, f: 0 }))
       const { blocks } = cluster
       const [get, asked] = [blocks.get.bind(blocks), [] as Digest[]]
-      // The volunteer stores the whole image for somebody else, and this requester cannot send one block of it.
+      // The volunteer stores the whole image for another requester, and this requester cannot send one block of it.
       const stored = await Promise.all(digests.map(get))
       blocks.get = async (digest) =>
         digest === digests[lost] && asked.push(digest) ? undefined : get(digest)

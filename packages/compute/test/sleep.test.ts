@@ -33,7 +33,7 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     await expect.poll(isRunning).toBe(true)
     cluster.network.partition([volunteer.id])
     await new Promise((resolve) => setTimeout(resolve, SLEEP))
-    expect(lost.length).toBeGreaterThan(0)
+    await expect.poll(() => lost.length).toBeGreaterThan(0)
     expect(requester.report(id).tasks.map(({ state }) => state)).not.toContain('undecidable')
     cluster.network.heal()
     await requester.mesh.dial(volunteer.mesh.addresses()[0]!)

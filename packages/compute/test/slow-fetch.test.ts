@@ -13,11 +13,11 @@ import { decorate } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { signSettlement } from '../src/protocol/documents.ts'
-import { signManifest } from '../src/protocol/manifest.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Semaphore } from '../src/semaphore.ts'
-import { Cluster, PERMISSIONS, type Volunteer } from './support/cluster.ts'
+import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honest } from './support/function-executor.ts'
+import { signTestManifest } from './support/manifest.ts'
 
 /** A block that the requester never sends. */
 const SLOW = digestOf(Uint8Array.of(9))
@@ -55,11 +55,11 @@ async function requesterOf(volunteer: Volunteer) {
   const identity = createIdentity(cluster.random)
   const mesh = await cluster.node(identity)
   await mesh.putBlock(EMPTY_MODULE)
-  const { id: consent } = grantForTest(volunteer.registry, identity.id, { permissions: PERMISSIONS })
+  const { id: consent } = grantForTest(volunteer.registry, identity.id, { permissions: TEST_PERMISSIONS })
   return { identity, mesh, consent }
 }
 
-interface Wish {
+interface TaskBatch {
   readonly module: Digest
   readonly tasks: number
   readonly input?: Digest
@@ -70,22 +70,11 @@ let leases = 0
 async function assign(
   { id }: Volunteer,
   { identity, mesh, consent }: { identity: Identity; mesh: Mesh; consent: string },
-  { module, tasks, input }: Wish,
+  { module, tasks, input }: TaskBatch,
 ) {
-  const { id: campaign, bytes: manifest } = signManifest(identity, {
-    v: 1,
-    requester: identity.id,
-    purpose: 'tests',
-    kind: 'scientific-compute',
+  const { id: campaign, bytes: manifest } = signTestManifest(identity, cluster.random, {
     module,
-    inputs: digestOf(INPUT),
     count: tasks,
-    resources: { fuel: 100n as never, memoryBytes: 65_536, outputBytes: 100, wallTime: 1000 },
-    f: 1,
-    created: Date.now(),
-    deadline: Date.now() + 60_000,
-    minReputation: 0,
-    nonce: cluster.random.bytes(16),
   })
   const wanted = Array.from({ length: tasks }, (_, task) => ({
     lease: `${leases++}`.padStart(32, '0'),
@@ -140,11 +129,11 @@ describe('a worker with a slow block download', () => {
     ['input', { module: QUICK, tasks: 3, input: SLOW }],
   ])(
     "NET-5 still runs other requesters' tasks on a single slot when the slow block is the %s",
-    async (_, wish) => {
+    async (_, batch) => {
       const { volunteer, fetching } = await volunteerOf(1)
       const slow = await requesterOf(volunteer)
       const other = await requesterOf(volunteer)
-      await assign(volunteer, slow, wish)
+      await assign(volunteer, slow, batch)
       await expect.poll(fetching).toBe(1)
       await assign(volunteer, other, { module: QUICK, tasks: 2 })
       await expect.poll(() => volunteer.worker.status().completed).toBe(2)
@@ -153,9 +142,9 @@ describe('a worker with a slow block download', () => {
   )
 
   it('CMP-4 runs no more tasks than there are slots, across all requesters', async () => {
-    let [running, most] = [0, 0]
+    let [running, peak] = [0, 0]
     const { volunteer } = await volunteerOf(2, async (request) => {
-      most = Math.max(most, ++running)
+      peak = Math.max(peak, ++running)
       await systemTimers.sleep(5)
       running--
       return honest(request)
@@ -164,7 +153,7 @@ describe('a worker with a slow block download', () => {
       await assign(volunteer, await requesterOf(volunteer), { module: QUICK, tasks: 3 })
     }
     await expect.poll(() => volunteer.worker.status().completed).toBe(9)
-    expect(most).toBe(2)
+    expect(peak).toBe(2)
   })
 
   it('CMP-4 aborts the download once no lease needs the block', async () => {

@@ -6,7 +6,7 @@ import { decorate } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { openLedger } from '../src/worker/ledger.ts'
 import { Cluster, campaignOf } from './support/cluster.ts'
-import { createFunctionExecutor, silent } from './support/function-executor.ts'
+import { createFunctionExecutor, neverEndingTask } from './support/function-executor.ts'
 
 let cluster: Cluster
 let directory: string
@@ -21,7 +21,7 @@ afterEach(async () => {
 
 it('SBX-5 DSH-1 Worker.stop() resolves only after all tasks have exited and their CPU time is recorded', async () => {
   const journal = join(directory, 'ledger.db')
-  const tasks = createFunctionExecutor(silent)
+  const tasks = createFunctionExecutor(neverEndingTask)
   let running = 0
   const executor = decorate(tasks, {
     async execute(request) {

@@ -10,8 +10,8 @@ import { CheckpointStore } from '../src/worker/checkpoint-store.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
 import { SavedTasks } from '../src/worker/saved-tasks.ts'
-import { supervise, TaskRun } from '../src/worker/task-run.ts'
-import { Cluster, campaignOf, PERMISSIONS } from './support/cluster.ts'
+import { superviseExecution, TaskRun } from '../src/worker/task-run.ts'
+import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
 
 const MIB = 1024 ** 2
@@ -168,7 +168,7 @@ describe('a task run', () => {
     const { promise: asked, resolve: ask } = Promise.withResolvers<void>()
     const execution = { outcome, kill, usage: async () => ({ ...usage }), checkpoint: async () => ask() }
     const data = { abort: new AbortController(), suspension: new AbortController() }
-    const ended = supervise(
+    const ended = superviseExecution(
       { ...supervision(time), logger } as never,
       { lease: {}, data } as never,
       execution as never,
@@ -231,12 +231,12 @@ describe('a worker near its disk limit', () => {
       },
     })
     // Enough for the checkpoint of 3 MiB or for the output of 4 MiB, but not for both.
-    const resources = { ...PERMISSIONS.resources, storageGbMax: 0.0055, bandwidthMbpsMax: 100_000 }
+    const resources = { ...TEST_PERMISSIONS.resources, storageGbMax: 0.0055, bandwidthMbpsMax: 100_000 }
     const requester = await cluster.requester()
     await cluster.volunteer(undefined, {
       executor,
       init: { checkpointFuel: 10n * STEP_FUEL },
-      permissions: { ...PERMISSIONS, resources },
+      permissions: { ...TEST_PERMISSIONS, resources },
     })
     await requester.submit(campaignOf(1, { f: 0, limits: 'ceilings', resources: RESOURCES }))
     await expect.poll(() => requester.list()[0]?.accepted).toBe(1)

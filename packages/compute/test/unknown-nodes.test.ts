@@ -5,7 +5,7 @@ import { CoordinatorDriver } from './support/coordinator-driver.ts'
 const FAMILIAR = ['anna', 'bert', 'carl'] as NodeId[]
 
 /** Returns how many unknown nodes each task gets when 40 unknown nodes join three known ones. */
-function strangersIn(tasks: number): number[] {
+function countUnknownNodes(tasks: number): number[] {
   const driver = new CoordinatorDriver({ count: tasks })
   for (const name of FAMILIAR) driver.join(name)
   for (let i = 0; i < 40; i++) driver.join(`stranger ${i}`)
@@ -21,11 +21,11 @@ function strangersIn(tasks: number): number[] {
 
 describe('nodes that never computed for this requester', () => {
   it('CMP-3 TRU-5 get at most one replica of a task while known nodes have capacity', () => {
-    expect(strangersIn(3)).toEqual([1, 1, 1])
+    expect(countUnknownNodes(3)).toEqual([1, 1, 1])
   })
 
   it('CMP-4 get all replicas of a task when the known nodes are busy', () => {
-    const all = strangersIn(12)
+    const all = countUnknownNodes(12)
     expect(all.slice(0, 3)).toEqual([1, 1, 1])
     expect(all.at(-1)).toBe(3)
   })

@@ -197,8 +197,13 @@ describe('the worker state machine', () => {
       assign(['1'])
       compute('1')
       feed({ type: 'shown', now, leases: ['1' as LeaseId], document: receipt })
-      const said = { lease: '1' as LeaseId, outcome: 'accepted', credit: 9n as Fuel, receipt } as const
-      feed({ type: 'settled', now, from: BOSS, campaign, settlements: [{ ...said, ...more }] })
+      const validSettlement = {
+        lease: '1' as LeaseId,
+        outcome: 'accepted',
+        credit: 9n as Fuel,
+        receipt,
+      } as const
+      feed({ type: 'settled', now, from: BOSS, campaign, settlements: [{ ...validSettlement, ...more }] })
       return state.credit.get(BOSS) ?? (0n as Fuel)
     }
     expect(credited({})).toBe(9n)

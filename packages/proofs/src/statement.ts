@@ -41,7 +41,7 @@ export function numberOf(input: Uint8Array): bigint {
 }
 
 /** Returns both factors, the smaller first, if `answer` is a nontrivial factor of `number` in decimal; else null. */
-export function factorsOf(number: bigint, answer: Uint8Array): readonly [bigint, bigint] | null {
+export function parseFactors(number: bigint, answer: Uint8Array): readonly [bigint, bigint] | null {
   const factor = BigInt(digitsOf(answer) ?? 0)
   if (factor <= 1n || factor >= number || number % factor !== 0n) return null
   const other = number / factor
@@ -49,7 +49,7 @@ export function factorsOf(number: bigint, answer: Uint8Array): readonly [bigint,
 }
 
 /** Hashes the claim's fields other than the input to 248 bits, which fit in a field element of the proof system. */
-export function bindingOf({ campaign, task, node, deadline }: Omit<Claim, 'input'>): bigint {
+export function hashClaimBinding({ campaign, task, node, deadline }: Omit<Claim, 'input'>): bigint {
   const digest = domainHash('askee/proof/1', utf8([campaign, task, node, deadline].join('/')))
   return BigInt(`0x${digest.slice(0, 62)}`)
 }

@@ -1,7 +1,7 @@
 import { utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { claimOf, decodeProof, encodeProof } from '../src/document.ts'
-import { bindingOf, type Claim, factorsOf, numberOf } from '../src/statement.ts'
+import { type Claim, hashClaimBinding, numberOf, parseFactors } from '../src/statement.ts'
 
 const NUMBER = 549_755_813_881n * 1_208_925_819_614_629_174_706_189n
 const CLAIM: Claim = {
@@ -32,20 +32,20 @@ describe('the factoring statement', () => {
   })
 
   it('CMP-7 accepts only a nontrivial factor in canonical decimal form', () => {
-    expect(factorsOf(15n, utf8('5'))).toEqual([3n, 5n])
-    expect(factorsOf(15n, utf8('3\n'))).toEqual([3n, 5n])
+    expect(parseFactors(15n, utf8('5'))).toEqual([3n, 5n])
+    expect(parseFactors(15n, utf8('3\n'))).toEqual([3n, 5n])
     for (const answer of ['1', '15', '0', '4', '30', '', '05', '3 of course', '-3']) {
-      expect(factorsOf(15n, utf8(answer)), answer).toBeNull()
+      expect(parseFactors(15n, utf8(answer)), answer).toBeNull()
     }
   })
 
   it('CMP-7 is bound to campaign, task, input, worker and deadline', () => {
     const claims = [CLAIM, ...OTHERS.map(([other]) => ({ ...CLAIM, ...other }))]
-    const publicInputs = claims.map((claim) => [numberOf(claim.input), bindingOf(claim)].join())
+    const publicInputs = claims.map((claim) => [numberOf(claim.input), hashClaimBinding(claim)].join())
     expect(new Set(publicInputs).size).toBe(claims.length)
-    for (const claim of claims) expect(bindingOf(claim) < 2n ** 248n).toBe(true)
+    for (const claim of claims) expect(hashClaimBinding(claim) < 2n ** 248n).toBe(true)
     // The binding must stay the same across versions.
-    expect(bindingOf(CLAIM).toString(16)).toBe(
+    expect(hashClaimBinding(CLAIM).toString(16)).toBe(
       '8d3b840600b5977dba0a860c09c1460495d8eea3006c81c70476ee8a39cb45',
     )
   })

@@ -11,7 +11,7 @@ export type RankReason = 'reliable' | 'unreliable' | 'reputable' | 'unproven' | 
 /** Minimum distance from 0.5 for a factor to be reported. */
 const MIN_DEVIATION = 0.15
 
-export function reasonsOf({
+export function explainRank({
   affinity,
   trust,
   capability,

@@ -1,7 +1,7 @@
 import { BoundedMap, type LeaseId, type Milliseconds, type NodeId, type Timestamp } from '@askee/core'
 import { disjointPaths, type Path } from './paths.ts'
 import { nextStrategy, recordReward, type StrategyStats } from './policy.ts'
-import { type RankReason, reasonsOf } from './reasons.ts'
+import { explainRank, type RankReason } from './reasons.ts'
 import { type Candidate, type Strategy, scoreByStrategy, scoreOf } from './score.ts'
 
 /** The current strategy, with a function that scores nodes by it. */
@@ -159,7 +159,7 @@ export function createRouter(
       const own = scoreOf(candidate)
       const before = [...nodes.values()].filter((other) => scoreOf(candidateOf(other)) < own).length
       const failures = stats.failures?.count ?? 0
-      return { before, others: nodes.size - 1, reasons: reasonsOf(candidate), failures }
+      return { before, others: nodes.size - 1, reasons: explainRank(candidate), failures }
     },
     met(node, operator) {
       const stats = statsOf(node)

@@ -82,7 +82,7 @@ const WHITEWASHING_ATTACKS: readonly Attack[] = ['whitewashing', 'praised-names'
 /** Correct results that an honest observer has seen from each original volunteer, attackers included. */
 const SEEN_ELSEWHERE = 20
 
-export function modelCampaign(model: CampaignModel, random: Random): CampaignOutcome {
+export function simulateAttackedCampaign(model: CampaignModel, random: Random): CampaignOutcome {
   const { attack, f, tasks } = model
   const cheats = Math.round(model.volunteers * model.malicious)
   let names = 0

@@ -12,7 +12,7 @@ import {
   TRUST_MIGRATIONS,
 } from '../src/index.ts'
 import { PROOFS_PROTOCOL } from '../src/proofs/exchange.ts'
-import { encodeProof, openProof } from '../src/proofs/proof.ts'
+import { decodeAndVerifyProof, encodeProof } from '../src/proofs/proof.ts'
 import { MAX_PROOFS } from '../src/proofs/proof-table.ts'
 
 const DAY = 24 * 3_600_000
@@ -80,7 +80,7 @@ describe('the proof exchange', () => {
     stops.push(() => mesh.stop())
     await timers.advance(1)
     const late = createProofExchange({ book: store, kinds: KINDS, mesh, timers: time, logger: silentLogger })
-    store.isolate(openProof(encodeProof('confession', confession('traitor')), KINDS))
+    store.isolate(decodeAndVerifyProof(encodeProof('confession', confession('traitor')), KINDS))
     await late.start()
     stops.push(() => late.stop())
     await timers.advance(5000)
@@ -138,7 +138,8 @@ describe('a peer that returns a new proof for every request', () => {
 })
 
 describe('proofs in the trust store', () => {
-  const proofOf = (node: string): Proof => openProof(encodeProof('confession', confession(node)), KINDS)
+  const proofOf = (node: string): Proof =>
+    decodeAndVerifyProof(encodeProof('confession', confession(node)), KINDS)
 
   it('TRU-2 expire after four weeks and are not accepted again', async () => {
     const store = createStore()

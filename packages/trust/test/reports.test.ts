@@ -19,7 +19,7 @@ import {
 } from '../src/index.ts'
 import { encodeProof, MAX_PROOF_BYTES } from '../src/proofs/proof.ts'
 import { REPORTS_TOPIC } from '../src/reports/exchange.ts'
-import { MAX_REPORTED, openReport, signReport } from '../src/reports/report.ts'
+import { MAX_REPORTED_NODES, openReport, signReport } from '../src/reports/report.ts'
 
 const HOUR = 3_600_000
 const random = seededRandom(3)
@@ -182,7 +182,7 @@ describe('the report exchange', () => {
         ['completion', 'accuracy', 'uptime', 'participation'].map((name) => [name, { good: 1e9, bad: 1e9 }]),
       ),
     }
-    const nodes = Array.from({ length: MAX_REPORTED + 1 }, () => ({
+    const nodes = Array.from({ length: MAX_REPORTED_NODES + 1 }, () => ({
       node: createIdentity(random).id,
       evidence,
     }))

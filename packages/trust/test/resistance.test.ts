@@ -1,6 +1,6 @@
 import { cases } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { resistance } from '../bench/resistance.ts'
+import { measureAttackResistance } from '../bench/resistance.ts'
 
 const SHARES = cases([0.3], [0.1, 0.2, 0.3])
 const SEEDS = cases(1, 2)
@@ -14,7 +14,7 @@ describe('a pool with many colluding volunteers', () => {
   for (const attack of Object.keys(maxErrorRate) as (keyof typeof maxErrorRate)[]) {
     it(`TRU-5 limits the rate of wrong results to ${maxErrorRate[attack]} after two weeks of ${attack}, and excludes few honest nodes`, () => {
       for (const share of SHARES) {
-        const { early, late, harmed } = resistance(attack, share, SEEDS)
+        const { early, late, harmed } = measureAttackResistance(attack, share, SEEDS)
         expect(early).toBeLessThan(0.05)
         expect(late).toBeLessThanOrEqual(maxErrorRate[attack])
         expect(harmed).toBeLessThan(0.02)
@@ -24,7 +24,7 @@ describe('a pool with many colluding volunteers', () => {
 
   it("TRU-5 is not taken over by attackers that cheat only as a task's majority", () => {
     for (const share of SHARES) {
-      const { late, harmed } = resistance('ambush', share, SEEDS)
+      const { late, harmed } = measureAttackResistance('ambush', share, SEEDS)
       // Each attacker can quarantine at most one honest node.
       expect(harmed).toBeLessThan(share / (1 - share))
       expect(late).toBeLessThan(0.5)

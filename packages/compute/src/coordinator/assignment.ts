@@ -1,21 +1,21 @@
 import type { LeaseId, NodeId } from '@askee/core'
-import { drawAuditor, isHeldBack, overloadedNewcomers } from './auditors.ts'
-import { isCheckerRejectingAll, suspectNodes } from './checks.ts'
-import type { Context } from './context.ts'
+import { drawAuditor, findOverloadedNewcomers, shouldDeferLastReplica } from './auditors.ts'
+import { findSuspectNodes, isCheckerRejectingAll } from './checks.ts'
+import type { StepContext } from './context.ts'
 import { acceptUnreplicated, evaluateTask, replicateTask } from './decision.ts'
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
-import { Entropy } from './entropy.ts'
+import { SeededIdGenerator } from './entropy.ts'
 import type { CoordinatorEvent } from './events.ts'
-import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
+import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
 import {
+  countUnreplicatedWork,
   isAtUntrustedLimit,
+  selectLeasesToAcceptEarly,
   tasksToSpotCheck,
   type UnreplicatedWork,
   unreplicatedLeases,
-  unreplicatedToAccept,
-  unreplicatedWork,
 } from './provisional.ts'
-import { markStopped, reviewResults } from './review.ts'
+import { markNodeExcluded, reviewResults } from './review.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 import { missingReplicas } from './votes.ts'
@@ -37,7 +37,7 @@ interface Pool {
   /** Available nodes, with or without spare capacity. */
   readonly available: readonly NodeRecord[]
   readonly settled: boolean
-  readonly entropy: Entropy
+  readonly entropy: SeededIdGenerator
   /** Counts of unreplicated work; null if the campaign cannot accept a result from a single node. */
   readonly singles: UnreplicatedWork | null
   readonly trusted: ReadonlySet<NodeId>
@@ -51,27 +51,27 @@ interface Pool {
  * Assigns leases: first to tasks that need more replicas, then to new tasks in order. A new task gets its
  * replicas at once or waits for capacity, so that no node runs arbitrarily far ahead of the others.
  */
-export function assign(ctx: Context, event: Assign): void {
+export function assignLeases(ctx: StepContext, event: Assign): void {
   const { state } = ctx
   if (state.phase !== 'running') return
   if (state.config.referee !== undefined) {
     // Another campaign may have caught a node that also worked for this one.
-    for (const node of event.stopped ?? []) markStopped(ctx, node)
+    for (const node of event.stopped ?? []) markNodeExcluded(ctx, node)
     for (const index of reviewResults(ctx, MAX_WAITING_TASKS - state.retry.length)) evaluateTask(ctx, index)
   }
   const trusted = trustedNodes(state, event)
   if (state.config.adaptive !== undefined) {
     const singles = unreplicatedLeases(state)
     for (const { node, task } of singles) if (!trusted.has(node)) replicateTask(ctx, task)
-    acceptUnreplicated(ctx, unreplicatedToAccept(state, ctx.now, singles.length))
+    acceptUnreplicated(ctx, selectLeasesToAcceptEarly(state, ctx.now, singles.length))
   }
   const pool = poolOf(ctx, event, trusted)
   if (pool.withCapacity.length === 0 && state.config.referee === undefined) return
   if (pool.singles !== null) replicateLastResults(ctx, pool.singles)
   assignRetries(ctx, pool)
   if (isCheckerRejectingAll(state)) return
-  const holdsBack = isHeldBack(state, pool.available)
-  const overloaded = overloadedNewcomers(state, holdsBack ? pool.withCapacity.filter(pool.isUnknown) : [])
+  const holdsBack = shouldDeferLastReplica(state, pool.available)
+  const overloaded = findOverloadedNewcomers(state, holdsBack ? pool.withCapacity.filter(pool.isUnknown) : [])
   pool.withCapacity = pool.withCapacity.filter(
     ({ id }) => mayStart(pool, id) && !pool.suspects.has(id) && !overloaded.has(id),
   )
@@ -127,13 +127,13 @@ function trustedNodes(
 }
 
 function poolOf(
-  ctx: Context,
+  ctx: StepContext,
   { entropy: seed, familiar, stopped, route }: Assign,
   trusted: ReadonlySet<NodeId>,
 ): Pool {
   const { state, now } = ctx
   const { adaptive, check, engines, f } = state.config
-  const entropy = new Entropy(seed)
+  const entropy = new SeededIdGenerator(seed)
   const withCapacity: { readonly node: NodeRecord; readonly tie: number }[] = []
   const available: NodeRecord[] = []
   for (const node of Object.values(state.nodes)) {
@@ -150,18 +150,19 @@ function poolOf(
     settled: now - state.poolChangedAt >= state.config.policy.poolSettle,
     entropy,
     // Two engines need two nodes, f = 0 needs only one result anyway, and nothing is assigned without capacity.
-    singles: (isChecked || allowsUnreplicated) && withCapacity.length > 0 ? unreplicatedWork(state) : null,
+    singles:
+      (isChecked || allowsUnreplicated) && withCapacity.length > 0 ? countUnreplicatedWork(state) : null,
     // A node with a result that passed the checker may have more tasks at a time.
     trusted: isChecked ? new Set([...trusted, ...(Object.keys(state.credit) as NodeId[])]) : trusted,
     isUnknown: ({ id }) => familiar !== undefined && !familiar.has(id),
-    suspects: suspectNodes(state),
+    suspects: findSuspectNodes(state),
     route,
     stopped,
   }
 }
 
 /** Spot-checks the last unreplicated results of idle nodes, which will cast no later vote that could confirm them. */
-function replicateLastResults(ctx: Context, { unchecked }: UnreplicatedWork): void {
+function replicateLastResults(ctx: StepContext, { unchecked }: UnreplicatedWork): void {
   for (const index of tasksToSpotCheck(ctx.state, ctx.now)) {
     const node = ctx.state.leases.get(ctx.state.tasks[index]?.single as LeaseId)?.node
     if (node !== undefined) unchecked.delete(node)
@@ -170,7 +171,7 @@ function replicateLastResults(ctx: Context, { unchecked }: UnreplicatedWork): vo
 }
 
 /** How many nodes must have spare capacity before a new task starts. */
-function requiredNodes({ state }: Context, pool: Pool, task: TaskRecord): number {
+function requiredNodes({ state }: StepContext, pool: Pool, task: TaskRecord): number {
   if (mayStartUnreplicated(state, pool) && pool.withCapacity.some(({ id }) => pool.trusted.has(id))) return 1
   return pool.settled ? Math.min(task.wanted, pool.available.length) : task.wanted
 }
@@ -184,7 +185,7 @@ function mayStartUnreplicated({ config }: CoordinatorState, { singles }: Pool): 
   return singles !== null && singles.count < (config.adaptive?.provisional ?? 0)
 }
 
-function assignRetries(ctx: Context, pool: Pool): void {
+function assignRetries(ctx: StepContext, pool: Pool): void {
   const { state } = ctx
   const left: number[] = []
   for (const index of state.retry) {
@@ -212,7 +213,7 @@ function isDrawnAtRandom({ leases, nodes }: CoordinatorState, pool: Pool, task: 
   })
 }
 
-function assignAuditors(ctx: Context, pool: Pool, index: number, task: TaskRecord, count: number): void {
+function assignAuditors(ctx: StepContext, pool: Pool, index: number, task: TaskRecord, count: number): void {
   for (let given = 0; given < count; given++) {
     const node = drawAuditor(ctx, task, pool)
     if (node === undefined) return
@@ -228,7 +229,7 @@ interface ReplicaHolders {
 }
 
 /** Gives up to `count` replicas of a task to distinct nodes. */
-function assignReplicas(ctx: Context, pool: Pool, index: number, task: TaskRecord, count: number): void {
+function assignReplicas(ctx: StepContext, pool: Pool, index: number, task: TaskRecord, count: number): void {
   const holders: ReplicaHolders = { operators: new Set(), hasUnknownNode: false }
   const add = (node: NodeRecord): void => {
     holders.operators.add(node.operator)
@@ -266,7 +267,7 @@ function assignReplicas(ctx: Context, pool: Pool, index: number, task: TaskRecor
 }
 
 /** Returns the first `size` nodes that may take the task, or `size` nodes per engine if engines must be diverse. */
-function sample(ctx: Context, pool: Pool, task: TaskRecord, size: number): NodeRecord[] {
+function sample(ctx: StepContext, pool: Pool, task: TaskRecord, size: number): NodeRecord[] {
   const isDiverse = ctx.state.config.engines === 'diverse'
   const taken = new Map<EngineName | null, number>()
   const out: NodeRecord[] = []
@@ -283,9 +284,9 @@ function sample(ctx: Context, pool: Pool, task: TaskRecord, size: number): NodeR
 }
 
 /** Whether a node that is not a suspect could take the task later. */
-function othersMayTake(ctx: Context, { suspects, stopped }: Pool, task: TaskRecord): boolean {
+function othersMayTake(ctx: StepContext, { suspects, stopped }: Pool, task: TaskRecord): boolean {
   const { state, now } = ctx
-  return anyNode(
+  return someNodeMatches(
     ctx,
     (node) =>
       !suspects.has(node.id) &&
@@ -340,7 +341,7 @@ function voterCost(pool: Pool, node: NodeId): 0 | 1 | 2 {
   return mayStart(pool, node) ? 1 : 2
 }
 
-function lease(ctx: Context, pool: Pool, index: number, task: TaskRecord, node: NodeRecord): LeaseId {
+function lease(ctx: StepContext, pool: Pool, index: number, task: TaskRecord, node: NodeRecord): LeaseId {
   const { config } = ctx.state
   const record: LeaseRecord = {
     id: pool.entropy.leaseId(),

@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
-import type { Entropy } from './entropy.ts'
+import type { SeededIdGenerator } from './entropy.ts'
 import { canTakeTaskNow } from './pool.ts'
 import { plannedReplicas } from './referee.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
@@ -23,11 +23,11 @@ const MAX_UNCONFIRMED = 1
  * routing scores are ignored, because a node that fabricates results is the fastest.
  */
 export function drawAuditor(
-  { state, now }: Context,
+  { state, now }: StepContext,
   task: TaskRecord,
   pool: {
     readonly available: readonly NodeRecord[]
-    readonly entropy: Entropy
+    readonly entropy: SeededIdGenerator
     readonly isUnknown: (node: NodeRecord) => boolean
   },
 ): NodeRecord | undefined {
@@ -53,7 +53,10 @@ export function drawAuditor(
  * Whether new tasks defer their last replica until another replica has returned a result. Colluders then have to lie
  * before they know which node will check them.
  */
-export function isHeldBack({ config }: CoordinatorState, available: readonly NodeRecord[]): boolean {
+export function shouldDeferLastReplica(
+  { config }: CoordinatorState,
+  available: readonly NodeRecord[],
+): boolean {
   const replicas = plannedReplicas(config)
   if (config.referee === undefined || replicas < 2 || available.length <= replicas) return false
   // The lower quartile, because nodes report their slots themselves.
@@ -62,7 +65,7 @@ export function isHeldBack({ config }: CoordinatorState, available: readonly Nod
 }
 
 /** Returns the newcomers that have too many unconfirmed results to be given new tasks. */
-export function overloadedNewcomers(
+export function findOverloadedNewcomers(
   { leases }: CoordinatorState,
   newcomers: readonly NodeRecord[],
 ): ReadonlySet<NodeId> {

@@ -1,8 +1,14 @@
 import { hash } from 'node:crypto'
 import type { Milliseconds } from '@askee/core'
-import type { Context } from './context.ts'
-import { AUDIT_PART, canAffordAudit, plannedReplicas, refereeBudget, startReferee } from './referee.ts'
-import type { CoordinatorState, LeaseRecord, TaskRecord, Witness } from './state.ts'
+import type { StepContext } from './context.ts'
+import {
+  AUDIT_BUDGET_FRACTION,
+  canAffordAudit,
+  plannedReplicas,
+  refereeBudget,
+  startReferee,
+} from './referee.ts'
+import type { AcceptedVoteRecord, CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { leasesByStage } from './votes.ts'
 
 /** The probability that a result of an `audited` campaign is audited by a volunteer. */
@@ -24,7 +30,7 @@ export function slowestTurnaround(leases: readonly LeaseRecord[]): Milliseconds 
  * Whether the votes arrived suspiciously fast while the referee has not yet timed any task. The referee then runs this
  * task first: either the task is cheap, or the results were fabricated.
  */
-export function isUncalibrated(
+export function isSuspiciouslyFast(
   state: CoordinatorState,
   task: TaskRecord,
   votes: readonly LeaseRecord[],
@@ -38,8 +44,8 @@ export function isUncalibrated(
  * Decides, once per task, whether its matching results are audited and by whom. The random choice depends on the
  * requester's secret and on the commitments, so no node can predict it before committing.
  */
-export function drawAudit(
-  ctx: Context,
+export function decideAudit(
+  ctx: StepContext,
   index: number,
   task: TaskRecord,
   votes: readonly LeaseRecord[],
@@ -53,9 +59,9 @@ export function drawAudit(
   const [forReferee = 1, forVolunteer = 1] = [0, 4].map((at) => digest.readUInt32LE(at) / 2 ** 32)
   const isIdle = referee.running === undefined
   const isDrawn =
-    canAffordAudit(state) && forReferee < AUDIT_PART * share * Math.max(2, plannedReplicas(config))
+    canAffordAudit(state) && forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plannedReplicas(config))
   ctx.changes.add(`task/${index}`)
-  if (isIdle && (isDrawn || isUncalibrated(state, task, votes))) {
+  if (isIdle && (isDrawn || isSuspiciouslyFast(state, task, votes))) {
     task.audit = 'referee'
     referee.audits = (referee.audits ?? 0) + 1
     startReferee(ctx, { task: index })
@@ -79,7 +85,7 @@ function volunteerRate({ config, referee }: CoordinatorState): number {
  */
 export function needsConfirmation(
   { nodes, referee, accusations, config }: CoordinatorState,
-  witnesses: readonly Witness[],
+  witnesses: readonly AcceptedVoteRecord[],
 ): boolean {
   if (witnesses.some(({ node }) => nodes[node]?.accused)) return true
   // A node that resumed from a checkpoint vouches only for the part after it, and f+1 liars can forge a checkpoint.

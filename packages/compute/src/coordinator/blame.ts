@@ -1,4 +1,4 @@
-import { causeOf, isVolunteerLimit } from './failures.ts'
+import { classifyFailure, isVolunteerLimitCode } from './failures.ts'
 
 /**
  * How a lost lease is attributed to its node.
@@ -56,14 +56,14 @@ export function blameOf(reason: string): Blame {
   if (FAILURES.has(reason) || /^(fault|wasm|codec|signature)\//.test(reason)) return 'failure'
   if (OVERLOADS.has(reason)) return 'rest'
   if (ABSENCES.has(reason)) return 'away'
-  if (reason === 'consent/storage-never' || isVolunteerLimit(reason)) return 'misfit'
+  if (reason === 'consent/storage-never' || isVolunteerLimitCode(reason)) return 'misfit'
   if (UNATTRIBUTED.has(reason) || reason.startsWith('consent/')) return 'none'
   return 'strike'
 }
 
 /** Whether the loss is no fault of the node: it was interrupted, or the task is too large or malformed. */
-export function isBlameless(reason: string): boolean {
-  return BLAMELESS.has(reason) || (causeOf(reason) ?? 'engine') !== 'engine'
+export function isBlamelessLoss(reason: string): boolean {
+  return BLAMELESS.has(reason) || (classifyFailure(reason) ?? 'engine') !== 'engine'
 }
 
 /**
@@ -71,7 +71,7 @@ export function isBlameless(reason: string): boolean {
  * own computer is not an incident.
  */
 export function incidentOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
-  if (isBlameless(reason)) return undefined
+  if (isBlamelessLoss(reason)) return undefined
   switch (blameOf(reason)) {
     case 'failure':
     case 'strike':

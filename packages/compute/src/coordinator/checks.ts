@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import { penalizeNode } from './pool.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { CheckVerdict } from './types.ts'
@@ -18,7 +18,7 @@ export function awaitsCheck({ config }: CoordinatorState, { vote, check }: Lease
 }
 
 /** Requests a check of a result that was just revealed, or whose check a restart interrupted. */
-export function requestCheck(ctx: Context, lease: LeaseRecord): void {
+export function requestCheck(ctx: StepContext, lease: LeaseRecord): void {
   if (lease.stage !== 'revealed' || lease.vote === null || !awaitsCheck(ctx.state, lease)) return
   const { id, node, task, vote } = lease
   ctx.effects.push({ type: 'check', lease: id, node, task, output: vote.output })
@@ -54,7 +54,12 @@ function lastRemark(checked: readonly LeaseRecord[]): string {
 }
 
 /** Records a verdict. A rejected node gets less work but is not accused yet, because the checker may be faulty. */
-export function recordVerdict(ctx: Context, lease: LeaseRecord, verdict: CheckVerdict, remark: string): void {
+export function recordVerdict(
+  ctx: StepContext,
+  lease: LeaseRecord,
+  verdict: CheckVerdict,
+  remark: string,
+): void {
   lease.check = { verdict, remark }
   ctx.changes.add(`lease/${lease.id}`)
   const node = ctx.state.nodes[lease.node]
@@ -75,7 +80,7 @@ function isRejected({ check }: LeaseRecord): boolean {
  * task, and those whose first result is still unchecked. Fabricating results is fast, so a cheating node would
  * otherwise take most tasks before it is caught.
  */
-export function suspectNodes(state: CoordinatorState): ReadonlySet<NodeId> {
+export function findSuspectNodes(state: CoordinatorState): ReadonlySet<NodeId> {
   const suspects = new Set<NodeId>()
   if (state.config.check === undefined) return suspects
   for (const lease of state.leases.values()) {

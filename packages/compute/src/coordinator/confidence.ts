@@ -3,7 +3,7 @@ import { refereeBudget } from './referee.ts'
 import type { CoordinatorState } from './state.ts'
 
 /** How thoroughly a campaign's results were verified. */
-export interface Confidence {
+export interface VerificationStats {
   /** Number of accepted results. */
   readonly results: number
   /** Number of results that were chosen at random and recomputed by a volunteer or by the requester. */
@@ -31,7 +31,7 @@ const HONEST_SHARE = 0.5
  * result with probability q, n wrong results all escape with probability (1 - q)^n. `wrongAtMost` is the largest n for
  * which that probability is at least 5 %, plus the number of disputed results that only a majority decided.
  */
-export function confidenceOf(state: CoordinatorState): Confidence | undefined {
+export function confidenceOf(state: CoordinatorState): VerificationStats | undefined {
   if (state.config.referee === undefined) return undefined
   const count = {
     results: 0,

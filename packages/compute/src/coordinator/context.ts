@@ -4,7 +4,7 @@ import type { CoordinatorState } from './state.ts'
 import type { RecordKey } from './types.ts'
 
 /** The working set of one step: the state being mutated, the event's time and the effects produced so far. */
-export interface Context {
+export interface StepContext {
   readonly state: CoordinatorState
   readonly now: Timestamp
   readonly effects: CoordinatorEffect[]

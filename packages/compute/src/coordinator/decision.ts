@@ -1,33 +1,39 @@
 import type { Digest } from '@askee/core'
 import { awaitsCheck, decideByChecker } from './checks.ts'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import { awaitOrStartDispute, discardCheaterVotes } from './disputes.ts'
 import {
-  contradictionReason,
+  describeConflictingQuorums,
+  findUnconfirmedMajorityEngine,
   meetsEnginePolicy,
   missingEngineReason,
-  singleEngineMajority,
 } from './engines.ts'
-import { loseLease, settleLease } from './leases.ts'
+import { handleLostLease, settleLease } from './leases.ts'
 import {
-  CONFIRMATIONS,
   isConfirmed,
   isProvisional,
   nextUnreplicatedStep,
+  REQUIRED_CONFIRMATIONS,
   recordConfirmation,
   requireQuorum,
   unreplicatedLeases,
 } from './provisional.ts'
 import { plannedReplicas } from './referee.ts'
 import { nextRefereedStep } from './refereed-decision.ts'
-import { isLate, maxReplicas, recordTurnaround, replicasForQuorum, wantReplicas } from './replicas.ts'
-import { considerReveal, requestReveal } from './reveals.ts'
 import {
-  doubtNode,
-  recordConspiracy,
+  maxReplicas,
+  needsBackupReplica,
+  recordTurnaround,
+  replicasForQuorum,
+  requestReplicas,
+} from './replicas.ts'
+import { requestReveal, requestRevealsIfReady } from './reveals.ts'
+import {
+  markNodeSuspect,
+  recordAcceptedVote,
+  recordCollusion,
   recordCorrection,
   recordLie,
-  recordWitness,
   reopenTask,
 } from './review.ts'
 import type { LeaseRecord, TaskOutcome, TaskRecord } from './state.ts'
@@ -35,7 +41,7 @@ import type { EngineName } from './types.ts'
 import { groupVotes, type LeasesByStage, leasesByStage, voteKey } from './votes.ts'
 
 /** Re-evaluates a task after one of its leases changed: decides it, requests reveals or adds replicas. */
-export function evaluateTask(ctx: Context, index: number): void {
+export function evaluateTask(ctx: StepContext, index: number): void {
   const { config, tasks } = ctx.state
   const task = tasks[index]
   if (task === undefined) return
@@ -53,10 +59,10 @@ export function evaluateTask(ctx: Context, index: number): void {
   }
 }
 
-function evaluateRefereed(ctx: Context, index: number, task: TaskRecord): void {
+function evaluateRefereed(ctx: StepContext, index: number, task: TaskRecord): void {
   const stages = leasesByStage(ctx.state, task)
   const next = nextRefereedStep(ctx, index, task, stages)
-  if (next.kind === 'accepted') accept(ctx, index, task, next.winners)
+  if (next.kind === 'accepted') acceptResult(ctx, index, task, next.winners)
   else if (next.kind === 'undecidable') markUndecidable(ctx, index, next.reason)
   else if (next.kind === 'no-quorum') seekQuorum(ctx, index, task, stages)
 }
@@ -66,7 +72,7 @@ function evaluateRefereed(ctx: Context, index: number, task: TaskRecord): void {
  * engines as the campaign requires, and no other group could still reach f+1. With at most f faulty voters one of the f+1
  * is honest, so the result is correct.
  */
-function evaluateVotes(ctx: Context, index: number, task: TaskRecord): void {
+function evaluateVotes(ctx: StepContext, index: number, task: TaskRecord): void {
   const { config } = ctx.state
   const stages = leasesByStage(ctx.state, task)
   const [leading = [], second = []] = groupVotes(stages.revealed)
@@ -78,11 +84,11 @@ function evaluateVotes(ctx: Context, index: number, task: TaskRecord): void {
       return
     }
     if (second.length > config.f) {
-      markUndecidable(ctx, index, contradictionReason(leading, second))
+      markUndecidable(ctx, index, describeConflictingQuorums(leading, second))
       return
     }
     if (meetsEnginePolicy(config, leading)) {
-      accept(ctx, index, task, leading)
+      acceptResult(ctx, index, task, leading)
       return
     }
   }
@@ -90,17 +96,17 @@ function evaluateVotes(ctx: Context, index: number, task: TaskRecord): void {
 }
 
 /** Adds replicas and requests reveals until f+1 votes are equal, or gives up. */
-function seekQuorum(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): void {
+function seekQuorum(ctx: StepContext, index: number, task: TaskRecord, stages: LeasesByStage): void {
   const { config } = ctx.state
   const best = groupVotes(stages.revealed)[0]?.length ?? 0
   // Until its last replica is released, a task has no quorum by design.
   const wanted = task.lastReplica === 'held' ? 0 : replicasForQuorum(ctx, task, stages, best)
-  wantReplicas(ctx, index, task, wanted)
+  requestReplicas(ctx, index, task, wanted)
   if (task.wanted <= maxReplicas(ctx)) {
-    considerReveal(ctx, index, task, leasesByStage(ctx.state, task))
+    requestRevealsIfReady(ctx, index, task, leasesByStage(ctx.state, task))
     return
   }
-  const alone = singleEngineMajority(config, stages.revealed)
+  const alone = findUnconfirmedMajorityEngine(config, stages.revealed)
   markUndecidable(
     ctx,
     index,
@@ -111,16 +117,22 @@ function seekQuorum(ctx: Context, index: number, task: TaskRecord, stages: Lease
 }
 
 /** Evaluates a task of a campaign with a checker, where each result is revealed without waiting for others. */
-function evaluateChecked(ctx: Context, index: number, task: TaskRecord): void {
+function evaluateChecked(ctx: StepContext, index: number, task: TaskRecord): void {
   const stages = leasesByStage(ctx.state, task)
   for (const lease of stages.committed) requestReveal(ctx, lease)
   const next = decideByChecker(ctx.state, stages.revealed)
-  if (next.kind === 'accepted') accept(ctx, index, task, next.winners)
+  if (next.kind === 'accepted') acceptResult(ctx, index, task, next.winners)
   else if (next.kind === 'undecidable') markUndecidable(ctx, index, next.reason)
-  else wantReplicas(ctx, index, task, next.wanted + (isLate(ctx, stages) ? stages.live.length : 0))
+  else
+    requestReplicas(
+      ctx,
+      index,
+      task,
+      next.wanted + (needsBackupReplica(ctx, stages) ? stages.live.length : 0),
+    )
 }
 
-function close(ctx: Context, index: number, task: TaskRecord, outcome: TaskOutcome): void {
+function close(ctx: StepContext, index: number, task: TaskRecord, outcome: TaskOutcome): void {
   task.outcome = outcome
   ctx.state.open--
   delete ctx.state.active[index]
@@ -133,7 +145,12 @@ function close(ctx: Context, index: number, task: TaskRecord, outcome: TaskOutco
 }
 
 /** Accepts a result for the task: the referee's if the referee ran the task, otherwise that of the winning leases. */
-export function accept(ctx: Context, index: number, task: TaskRecord, winners: readonly LeaseRecord[]): void {
+export function acceptResult(
+  ctx: StepContext,
+  index: number,
+  task: TaskRecord,
+  winners: readonly LeaseRecord[],
+): void {
   const { config } = ctx.state
   const vote = task.reference?.vote ?? winners[0]?.vote
   if (vote === null || vote === undefined) return
@@ -162,7 +179,7 @@ export function accept(ctx: Context, index: number, task: TaskRecord, winners: r
 }
 
 /** Ends a task without a result, and without blame or credit for any node. */
-export function markUndecidable(ctx: Context, index: number, reason: string): void {
+export function markUndecidable(ctx: StepContext, index: number, reason: string): void {
   const task = ctx.state.tasks[index]
   if (task === undefined || task.outcome !== null) return
   close(ctx, index, task, { kind: 'undecidable', reason })
@@ -174,7 +191,7 @@ export function markUndecidable(ctx: Context, index: number, reason: string): vo
  * Settles the leases of a decided task. Committed replicas must still reveal, to receive credit or blame. With a referee, a
  * late answer that differs reopens the task.
  */
-function settleDecidedTask(ctx: Context, index: number, task: TaskRecord): void {
+function settleDecidedTask(ctx: StepContext, index: number, task: TaskRecord): void {
   const { config, nodes } = ctx.state
   const { outcome } = task
   if (outcome === null) return
@@ -215,12 +232,12 @@ function settleDecidedTask(ctx: Context, index: number, task: TaskRecord): void 
  * Credits a lease whose result is correct.
  * @param wrong the number of wrong results for the task
  */
-function creditAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong: number): void {
+function creditAnswer(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, wrong: number): void {
   // An unreplicated result is no evidence for the node's reputation.
   const isEvidence = task.single === undefined && !lease.isSettled
   if (isEvidence) ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'agreed' })
   if (lease.engine !== null) countEngine(ctx, lease.task, task, lease.engine)
-  recordWitness(ctx, task, lease, wrong)
+  recordAcceptedVote(ctx, task, lease, wrong)
   settleLease(ctx, lease, 'accepted')
   if (isEvidence) confirmEarlierResults(ctx, lease)
 }
@@ -229,52 +246,57 @@ function creditAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong:
  * Handles a result that differs from the accepted one. In a campaign with a referee, the node is accused only if the
  * referee ran the task and the node did not resume from another node's checkpoint, which may have been forged.
  */
-function rejectAnswer(ctx: Context, task: TaskRecord, lease: LeaseRecord, against: readonly Digest[]): void {
+function rejectAnswer(
+  ctx: StepContext,
+  task: TaskRecord,
+  lease: LeaseRecord,
+  against: readonly Digest[],
+): void {
   const isMisled = task.checkpoint !== undefined || lease.isResumed
   if (ctx.state.config.referee !== undefined && (task.reference === undefined || isMisled)) {
-    doubtNode(ctx, lease.node)
-    if (task.reference !== undefined) recordConspiracy(ctx)
+    markNodeSuspect(ctx, lease.node)
+    if (task.reference !== undefined) recordCollusion(ctx)
     settleLease(ctx, lease, 'cancelled')
     return
   }
   if (task.single === undefined) ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
   settleLease(ctx, lease, 'rejected')
-  accuse(ctx, lease, 'wrong-result', lease.task, against)
+  accuseNode(ctx, lease, 'wrong-result', lease.task, against)
 }
 
 /**
  * Records a confirmed result, and accepts the node's earlier unreplicated results that now have enough confirmations.
  */
-function confirmEarlierResults(ctx: Context, right: LeaseRecord): void {
+function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
   recordConfirmation(ctx, right)
   const own = unreplicatedLeases(ctx.state).filter(({ node }) => node === right.node)
   acceptUnreplicated(
     ctx,
-    own.filter((lease) => isConfirmed(ctx.state, lease, CONFIRMATIONS)),
+    own.filter((lease) => isConfirmed(ctx.state, lease, REQUIRED_CONFIRMATIONS)),
   )
 }
 
 /** Accepts the unreplicated results of these leases. */
-export function acceptUnreplicated(ctx: Context, leases: readonly LeaseRecord[]): void {
+export function acceptUnreplicated(ctx: StepContext, leases: readonly LeaseRecord[]): void {
   for (const lease of leases) {
     const task = ctx.state.tasks[lease.task]
-    if (task !== undefined && isProvisional(ctx.state, task)) accept(ctx, lease.task, task, [lease])
+    if (task !== undefined && isProvisional(ctx.state, task)) acceptResult(ctx, lease.task, task, [lease])
   }
 }
 
-function countEngine(ctx: Context, index: number, task: TaskRecord, engine: EngineName): void {
+function countEngine(ctx: StepContext, index: number, task: TaskRecord, engine: EngineName): void {
   task.agreed = { ...task.agreed, [engine]: (task.agreed?.[engine] ?? 0) + 1 }
   ctx.changes.add(`task/${index}`)
 }
 
 /** Cancels a replica of a decided task. Its node gets a strike if it had enough time and reported no progress. */
-export function cancelStraggler(ctx: Context, lease: LeaseRecord): void {
+export function cancelStraggler(ctx: StepContext, lease: LeaseRecord): void {
   const { id, node } = lease
   // A replica that reports progress is slower or throttled, which is its owner's right.
   const isIdle = !lease.away && (lease.progress?.spent ?? 0) === 0
   const late = isIdle && ctx.now - lease.issued >= ctx.state.config.policy.stragglerFloor
-  loseLease(ctx, lease, late ? 'straggler' : 'not-needed', late ? 'strike' : 'none')
+  handleLostLease(ctx, lease, late ? 'straggler' : 'not-needed', late ? 'strike' : 'none')
   ctx.state.unsettled[id] = { node, outcome: 'cancelled', credit: '0', receipt: null }
   ctx.changes.add(`settlement/${id}`)
   ctx.effects.push({ type: 'settle', lease: id, node, outcome: 'cancelled', credit: '0', receipt: null })
@@ -288,8 +310,8 @@ function documentsOf(leases: readonly LeaseRecord[]): Digest[] {
 }
 
 /** Records a proven offence and excludes the node from this campaign. */
-export function accuse(
-  ctx: Context,
+export function accuseNode(
+  ctx: StepContext,
   lease: LeaseRecord,
   offence: 'wrong-result' | 'broken-commitment',
   task: number,
@@ -312,14 +334,14 @@ export function accuse(
 }
 
 /** Handles a reveal that does not match its commitment: the vote is discarded and the commitment is the evidence. */
-export function handleBrokenCommitment(ctx: Context, lease: LeaseRecord): void {
+export function handleBrokenCommitment(ctx: StepContext, lease: LeaseRecord): void {
   ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
-  accuse(ctx, lease, 'broken-commitment', lease.task, [])
+  accuseNode(ctx, lease, 'broken-commitment', lease.task, [])
   settleLease(ctx, lease, 'rejected')
 }
 
 /** Excludes an accused node and reassigns its uncommitted leases. */
-function expel(ctx: Context, accused: LeaseRecord): void {
+function expel(ctx: StepContext, accused: LeaseRecord): void {
   const node = ctx.state.nodes[accused.node]
   if (node === undefined || node.accused) return
   node.accused = true
@@ -328,7 +350,7 @@ function expel(ctx: Context, accused: LeaseRecord): void {
 }
 
 /** Replicates a task that was assigned to a single trusted node. */
-export function replicateTask(ctx: Context, index: number): void {
+export function replicateTask(ctx: StepContext, index: number): void {
   const task = ctx.state.tasks[index]
   if (task === undefined) return
   requireQuorum(ctx, index, task)
@@ -338,12 +360,12 @@ export function replicateTask(ctx: Context, index: number): void {
 /**
  * Reassigns the uncommitted leases of a departed or excluded node. A disconnected node keeps them in case it returns.
  */
-export function dropLiveLeases(ctx: Context, node: LeaseRecord['node'], reason: string): void {
+export function dropLiveLeases(ctx: StepContext, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
   for (const lease of [...ctx.state.leases.values()]) {
     if (lease.node !== node || lease.stage !== 'live') continue
     touched.add(lease.task)
-    loseLease(ctx, lease, reason, reason === 'disconnected' ? 'away' : 'none')
+    handleLostLease(ctx, lease, reason, reason === 'disconnected' ? 'away' : 'none')
   }
   for (const index of touched) evaluateTask(ctx, index)
 }

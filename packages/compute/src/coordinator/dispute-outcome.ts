@@ -1,11 +1,11 @@
-import type { Context } from './context.ts'
-import { accuse, evaluateTask } from './decision.ts'
+import type { StepContext } from './context.ts'
+import { accuseNode, evaluateTask } from './decision.ts'
 import type { CoordinatorEvent } from './events.ts'
-import { loseLease, settleLease } from './leases.ts'
+import { handleLostLease, settleLease } from './leases.ts'
 import type { LeaseRecord } from './state.ts'
 
 /** Applies a dispute's outcome: accuses nodes with a fraud proof against them, and drops unresponsive nodes' leases. */
-export function endDispute(ctx: Context, event: CoordinatorEvent & { type: 'disputed' }): void {
+export function endDispute(ctx: StepContext, event: CoordinatorEvent & { type: 'disputed' }): void {
   const task = ctx.state.tasks[event.task]
   // The task may have been decided meanwhile, or be in a dispute between other leases.
   if (task === undefined || task.dispute?.toString() !== event.leases.toString()) return
@@ -19,14 +19,14 @@ export function endDispute(ctx: Context, event: CoordinatorEvent & { type: 'disp
     const lease = ctx.state.leases.get(id)
     if (lease === undefined) continue
     for (const index of endDisputesOf(ctx, lease.node)) touched.add(index)
-    if (!isRefereed) loseLease(ctx, lease, reason)
+    if (!isRefereed) handleLostLease(ctx, lease, reason)
   }
   for (const { lease: id, proof } of event.guilty) {
     const lease = ctx.state.leases.get(id)
     const node = lease && ctx.state.nodes[lease.node]
     if (lease === undefined || node === undefined) continue
     ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
-    accuse(ctx, lease, 'wrong-result', event.task, [], proof)
+    accuseNode(ctx, lease, 'wrong-result', event.task, [], proof)
     settleLease(ctx, lease, 'rejected')
     node.isProven = true
     ctx.changes.add(`node/${node.id}`)
@@ -36,7 +36,7 @@ export function endDispute(ctx: Context, event: CoordinatorEvent & { type: 'disp
 }
 
 /** Ends an unresponsive node's disputes and excludes it from new ones. Returns the affected tasks. */
-function endDisputesOf(ctx: Context, id: LeaseRecord['node']): number[] {
+function endDisputesOf(ctx: StepContext, id: LeaseRecord['node']): number[] {
   const node = ctx.state.nodes[id]
   if (node?.features !== undefined) {
     node.features = node.features.filter((feature) => feature !== 'disputes')

@@ -1,4 +1,4 @@
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import { settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { groupVotes, type LeasesByStage, leasesByStage } from './votes.ts'
@@ -24,7 +24,7 @@ function disputantsOf(
 
 /** Whether the task is waiting for a dispute. Starts one if possible when no other replica is outstanding. */
 export function awaitOrStartDispute(
-  ctx: Context,
+  ctx: StepContext,
   index: number,
   task: TaskRecord,
   stages: LeasesByStage,
@@ -37,7 +37,12 @@ export function awaitOrStartDispute(
 }
 
 /** Starts a dispute between two different results of a task. Returns false if their nodes cannot take part. */
-export function startDispute(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): boolean {
+export function startDispute(
+  ctx: StepContext,
+  index: number,
+  task: TaskRecord,
+  stages: LeasesByStage,
+): boolean {
   const disputants = disputantsOf(ctx.state, task, groupVotes(stages.revealed))
   if (disputants === undefined) return false
   const leases = [disputants[0].id, disputants[1].id] as const
@@ -48,7 +53,7 @@ export function startDispute(ctx: Context, index: number, task: TaskRecord, stag
 }
 
 /** Discards the votes of nodes that are proven to have cheated, and ends the disputes about those votes. */
-export function discardCheaterVotes(ctx: Context, index: number, task: TaskRecord): void {
+export function discardCheaterVotes(ctx: StepContext, index: number, task: TaskRecord): void {
   for (const lease of leasesByStage(ctx.state, task).revealed) {
     const node = ctx.state.nodes[lease.node]
     // With a referee, every accusation is proven.

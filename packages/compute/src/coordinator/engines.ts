@@ -5,7 +5,7 @@ import { groupVotes, leasesByStage, missingReplicas } from './votes.ts'
 type HasEngine = Pick<NodeRecord, 'engine'>
 
 /** Returns the engine that all the given nodes or leases report, or null if they report several or none. */
-export function onlyEngine(all: Iterable<HasEngine>): EngineName | null {
+export function findSharedEngine(all: Iterable<HasEngine>): EngineName | null {
   let only: EngineName | null = null
   for (const { engine } of all) {
     if (only !== null && engine !== null && engine !== only) return null
@@ -31,19 +31,19 @@ export function excludedEngine(state: CoordinatorState, task: TaskRecord): Engin
   if (state.config.engines !== 'diverse') return null
   if (task.reference !== undefined) return task.reference.engine
   const { live, committed, asked, revealed } = leasesByStage(state, task)
-  const agreed = singleEngineMajority(state.config, revealed)
+  const agreed = findUnconfirmedMajorityEngine(state.config, revealed)
   if (agreed !== null || missingReplicas(state, task) > 1) return agreed
-  return onlyEngine([...live, ...committed, ...asked, ...revealed])
+  return findSharedEngine([...live, ...committed, ...asked, ...revealed])
 }
 
 /** If a diverse campaign has f+1 equal votes that all come from one engine, returns that engine; otherwise null. */
-export function singleEngineMajority(
+export function findUnconfirmedMajorityEngine(
   config: CoordinatorConfig,
   revealed: readonly LeaseRecord[],
 ): EngineName | null {
   if (config.engines !== 'diverse') return null
   const leading = groupVotes(revealed)[0] ?? []
-  return leading.length > config.f ? onlyEngine(leading) : null
+  return leading.length > config.f ? findSharedEngine(leading) : null
 }
 
 /**
@@ -60,8 +60,8 @@ export function missingEngineReason(engine: EngineName): string {
 }
 
 /** Returns the reason reported for a task that is undecidable because two results have f+1 votes each. */
-export function contradictionReason(one: readonly HasEngine[], other: readonly HasEngine[]): string {
-  const engines = [onlyEngine(one), onlyEngine(other)]
+export function describeConflictingQuorums(one: readonly HasEngine[], other: readonly HasEngine[]): string {
+  const engines = [findSharedEngine(one), findSharedEngine(other)]
   const differ = engines[0] !== engines[1] && !engines.includes(null)
   return differ
     ? `the engines disagree: ${engines.join(' and ')} have f+1 votes each for different results, so either an engine or more than f nodes are faulty`

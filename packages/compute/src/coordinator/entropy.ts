@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { LeaseId } from '@askee/core'
 
 /** Derives lease ids and tie-breakers from an event's seed, so that replaying the event gives the same values. */
-export class Entropy {
+export class SeededIdGenerator {
   readonly #seed: string
   #count = 0
 

@@ -8,8 +8,8 @@ import type {
   Disputants,
   DisputeOutcome,
   EngineName,
+  RefereeResult,
   RefereeRun,
-  Reference,
   Vote,
 } from './types.ts'
 
@@ -125,7 +125,7 @@ export type CoordinatorEvent =
       readonly type: 'refereed'
       readonly now: Timestamp
       readonly task: number
-      readonly reference: Reference | null
+      readonly reference: RefereeResult | null
       readonly cpuTime: Milliseconds
     }
   /** The settlements of these leases were delivered or are undeliverable. */

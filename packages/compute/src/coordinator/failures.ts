@@ -1,5 +1,5 @@
 import type { Milliseconds, NodeId } from '@askee/core'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import {
   type CoordinatorState,
   DEFAULT_POLICY,
@@ -27,8 +27,8 @@ export interface TaskFailure {
 }
 
 /** Error codes for a task that exceeded the volunteer's own limits, which are lower than the campaign's. */
-export const OVER_VOLUNTEER_TIME = 'consent/task-time'
-export const OVER_VOLUNTEER_MEMORY = 'consent/task-memory'
+export const VOLUNTEER_TIME_LIMIT_CODE = 'consent/task-time'
+export const VOLUNTEER_MEMORY_LIMIT_CODE = 'consent/task-memory'
 
 const MESSAGES: Readonly<Record<FailureCause, string>> = {
   time: 'the task exceeded its time limit',
@@ -44,33 +44,33 @@ export const MAX_ATTEMPTS = 4
 const ATTEMPTS: Readonly<Partial<Record<FailureCause, number>>> = { time: 1, module: 2, memory: 2 }
 
 /** Maps a worker's error code to a failure cause; undefined if the code does not mean that the task itself failed. */
-export function causeOf(code: string): FailureCause | undefined {
+export function classifyFailure(code: string): FailureCause | undefined {
   if (code === 'fault/wall-time') return 'time'
   if (code === 'fault/host-memory') return 'memory'
-  if (code === OVER_VOLUNTEER_TIME) return 'volunteer-time'
-  if (code === OVER_VOLUNTEER_MEMORY) return 'volunteer-memory'
+  if (code === VOLUNTEER_TIME_LIMIT_CODE) return 'volunteer-time'
+  if (code === VOLUNTEER_MEMORY_LIMIT_CODE) return 'volunteer-memory'
   if (code === 'fault/module' || code.startsWith('wasm/')) return 'module'
   return code.startsWith('fault/') || code === 'compute/internal' ? 'engine' : undefined
 }
 
 /** Returns how many of a node's `MAX_ATTEMPTS` at a task a failure with this code uses up. */
 export function attemptsUsedBy(code: string): number {
-  const cause = causeOf(code)
+  const cause = classifyFailure(code)
   return MAX_ATTEMPTS / ((cause && ATTEMPTS[cause]) ?? MAX_ATTEMPTS)
 }
 
-export function isVolunteerLimit(code: string): boolean {
-  return code === OVER_VOLUNTEER_TIME || code === OVER_VOLUNTEER_MEMORY
+export function isVolunteerLimitCode(code: string): boolean {
+  return code === VOLUNTEER_TIME_LIMIT_CODE || code === VOLUNTEER_MEMORY_LIMIT_CODE
 }
 
 /** Records a task failure that a worker reported, for the campaign report and for deciding when to give up. */
 export function recordFailure(
-  { changes }: Context,
+  { changes }: StepContext,
   task: TaskRecord,
   lease: LeaseRecord,
   code: string,
 ): void {
-  if (causeOf(code) === undefined) return
+  if (classifyFailure(code) === undefined) return
   const cpuTime = lease.progress?.cpuTime
   task.failures = { ...task.failures, [lease.node]: { code, ...(cpuTime !== undefined && { cpuTime }) } }
   changes.add(`task/${lease.task}`)
@@ -80,7 +80,7 @@ export function recordFailure(
  * Whether to give up on a task that no node is computing. It must have failed for 2f+3 operators, or have had no
  * eligible volunteer for a grace period, so that one volunteer cannot fail a task that another can compute.
  */
-export function hasFailed({ state, now }: Context, task: TaskRecord): boolean {
+export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord): boolean {
   if (task.failures === undefined) return false
   const leases = task.leases.flatMap((id) => state.leases.get(id) ?? [])
   if (leases.some(({ stage, away }) => !away && (stage === 'live' || stage === 'asked'))) return false
@@ -111,13 +111,13 @@ function hasRunningTasks({ leases }: CoordinatorState): boolean {
  * Returns the most frequent failure of a task without a result. Failures caused by a volunteer's own limits count only
  * if there are no others.
  */
-export function failureOf({ failures, outcome }: TaskRecord): TaskFailure | undefined {
+export function summarizeTaskFailure({ failures, outcome }: TaskRecord): TaskFailure | undefined {
   if (failures === undefined || outcome?.kind === 'accepted') return undefined
   const all: FailureRecord[] = Object.values(failures)
-  const own = all.filter(({ code }) => !isVolunteerLimit(code))
+  const own = all.filter(({ code }) => !isVolunteerLimitCode(code))
   const groups = [...Map.groupBy(own.length > 0 ? own : all, ({ code }) => code).values()]
   const [[{ code, cpuTime }]] = groups.sort((a, b) => b.length - a.length) as [[FailureRecord]]
-  const cause = causeOf(code) ?? 'engine'
+  const cause = classifyFailure(code) ?? 'engine'
   const message = cause === 'module' || cause === 'engine' ? `${MESSAGES[cause]} (${code})` : MESSAGES[cause]
   return {
     cause,

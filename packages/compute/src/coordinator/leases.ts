@@ -1,6 +1,6 @@
 import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
-import { type Blame, blameOf, isBlameless } from './blame.ts'
-import type { Context } from './context.ts'
+import { type Blame, blameOf, isBlamelessLoss } from './blame.ts'
+import type { StepContext } from './context.ts'
 import { recordFailure } from './failures.ts'
 import { backOffAfterFailure, backOffBusyNode, markTaskTooLarge, penalizeNode } from './pool.ts'
 import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
@@ -9,18 +9,18 @@ import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 
 /** Returns the lease only if this node holds it, so that a node's messages cannot affect other nodes' leases. */
-export function leaseOf(ctx: Context, lease: LeaseId, node: NodeId): LeaseRecord | undefined {
+export function findLeaseHeldBy(ctx: StepContext, lease: LeaseId, node: NodeId): LeaseRecord | undefined {
   const record = ctx.state.leases.get(lease)
   return record?.node === node ? record : undefined
 }
 
 /** Stops monitoring a lease that has committed or ended, and subtracts it from its node's in-flight count. */
-export function releaseLeaseSlot(ctx: Context, lease: LeaseRecord): void {
+export function releaseLeaseSlot(ctx: StepContext, lease: LeaseRecord): void {
   if (lease.stage === 'live' || lease.away) ctx.effects.push({ type: 'unwatch', lease: lease.id })
   if (lease.stage === 'live' && !lease.away) changeLoad(ctx, lease.node, -1)
 }
 
-function changeLoad(ctx: Context, id: NodeId, by: 1 | -1): void {
+function changeLoad(ctx: StepContext, id: NodeId, by: 1 | -1): void {
   const node = ctx.state.nodes[id]
   if (node === undefined) return
   node.inFlight += by
@@ -28,7 +28,7 @@ function changeLoad(ctx: Context, id: NodeId, by: 1 | -1): void {
   ctx.changes.add(`node/${id}`)
 }
 
-function removeLease(ctx: Context, lease: LeaseRecord): void {
+function removeLease(ctx: StepContext, lease: LeaseRecord): void {
   releaseLeaseSlot(ctx, lease)
   ctx.state.leases.delete(lease.id)
   const task = ctx.state.tasks[lease.task]
@@ -41,8 +41,8 @@ function removeLease(ctx: Context, lease: LeaseRecord): void {
  * task then needs another replica, so the caller must re-evaluate the task.
  * @param blame overrides the classification derived from `cause`
  */
-export function loseLease(
-  ctx: Context,
+export function handleLostLease(
+  ctx: StepContext,
   lease: LeaseRecord,
   cause: string,
   blame: Blame = blameOf(cause),
@@ -62,8 +62,8 @@ export function loseLease(
   if (node !== undefined) {
     if (task !== undefined && blame === 'misfit') markTaskTooLarge(ctx, task, lease.task, node, reason)
     if (blame === 'away') {
-      if (isNewLoss && !isBlameless(reason)) penalizeNode(ctx, node)
-    } else if (blame === 'rest' || isBlameless(reason)) backOffBusyNode(ctx, node)
+      if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
+    } else if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
     else if (blame !== 'none') penalizeNode(ctx, node)
     // A node without consent gets no more requests. It offers again once it has a new consent.
     if (reason.startsWith('consent/') && blame === 'none') {
@@ -80,14 +80,14 @@ export function loseLease(
  * Marks a node that committed to a result but never revealed it, so that its results are always replicated. A cheater
  * can tell from a delayed reveal request that it is being checked, and would otherwise escape by disappearing.
  */
-function markWithholder({ state, changes }: Context, { node: id, commitment }: LeaseRecord): void {
+function markWithholder({ state, changes }: StepContext, { node: id, commitment }: LeaseRecord): void {
   const node = state.nodes[id]
   if (state.config.adaptive === undefined || commitment === null || node === undefined) return
   node.isSecretive = true
   changes.add(`node/${id}`)
 }
 
-function setAway(ctx: Context, task: TaskRecord, lease: LeaseRecord, isFrozen: boolean): void {
+function setAway(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, isFrozen: boolean): void {
   if (lease.away) return
   if (isFrozen) lease.frozen = true
   if (lease.stage === 'live' && lease.progress !== undefined) {
@@ -106,22 +106,26 @@ function setAway(ctx: Context, task: TaskRecord, lease: LeaseRecord, isFrozen: b
 }
 
 /** Restores an away lease whose node has returned. The caller must evaluate its task. */
-export function restoreLease(ctx: Context, lease: LeaseRecord): void {
+export function restoreLease(ctx: StepContext, lease: LeaseRecord): void {
   if (!lease.away) return
   if (lease.stage === 'live') changeLoad(ctx, lease.node, 1)
   else ctx.effects.push({ type: 'unwatch', lease: lease.id })
-  clearAbsence(lease)
+  clearAwayState(lease)
   ctx.changes.add(`lease/${lease.id}`)
 }
 
-export function clearAbsence(lease: LeaseRecord): void {
+export function clearAwayState(lease: LeaseRecord): void {
   delete lease.away
   delete lease.awaitedUntil
   delete lease.frozen
 }
 
 /** Ends a lease and emits the settlement for its worker. */
-export function settleLease(ctx: Context, lease: LeaseRecord, outcome: SettlementRecord['outcome']): void {
+export function settleLease(
+  ctx: StepContext,
+  lease: LeaseRecord,
+  outcome: SettlementRecord['outcome'],
+): void {
   const credit = outcome === 'accepted' && lease.vote !== null ? lease.vote.fuel : '0'
   removeLease(ctx, lease)
   if (lease.isSettled) {
@@ -136,7 +140,7 @@ export function settleLease(ctx: Context, lease: LeaseRecord, outcome: Settlemen
   ctx.effects.push({ type: 'settle', lease: lease.id, ...settlement })
 }
 
-function addCredit({ state, changes }: Context, node: NodeId, fuel: bigint): void {
+function addCredit({ state, changes }: StepContext, node: NodeId, fuel: bigint): void {
   if (fuel === 0n) return
   state.credit[node] = (BigInt(state.credit[node] ?? '0') + fuel).toString()
   changes.add(`credit/${node}`)

@@ -2,7 +2,7 @@ import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
 
 interface WatchedLease {
   readonly node: NodeId
-  heard: number
+  lastSeen: number
   expires: number
   /** `unknown` if the lease was assigned before a restart, so the worker may never have received it. */
   delivery: 'sent' | 'unknown'
@@ -56,7 +56,7 @@ export function monitorLease(
   expires: number,
   delivery: WatchedLease['delivery'] = 'sent',
 ): void {
-  state.leases.set(lease, { node, heard: now, expires, delivery, silent: false })
+  state.leases.set(lease, { node, lastSeen: now, expires, delivery, silent: false })
 }
 
 /** Stops monitoring a lease that committed, returned or ended. */
@@ -99,8 +99,8 @@ export function recordHeartbeat(
     const lease = state.leases.get(id)
     if (lease?.node !== node) continue
     // A machine that slept has as much time left as before.
-    if (now - lease.heard >= state.silence) lease.expires += now - lease.heard
-    lease.heard = now
+    if (now - lease.lastSeen >= state.silence) lease.expires += now - lease.lastSeen
+    lease.lastSeen = now
     lease.delivery = 'sent'
     lease.silent = false
   }
@@ -117,8 +117,8 @@ export function recordFrozen(
   for (const id of leases) {
     const lease = state.leases.get(id)
     if (lease?.node !== node) continue
-    lease.expires += now - lease.heard
-    lease.heard = now
+    lease.expires += now - lease.lastSeen
+    lease.lastSeen = now
     lease.delivery = 'sent'
   }
 }
@@ -132,7 +132,7 @@ export function discountSuspension(state: LivenessState, span: Milliseconds, now
     contact.last = later(contact.last)
   }
   for (const lease of state.leases.values()) {
-    lease.heard = later(lease.heard)
+    lease.lastSeen = later(lease.lastSeen)
     lease.expires += span
   }
 }
@@ -142,7 +142,7 @@ export function findLostLeases(state: LivenessState, now: number): LivenessLoss[
   const lost: LivenessLoss[] = []
   for (const [id, lease] of state.leases) {
     const { node, delivery } = lease
-    if (now - lease.heard < state.silence) {
+    if (now - lease.lastSeen < state.silence) {
       if (now < lease.expires) continue
       state.leases.delete(id)
       lost.push({ lease: id, node, reason: 'expired' })
@@ -160,7 +160,7 @@ export function findLostLeases(state: LivenessState, now: number): LivenessLoss[
 /** Whether the node has been online for a whole silence timeout without listing this lease. */
 function isForgotten(
   { nodes, silence }: LivenessState,
-  { node, heard: last }: WatchedLease,
+  { node, lastSeen: last }: WatchedLease,
   now: number,
 ): boolean {
   const contact = nodes.get(node)

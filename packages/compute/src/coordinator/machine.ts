@@ -2,19 +2,19 @@ import type { LeaseId } from '@askee/core'
 import { fromHex } from '@askee/core'
 import { MEMORY_GUARD_TRAP } from '../protocol/memory-guard.ts'
 import { commitmentOf } from '../protocol/result.ts'
-import { assign } from './assignment.ts'
+import { assignLeases } from './assignment.ts'
 import { recordVerdict, requestCheck } from './checks.ts'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import { cancelStraggler, dropLiveLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
 import { endDispute } from './dispute-outcome.ts'
 import type { CoordinatorEffect, CoordinatorEvent } from './events.ts'
-import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from './failures.ts'
-import { clearAbsence, leaseOf, loseLease, releaseLeaseSlot, restoreLease } from './leases.ts'
-import { adjustLeaseWindow, baseTermsFor, registerOffer } from './pool.ts'
-import { cancelSurplus, recordCheckpoint, recordProgress, renewCampaign } from './progress.ts'
+import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from './failures.ts'
+import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
+import { adjustLeaseWindow, legacyTermsForNode, registerOffer } from './pool.ts'
+import { cancelSurplusReplicas, recordCheckpoint, recordProgress, renewCampaign } from './progress.ts'
 import { recordRefereeRun } from './referee.ts'
-import { type CoordinatorState, DEADLINE_PASSED } from './state.ts'
-import { sweep } from './sweep.ts'
+import { type CoordinatorState, DEADLINE_PASSED_REASON } from './state.ts'
+import { applyTimeouts } from './sweep.ts'
 import { cancelCampaign } from './termination.ts'
 import type { RecordKey } from './types.ts'
 
@@ -33,14 +33,14 @@ export interface CoordinatorStep {
  * change nothing.
  */
 export function step(state: CoordinatorState, event: CoordinatorEvent): CoordinatorStep {
-  const ctx: Context = { state, now: event.now, effects: [], changes: new Set() }
+  const ctx: StepContext = { state, now: event.now, effects: [], changes: new Set() }
   apply(ctx, event)
   finish(ctx)
   const { effects, changes } = ctx
   return { state, effects, changes, changed: changes.size > 0 || effects.length > 0 }
 }
 
-function apply(ctx: Context, event: CoordinatorEvent): void {
+function apply(ctx: StepContext, event: CoordinatorEvent): void {
   switch (event.type) {
     case 'offered':
       registerOffer(ctx, event)
@@ -100,32 +100,32 @@ function apply(ctx: Context, event: CoordinatorEvent): void {
       cancelCampaign(ctx, event.reason)
       return
     case 'assign':
-      assign(ctx, event)
+      assignLeases(ctx, event)
       return
     case 'sweep':
-      sweep(ctx)
+      applyTimeouts(ctx)
       return
     default:
       event satisfies never
   }
 }
 
-function refused(ctx: Context, event: CoordinatorEvent & { type: 'refused' }): void {
+function refused(ctx: StepContext, event: CoordinatorEvent & { type: 'refused' }): void {
   for (const { lease: id, code } of event.refusals) {
-    const lease = leaseOf(ctx, id, event.node)
+    const lease = findLeaseHeldBy(ctx, id, event.node)
     if (lease?.stage !== 'live') continue
-    loseLease(ctx, lease, code)
+    handleLostLease(ctx, lease, code)
     evaluateTask(ctx, lease.task)
   }
 }
 
-function committed(ctx: Context, event: CoordinatorEvent & { type: 'committed' }): void {
+function committed(ctx: StepContext, event: CoordinatorEvent & { type: 'committed' }): void {
   const node = ctx.state.nodes[event.node]
   for (const { lease: id, hash } of event.commits) {
-    const lease = leaseOf(ctx, id, event.node)
+    const lease = findLeaseHeldBy(ctx, id, event.node)
     if (lease?.stage !== 'live' || node === undefined) continue
     releaseLeaseSlot(ctx, lease)
-    clearAbsence(lease)
+    clearAwayState(lease)
     lease.stage = 'committed'
     lease.commitment = { hash, document: event.document }
     lease.committedAt = ctx.now
@@ -142,19 +142,22 @@ function committed(ctx: Context, event: CoordinatorEvent & { type: 'committed' }
   }
 }
 
-function revealed(ctx: Context, event: CoordinatorEvent & { type: 'revealed' }): void {
+function revealed(ctx: StepContext, event: CoordinatorEvent & { type: 'revealed' }): void {
   const touched = new Set<number>()
   for (const reveal of event.reveals) {
-    const lease = leaseOf(ctx, reveal.lease, event.node)
+    const lease = findLeaseHeldBy(ctx, reveal.lease, event.node)
     if (lease?.stage !== 'asked' || lease.commitment === null) continue
     touched.add(lease.task)
     lease.receipt = event.document
     ctx.changes.add(`lease/${lease.id}`)
     const hash = commitmentOf(reveal.claim, fromHex(reveal.nonce), event.node, lease.id)
     if (hash !== lease.commitment.hash) handleBrokenCommitment(ctx, lease)
-    else if (reveal.vote.trap === MEMORY_GUARD_TRAP && baseTermsFor(ctx.state, lease.node)?.hasLessMemory) {
+    else if (
+      reveal.vote.trap === MEMORY_GUARD_TRAP &&
+      legacyTermsForNode(ctx.state, lease.node)?.hasLessMemory
+    ) {
       // Not a result: with the memory that it declares, the module would have continued.
-      loseLease(ctx, lease, OVER_VOLUNTEER_MEMORY)
+      handleLostLease(ctx, lease, VOLUNTEER_MEMORY_LIMIT_CODE)
     } else {
       lease.stage = 'revealed'
       lease.vote = reveal.vote
@@ -166,8 +169,8 @@ function revealed(ctx: Context, event: CoordinatorEvent & { type: 'revealed' }):
   for (const index of touched) evaluateTask(ctx, index)
 }
 
-function checked(ctx: Context, event: CoordinatorEvent & { type: 'checked' }): void {
-  const lease = leaseOf(ctx, event.lease, event.node)
+function checked(ctx: StepContext, event: CoordinatorEvent & { type: 'checked' }): void {
+  const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   if (lease?.stage !== 'revealed' || lease.check !== undefined) return
   recordVerdict(ctx, lease, event.verdict, event.remark)
   evaluateTask(ctx, lease.task)
@@ -176,7 +179,10 @@ function checked(ctx: Context, event: CoordinatorEvent & { type: 'checked' }): v
   if (outcome?.kind === 'undecidable' && !ctx.state.isCheckerProven) cancelCampaign(ctx, outcome.reason)
 }
 
-function refereed(ctx: Context, { task, reference, cpuTime }: CoordinatorEvent & { type: 'refereed' }): void {
+function refereed(
+  ctx: StepContext,
+  { task, reference, cpuTime }: CoordinatorEvent & { type: 'refereed' },
+): void {
   if (!recordRefereeRun(ctx, task, reference, cpuTime)) return
   renewCampaign(ctx)
   evaluateTask(ctx, task)
@@ -184,7 +190,7 @@ function refereed(ctx: Context, { task, reference, cpuTime }: CoordinatorEvent &
   for (const index of Object.keys(ctx.state.active)) evaluateTask(ctx, Number(index))
 }
 
-function progressed(ctx: Context, event: CoordinatorEvent & { type: 'progressed' }): void {
+function progressed(ctx: StepContext, event: CoordinatorEvent & { type: 'progressed' }): void {
   for (const lease of ctx.state.leases.values()) {
     if (lease.node !== event.node || lease.stage !== 'asked') continue
     lease.askedAt = ctx.now
@@ -192,20 +198,21 @@ function progressed(ctx: Context, event: CoordinatorEvent & { type: 'progressed'
   }
 }
 
-function lost(ctx: Context, event: CoordinatorEvent & { type: 'lost' }): void {
+function lost(ctx: StepContext, event: CoordinatorEvent & { type: 'lost' }): void {
   for (const { lease: id, node, reason } of event.losses) {
-    const lease = leaseOf(ctx, id, node)
+    const lease = findLeaseHeldBy(ctx, id, node)
     if (lease === undefined || lease.stage === 'revealed') continue
-    const base = baseTermsFor(ctx.state, node)
+    const base = legacyTermsForNode(ctx.state, node)
     // An older node has a lower time limit and an earlier deadline than the campaign.
-    if (base !== undefined && reason === 'fault/wall-time') loseLease(ctx, lease, OVER_VOLUNTEER_TIME)
-    else if (base !== undefined && ctx.now >= base.deadline) loseLease(ctx, lease, 'not-needed')
-    else loseLease(ctx, lease, reason)
+    if (base !== undefined && reason === 'fault/wall-time')
+      handleLostLease(ctx, lease, VOLUNTEER_TIME_LIMIT_CODE)
+    else if (base !== undefined && ctx.now >= base.deadline) handleLostLease(ctx, lease, 'not-needed')
+    else handleLostLease(ctx, lease, reason)
     evaluateTask(ctx, lease.task)
   }
 }
 
-function departed(ctx: Context, event: CoordinatorEvent & { type: 'departed' }): void {
+function departed(ctx: StepContext, event: CoordinatorEvent & { type: 'departed' }): void {
   const node = ctx.state.nodes[event.node]
   if (node === undefined) return
   node.present = false
@@ -214,8 +221,8 @@ function departed(ctx: Context, event: CoordinatorEvent & { type: 'departed' }):
   dropLiveLeases(ctx, event.node, event.reason)
 }
 
-function saved(ctx: Context, event: CoordinatorEvent & { type: 'saved' }): void {
-  const lease = leaseOf(ctx, event.lease, event.node)
+function saved(ctx: StepContext, event: CoordinatorEvent & { type: 'saved' }): void {
+  const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   const task = lease === undefined ? undefined : ctx.state.tasks[lease.task]
   if (lease === undefined || task === undefined || task.outcome !== null) return
   task.checkpoint = event.saved
@@ -223,17 +230,17 @@ function saved(ctx: Context, event: CoordinatorEvent & { type: 'saved' }): void 
 }
 
 /** Restores the leases of a node that was unreachable, for example asleep. */
-function returned(ctx: Context, event: CoordinatorEvent & { type: 'returned' }): void {
+function returned(ctx: StepContext, event: CoordinatorEvent & { type: 'returned' }): void {
   const node = ctx.state.nodes[event.node]
   for (const id of event.leases) {
-    const lease = leaseOf(ctx, id, event.node)
+    const lease = findLeaseHeldBy(ctx, id, event.node)
     if (lease?.away === undefined || node === undefined) continue
     restoreLease(ctx, lease)
     node.present = true
     delete node.paused
     ctx.changes.add(`node/${event.node}`)
     const task = ctx.state.tasks[lease.task]
-    if (task !== undefined) cancelSurplus(ctx, task, lease)
+    if (task !== undefined) cancelSurplusReplicas(ctx, task, lease)
     evaluateTask(ctx, lease.task)
   }
 }
@@ -242,7 +249,7 @@ function returned(ctx: Context, event: CoordinatorEvent & { type: 'returned' }):
  * After a restart, repeats pending reveals, checks, disputes and settlements. Live leases continue: their workers still
  * hold them, and heartbeats expose any that were lost.
  */
-function resumed(ctx: Context): void {
+function resumed(ctx: StepContext): void {
   const { state, now } = ctx
   // No task could advance while the requester was down.
   if (state.phase === 'running') renewCampaign(ctx)
@@ -265,7 +272,7 @@ function resumed(ctx: Context): void {
 }
 
 /** Ends the campaign when every task is decided and reviewed, and no reveal is outstanding. */
-function finish(ctx: Context): void {
+function finish(ctx: StepContext): void {
   const { state } = ctx
   if (state.phase !== 'running' || state.open > 0) return
   if (state.config.referee !== undefined && state.referee.reviewFrom !== undefined) return
@@ -273,7 +280,7 @@ function finish(ctx: Context): void {
   if (state.leases.size > 0) return
   // A campaign whose tasks were all decided in time is finished, even if the last reveal came after the deadline.
   const isExpired = state.tasks.some(
-    ({ outcome }) => outcome?.kind === 'undecidable' && outcome.reason.startsWith(DEADLINE_PASSED),
+    ({ outcome }) => outcome?.kind === 'undecidable' && outcome.reason.startsWith(DEADLINE_PASSED_REASON),
   )
   const decided = isExpired ? 'expired' : 'finished'
   state.phase = state.cancelled === undefined ? decided : 'cancelled'

@@ -1,7 +1,7 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import type { CoordinatorEvent } from './events.ts'
-import { attemptsUsedBy, isVolunteerLimit, MAX_ATTEMPTS } from './failures.ts'
+import { attemptsUsedBy, isVolunteerLimitCode, MAX_ATTEMPTS } from './failures.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 
 /** Upper bound on the number of concurrent tasks that a node may advertise. */
@@ -15,7 +15,7 @@ const MAX_WINDOW = 256
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 
 /** Registers a node with its capabilities, or updates its record (CMP-10). */
-export function registerOffer(ctx: Context, event: CoordinatorEvent & { type: 'offered' }): void {
+export function registerOffer(ctx: StepContext, event: CoordinatorEvent & { type: 'offered' }): void {
   const { state, now } = ctx
   const known = state.nodes[event.node]
   const slots = Math.min(event.slots, MAX_SLOTS)
@@ -64,7 +64,7 @@ export function isReplaceable(node: NodeRecord): boolean {
   return !node.present && !node.accused && !node.isDoubted && node.inFlight === 0
 }
 
-function evictNode({ state, changes }: Context, id: NodeId): void {
+function evictNode({ state, changes }: StepContext, id: NodeId): void {
   const node = Object.hasOwn(state.nodes, id) ? state.nodes[id] : undefined
   if (node === undefined || !isReplaceable(node)) return
   delete state.nodes[id]
@@ -80,12 +80,12 @@ export function isEligible(state: CoordinatorState, node: NodeRecord, now: Times
     !node.isStopped &&
     node.reputation >= state.config.minReputation &&
     node.consentExpires > now + (base === undefined ? wallTime : Math.min(wallTime, MIN_CONSENT_LEFT)) &&
-    now < (baseTermsFor(state, node.id)?.deadline ?? Number.POSITIVE_INFINITY)
+    now < (legacyTermsForNode(state, node.id)?.deadline ?? Number.POSITIVE_INFINITY)
   )
 }
 
 /** Returns the base manifest's terms if the node does not support the campaign's manifest extension; else undefined. */
-export function baseTermsFor(
+export function legacyTermsForNode(
   { config, nodes }: CoordinatorState,
   node: NodeId,
 ): CoordinatorState['config']['base'] {
@@ -98,7 +98,7 @@ export function isAvailable(state: CoordinatorState, node: NodeRecord, now: Time
 }
 
 /** Whether any registered node satisfies the predicate. */
-export function anyNode(ctx: Context, fits: (node: NodeRecord) => boolean): boolean {
+export function someNodeMatches(ctx: StepContext, fits: (node: NodeRecord) => boolean): boolean {
   for (const id in ctx.state.nodes) {
     const node = ctx.state.nodes[id as keyof typeof ctx.state.nodes]
     if (node !== undefined && fits(node)) return true
@@ -132,7 +132,7 @@ export function canTakeTaskNow(
  * backs off, so that a task that fails everywhere cannot keep a large pool busy.
  */
 export function backOffAfterFailure(
-  { state, now, changes }: Context,
+  { state, now, changes }: StepContext,
   task: TaskRecord,
   { node, task: index }: LeaseRecord,
   code: string,
@@ -148,14 +148,14 @@ export function backOffAfterFailure(
 
 /** Records that the task needs more disk, memory or time than the node's current consent allows. */
 export function markTaskTooLarge(
-  { changes }: Context,
+  { changes }: StepContext,
   task: TaskRecord,
   index: number,
   node: NodeRecord,
   code: string,
 ): void {
   task.misfits = { ...task.misfits, [node.id]: node.consent }
-  if (!isVolunteerLimit(code)) node.cramped = true
+  if (!isVolunteerLimitCode(code)) node.cramped = true
   changes.add(`task/${index}`).add(`node/${node.id}`)
 }
 
@@ -164,7 +164,11 @@ function backoff({ backoffBase, backoffCap }: CoordinatorPolicy, times: number):
 }
 
 /** Clears a node's strikes after a commitment, and adapts its lease window to its turnaround time. */
-export function adjustLeaseWindow({ state, changes }: Context, node: NodeRecord, turnaround: number): void {
+export function adjustLeaseWindow(
+  { state, changes }: StepContext,
+  node: NodeRecord,
+  turnaround: number,
+): void {
   const { policy } = state.config
   changes.add(`node/${node.id}`)
   const defaultWindow = Math.min(node.queue, node.slots + policy.prefetch)
@@ -178,7 +182,7 @@ export function adjustLeaseWindow({ state, changes }: Context, node: NodeRecord,
 }
 
 /** Penalizes a node for a lost lease: shrinks its window to one lease and starts an exponential backoff. */
-export function penalizeNode(ctx: Context, node: NodeRecord): void {
+export function penalizeNode(ctx: StepContext, node: NodeRecord): void {
   const { policy } = ctx.state.config
   // Leases lost in one batch count as one strike.
   if (node.backoffUntil > ctx.now) return
@@ -189,7 +193,7 @@ export function penalizeNode(ctx: Context, node: NodeRecord): void {
 }
 
 /** Halves a busy node's window and backs off briefly, without a strike. */
-export function backOffBusyNode(ctx: Context, node: NodeRecord): void {
+export function backOffBusyNode(ctx: StepContext, node: NodeRecord): void {
   node.window = Math.max(1, Math.floor(node.window / 2))
   node.backoffUntil = Math.max(node.backoffUntil, ctx.now + ctx.state.config.policy.busyBackoff)
   ctx.changes.add(`node/${node.id}`)

@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import type { CoordinatorEvent } from './events.ts'
-import { leaseOf, settleLease } from './leases.ts'
+import { findLeaseHeldBy, settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { leasesByStage, missingReplicas } from './votes.ts'
 
@@ -14,8 +14,8 @@ const MAX_DISCARDED_TIME: Milliseconds = 600_000
  * Records a replica's progress, which renews its lease and the campaign. Renewals stop once the replica has used twice
  * the task's time limit; the margin allows for work repeated after a crash.
  */
-export function recordProgress(ctx: Context, event: CoordinatorEvent & { type: 'advanced' }): void {
-  const lease = leaseOf(ctx, event.lease, event.node)
+export function recordProgress(ctx: StepContext, event: CoordinatorEvent & { type: 'advanced' }): void {
+  const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   if (lease?.stage !== 'live') return
   const { cpuTime, fuel } = event
   const { wallTime } = ctx.state.config
@@ -30,20 +30,20 @@ export function recordProgress(ctx: Context, event: CoordinatorEvent & { type: '
 }
 
 /** Restarts the deadline of a campaign that expires only when it stalls. */
-export function renewCampaign({ state, now, changes }: Context): void {
+export function renewCampaign({ state, now, changes }: StepContext): void {
   if (state.config.stallTimeout === undefined) return
   state.advancedAt = now
   changes.add('campaign')
 }
 
-export function isExpired({ state: { config, advancedAt }, now }: Context): boolean {
+export function isExpired({ state: { config, advancedAt }, now }: StepContext): boolean {
   if (now >= config.deadline) return true
   return config.stallTimeout !== undefined && now >= (advancedAt ?? now) + config.stallTimeout
 }
 
 /** Records a downloaded checkpoint, and cancels the away leases that have made less progress than the checkpoint. */
 export function recordCheckpoint(
-  ctx: Context,
+  ctx: StepContext,
   event: CoordinatorEvent & { type: 'checkpoint-stored' },
 ): void {
   const task = ctx.state.tasks[event.task]
@@ -60,7 +60,7 @@ export function recordCheckpoint(
  * Cancels the least advanced replicas of a task that has too many after an away node returned. That node's progress is
  * unverified, so other nodes' replicas are cancelled only if they have used little CPU time.
  */
-export function cancelSurplus(ctx: Context, task: TaskRecord, returned: LeaseRecord): void {
+export function cancelSurplusReplicas(ctx: StepContext, task: TaskRecord, returned: LeaseRecord): void {
   const { state } = ctx
   const { live, away } = leasesByStage(state, task)
   const surplus = -missingReplicas(state, task) - away.filter(({ awaitedUntil }) => awaitedUntil).length
@@ -75,7 +75,7 @@ export function cancelSurplus(ctx: Context, task: TaskRecord, returned: LeaseRec
 }
 
 /** Returns the progress of a task's most advanced replica or checkpoint; undefined before the first report. */
-export function progressOf(
+export function bestTaskProgress(
   state: CoordinatorState,
   task: TaskRecord,
 ): { cpuTime: Milliseconds; fuel: string; running: number } | undefined {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { NodeId, Timestamp } from '@askee/core'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultOrder, TaskRecord } from './state.ts'
 
 /**
@@ -19,7 +19,7 @@ const MAX_SPOT_CHECK_INTERVAL = 10
  * How many of a node's later results other nodes must confirm before its unreplicated result is accepted. Requiring
  * several catches a node that alternates correct and wrong results.
  */
-export const CONFIRMATIONS = 4
+export const REQUIRED_CONFIRMATIONS = 4
 
 /**
  * Maximum undecided tasks of an untrusted node before new tasks go to others. Fabricating results is fast, so a
@@ -46,7 +46,7 @@ export function isAtUntrustedLimit(
   return !trusted.has(node) && (undecided.get(node) ?? 0) >= MAX_UNTRUSTED_TASKS
 }
 
-export function assuranceOf({
+export function assuranceLevelOf({
   adaptive,
   audited,
   check,
@@ -73,7 +73,7 @@ export function unreplicatedLeases({ leases, tasks }: CoordinatorState): LeaseRe
   return singles
 }
 
-export function unreplicatedWork(state: CoordinatorState): UnreplicatedWork {
+export function countUnreplicatedWork(state: CoordinatorState): UnreplicatedWork {
   const singles: UnreplicatedWork = { count: 0, unchecked: new Set(), undecided: new Map() }
   for (const lease of state.leases.values()) {
     const { id, node, task, stage } = lease
@@ -91,7 +91,7 @@ export function unreplicatedWork(state: CoordinatorState): UnreplicatedWork {
  * check before it commits.
  */
 export function nextUnreplicatedStep(
-  ctx: Context,
+  ctx: StepContext,
   index: number,
   task: TaskRecord,
 ): LeaseRecord | 'wait' | 'vote' {
@@ -117,13 +117,13 @@ export function nextUnreplicatedStep(
  * Whether to keep waiting for an unreplicated task whose node is away, while other nodes can take new tasks. There is
  * no wait for a node that has committed, because it may be a cheater waiting for others to compute the result.
  */
-function isAwaited({ state, now }: Context, { stage, issued }: LeaseRecord): boolean {
+function isAwaited({ state, now }: StepContext, { stage, issued }: LeaseRecord): boolean {
   const { config, nextFresh } = state
   return stage === 'live' && nextFresh < config.count && now - issued < config.wallTime
 }
 
 /** Requires f+1 equal results for the task. Its existing replica may be one of them. */
-export function requireQuorum({ state, changes }: Context, index: number, task: TaskRecord): void {
+export function requireQuorum({ state, changes }: StepContext, index: number, task: TaskRecord): void {
   delete task.single
   task.wanted = Math.max(task.wanted, state.config.f + 1)
   changes.add(`task/${index}`)
@@ -137,7 +137,7 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
  * Counts an unreplicated result of the node, and returns n such that one in n is spot-checked. With a referee, a node's
  * first results are checked more often, because colluders can behave honestly on tasks that they know to be replicated.
  */
-function spotCheckInterval({ state, changes }: Context, id: NodeId): number {
+function spotCheckInterval({ state, changes }: StepContext, id: NodeId): number {
   const node = state.nodes[id]
   if (state.config.referee === undefined || node === undefined) return SPOT_CHECK_ONE_IN
   node.singles = (node.singles ?? 0) + 1
@@ -157,16 +157,16 @@ function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease
   for (const other of leases.values()) {
     if (other.node !== lease.node || other.stage === 'live' || other === lease) continue
     if (tasks[other.task]?.single === other.id) alone.push(other)
-    else if (checked === undefined || isEarlier(checked, other)) checked = other
+    else if (checked === undefined || isEarlierResult(checked, other)) checked = other
   }
-  return alone.filter((other) => checked === undefined || isEarlier(checked, other)).length
+  return alone.filter((other) => checked === undefined || isEarlierResult(checked, other)).length
 }
 
 /**
  * Whether a node committed to `one` before `other`. Results committed together are ordered by assignment, so that one
  * spot check covers the whole batch.
  */
-export function isEarlier(one: ResultOrder, other: ResultOrder): boolean {
+export function isEarlierResult(one: ResultOrder, other: ResultOrder): boolean {
   return orderOf(one, other) < 0
 }
 
@@ -176,22 +176,22 @@ function orderOf(one: ResultOrder, other: ResultOrder): number {
 
 /** Records that other nodes confirmed this lease's result. */
 export function recordConfirmation(
-  { state, changes }: Context,
+  { state, changes }: StepContext,
   { node, committedAt, issued, task }: LeaseRecord,
 ): void {
   const known = [...(state.confirmed[node] ?? []), { committedAt, issued, task }]
-  state.confirmed[node] = known.sort(orderOf).slice(-CONFIRMATIONS)
+  state.confirmed[node] = known.sort(orderOf).slice(-REQUIRED_CONFIRMATIONS)
   changes.add(`confirmed/${node}`)
 }
 
 /** Whether at least `times` later results of the lease's node have been confirmed. */
 export function isConfirmed({ confirmed }: CoordinatorState, lease: LeaseRecord, times = 1): boolean {
   const later = confirmed[lease.node]?.at(-times)
-  return later !== undefined && isEarlier(lease, later)
+  return later !== undefined && isEarlierResult(lease, later)
 }
 
 /** Unreplicated results whose node has a later confirmed result and is not accused. */
-export function confirmedUnreplicated(state: CoordinatorState): LeaseRecord[] {
+export function findConfirmedUnreplicatedLeases(state: CoordinatorState): LeaseRecord[] {
   return unreplicatedLeases(state).filter(
     (lease) =>
       lease.stage === 'revealed' && isConfirmed(state, lease) && state.nodes[lease.node]?.accused === false,
@@ -199,19 +199,23 @@ export function confirmedUnreplicated(state: CoordinatorState): LeaseRecord[] {
 }
 
 /**
- * Returns the unreplicated results to accept early, with at least one confirmation but fewer than `CONFIRMATIONS`:
+ * Returns the unreplicated results to accept early, with one confirmation instead of `REQUIRED_CONFIRMATIONS`:
  * - all of them, when no other task is undecided
  * - those of idle nodes, when the campaign's last tasks are slow
  * - the oldest, when the `provisional` limit is nearly reached
  * @param length the current number of unreplicated tasks
  */
-export function unreplicatedToAccept(state: CoordinatorState, now: Timestamp, length: number): LeaseRecord[] {
+export function selectLeasesToAcceptEarly(
+  state: CoordinatorState,
+  now: Timestamp,
+  length: number,
+): LeaseRecord[] {
   const { config, nextFresh, open } = state
   const allowed = config.adaptive?.provisional ?? 0
   const isEnding = nextFresh === config.count
   // Fast path: this runs on every assignment.
   if (!isEnding && length <= 0.9 * allowed) return []
-  const confirmed = confirmedUnreplicated(state)
+  const confirmed = findConfirmedUnreplicatedLeases(state)
   if (confirmed.length === open) return confirmed
   const last = isEnding ? lastUnreplicated(state, now) : []
   const waiting = last.filter(({ committedAt }) => now - committedAt >= config.policy.revealTimeout)
@@ -234,7 +238,8 @@ function lastUnreplicated(
     const known = latest.get(lease.node)
     const isOpen = lease.stage === 'revealed' && tasks[lease.task]?.single === lease.id
     if (!isOpen) latest.set(lease.node, null)
-    else if (known === undefined || (known !== null && isEarlier(known, lease))) latest.set(lease.node, lease)
+    else if (known === undefined || (known !== null && isEarlierResult(known, lease)))
+      latest.set(lease.node, lease)
   }
   const { stragglerFloor, stragglerFactor, revealTimeout } = config.policy
   const isEnding = nextFresh === config.count

@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import type { CoordinatorConfig, CoordinatorState, TaskRecord } from './state.ts'
-import type { RefereeRun, Reference } from './types.ts'
+import type { RefereeResult, RefereeRun } from './types.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
@@ -27,14 +27,14 @@ export function refereeBudget({ config, referee }: CoordinatorState): number {
 }
 
 /** The fraction of the referee's budget that is reserved for audits. Disputes may use the rest. */
-export const AUDIT_PART = 1 / 3
+export const AUDIT_BUDGET_FRACTION = 1 / 3
 const MAX_AUDIT_PART = 1 / 2
 
 /** Whether the referee's budget allows another audit. Part of it is reserved, so disputes cannot crowd out audits. */
 export function canAffordAudit(state: CoordinatorState): boolean {
   const { computed, audits = 0, failures = 0 } = state.referee
   const budget = refereeBudget(state)
-  const part = computed + failures < budget ? MAX_AUDIT_PART : AUDIT_PART
+  const part = computed + failures < budget ? MAX_AUDIT_PART : AUDIT_BUDGET_FRACTION
   return audits + 1 <= part * budget
 }
 
@@ -42,24 +42,28 @@ export function canAffordAudit(state: CoordinatorState): boolean {
 function canAffordDispute(state: CoordinatorState): boolean {
   const { computed, audits = 0, failures = 0, shortRuns = 0 } = state.referee
   const budget = refereeBudget(state)
-  const allowed = budget - Math.max(audits, Math.floor(AUDIT_PART * budget))
+  const allowed = budget - Math.max(audits, Math.floor(AUDIT_BUDGET_FRACTION * budget))
   return budget > 0 && computed + failures - audits - shortRuns < Math.max(state.config.f + 1, allowed)
 }
 
 /** Plans a referee run that is limited to the remaining `MIN_ALLOWANCE` of CPU time; undefined if none remains. */
-export function shortRun(state: CoordinatorState, task: number): RefereeRun | undefined {
+export function planTimeLimitedRun(state: CoordinatorState, task: number): RefereeRun | undefined {
   const timeLimit = Math.ceil(MIN_ALLOWANCE - state.referee.cpuTime)
   return refereeBudget(state) > 0 && timeLimit > 0 ? { task, timeLimit } : undefined
 }
 
 /** Plans a referee run to settle a dispute; undefined if the budget is used up or the referee failed at this task. */
-export function disputeRun(state: CoordinatorState, index: number, task: TaskRecord): RefereeRun | undefined {
+export function planDisputeRun(
+  state: CoordinatorState,
+  index: number,
+  task: TaskRecord,
+): RefereeRun | undefined {
   if (task.hasRefereeFailed) return undefined
-  return canAffordDispute(state) ? { task: index } : shortRun(state, index)
+  return canAffordDispute(state) ? { task: index } : planTimeLimitedRun(state, index)
 }
 
 /** Starts a run unless the referee is busy. */
-export function startReferee({ state, changes, effects }: Context, run: RefereeRun): void {
+export function startReferee({ state, changes, effects }: StepContext, run: RefereeRun): void {
   if (state.referee.running !== undefined) return
   state.referee.running = run
   changes.add('campaign')
@@ -71,9 +75,9 @@ export function startReferee({ state, changes, effects }: Context, run: RefereeR
  * @param reference null if the requester's machine could not finish the task
  */
 export function recordRefereeRun(
-  { state, changes }: Context,
+  { state, changes }: StepContext,
   index: number,
-  reference: Reference | null,
+  reference: RefereeResult | null,
   cpuTime: Milliseconds,
 ): boolean {
   const { referee } = state

@@ -1,15 +1,15 @@
 import type { Milliseconds } from '@askee/core'
-import { drawAudit, isUncalibrated, needsConfirmation, slowestTurnaround } from './audits.ts'
-import type { Context } from './context.ts'
+import { decideAudit, isSuspiciouslyFast, needsConfirmation, slowestTurnaround } from './audits.ts'
+import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
-import { contradictionReason, meetsEnginePolicy, missingEngineReason } from './engines.ts'
+import { describeConflictingQuorums, meetsEnginePolicy, missingEngineReason } from './engines.ts'
 import { MAX_ATTEMPTS } from './failures.ts'
-import { anyNode, isEligible, isEligibleForTask } from './pool.ts'
-import { disputeRun, refereeBudget, shortRun, startReferee } from './referee.ts'
-import { maxReplicas, wantReplicas } from './replicas.ts'
+import { isEligible, isEligibleForTask, someNodeMatches } from './pool.ts'
+import { planDisputeRun, planTimeLimitedRun, refereeBudget, startReferee } from './referee.ts'
+import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
-import type { Reference } from './types.ts'
+import type { RefereeResult } from './types.ts'
 import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey } from './votes.ts'
 
 /** Maximum time for which a task's last replica is deferred, because agreed checkpoints need f+1 running replicas. */
@@ -43,7 +43,7 @@ interface OpenTask {
  * suspected.
  */
 export function nextRefereedStep(
-  ctx: Context,
+  ctx: StepContext,
   index: number,
   task: TaskRecord,
   stages: LeasesByStage,
@@ -61,11 +61,11 @@ export function nextRefereedStep(
   if (leading.length > config.f && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
   if (areLate(ctx, stages.live) && missingReplicas(ctx.state, task) <= 0 && task.wanted < maxReplicas(ctx)) {
     delete task.lastReplica
-    wantReplicas(ctx, index, task, task.wanted + 1)
+    requestReplicas(ctx, index, task, task.wanted + 1)
   }
   // Excluding the liars may have left too few volunteers.
   const isShorthanded = task.stuckSince !== null && leading.length > 0 && ctx.state.accusations.length > 0
-  const run = isShorthanded ? shortRun(ctx.state, index) : undefined
+  const run = isShorthanded ? planTimeLimitedRun(ctx.state, index) : undefined
   if (run !== undefined) startReferee(ctx, run)
   return { kind: 'no-quorum' }
 }
@@ -74,27 +74,27 @@ export function nextRefereedStep(
  * Returns the task's votes if they are unanimous and reach the quorum, so that the result can be kept when the campaign
  * ends early.
  */
-export function unopposedVotes(state: CoordinatorState, task: TaskRecord): LeaseRecord[] | undefined {
+export function findUnanimousQuorum(state: CoordinatorState, task: TaskRecord): LeaseRecord[] | undefined {
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
   if (votes === undefined || other !== undefined || task.reference !== undefined) return undefined
   const needed = Math.min(state.config.f + 1, task.delivered?.witnesses ?? Number.POSITIVE_INFINITY)
   return votes.length >= needed && meetsEnginePolicy(state.config, votes) ? votes : undefined
 }
 
-function releaseLastReplica(ctx: Context, { index, task, stages }: OpenTask): void {
+function releaseLastReplica(ctx: StepContext, { index, task, stages }: OpenTask): void {
   if (task.lastReplica !== 'held') return
   const isLong = stages.live.some(({ issued }) => ctx.now - issued >= MAX_HOLD)
   if (stages.revealed.length === 0 && !isLong) return
   task.lastReplica = 'released'
   // A node that was away has seen who replaced it, so their answers are not independent.
   if (!isLong && task.leases.length > task.wanted) task.needsAuditor = true
-  wantReplicas(ctx, index, task, task.wanted + 1)
+  requestReplicas(ctx, index, task, task.wanted + 1)
 }
 
 /**
  * Accepts the referee's result. In a diverse campaign, a node with another engine must first return the same result.
  */
-function followReference(ctx: Context, open: OpenTask, reference: Reference): RefereedStep {
+function followReference(ctx: StepContext, open: OpenTask, reference: RefereeResult): RefereedStep {
   const { config } = ctx.state
   const { revealed } = open.stages
   const isRight = ({ vote }: LeaseRecord): boolean =>
@@ -103,14 +103,14 @@ function followReference(ctx: Context, open: OpenTask, reference: Reference): Re
   if (meetsEnginePolicy(config, [...winners, reference])) return { kind: 'accepted', winners }
   const [others = []] = groupVotes(revealed.filter(({ engine }) => engine !== reference.engine))
   if (others.length > config.f)
-    return { kind: 'undecidable', reason: contradictionReason([reference], others) }
+    return { kind: 'undecidable', reason: describeConflictingQuorums([reference], others) }
   if (addReplica(ctx, open)) return WAITING
   const reason = `${missingEngineReason(reference.engine)} that agrees: none did among ${revealed.length} replicas`
   return { kind: 'undecidable', reason }
 }
 
 function settleDispute(
-  ctx: Context,
+  ctx: StepContext,
   open: OpenTask,
   leading: readonly LeaseRecord[],
   second: readonly LeaseRecord[],
@@ -121,7 +121,7 @@ function settleDispute(
   // Bisection costs the requester one step and yields a proof for others, but both volunteers compute the task again.
   const prefersBisection = config.adaptive !== undefined || slowestTurnaround(stages.revealed) >= MIN_BISECTED
   if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages)) return WAITING
-  const run = disputeRun(state, index, task)
+  const run = planDisputeRun(state, index, task)
   if (run !== undefined) {
     startReferee(ctx, run)
     return WAITING
@@ -141,12 +141,12 @@ function settleDispute(
 }
 
 /** Accepts f+1 equal results, after waiting for the remaining replicas and for any audit. */
-function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): RefereedStep {
+function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]): RefereedStep {
   const { state } = ctx
   const { index, task, stages } = open
   if (awaitsReplicas(ctx, open)) return WAITING
-  if (state.referee.running !== undefined && isUncalibrated(state, task, votes)) return WAITING
-  drawAudit(ctx, index, task, votes)
+  if (state.referee.running !== undefined && isSuspiciouslyFast(state, task, votes)) return WAITING
+  decideAudit(ctx, index, task, votes)
   if (state.referee.running?.task === index) return WAITING
   if (!task.needsAuditor && needsConfirmation(state, votes)) {
     task.isRecomputed = true
@@ -154,7 +154,8 @@ function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): R
   }
   // A small campaign has too few audits to expose the rest of a conspiracy, so short tasks go to the referee.
   const isSmall = refereeBudget(state) <= state.config.f + 1
-  const short = task.isRecomputed && state.referee.hasConspiracy && isSmall && shortRun(state, index)
+  const short =
+    task.isRecomputed && state.referee.hasConspiracy && isSmall && planTimeLimitedRun(state, index)
   if (short) {
     startReferee(ctx, short)
     return WAITING
@@ -163,18 +164,18 @@ function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): R
   if (!task.needsAuditor || votes.some(({ isAuditor }) => isAuditor)) return accepted
   if (stages.committed.length + stages.asked.length > 0) return WAITING
   if (stages.live.length > 0 && !areLate(ctx, stages.live)) return WAITING
-  const hasCandidate = anyNode(
+  const hasCandidate = someNodeMatches(
     ctx,
     (node) => isEligible(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
   )
   const wanted = votes.length + stages.live.length + 1
   // The only candidate may refuse every lease.
   if (hasCandidate && wanted <= maxReplicas(ctx) && task.replicas < MAX_ATTEMPTS * maxReplicas(ctx)) {
-    wantReplicas(ctx, index, task, wanted)
+    requestReplicas(ctx, index, task, wanted)
     return WAITING
   }
   // Every volunteer has had the task.
-  const run = task.isRecomputed ? disputeRun(state, index, task) : undefined
+  const run = task.isRecomputed ? planDisputeRun(state, index, task) : undefined
   if (run === undefined) return accepted
   startReferee(ctx, run)
   return WAITING
@@ -184,14 +185,14 @@ function confirm(ctx: Context, open: OpenTask, votes: readonly LeaseRecord[]): R
  * Whether to wait briefly for the replicas beyond the first f+1. A different result that arrives after the wait still
  * reopens the task.
  */
-function awaitsReplicas(ctx: Context, { index, task, stages }: OpenTask): boolean {
+function awaitsReplicas(ctx: StepContext, { index, task, stages }: OpenTask): boolean {
   const { state, now } = ctx
   const { stragglerFloor, stragglerFactor } = state.config.policy
   if ([...stages.committed, ...stages.asked].some(({ askedAt }) => now - askedAt < stragglerFloor))
     return true
   if (task.lastReplica !== 'released' || state.config.audited || task.audit !== undefined) return false
   if (missingReplicas(state, task) > 0) {
-    wantReplicas(ctx, index, task, 0)
+    requestReplicas(ctx, index, task, 0)
     return hasAvailableNode(ctx, task)
   }
   const timeout = Math.max(stragglerFloor, stragglerFactor * slowestTurnaround(stages.revealed))
@@ -199,7 +200,7 @@ function awaitsReplicas(ctx: Context, { index, task, stages }: OpenTask): boolea
 }
 
 /** Whether all these replicas are far slower than earlier results and report no progress, while no new task is left. */
-function areLate({ state, now }: Context, live: readonly LeaseRecord[]): boolean {
+function areLate({ state, now }: StepContext, live: readonly LeaseRecord[]): boolean {
   const { config, nextFresh, slowestRight } = state
   if (live.length === 0 || nextFresh < config.count || slowestRight === undefined) return false
   // Until the referee has computed a task, the earlier results may all have been invented.
@@ -208,15 +209,15 @@ function areLate({ state, now }: Context, live: readonly LeaseRecord[]): boolean
   return live.every(({ issued, progress }) => progress === undefined && now - issued > timeout)
 }
 
-function requireAuditor({ changes }: Context, { index, task }: OpenTask): void {
+function requireAuditor({ changes }: StepContext, { index, task }: OpenTask): void {
   if (task.needsAuditor) return
   task.needsAuditor = true
   changes.add(`task/${index}`)
 }
 
 /** Requests one more replica unless one is outstanding. Returns false if the task has exceeded its replica limit. */
-function addReplica(ctx: Context, { index, task, stages }: OpenTask): boolean {
+function addReplica(ctx: StepContext, { index, task, stages }: OpenTask): boolean {
   const isWaiting = stages.live.length + stages.committed.length + stages.asked.length > 0
-  wantReplicas(ctx, index, task, isWaiting ? 0 : stages.revealed.length + 1)
+  requestReplicas(ctx, index, task, isWaiting ? 0 : stages.revealed.length + 1)
   return task.wanted <= maxReplicas(ctx)
 }

@@ -1,11 +1,11 @@
-import type { Context } from './context.ts'
-import { singleEngineMajority } from './engines.ts'
+import type { StepContext } from './context.ts'
+import { findUnconfirmedMajorityEngine } from './engines.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import { type LeasesByStage, missingReplicas } from './votes.ts'
 
 /** Raises the number of nodes that should compute the task, and queues the task if it lacks any. */
-export function wantReplicas(
-  { state, changes }: Context,
+export function requestReplicas(
+  { state, changes }: StepContext,
   index: number,
   task: TaskRecord,
   wanted: number,
@@ -19,24 +19,24 @@ export function wantReplicas(
 
 /** The number of replicas that a task needs for f+1 equal votes, given the size of its largest group of votes. */
 export function replicasForQuorum(
-  { state: { config } }: Context,
+  { state: { config } }: StepContext,
   task: TaskRecord,
   stages: LeasesByStage,
   best: number,
 ): number {
   const awaited = [...stages.live, ...stages.committed, ...stages.asked]
-  const alone = singleEngineMajority(config, stages.revealed)
+  const alone = findUnconfirmedMajorityEngine(config, stages.revealed)
   // Only a replica on another engine can help.
   if (alone !== null) return awaited.every(({ engine }) => engine === alone) ? task.leases.length + 1 : 0
   return awaited.length === 0 ? stages.revealed.length + config.f + 1 - best : 0
 }
 
 /** The number of replicas beyond which a task is undecidable. */
-export function maxReplicas({ state: { config } }: Context): number {
+export function maxReplicas({ state: { config } }: StepContext): number {
   return config.policy.voteFactor * (2 * config.f + 1)
 }
 
-export function recordTurnaround({ state, changes }: Context, answers: readonly LeaseRecord[]): void {
+export function recordTurnaround({ state, changes }: StepContext, answers: readonly LeaseRecord[]): void {
   const slowest = Math.max(...answers.map(({ committedAt, issued }) => committedAt - issued))
   if (slowest <= (state.slowestRight ?? 0)) return
   state.slowestRight = slowest
@@ -47,7 +47,10 @@ export function recordTurnaround({ state, changes }: Context, answers: readonly 
  * Whether the task needs an extra replica because its current ones are far slower than earlier results and no new task
  * is left to start. At most f nodes are assumed to be unresponsive.
  */
-export function isLate({ state, now }: Context, { live, committed, asked }: LeasesByStage): boolean {
+export function needsBackupReplica(
+  { state, now }: StepContext,
+  { live, committed, asked }: LeasesByStage,
+): boolean {
   const { config, nextFresh, slowestRight } = state
   const { stragglerFloor, stragglerFactor } = config.policy
   const isWaiting = live.length > 0 && live.length <= config.f && committed.length + asked.length === 0

@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
-import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
+import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import { type LeasesByStage, missingReplicas } from './votes.ts'
 
@@ -12,7 +12,12 @@ import { type LeasesByStage, missingReplicas } from './votes.ts'
 const LONG_TASK: Milliseconds = 60_000
 
 /** Requests reveals once all replicas have committed or the straggler timeout has passed. */
-export function considerReveal(ctx: Context, index: number, task: TaskRecord, stages: LeasesByStage): void {
+export function requestRevealsIfReady(
+  ctx: StepContext,
+  index: number,
+  task: TaskRecord,
+  stages: LeasesByStage,
+): void {
   const { f, policy } = ctx.state.config
   const hidden = [...stages.committed, ...stages.asked]
   if (stages.committed.some(({ progress }) => (progress?.cpuTime ?? 0) >= LONG_TASK)) {
@@ -32,9 +37,9 @@ export function considerReveal(ctx: Context, index: number, task: TaskRecord, st
 }
 
 /** Whether some node could be given a replica of the task as soon as it has capacity. */
-export function hasAvailableNode(ctx: Context, task: TaskRecord): boolean {
+export function hasAvailableNode(ctx: StepContext, task: TaskRecord): boolean {
   const barred = excludedEngine(ctx.state, task)
-  return anyNode(
+  return someNodeMatches(
     ctx,
     (node) =>
       isAvailable(ctx.state, node, ctx.now) &&
@@ -43,7 +48,7 @@ export function hasAvailableNode(ctx: Context, task: TaskRecord): boolean {
   )
 }
 
-export function requestReveal(ctx: Context, lease: LeaseRecord): void {
+export function requestReveal(ctx: StepContext, lease: LeaseRecord): void {
   lease.stage = 'asked'
   lease.askedAt = ctx.now
   ctx.changes.add(`lease/${lease.id}`)

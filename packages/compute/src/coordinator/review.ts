@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { needsConfirmation } from './audits.ts'
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import type { Vote } from './types.ts'
 import { leasesByStage, voteKey } from './votes.ts'
@@ -10,7 +10,12 @@ import { leasesByStage, voteKey } from './votes.ts'
  * confirmed its result, it becomes a cleared node.
  * @param wrong the number of wrong results for the task
  */
-export function recordWitness(ctx: Context, task: TaskRecord, lease: LeaseRecord, wrong: number): void {
+export function recordAcceptedVote(
+  ctx: StepContext,
+  task: TaskRecord,
+  lease: LeaseRecord,
+  wrong: number,
+): void {
   const { state, changes } = ctx
   if (state.config.referee === undefined) return
   const { id, node, engine, receipt, isResumed, isAuditor } = lease
@@ -36,7 +41,7 @@ export function recordWitness(ctx: Context, task: TaskRecord, lease: LeaseRecord
 }
 
 /** Schedules a review of all accepted results after a proven offence. */
-export function recordLie(ctx: Context, { id, node, task: index, vote }: LeaseRecord): void {
+export function recordLie(ctx: StepContext, { id, node, task: index, vote }: LeaseRecord): void {
   const { state } = ctx
   const task = state.tasks[index]
   if (state.config.referee === undefined || task === undefined) return
@@ -48,7 +53,7 @@ export function recordLie(ctx: Context, { id, node, task: index, vote }: LeaseRe
   const hadTrust = liar?.singles !== undefined
   const others = Object.values(state.nodes).filter((other) => other !== liar && other.singles !== undefined)
   // One trusted node may have faulty hardware. Two are probably not the only ones.
-  if (isShared || (hadTrust && others.some(({ accused }) => accused))) recordConspiracy(ctx)
+  if (isShared || (hadTrust && others.some(({ accused }) => accused))) recordCollusion(ctx)
   if (liar?.accused) return
   scheduleReview(ctx)
   for (const other of hadTrust ? others : []) {
@@ -58,7 +63,7 @@ export function recordLie(ctx: Context, { id, node, task: index, vote }: LeaseRe
 }
 
 /** Marks a node that may have lied, and schedules a review of its results. */
-export function doubtNode(ctx: Context, id: NodeId): void {
+export function markNodeSuspect(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
   if (node === undefined || node.accused || node.isDoubted) return
   node.isDoubted = true
@@ -67,34 +72,34 @@ export function doubtNode(ctx: Context, id: NodeId): void {
 }
 
 /** Marks a node that the requester has excluded from all campaigns. Its next accepted offer lifts the exclusion. */
-export function markStopped(ctx: Context, id: NodeId): void {
+export function markNodeExcluded(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
   if (node === undefined || node.isStopped) return
   node.isStopped = true
   ctx.changes.add(`node/${id}`)
-  doubtNode(ctx, id)
+  markNodeSuspect(ctx, id)
 }
 
 /** Marks the task as corrected if the result being accepted differs from one that was accepted earlier. */
-export function recordCorrection(ctx: Context, task: TaskRecord, vote: Vote): void {
+export function recordCorrection(ctx: StepContext, task: TaskRecord, vote: Vote): void {
   const { delivered } = task
   delete task.delivered
   delete task.needsAuditor
   if (delivered === undefined || voteKey(delivered.vote) === voteKey(vote)) return
   task.isCorrected = true
-  if (delivered.witnesses > 1) recordConspiracy(ctx)
+  if (delivered.witnesses > 1) recordCollusion(ctx)
 }
 
 /**
  * Records that collusion was detected, and schedules a review of all results that no auditor or cleared node confirmed.
  */
-export function recordConspiracy(ctx: Context): void {
+export function recordCollusion(ctx: StepContext): void {
   if (ctx.state.referee.hasConspiracy) return
   ctx.state.referee.hasConspiracy = true
   scheduleReview(ctx)
 }
 
-function scheduleReview({ state, changes }: Context): void {
+function scheduleReview({ state, changes }: StepContext): void {
   state.referee.reviewFrom = 0
   changes.add('campaign')
 }
@@ -103,7 +108,7 @@ function scheduleReview({ state, changes }: Context): void {
  * Continues the review of accepted results: reopens up to `limit` tasks whose voters are no longer credible.
  * @returns the reopened tasks, which the caller must evaluate
  */
-export function reviewResults(ctx: Context, limit: number): number[] {
+export function reviewResults(ctx: StepContext, limit: number): number[] {
   const { config, referee, tasks, nextFresh } = ctx.state
   const reopened: number[] = []
   if (config.referee === undefined || referee.reviewFrom === undefined || limit <= 0) return reopened
@@ -124,7 +129,7 @@ export function reviewResults(ctx: Context, limit: number): number[] {
 }
 
 /** Makes an accepted task undecided again. Its voters' leases are restored as revealed, so their votes still count. */
-export function reopenTask({ state, changes, effects }: Context, index: number, task: TaskRecord): void {
+export function reopenTask({ state, changes, effects }: StepContext, index: number, task: TaskRecord): void {
   if (task.outcome?.kind !== 'accepted') return
   const { vote } = task.outcome
   const { witnesses = [] } = task

@@ -1,6 +1,6 @@
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy, missingEngineReason } from './engines.ts'
-import { anyNode, isEligible, isEligibleForTask } from './pool.ts'
+import { isEligible, isEligibleForTask, someNodeMatches } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 import { commonEngine, countVolunteers, formatVolunteers } from './volunteers.ts'
@@ -14,21 +14,22 @@ export function isStuck({ stuckSince, active, tasks }: CoordinatorState): boolea
 }
 
 /** Updates the task's `stuckSince`: the time since which it has needed a replica that no registered node can take. */
-export function trackStuckTask(ctx: Context, index: number, task: TaskRecord): void {
+export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord): void {
   const { state, now } = ctx
   const barred = excludedEngine(state, task)
   const couldHelp = (node: NodeRecord): boolean =>
     isEligible(state, node, now) && isEngineAllowed(node, barred) && isEligibleForTask(state, task, node.id)
   const { live, asked } = leasesByStage(state, task)
   const awaitsReferee = state.config.referee !== undefined && missingReplicas(state, task) <= 0
-  const hasNoCandidate = live.length + asked.length === 0 && !awaitsReferee && !anyNode(ctx, couldHelp)
+  const hasNoCandidate =
+    live.length + asked.length === 0 && !awaitsReferee && !someNodeMatches(ctx, couldHelp)
   const since = hasNoCandidate ? (task.stuckSince ?? now) : null
   if (since !== task.stuckSince) ctx.changes.add(`task/${index}`)
   task.stuckSince = since
 }
 
 /** Updates the campaign's `stuckSince`: the time since which no registered node can take the unassigned tasks. */
-export function trackUnassignedTasks(ctx: Context): void {
+export function trackUnassignedTasks(ctx: StepContext): void {
   const { state, now } = ctx
   const isWaiting = state.nextFresh < state.config.count && Object.keys(state.nodes).length > 0
   const potential = isWaiting ? Object.values(state.nodes).filter((node) => isEligible(state, node, now)) : []
@@ -39,7 +40,7 @@ export function trackUnassignedTasks(ctx: Context): void {
 }
 
 /** Describes which volunteers the task lacks, or returns null if it is not stuck. */
-export function describeShortage(ctx: Context, index: number, task: TaskRecord): string | null {
+export function describeShortage(ctx: StepContext, index: number, task: TaskRecord): string | null {
   const isFresh = index >= ctx.state.nextFresh
   if ((isFresh ? ctx.state.stuckSince : task.stuckSince) === null) return null
   return shortage(ctx, task, isFresh ? null : excludedEngine(ctx.state, task))
@@ -49,7 +50,7 @@ export function describeShortage(ctx: Context, index: number, task: TaskRecord):
  * Describes why the task lacks volunteers.
  * @param barred the engine that cannot contribute further votes to the task
  */
-function shortage(ctx: Context, task: TaskRecord, barred: EngineName | null): string {
+function shortage(ctx: StepContext, task: TaskRecord, barred: EngineName | null): string {
   const { state, now } = ctx
   const { config } = state
   const engine = config.engines === 'diverse' ? (barred ?? commonEngine(state, now)) : null

@@ -8,8 +8,8 @@ import type {
   Disputants,
   EngineName,
   RefereePolicy,
+  RefereeResult,
   RefereeState,
-  Reference,
   Vote,
 } from './types.ts'
 
@@ -188,13 +188,13 @@ export interface TaskRecord {
   isSpotChecked?: true
   /** Set while the task needs a result from an auditor, a node chosen at random. */
   needsAuditor?: true
-  reference?: Reference
+  reference?: RefereeResult
   /** The nodes that were offered the task's checkpoint. Tracked only in campaigns with a referee. */
   resumers?: readonly NodeId[]
   /** Set if the requester's machine could not compute the task. */
   hasRefereeFailed?: true
   /** The nodes that gave the accepted result, unless the referee computed it. */
-  witnesses?: readonly Witness[]
+  witnesses?: readonly AcceptedVoteRecord[]
   /** The result that was accepted before the task was reopened, and how many nodes had voted for it. */
   delivered?: { readonly vote: Vote; readonly witnesses: number }
   /** Set if the task was recomputed after a node was caught cheating. */
@@ -204,7 +204,10 @@ export interface TaskRecord {
 }
 
 /** The fields of an accepted lease that are retained so that its task can be reopened. */
-export type Witness = Pick<LeaseRecord, 'id' | 'node' | 'engine' | 'receipt' | 'isResumed' | 'isAuditor'>
+export type AcceptedVoteRecord = Pick<
+  LeaseRecord,
+  'id' | 'node' | 'engine' | 'receipt' | 'isResumed' | 'isAuditor'
+>
 
 export interface AgreedCheckpoint {
   /** Digest of the block that lists the checkpoint's chunks. */
@@ -233,7 +236,7 @@ export type TaskOutcome =
   | { readonly kind: 'undecidable'; readonly reason: string }
 
 /** The reason for a task that expired. A description of the volunteer shortage may follow it. */
-export const DEADLINE_PASSED = 'the deadline passed'
+export const DEADLINE_PASSED_REASON = 'the deadline passed'
 
 type LeaseStage =
   /** Assigned to the worker, which has not committed to a result yet. */

@@ -1,8 +1,8 @@
-import type { Context } from './context.ts'
+import type { StepContext } from './context.ts'
 import { evaluateTask, markUndecidable } from './decision.ts'
-import { describeFailure, failureOf, hasFailed } from './failures.ts'
-import { loseLease } from './leases.ts'
-import { anyNode, canTakeTaskNow, isAvailable } from './pool.ts'
+import { describeFailure, shouldGiveUpTask, summarizeTaskFailure } from './failures.ts'
+import { handleLostLease } from './leases.ts'
+import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
 import { isExpired, renewCampaign } from './progress.ts'
 import { requireQuorum } from './provisional.ts'
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
@@ -13,7 +13,7 @@ import { leasesByStage, missingReplicas } from './votes.ts'
 const SLOW_FACTOR = 4
 
 /** Applies time-based transitions: the deadline, reveal timeouts, stragglers and tasks without an eligible node. */
-export function sweep(ctx: Context): void {
+export function applyTimeouts(ctx: StepContext): void {
   const { state } = ctx
   if (state.advancedAt === undefined) renewCampaign(ctx)
   if (state.phase === 'running' && isExpired(ctx)) {
@@ -29,7 +29,7 @@ export function sweep(ctx: Context): void {
     const task = state.tasks[index]
     if (task?.outcome !== null || task.single !== undefined) continue
     trackStuckTask(ctx, index, task)
-    const failure = hasFailed(ctx, task) ? failureOf(task) : undefined
+    const failure = shouldGiveUpTask(ctx, task) ? summarizeTaskFailure(task) : undefined
     if (failure !== undefined) markUndecidable(ctx, index, describeFailure(failure))
   }
   trackUnassignedTasks(ctx)
@@ -39,7 +39,7 @@ export function sweep(ctx: Context): void {
  * Adds a replica to a task whose running replicas are all slow, if a node is idle. Progress reports renew a lease and
  * cannot be verified, so one node could otherwise hold a task for months. The slow replicas continue without blame.
  */
-function backUpSlowReplicas(ctx: Context, index: number): void {
+function backUpSlowReplicas(ctx: StepContext, index: number): void {
   const { state, now } = ctx
   const { f, policy, wallTime } = state.config
   const task = state.tasks[index]
@@ -48,7 +48,7 @@ function backUpSlowReplicas(ctx: Context, index: number): void {
   const { live } = leasesByStage(state, task)
   const areSlow = live.every(({ issued, progress }) => progress && now - issued > SLOW_FACTOR * wallTime)
   if (live.length === 0 || !areSlow || missingReplicas(state, task) > 0) return
-  const hasIdleNode = anyNode(
+  const hasIdleNode = someNodeMatches(
     ctx,
     (node) =>
       node.inFlight < node.slots &&
@@ -62,7 +62,7 @@ function backUpSlowReplicas(ctx: Context, index: number): void {
 }
 
 /** Ends the wait for away leases that did not return in time, so that their tasks get replacement replicas. */
-function stopAwaiting({ state, now, changes }: Context): void {
+function stopAwaiting({ state, now, changes }: StepContext): void {
   for (const lease of state.leases.values()) {
     if (lease.awaitedUntil === undefined || now < lease.awaitedUntil) continue
     delete lease.awaitedUntil
@@ -70,11 +70,11 @@ function stopAwaiting({ state, now, changes }: Context): void {
   }
 }
 
-function loseWithheld(ctx: Context): void {
+function loseWithheld(ctx: StepContext): void {
   const { state, now } = ctx
   for (const lease of [...state.leases.values()]) {
     if (lease.stage !== 'asked' || now - lease.askedAt < state.config.policy.revealTimeout) continue
-    loseLease(ctx, lease, 'withheld')
+    handleLostLease(ctx, lease, 'withheld')
     evaluateTask(ctx, lease.task)
   }
 }

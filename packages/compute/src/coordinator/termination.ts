@@ -1,40 +1,41 @@
-import type { Context } from './context.ts'
-import { accept, acceptUnreplicated, markUndecidable } from './decision.ts'
+import type { StepContext } from './context.ts'
+import { acceptResult, acceptUnreplicated, markUndecidable } from './decision.ts'
 import { discardCheaterVotes } from './disputes.ts'
 import { settleLease } from './leases.ts'
-import { confirmedUnreplicated, isProvisional } from './provisional.ts'
-import { unopposedVotes } from './refereed-decision.ts'
+import { findConfirmedUnreplicatedLeases, isProvisional } from './provisional.ts'
+import { findUnanimousQuorum } from './refereed-decision.ts'
 import { reviewResults } from './review.ts'
 import { describeShortage } from './shortage.ts'
-import { DEADLINE_PASSED, type TaskRecord } from './state.ts'
+import { DEADLINE_PASSED_REASON, type TaskRecord } from './state.ts'
 
 /** Ends all undecided tasks because the deadline has passed. */
-export function expireCampaign(ctx: Context): void {
+export function expireCampaign(ctx: StepContext): void {
   endAll(ctx, (index, task) => {
-    if (isProvisional(ctx.state, task)) return `${DEADLINE_PASSED}: nobody checked the one answer in time`
+    if (isProvisional(ctx.state, task))
+      return `${DEADLINE_PASSED_REASON}: nobody checked the one answer in time`
     const shortage = describeShortage(ctx, index, task)
-    return shortage === null ? DEADLINE_PASSED : `${DEADLINE_PASSED}: ${shortage}`
+    return shortage === null ? DEADLINE_PASSED_REASON : `${DEADLINE_PASSED_REASON}: ${shortage}`
   })
 }
 
 /** Cancels the campaign and keeps its accepted results. Does nothing if every task is already decided. */
-export function cancelCampaign(ctx: Context, reason: string): void {
+export function cancelCampaign(ctx: StepContext, reason: string): void {
   const { state } = ctx
   if (state.phase !== 'running' || state.open === 0) return
   state.cancelled = reason
   endAll(ctx, () => `cancelled by its requester: ${reason}`)
 }
 
-function endAll(ctx: Context, reasonOf: (index: number, task: TaskRecord) => string): void {
+function endAll(ctx: StepContext, reasonOf: (index: number, task: TaskRecord) => string): void {
   const { state } = ctx
-  acceptUnreplicated(ctx, confirmedUnreplicated(state))
+  acceptUnreplicated(ctx, findConfirmedUnreplicatedLeases(state))
   reviewResults(ctx, Number.POSITIVE_INFINITY)
   state.tasks.forEach((task, index) => {
     if (task.outcome === null && state.config.referee !== undefined) {
       // A result that only awaits its audit is kept. One that rests on a liar is withdrawn.
       discardCheaterVotes(ctx, index, task)
-      const votes = unopposedVotes(state, task)
-      if (votes !== undefined) accept(ctx, index, task, votes)
+      const votes = findUnanimousQuorum(state, task)
+      if (votes !== undefined) acceptResult(ctx, index, task, votes)
     }
     if (task.outcome === null) markUndecidable(ctx, index, reasonOf(index, task))
   })

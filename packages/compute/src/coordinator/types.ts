@@ -72,7 +72,7 @@ export interface RefereeRun {
 }
 
 /** The result of a task in the requester's own sandbox. */
-export interface Reference {
+export interface RefereeResult {
   readonly vote: Vote
   readonly engine: EngineName
 }

@@ -1,12 +1,12 @@
 import type { NodeId, Timestamp } from '@askee/core'
-import { onlyEngine } from './engines.ts'
-import { isVolunteerLimit } from './failures.ts'
+import { findSharedEngine } from './engines.ts'
+import { isVolunteerLimitCode } from './failures.ts'
 import { isEligible } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 
 /** Counts of the nodes that offered to work on a campaign, by availability. */
-export interface Volunteers {
+export interface VolunteerCounts {
   /** Nodes that can be given work, now or after a backoff. */
   readonly ready: number
   /** The ready nodes by reported engine. */
@@ -42,7 +42,7 @@ export function countVolunteers(
   state: CoordinatorState,
   now: Timestamp,
   turnedAway: ReadonlyMap<NodeId, OfferRefusal> = new Map(),
-): Volunteers {
+): VolunteerCounts {
   const count = { ready: 0, gone: 0, accused: 0, ending: 0, cramped: 0, disreputable: 0, unattested: 0 }
   const detail = { paused: 0, frozen: 0, limited: 0 }
   for (const [node, why] of turnedAway) {
@@ -69,14 +69,14 @@ function limitedNodes({ active, tasks }: CoordinatorState): ReadonlySet<string> 
   const failures = Object.keys(active).flatMap((index) =>
     Object.entries(tasks[Number(index)]?.failures ?? {}),
   )
-  return new Set(failures.filter(([, { code }]) => isVolunteerLimit(code)).map(([node]) => node))
+  return new Set(failures.filter(([, { code }]) => isVolunteerLimitCode(code)).map(([node]) => node))
 }
 
 function availabilityOf(
   state: CoordinatorState,
   node: NodeRecord,
   now: Timestamp,
-): Exclude<keyof Volunteers, 'engines' | 'paused' | 'frozen' | 'limited'> {
+): Exclude<keyof VolunteerCounts, 'engines' | 'paused' | 'frozen' | 'limited'> {
   if (isEligible(state, node, now)) return node.cramped === true ? 'cramped' : 'ready'
   if (node.accused || node.isStopped) return 'accused'
   if (!node.present) return 'gone'
@@ -87,11 +87,11 @@ function availabilityOf(
 export function commonEngine(state: CoordinatorState, now: Timestamp): EngineName | null {
   const all = Object.values(state.nodes)
   const ready = all.filter((node) => isEligible(state, node, now))
-  return onlyEngine(ready.length > 0 ? ready : all)
+  return findSharedEngine(ready.length > 0 ? ready : all)
 }
 
 /** Formats the counts, as in `2 volunteers are here (wasmtime 2), 1 is gone`. */
-export function formatVolunteers(volunteers: Volunteers): string {
+export function formatVolunteers(volunteers: VolunteerCounts): string {
   const { ready, engines, gone, accused, ending, cramped, disreputable } = volunteers
   const names = Object.entries(engines).map(([engine, count]) => `${engine} ${count}`)
   const here = `${ready === 1 ? '1 volunteer is' : `${ready} volunteers are`} here`

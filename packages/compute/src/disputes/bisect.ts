@@ -14,7 +14,7 @@ export interface Divergence {
 }
 
 /** Returns the fuel values at which to query both nodes next; empty if the interval cannot be narrowed further. */
-export function nextQuery({ from, until, isClosed }: Divergence): Fuel[] {
+export function nextBisectionPoints({ from, until, isClosed }: Divergence): Fuel[] {
   const first = (from?.reached ?? 0n) + 1n
   const [one, other] = until
   // A task may use far less fuel than its limit.
@@ -22,21 +22,24 @@ export function nextQuery({ from, until, isClosed }: Divergence): Fuel[] {
   const end = one.end && other.end && used < one.at ? used + 1n : one.at
   const span = end - first
   if (isClosed || span <= 0n) return []
-  const places = Array.from(
+  const points = Array.from(
     { length: MAX_TRACE_POINTS },
     (_, index) => first + (span * BigInt(index)) / BigInt(MAX_TRACE_POINTS),
   )
-  return [...new Set(places)] as Fuel[]
+  return [...new Set(points)] as Fuel[]
 }
 
 /** Narrows the interval of divergence, given the trace points that both nodes returned for the last query. */
-export function narrow({ from, until }: Divergence, [one, other]: Pair<readonly TracePoint[]>): Divergence {
+export function narrowDivergence(
+  { from, until }: Divergence,
+  [one, other]: Pair<readonly TracePoint[]>,
+): Divergence {
   let last = from
-  for (const [index, place] of one.entries()) {
-    const said = other[index] as TracePoint
-    if (!isSameTracePoint(place, said)) return { from: last, until: [place, said] }
-    if (place.end || place.reached >= until[0].at) return { from: last, until, isClosed: true }
-    last = place
+  for (const [index, point] of one.entries()) {
+    const otherPoint = other[index] as TracePoint
+    if (!isSameTracePoint(point, otherPoint)) return { from: last, until: [point, otherPoint] }
+    if (point.end || point.reached >= until[0].at) return { from: last, until, isClosed: true }
+    last = point
   }
   return { from: last, until }
 }

@@ -17,9 +17,9 @@ import { blobField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES, MAX_STATE_BYTES } from '../protocol/names.ts'
-import { sharedOf } from '../protocol/shared-image.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
 import { isSameTracePoint, MAX_TRACE_BYTES, type TracePoint, verifyTrace } from '../protocol/trace.ts'
-import { endOf, type ReplayableTask, replay } from './replay.ts'
+import { finalTracePoint, type ReplayableTask, replay } from './replay.ts'
 
 const ENVELOPE = 1024
 /** Time limit for verifying a proof. A real step is short, but a forged proof could run for long. */
@@ -62,7 +62,7 @@ export function encodeProof(proof: FraudProof): Uint8Array {
 export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promise<Fraud> {
   const proof = decode(bytes, proofSchema, MAX_PROOF_BYTES)
   const campaign = verifyManifest(proof.manifest)
-  if (sharedOf(campaign.manifest) !== undefined)
+  if (sharedImageOf(campaign.manifest) !== undefined)
     throw noFraud('the task cannot be run without its shared data')
   const node = signerOf(proof.said.document)
   const [module, input] = [digestOf(proof.module), digestOf(proof.input)]
@@ -77,7 +77,7 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
   const conversion = checkpoints ? { converted: digestOf(instrumented) } : {}
   const subject = { node, campaign: campaign.id, input, module, ...conversion }
   const from = proof.from === null ? 0n : startingFuel(proof.from, subject)
-  const said = claimedPointsAfter(from, proof.said, subject, resources.fuel)
+  const claimed = claimedPointsAfter(from, proof.said, subject, resources.fuel)
   const limits = { ...resources, memoryBytes, wallTime: Math.min(resources.wallTime, MAX_RUN_TIME) }
   const run: ReplayableTask['run'] = async (variant, range) => {
     const execution = await executor.execute({
@@ -91,11 +91,11 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
     return execution.outcome
   }
   const task = { module, bytes: instrumented, ...conversion, input: proof.input, fuel: resources.fuel, run }
-  for (const place of said) {
-    const found = await replay(task, place.at, proof.from?.state).catch((cause: unknown) => {
+  for (const point of claimed) {
+    const found = await replay(task, point.at, proof.from?.state).catch((cause: unknown) => {
       throw new AskeeError('compute/replay', `the task could not be run here: ${cause}`, {}, { cause })
     })
-    if (!isSameTracePoint(found.place, place)) return { node, campaign, input }
+    if (!isSameTracePoint(found.point, point)) return { node, campaign, input }
   }
   throw noFraud('the task does what the node signed')
 }
@@ -111,9 +111,9 @@ interface ProofSubject {
 /** Returns the fuel used at the proof's starting state. Throws unless the accused node signed that state. */
 function startingFuel({ state, trace }: NonNullable<FraudProof['from']>, subject: ProofSubject): bigint {
   const digest = digestOf(state)
-  const place = tracePointsOf(trace, subject).find((one) => !one.end && one.digest === digest)
-  if (place === undefined) throw noFraud('the node did not sign the state')
-  return place.reached
+  const point = tracePointsOf(trace, subject).find((one) => !one.end && one.digest === digest)
+  if (point === undefined) throw noFraud('the node did not sign the state')
+  return point.reached
 }
 
 /** The trace points that the node claims follow the starting state. */
@@ -134,7 +134,7 @@ function claimedPointsAfter(
     value.campaign === subject.campaign && value.module === subject.module && value.node === subject.node
   const receipts = value.receipts.filter(({ input }) => isOurs && input === subject.input)
   if (receipts.length === 0) throw noFraud('the receipts are of another task')
-  return receipts.map((receipt) => endOf(receipt, subject.module, fuel))
+  return receipts.map((receipt) => finalTracePoint(receipt, subject.module, fuel))
 }
 
 function tracePointsOf(

@@ -1,7 +1,7 @@
 import { AskeeError, type Digest, digestOf, type Fuel } from '@askee/core'
 import { type ExecutionOutcome, type ExecutionRequest, sealCheckpoint, stateOf } from '@askee/sandbox'
 import { withPauseAtFuel } from '@askee/wasm'
-import { type Claim, claimDigest } from '../protocol/result.ts'
+import { claimDigest, type ResultClaim } from '../protocol/result.ts'
 import type { TracePoint } from '../protocol/trace.ts'
 
 /** A stepwise task and a function that runs it. */
@@ -24,7 +24,7 @@ export interface ReplayableTask {
 
 /** A trace point and the task's state there. The state is null at the end of the task. */
 export interface ReplayedState {
-  readonly place: TracePoint
+  readonly point: TracePoint
   readonly state: Uint8Array | null
 }
 
@@ -32,7 +32,7 @@ export interface ReplayedState {
  * Converts the result that a receipt claims into the run's final trace point. Its position is just past the fuel limit,
  * so that it follows every other point.
  */
-export function endOf(claim: Omit<Claim, 'module'>, module: Digest, limit: Fuel): TracePoint {
+export function finalTracePoint(claim: Omit<ResultClaim, 'module'>, module: Digest, limit: Fuel): TracePoint {
   return {
     at: (limit + 1n) as Fuel,
     reached: claim.fuel,
@@ -56,7 +56,7 @@ export async function replay(task: ReplayableTask, at: Fuel, from?: Uint8Array):
   })
   if (outcome.kind === 'checkpointed') {
     const state = stateOf(outcome.checkpoint)
-    return { place: { at, reached: outcome.fuel, digest: digestOf(state), end: false }, state }
+    return { point: { at, reached: outcome.fuel, digest: digestOf(state), end: false }, state }
   }
   if (outcome.kind !== 'completed') {
     const isFault = outcome.kind === 'fault'
@@ -67,5 +67,5 @@ export async function replay(task: ReplayableTask, at: Fuel, from?: Uint8Array):
   }
   const { output, trap, fuel } = outcome.result
   const claim = { module: task.module, input: digestOf(task.input), output: digestOf(output), trap, fuel }
-  return { place: { at, reached: fuel, digest: claimDigest(claim), end: true }, state: null }
+  return { point: { at, reached: fuel, digest: claimDigest(claim), end: true }, state: null }
 }

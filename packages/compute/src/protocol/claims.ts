@@ -18,11 +18,11 @@ const claimsSchema = z.strictObject({
 })
 
 /** A node's signed statement about its software. It is attributable to the node, but not verified. */
-export type Claims = z.output<typeof claimsSchema>
+export type SoftwareClaims = z.output<typeof claimsSchema>
 
-export function signClaims(
+export function signSoftwareClaims(
   identity: Identity,
-  claims: Omit<Claims, 'v' | 'challenge'> & { readonly challenge: Uint8Array },
+  claims: Omit<SoftwareClaims, 'v' | 'challenge'> & { readonly challenge: Uint8Array },
 ): Uint8Array {
   return signDocument(identity, DOMAIN, { v: 1, ...claims })
 }
@@ -31,7 +31,7 @@ export function signClaims(
  * Checks that a node claims native containment, at least the expected version, and the engine that it offered.
  * @throws AskeeError `compute/claims` with the reason, `codec/*`, `signature/*`
  */
-export function assertClaimed(
+export function verifySoftwareClaims(
   bytes: Uint8Array,
   signer: NodeId,
   expected: {

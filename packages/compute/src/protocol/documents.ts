@@ -36,7 +36,7 @@ const plainCommitmentSchema = z.strictObject({
 })
 
 /** Maximum commitments in one version 2 document, so that it fits into one gossip message with the receipts. */
-export const MAX_PROVABLE = 128
+export const MAX_PROVABLE_COMMITMENTS = 128
 
 const provableCommitmentSchema = z.strictObject({
   v: z.literal(2),
@@ -46,7 +46,7 @@ const provableCommitmentSchema = z.strictObject({
   commitments: z
     .array(z.strictObject({ lease: leaseField, input: digestField, hash: digestField }))
     .min(1)
-    .max(MAX_PROVABLE),
+    .max(MAX_PROVABLE_COMMITMENTS),
 })
 
 const commitmentSchema = z.discriminatedUnion('v', [plainCommitmentSchema, provableCommitmentSchema])

@@ -42,7 +42,7 @@ export type Feature = (typeof FEATURES)[number]
  * A flag in an offer's feature list: the consent allows the requester to share reports on this node's reliability.
  * Without it, no such reports are shared.
  */
-export const CONDUCT_TOLD = 'conduct-told'
+export const ALLOWS_REPORTS_FLAG = 'conduct-told'
 
 /** Maximum number of features that a node may list, and maximum length of each name. */
 export const MAX_FEATURES = 64

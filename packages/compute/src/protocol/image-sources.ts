@@ -36,13 +36,13 @@ const ticketSchema = z.strictObject({
 })
 
 /** The requester's statement that a node works for its campaign, and may therefore have the shared data. */
-export interface Ticket {
+export interface ImageAccessTicket {
   readonly campaign: CampaignId
   readonly node: NodeId
   readonly expires: Timestamp
 }
 
-export function signTicket(identity: Identity, ticket: Ticket): Uint8Array {
+export function signTicket(identity: Identity, ticket: ImageAccessTicket): Uint8Array {
   return signDocument(identity, DOMAIN, { v: 1, ...ticket })
 }
 
@@ -50,7 +50,7 @@ export function signTicket(identity: Identity, ticket: Ticket): Uint8Array {
  * Verifies a ticket's signature. The caller must check that `signer` is the campaign's requester.
  * @throws AskeeError `codec/*`, `signature/*`
  */
-export function verifyTicket(bytes: Uint8Array): Ticket & { readonly signer: NodeId } {
+export function verifyTicket(bytes: Uint8Array): ImageAccessTicket & { readonly signer: NodeId } {
   const { value, signer } = verifyDocument(bytes, DOMAIN, ticketSchema, { maxBytes: MAX_TICKET_BYTES })
   return { ...value, signer }
 }

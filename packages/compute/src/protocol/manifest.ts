@@ -153,22 +153,22 @@ const LONG_TASK = 300_000
 export function allowsUnagreedCheckpoints(manifest: Manifest): boolean {
   const { f, resources } = manifest
   // A checkpoint would reveal the answer that the proof keeps secret.
-  const isOpen = enginesOf(manifest) === 'any' && !isProven(manifest)
+  const isOpen = enginePolicyOf(manifest) === 'any' && !requiresZkProof(manifest)
   return f === 0 && isOpen && resources.wallTime > LONG_TASK
 }
 
 /** Features that a node must support to work for the campaign. */
-export function needsOf(manifest: Manifest): readonly string[] {
+export function requiredFeatures(manifest: Manifest): readonly string[] {
   return manifest.v === 3 ? manifest.needs : []
 }
 
 /** Whether nodes return zero-knowledge proofs instead of results. */
-export function isProven(manifest: Manifest): boolean {
-  return needsOf(manifest).includes(FACTORS_STATEMENT)
+export function requiresZkProof(manifest: Manifest): boolean {
+  return requiredFeatures(manifest).includes(FACTORS_STATEMENT)
 }
 
 /** Which engines must agree on each result of the campaign. */
-export function enginesOf(manifest: Manifest): EnginePolicy {
+export function enginePolicyOf(manifest: Manifest): EnginePolicy {
   return manifest.v === 1 ? 'any' : manifest.engines
 }
 
@@ -182,7 +182,7 @@ export interface SignedManifest {
 }
 
 /** Unwraps a manifest extension. Nodes without the feature `long-tasks` work under the returned manifest. */
-export function baseOf(signed: SignedManifest): SignedManifest {
+export function baseManifestOf(signed: SignedManifest): SignedManifest {
   return signed.base ?? signed
 }
 
@@ -220,7 +220,7 @@ function applyExtension(extension: Extension, bytes: Uint8Array): SignedManifest
   const limits = { maxBytes: MAX_MANIFEST_BYTES, signer: requester }
   const { value } = verifyDocument(extension.manifest, DOMAIN, manifestSchema, limits)
   assertSigner(value.requester, requester)
-  if (missingFeatures(needsOf(value)).length > 0) throw needsNewerVersion(needsOf(value))
+  if (missingFeatures(requiredFeatures(value)).length > 0) throw needsNewerVersion(requiredFeatures(value))
   if (value.created !== created)
     throw new AskeeError('compute/spec', 'created: expected that of the manifest')
   const longest = KIND_DEADLINES[value.kind]
@@ -271,7 +271,7 @@ export function isFromFuture(manifest: Pick<Manifest, 'created'>, now: Timestamp
 }
 
 /** Whether the campaign's deadline has passed. */
-export function isPast(manifest: Pick<Manifest, 'deadline'>, now: Timestamp): boolean {
+export function isPastDeadline(manifest: Pick<Manifest, 'deadline'>, now: Timestamp): boolean {
   return now >= manifest.deadline
 }
 

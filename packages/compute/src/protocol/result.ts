@@ -2,7 +2,7 @@ import { type Digest, digestBytes, domainHash, type Fuel, type LeaseId, type Nod
 import type { TrapCode } from '@askee/wasm'
 
 /** The result that a receipt claims, with the output given as a digest. */
-export interface Claim {
+export interface ResultClaim {
   readonly module: Digest
   readonly input: Digest
   readonly output: Digest
@@ -14,7 +14,7 @@ export interface Claim {
  * The digest that a worker commits to. It covers the output's digest instead of its bytes, so a signed commitment and
  * receipt are enough to prove a broken commitment.
  */
-export function claimDigest({ module, input, output, trap, fuel }: Claim): Digest {
+export function claimDigest({ module, input, output, trap, fuel }: ResultClaim): Digest {
   return domainHash('askee/claim/1', utf8([module, input, output, trap ?? '', fuel].join('/')))
 }
 

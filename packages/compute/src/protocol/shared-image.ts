@@ -25,7 +25,7 @@ export interface ImageRef {
   readonly bytes: number
 }
 
-export function sharedOf(manifest: Manifest): ImageRef | undefined {
+export function sharedImageOf(manifest: Manifest): ImageRef | undefined {
   return manifest.v === 3 ? manifest.shared : undefined
 }
 
@@ -33,8 +33,8 @@ export function sharedOf(manifest: Manifest): ImageRef | undefined {
  * Returns the digest that identifies a campaign's program in claims and receipts: the module's digest, combined with
  * that of the shared data if there is any, because results depend on both.
  */
-export function programOf(manifest: Manifest): Digest {
-  const image = sharedOf(manifest)
+export function programDigest(manifest: Manifest): Digest {
+  const image = sharedImageOf(manifest)
   if (image === undefined) return manifest.module
   return domainHash('askee/program/1', digestBytes(manifest.module), digestBytes(image.digest))
 }
@@ -66,7 +66,7 @@ export function decodeChunkList(image: ImageRef, list: Uint8Array): Digest[] {
 /** Reads the digests of an image's chunks from the local store. @throws AskeeError `compute/shared` */
 export async function storedChunks(blocks: BlockStore, image: ImageRef): Promise<Digest[]> {
   const list = await blocks.get(image.digest)
-  if (list === undefined) throw notStored(image)
+  if (list === undefined) throw imageNotStoredError(image)
   return decodeChunkList(image, list)
 }
 
@@ -86,7 +86,7 @@ export function imageReader(
     const chunk = chunks[Math.floor(start / IMAGE_CHUNK_BYTES)] as Digest
     const length = Math.min(PIECE_BYTES, image.bytes - start)
     const piece = cache.get(start) ?? (await readRange(chunk, start % IMAGE_CHUNK_BYTES, length))
-    if (piece?.byteLength !== length) throw notStored(image)
+    if (piece?.byteLength !== length) throw imageNotStoredError(image)
     cache.set(start, piece)
     return piece
   }
@@ -103,7 +103,7 @@ export function imageReader(
   }
 }
 
-export function notStored({ digest }: ImageRef): AskeeError {
+export function imageNotStoredError({ digest }: ImageRef): AskeeError {
   return new AskeeError(
     'compute/shared',
     `the shared data ${digest} is not completely stored here. Send it again; if the agent's storage is too small for it and the inputs together, raise --storage-gb.`,

@@ -3,6 +3,9 @@ import { MIN_PROCESS_BYTES } from '@askee/sandbox'
 import type { Manifest } from './manifest.ts'
 import { COMMON_OUTPUT_BYTES } from './names.ts'
 
+/** The lowest bandwidth that timeouts allow for (1 Mbit/s). */
+export const MIN_BYTES_PER_MS = 125
+
 /** Bytes reserved for each result if the campaign's limits are only ceilings. */
 const TYPICAL_OUTPUT_BYTES = 256 * 1024
 

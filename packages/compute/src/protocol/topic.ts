@@ -1,5 +1,5 @@
 import type { Clock, TopicName, TopicRules } from '@askee/core'
-import { isFromFuture, isPast, MAX_MANIFEST_BYTES, verifyAnnouncement } from './manifest.ts'
+import { isFromFuture, isPastDeadline, MAX_MANIFEST_BYTES, verifyAnnouncement } from './manifest.ts'
 
 /** The pubsub topic for signed manifests of versions 1 and 2, which every release supports. */
 export const CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/1'
@@ -7,11 +7,11 @@ export const CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/1'
  * The topic for manifests of version 3 and above. It is separate because the first release would penalize peers that
  * forward them.
  */
-export const FEATURED_CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/2'
+export const CAMPAIGN_TOPIC_V2: TopicName = '/askee/topic/campaigns/2'
 
 /** The topic on which a manifest of this version is announced. */
-export function topicOf({ v }: { readonly v: number }): TopicName {
-  return v < 3 ? CAMPAIGN_TOPIC : FEATURED_CAMPAIGN_TOPIC
+export function topicForManifest({ v }: { readonly v: number }): TopicName {
+  return v < 3 ? CAMPAIGN_TOPIC : CAMPAIGN_TOPIC_V2
 }
 
 const ENVELOPE = 256
@@ -28,7 +28,7 @@ const AUTHOR_BURST = 20
  * unknown features is still forwarded.
  */
 export function computeTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
-  return new Map([CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC].map((topic) => [topic, rulesOf(topic, clock)]))
+  return new Map([CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) => [topic, rulesOf(topic, clock)]))
 }
 
 function rulesOf(topic: TopicName, clock: Clock): TopicRules {
@@ -40,9 +40,9 @@ function rulesOf(topic: TopicName, clock: Clock): TopicRules {
     answered: true,
     validate: (message) => {
       const manifest = verifyAnnouncement(message.body)
-      if (manifest.requester !== message.from || topicOf(manifest) !== topic) return 'reject'
+      if (manifest.requester !== message.from || topicForManifest(manifest) !== topic) return 'reject'
       const now = clock.now()
-      return isPast(manifest, now) || isFromFuture(manifest, now) ? 'ignore' : 'accept'
+      return isPastDeadline(manifest, now) || isFromFuture(manifest, now) ? 'ignore' : 'accept'
     },
   }
 }

@@ -44,15 +44,15 @@ export type Trace = z.output<typeof traceSchema>
  * Whether the trace points can come from one run: they ascend, and if a point's step reaches the next requested fuel
  * value, both points have the same state.
  */
-function isOneRun(places: readonly TracePoint[]): boolean {
-  return places.every((place, index) => {
-    const before = places[index - 1]
-    if (!place.end && place.reached < place.at) return false
+function isOneRun(points: readonly TracePoint[]): boolean {
+  return points.every((point, index) => {
+    const before = points[index - 1]
+    if (!point.end && point.reached < point.at) return false
     if (before === undefined) return true
-    if (place.at <= before.at) return false
-    return before.end || before.reached >= place.at
-      ? isSameTracePoint(before, place)
-      : place.reached > before.reached
+    if (point.at <= before.at) return false
+    return before.end || before.reached >= point.at
+      ? isSameTracePoint(before, point)
+      : point.reached > before.reached
   })
 }
 

@@ -19,7 +19,7 @@ import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import { putPinned } from '../pinned-block.ts'
 import { decodeIndex, MAX_CHUNK_BYTES, MAX_INDEX_BYTES, totalBytes } from '../protocol/checkpoint-index.ts'
-import { isProven } from '../protocol/manifest.ts'
+import { requiresZkProof } from '../protocol/manifest.ts'
 import { type ChunkedCheckpoint, type ProgressReport, progressSchema } from '../protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
@@ -165,7 +165,7 @@ export class AgreedCheckpoints {
       cpuTime,
       fuel: `${fuel}`,
     })
-    if (checkpoint === null || lease.stage !== 'live' || isProven(campaign.signed.manifest)) return
+    if (checkpoint === null || lease.stage !== 'live' || requiresZkProof(campaign.signed.manifest)) return
     const votes = this.#votes.get(campaign) ?? new CheckpointVotes()
     this.#votes.set(campaign, votes)
     const agreed = votes.add(campaign.state, lease, checkpoint, clock.monotonic())

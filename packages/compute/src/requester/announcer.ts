@@ -1,6 +1,6 @@
 import { type Clock, errorText, type Logger, type Mesh, type Milliseconds, type Timers } from '@askee/core'
-import { baseOf, isPast, type SignedManifest } from '../protocol/manifest.ts'
-import { FEATURED_CAMPAIGN_TOPIC, topicOf } from '../protocol/topic.ts'
+import { baseManifestOf, isPastDeadline, type SignedManifest } from '../protocol/manifest.ts'
+import { CAMPAIGN_TOPIC_V2, topicForManifest } from '../protocol/topic.ts'
 
 export interface AnnouncerComponents {
   readonly mesh: Mesh
@@ -42,10 +42,10 @@ export function announce(
   }
   const publish = (): void => {
     const failed = (error: unknown): void => logger.debug({ error: errorText(error) }, 'not announced')
-    const base = baseOf(signed)
-    if (base !== signed) mesh.publish(FEATURED_CAMPAIGN_TOPIC, signed.bytes).catch(failed)
-    if (base === signed || !isPast(base.manifest, clock.now())) {
-      mesh.publish(topicOf(base.manifest), base.bytes).catch(failed)
+    const base = baseManifestOf(signed)
+    if (base !== signed) mesh.publish(CAMPAIGN_TOPIC_V2, signed.bytes).catch(failed)
+    if (base === signed || !isPastDeadline(base.manifest, clock.now())) {
+      mesh.publish(topicForManifest(base.manifest), base.bytes).catch(failed)
     }
     if (!ended) schedule()
   }

@@ -1,5 +1,5 @@
 import type { Digest, NodeId, Timestamp } from '@askee/core'
-import { sharedOf } from '../protocol/shared-image.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 
 /** Maps each block (module, shared data, input list or input) to the running campaigns that use it. */
@@ -30,12 +30,12 @@ export class CampaignBlocks {
 
   /** Whether `peer` works, under a live consent, for a running campaign that the block belongs to. */
   isFor(peer: NodeId, digest: Digest, now: Timestamp): boolean {
-    return (this.#owners.get(digest) ?? []).some((campaign) => isWorkingFor(campaign, peer, now))
+    return (this.#owners.get(digest) ?? []).some((campaign) => isActiveWorker(campaign, peer, now))
   }
 }
 
 /** Whether the campaign is running, and `peer` works for it under a live consent. */
-export function isWorkingFor({ state }: Campaign, peer: NodeId, now: Timestamp): boolean {
+export function isActiveWorker({ state }: Campaign, peer: NodeId, now: Timestamp): boolean {
   const node = Object.hasOwn(state.nodes, peer) ? state.nodes[peer] : undefined
   if (node === undefined || state.phase !== 'running') return false
   // A node that takes no new work still needs the inputs of the tasks that it holds.
@@ -44,6 +44,6 @@ export function isWorkingFor({ state }: Campaign, peer: NodeId, now: Timestamp):
 }
 
 function blocksOf({ signed: { manifest }, inputs, chunks }: Campaign): ReadonlySet<Digest> {
-  const image = sharedOf(manifest)
+  const image = sharedImageOf(manifest)
   return new Set([manifest.module, manifest.inputs, ...inputs, ...(image ? [image.digest, ...chunks] : [])])
 }

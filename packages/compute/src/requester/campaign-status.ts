@@ -12,7 +12,7 @@ import type { TaskRecord } from '../coordinator/state.ts'
 import { type CampaignStatus, campaignStatusQuestionSchema } from '../protocol/campaign-status.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
-import { isWorkingFor } from './campaign-blocks.ts'
+import { isActiveWorker } from './campaign-blocks.ts'
 
 /** How long a campaign's status is cached, because computing it reads every task. */
 const MAX_AGE: Milliseconds = 2000
@@ -34,7 +34,7 @@ export function registerCampaignStatus(components: {
     if (!components.isRegistered(from))
       throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
     const campaign = find(decode(body, campaignStatusQuestionSchema, limits.maxRequestBytes).campaign)
-    if (campaign === undefined || !isWorkingFor(campaign, from, clock.now()))
+    if (campaign === undefined || !isActiveWorker(campaign, from, clock.now()))
       throw new AskeeError('compute/not-registered', 'the node does not work for this campaign')
     let cached = cache.get(campaign)
     if (cached === undefined || clock.monotonic() - cached.at > MAX_AGE) {

@@ -6,15 +6,15 @@ import { initialLiveness, type LivenessState } from '../coordinator/liveness.ts'
 import type { CoordinatorState } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
-import { openImage, sharedOf } from '../protocol/shared-image.ts'
+import { openImage, sharedImageOf } from '../protocol/shared-image.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 
 /** Data that must be written to disk in the same transaction as an event. */
-export type Attachments = Partial<Pick<JournalEntry, 'outputs' | 'files' | 'documents'>>
+export type JournalAttachments = Partial<Pick<JournalEntry, 'outputs' | 'files' | 'documents'>>
 
 export interface PendingEvent {
   readonly event: CoordinatorEvent
-  readonly attachments: Attachments
+  readonly attachments: JournalAttachments
   readonly done: PromiseWithResolvers<void>
 }
 
@@ -71,11 +71,11 @@ export async function readInput(
 }
 
 /** Opens the campaign's shared data, if any, and returns it as the `shared` field of an execution request. */
-export async function sharedDataFor(
+export async function openCampaignSharedData(
   blocks: BlockStore,
   { signed }: Campaign,
 ): Promise<Pick<ExecutionRequest, 'shared'>> {
-  const image = sharedOf(signed.manifest)
+  const image = sharedImageOf(signed.manifest)
   return image === undefined ? {} : { shared: await openImage(blocks, image) }
 }
 

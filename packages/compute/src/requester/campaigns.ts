@@ -4,7 +4,7 @@ import { verifyManifest } from '../protocol/manifest.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal } from './journal.ts'
 import { type CampaignIdentity, findCampaign } from './lookup.ts'
-import { type ReportSource, summaryOf } from './report.ts'
+import { buildCampaignSummary, type ReportSource } from './report.ts'
 
 /** The in-memory summary of a campaign that has ended and is fully settled. Its full state is in the journal. */
 interface EndedCampaign extends CampaignIdentity {
@@ -12,7 +12,7 @@ interface EndedCampaign extends CampaignIdentity {
 }
 
 /** All campaigns of this node, in the order in which they were submitted. */
-export class Campaigns {
+export class CampaignRegistry {
   readonly #all = new Map<CampaignId, Campaign | EndedCampaign>()
 
   add(campaign: Campaign): void {
@@ -23,7 +23,7 @@ export class Campaigns {
   end(campaign: Campaign, now: Timestamp): void {
     const { id, manifest } = campaign.signed
     const signed = { id, manifest: { purpose: manifest.purpose } }
-    this.#all.set(id, { signed, summary: summaryOf(campaign, now) })
+    this.#all.set(id, { signed, summary: buildCampaignSummary(campaign, now) })
   }
 
   clear(): void {
@@ -60,7 +60,7 @@ export class Campaigns {
   list(now: Timestamp): CampaignSummary[] {
     return [...this.#all.values()]
       .reverse()
-      .map((campaign) => (isEnded(campaign) ? campaign.summary : summaryOf(campaign, now)))
+      .map((campaign) => (isEnded(campaign) ? campaign.summary : buildCampaignSummary(campaign, now)))
   }
 }
 

@@ -15,10 +15,10 @@ import type { ExecutionOutcome, Executor } from '@askee/sandbox'
 import { type Admission, instrumentInThread } from '@askee/wasm'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { CheckVerdict } from '../coordinator/types.ts'
-import { isProven } from '../protocol/manifest.ts'
+import { requiresZkProof } from '../protocol/manifest.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { Semaphore } from '../semaphore.ts'
-import { type Campaign, readInput, sharedDataFor } from './campaign.ts'
+import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
 import type { Journal } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { OutputStore } from './outputs.ts'
@@ -102,7 +102,7 @@ export class ResultChecker {
     // An executor started after the requester has stopped would never be shut down.
     campaign.abort.signal.throwIfAborted()
     if (answer === undefined) throw new Error('the answer is no longer stored')
-    if (!isProven(manifest)) return this.#run(campaign, input, answer)
+    if (!requiresZkProof(manifest)) return this.#run(campaign, input, answer)
     const claim = { campaign: id, task, input, node, deadline: manifest.deadline }
     return this.#verify(claim, answer, campaign.abort.signal)
   }
@@ -134,7 +134,7 @@ export class ResultChecker {
       input: checkerInput(input, answer),
       limits: { fuel, wallTime, memoryBytes, outputBytes: VERDICT_BYTES },
       compiled: 'not-kept',
-      ...(await sharedDataFor(this.#components.blocks, campaign)),
+      ...(await openCampaignSharedData(this.#components.blocks, campaign)),
       series: id,
     })
     const kill = (): void => void execution.kill('the campaign is over').catch(() => undefined)

@@ -18,9 +18,9 @@ import type { Executor } from '@askee/sandbox'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import type { DisputeOutcome } from '../coordinator/types.ts'
-import { type Divergence, narrow, nextQuery, type Pair } from '../disputes/bisect.ts'
+import { type Divergence, narrowDivergence, nextBisectionPoints, type Pair } from '../disputes/bisect.ts'
 import { encodeProof, type FraudProof, verifyFraud } from '../disputes/proof.ts'
-import { endOf } from '../disputes/replay.ts'
+import { finalTracePoint } from '../disputes/replay.ts'
 import { traceAnswerSchema } from '../protocol/messages.ts'
 import { INLINE_INPUT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
@@ -148,27 +148,28 @@ export class DisputeResolver {
     const { module, resources } = campaign.signed.manifest
     const ends = parties.map(({ lease }) => {
       const { output, trap, fuel } = lease.vote as NonNullable<LeaseRecord['vote']>
-      return endOf(
+      return finalTracePoint(
         { input: digestOf(input), output, trap, fuel: BigInt(fuel) as Fuel },
         module,
         resources.fuel,
       )
     })
     let divergence: Divergence = { from: null, until: ends as unknown as Pair<TracePoint> }
-    let said: readonly SignedClaim[] = parties.map(({ receipts }) => ({
+    let signedClaims: readonly SignedClaim[] = parties.map(({ receipts }) => ({
       kind: 'receipts',
       document: receipts,
     }))
     let traces: readonly Uint8Array[] = []
-    for (let at = nextQuery(divergence); at.length > 0; at = nextQuery(divergence)) {
+    for (let at = nextBisectionPoints(divergence); at.length > 0; at = nextBisectionPoints(divergence)) {
       const answers = await this.#askBoth(campaign, parties, input, at)
-      const next = narrow(
+      const next = narrowDivergence(
         divergence,
         answers.map(({ places }) => places) as unknown as Pair<readonly TracePoint[]>,
       )
       const documents = answers.map(({ document }) => document)
       if (next.from !== divergence.from) traces = documents
-      if (next.until !== divergence.until) said = documents.map((document) => ({ kind: 'trace', document }))
+      if (next.until !== divergence.until)
+        signedClaims = documents.map((document) => ({ kind: 'trace', document }))
       divergence = next
     }
     const state = divergence.from && (await this.#stateAt(campaign, parties, input, divergence.from))
@@ -183,7 +184,7 @@ export class DisputeResolver {
         module: bytes,
         input,
         from: state && trace ? { state, trace } : null,
-        said: said[index] as SignedClaim,
+        said: signedClaims[index] as SignedClaim,
       })
       const isProven = await verifyFraud(proof, executor).then(
         () => true,
@@ -296,7 +297,7 @@ export class DisputeResolver {
       } catch (error) {
         signal.throwIfAborted()
         reason = refusalCode(error)
-        // Nobody is at fault; more replicas decide the task.
+        // No node is at fault; more replicas decide the task.
         if (reason === 'compute/large-state') throw error
         const isBusy = reason === 'compute/busy'
         if (isBusy) lastResponse = clock.monotonic()

@@ -11,19 +11,19 @@ import type { RequesterComponents } from './components.ts'
 import { storeInputs } from './inputs.ts'
 import { pinCompleteImage } from './shared-image.ts'
 import {
-  adaptivePolicyOf,
   assertCheckable,
   assertProvableInputs,
+  buildCoordinatorConfig,
+  buildSignedManifest,
   checkModule,
-  configOf,
+  createAdaptivePolicy,
+  createRefereePolicy,
   isDisputable,
-  prepare,
-  refereePolicyOf,
   withProofChecker,
 } from './submit.ts'
 
 /** A signed campaign that has not been journaled or announced yet. */
-export interface Draft {
+export interface PreparedCampaign {
   readonly signed: SignedManifest
   readonly submitted: Timestamp
   readonly config: CoordinatorConfig
@@ -47,11 +47,11 @@ export async function draftCampaign(
   { inputs, ...asked }: CampaignRequest,
   policy: CoordinatorPolicy,
   admissions: Semaphore,
-): Promise<Draft> {
+): Promise<PreparedCampaign> {
   const { clock, blocks, mesh, random, prover, checkExecutor } = components
   const spec = asked.prove === undefined ? asked : withProofChecker(asked, prover)
-  const adaptive = adaptivePolicyOf(random, spec)
-  const referee = checkExecutor && refereePolicyOf(random, spec)
+  const adaptive = createAdaptivePolicy(random, spec)
+  const referee = checkExecutor && createRefereePolicy(random, spec)
   const admission = await admissions.use(1, () => checkModule(spec))
   const { check } = spec
   if (check !== undefined) {
@@ -65,7 +65,7 @@ export async function draftCampaign(
     const submitted = clock.now()
     const list = encodeInputList(digests)
     const about = { list: digestOf(list), count: digests.length, largest }
-    const signed = prepare(components, spec, about, admission, submitted, adaptive?.secret)
+    const signed = buildSignedManifest(components, spec, about, admission, submitted, adaptive?.secret)
     for (const bytes of [spec.module, list]) {
       unpin.push(await putPinned(blocks, bytes, (block) => mesh.putBlock(block)))
     }
@@ -81,9 +81,14 @@ export async function draftCampaign(
       stallTimeout: spec.deadlineFrom === 'progress' ? spec.deadline : undefined,
       hasLessMemory: signed.manifest.resources.memoryBytes < spec.resources.memoryBytes,
     }
-    // The lease's usual slack covers a module of the common size.
+    // The default lease slack covers a module of up to 16 MiB.
     const moduleBytes = Math.max(0, spec.module.byteLength - COMMON_MODULE_BYTES)
-    const config = configOf(signed, policy, largest + moduleBytes + (spec.shared?.bytes ?? 0), more)
+    const config = buildCoordinatorConfig(
+      signed,
+      policy,
+      largest + moduleBytes + (spec.shared?.bytes ?? 0),
+      more,
+    )
     const blobs = [[signed.manifest.inputs, list] as const, ...checker, ...small]
     return { signed, submitted, config, inputs: digests, chunks, blobs, unpin }
   } catch (error) {

@@ -13,7 +13,7 @@ import type { Identity } from '@askee/keys'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { monitorLease, renewLease, stopMonitoring } from '../coordinator/liveness.ts'
 import { MAX_RECEIPTS, signSettlement } from '../protocol/documents.ts'
-import { baseOf } from '../protocol/manifest.ts'
+import { baseManifestOf } from '../protocol/manifest.ts'
 import { assignAnswerSchema } from '../protocol/messages.ts'
 import {
   BATCH_PAYLOAD_BYTES,
@@ -152,7 +152,7 @@ export class EffectSender {
     if (first === undefined) return
     const now = this.#components.clock.now()
     const isCurrent = campaign.state.nodes[node]?.features?.includes('long-tasks') === true
-    const signed = isCurrent ? campaign.signed : baseOf(campaign.signed)
+    const signed = isCurrent ? campaign.signed : baseManifestOf(campaign.signed)
     const isOffered = ({ task }: Assign): boolean =>
       campaign.state.config.referee === undefined ||
       campaign.state.tasks[task]?.resumers?.includes(node) === true

@@ -19,7 +19,7 @@ type Of<Type extends CoordinatorEvent['type']> = CoordinatorEvent & { type: Type
  * map leases to tasks, so every accepted result is recovered regardless of the current assignment rules. Leases without
  * a receipt are reassigned.
  */
-export function convertEvents(database: Database): void {
+export function migrateEventJournal(database: Database): void {
   const campaigns = database.prepare('SELECT id, config FROM campaigns WHERE snapshot IS NULL').all()
   const insert = database.prepare('INSERT INTO records (campaign, key, value) VALUES (?, ?, ?)')
   for (const row of campaigns as { id: CampaignId; config: string }[]) {

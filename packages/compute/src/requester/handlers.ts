@@ -17,10 +17,16 @@ import type { Router } from '@askee/routing'
 import { recordContact, recordFrozen, recordHeartbeat } from '../coordinator/liveness.ts'
 import { isReplaceable } from '../coordinator/pool.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
-import { assertClaimed, CHALLENGE_BYTES } from '../protocol/claims.ts'
+import { CHALLENGE_BYTES, verifySoftwareClaims } from '../protocol/claims.ts'
 import { type ProvableCommitment, verifyCommitment } from '../protocol/documents.ts'
-import { CONDUCT_TOLD, FEATURES, type Feature, knownFeatures, missingFeatures } from '../protocol/features.ts'
-import { baseOf, isFromFuture, needsOf } from '../protocol/manifest.ts'
+import {
+  ALLOWS_REPORTS_FLAG,
+  FEATURES,
+  type Feature,
+  knownFeatures,
+  missingFeatures,
+} from '../protocol/features.ts'
+import { baseManifestOf, isFromFuture, requiredFeatures } from '../protocol/manifest.ts'
 import {
   type Commit,
   commitSchema,
@@ -116,7 +122,9 @@ async function handleOffer(
   offer: Omit<FeaturedOffer, 'v'>,
 ): Promise<void> {
   const campaign = running(components, offer.campaign)
-  const { manifest } = offer.features.includes('long-tasks') ? campaign.signed : baseOf(campaign.signed)
+  const { manifest } = offer.features.includes('long-tasks')
+    ? campaign.signed
+    : baseManifestOf(campaign.signed)
   const required = requiredLimits(manifest)
   if (isFromFuture(manifest, components.clock.now())) {
     throw new AskeeError('compute/future', 'the campaign was created in the future: a clock was set back')
@@ -124,7 +132,7 @@ async function handleOffer(
   if (offer.capabilities.memoryBytes < required.memoryBytes) {
     throw new AskeeError('compute/capability', 'the node has less memory than a task needs')
   }
-  const missing = missingFeatures(needsOf(manifest), offer.features)
+  const missing = missingFeatures(requiredFeatures(manifest), offer.features)
   if (missing.length > 0) {
     throw new AskeeError(
       'compute/needs',
@@ -170,7 +178,7 @@ async function handleOffer(
   }
   campaign.turnedAway.delete(from)
   const { id: consent, expires } = claims
-  const conduct = offer.features.includes(CONDUCT_TOLD) ? 'told' : 'kept'
+  const conduct = offer.features.includes(ALLOWS_REPORTS_FLAG) ? 'told' : 'kept'
   // Check again: another offer may have reached the node limit meanwhile.
   const replaces = checkCapacity()
   components.onConsent(from, { consent, expires, conduct })
@@ -209,7 +217,7 @@ async function assertSoftware(
   const { maxResponseBytes } = PROTOCOL_LIMITS.claims
   const question = encode({ v: 1, challenge })
   const claims = await mesh.request(from, PROTOCOLS.claims, question, { maxResponseBytes })
-  assertClaimed(claims, from, { challenge, version, offered: capabilities })
+  verifySoftwareClaims(claims, from, { challenge, version, offered: capabilities })
 }
 
 /**
@@ -276,7 +284,7 @@ function assertCommitmentMatches(
     const lease = state.leases.get(id)
     return lease === undefined || inputs[lease.task] === input
   })
-  if (isTrue && deadline === baseOf(signed).manifest.deadline) return
+  if (isTrue && deadline === baseManifestOf(signed).manifest.deadline) return
   throw new AskeeError('compute/campaign', 'the commitment names another deadline or input than its task has')
 }
 

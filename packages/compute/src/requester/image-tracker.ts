@@ -13,9 +13,9 @@ import type { Identity } from '@askee/keys'
 import { MAX_SOURCES, signTicket, sourcesQuestionSchema } from '../protocol/image-sources.ts'
 import { MAX_CLOCK_SKEW } from '../protocol/manifest.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
-import { sharedOf } from '../protocol/shared-image.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
-import { isWorkingFor } from './campaign-blocks.ts'
+import { isActiveWorker } from './campaign-blocks.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
 export interface ImageTrackerComponents {
@@ -51,7 +51,11 @@ export function registerImageTracker(components: ImageTrackerComponents): () => 
     const question = decode(body, sourcesQuestionSchema, PROTOCOL_LIMITS.sources.maxRequestBytes)
     const campaign = find(question.campaign)
     const now = clock.now()
-    if (campaign === undefined || !sharedOf(campaign.signed.manifest) || !isWorkingFor(campaign, from, now)) {
+    if (
+      campaign === undefined ||
+      !sharedImageOf(campaign.signed.manifest) ||
+      !isActiveWorker(campaign, from, now)
+    ) {
       throw new AskeeError('compute/not-registered', 'the node does not work for a campaign with shared data')
     }
     const swarm: Swarm = swarms.get(campaign) ?? { nodes: [], missing: new Map() }
@@ -67,7 +71,7 @@ export function registerImageTracker(components: ImageTrackerComponents): () => 
       { length: count },
       (_, i) => swarm.nodes[(start + i) % swarm.nodes.length] as NodeId,
     )
-      .filter((node) => node !== from && isWorkingFor(campaign, node, now))
+      .filter((node) => node !== from && isActiveWorker(campaign, node, now))
       .slice(0, MAX_SOURCES)
     const ticket = { campaign: question.campaign, node: from, expires: Math.floor(now + TICKET_LIFETIME) }
     return encode({ ticket: signTicket(identity, ticket), sources })

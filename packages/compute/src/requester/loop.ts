@@ -16,7 +16,7 @@ import type { CoordinatorEffect, CoordinatorEvent } from '../coordinator/events.
 import { step } from '../coordinator/machine.ts'
 import { recordsOf } from '../coordinator/records.ts'
 import type { RecordKey } from '../coordinator/types.ts'
-import type { Attachments, Campaign, PendingEvent } from './campaign.ts'
+import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 import { recordRouting } from './routing-feedback.ts'
 
@@ -71,7 +71,7 @@ export class CoordinatorLoop {
    * Queues an event for the campaign's coordinator, and resolves when its changes are on disk.
    * @throws AskeeError `compute/stopped`, `compute/journal`
    */
-  feed(campaign: Campaign, event: CoordinatorEvent, attachments: Attachments = {}): Promise<void> {
+  feed(campaign: Campaign, event: CoordinatorEvent, attachments: JournalAttachments = {}): Promise<void> {
     if (this.#stopped) return Promise.reject(new AskeeError('compute/stopped', 'the requester has stopped'))
     const done = Promise.withResolvers<void>()
     campaign.pending.push({ event, attachments, done })
@@ -80,7 +80,7 @@ export class CoordinatorLoop {
   }
 
   /** Like `feed`, without waiting for the write and ignoring its errors. */
-  post(campaign: Campaign, event: CoordinatorEvent, attachments: Attachments = {}): void {
+  post(campaign: Campaign, event: CoordinatorEvent, attachments: JournalAttachments = {}): void {
     this.feed(campaign, event, attachments).catch(() => undefined)
   }
 
@@ -185,7 +185,7 @@ export class CoordinatorLoop {
       documents: [] as JournalEntry['documents'][number][],
       judgements: [] as JournalEntry['judgements'][number][],
     }
-    const apply = (event: CoordinatorEvent, attachments: Attachments): void => {
+    const apply = (event: CoordinatorEvent, attachments: JournalAttachments): void => {
       const result = step(campaign.state, event)
       steps.publish({ event, result })
       if (!result.changed) return

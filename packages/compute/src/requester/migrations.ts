@@ -1,5 +1,5 @@
 import type { Migration } from '@askee/store'
-import { convertEvents } from './event-journal.ts'
+import { migrateEventJournal } from './event-journal.ts'
 
 /** The journal's tables. */
 export const JOURNAL_MIGRATIONS: readonly Migration[] = [
@@ -52,7 +52,7 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
         PRIMARY KEY (campaign, key)
       ) STRICT, WITHOUT ROWID;
     `,
-    convert: convertEvents,
+    convert: migrateEventJournal,
   },
   {
     // Outputs stored as separate files.

@@ -1,6 +1,6 @@
 import { AskeeError, type BlockStore, type CampaignId, type Digest } from '@askee/core'
 import { putPinned } from '../pinned-block.ts'
-import type { Attachments } from './campaign.ts'
+import type { JournalAttachments } from './campaign.ts'
 import type { Journal } from './journal.ts'
 
 /** Outputs above this many bytes are stored as separate files, and the journal holds only their digests. */
@@ -9,7 +9,7 @@ const MAX_JOURNALED_OUTPUT_BYTES = 64 * 1024
 /** A stored output: either already in its own file, or to be written to the journal with its event. */
 interface StoredOutput {
   /** The data to write to the journal together with the event. */
-  readonly attachments: Attachments
+  readonly attachments: JournalAttachments
   /** Unpins the output's file. Call it once the event is journaled; the journal entry then keeps the file alive. */
   readonly release: () => void
 }

@@ -14,7 +14,7 @@ import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { EngineName, RefereeRun } from '../coordinator/types.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { Semaphore } from '../semaphore.ts'
-import { type Campaign, readInput, sharedDataFor } from './campaign.ts'
+import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
 import type { Journal } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { OutputStore } from './outputs.ts'
@@ -136,7 +136,7 @@ export class Referee {
       input,
       limits: { fuel, memoryBytes, outputBytes, wallTime: Math.min(wallTime, timeLimit) },
       compiled: 'not-kept',
-      ...(await sharedDataFor(this.#components.blocks, campaign)),
+      ...(await openCampaignSharedData(this.#components.blocks, campaign)),
       ...(campaign.state.config.engines === 'diverse' && { engine: 'described' }),
     })
     const kill = (): void => void execution.kill('the task is decided').catch(() => undefined)

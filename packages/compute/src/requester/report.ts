@@ -10,13 +10,13 @@ import type {
 } from '../api.ts'
 import { countRejectedResults } from '../coordinator/checks.ts'
 import { confidenceOf } from '../coordinator/confidence.ts'
-import { failureOf } from '../coordinator/failures.ts'
-import { progressOf } from '../coordinator/progress.ts'
-import { assuranceOf, isProvisional } from '../coordinator/provisional.ts'
+import { summarizeTaskFailure } from '../coordinator/failures.ts'
+import { bestTaskProgress } from '../coordinator/progress.ts'
+import { assuranceLevelOf, isProvisional } from '../coordinator/provisional.ts'
 import type { AccusationRecord, CoordinatorState, TaskRecord } from '../coordinator/state.ts'
 import type { Vote } from '../coordinator/types.ts'
 import { countVolunteers } from '../coordinator/volunteers.ts'
-import { enginesOf } from '../protocol/manifest.ts'
+import { enginePolicyOf } from '../protocol/manifest.ts'
 import { taskIdOf } from '../protocol/task-id.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal } from './journal.ts'
@@ -26,13 +26,13 @@ export type ReportSource = Pick<Campaign, 'signed' | 'state' | 'submitted'> &
   Partial<Pick<Campaign, 'turnedAway'>>
 
 /** Summarizes a campaign for a list, without outputs or evidence. */
-export function summaryOf(
+export function buildCampaignSummary(
   { signed, state, submitted, turnedAway }: ReportSource,
   now: Timestamp,
 ): CampaignSummary {
   const failing = state.tasks.filter(({ failures, outcome }) => failures && outcome?.kind !== 'accepted')
   const failed = failing.filter(({ outcome }) => outcome !== null).length
-  const failure = failing[0] && failureOf(failing[0])
+  const failure = failing[0] && summarizeTaskFailure(failing[0])
   const [progress] = Object.keys(state.active)
     .flatMap((index) => taskProgress(state, state.tasks[Number(index)] as TaskRecord) ?? [])
     .sort((a, b) => b.cpuTimeMs - a.cpuTimeMs)
@@ -58,7 +58,7 @@ export function summaryOf(
  * Builds the full report by adding outputs to an overview.
  * @param outputOf returns the bytes of an output
  */
-export function reportOf(
+export function buildCampaignReport(
   overview: CampaignOverview,
   outputOf: (digest: Digest) => Uint8Array | undefined,
 ): CampaignReport {
@@ -71,7 +71,11 @@ export function reportOf(
 }
 
 /** Builds a campaign's report without its outputs. */
-export function overviewOf(journal: Journal, campaign: ReportSource, now: Timestamp): CampaignOverview {
+export function buildCampaignOverview(
+  journal: Journal,
+  campaign: ReportSource,
+  now: Timestamp,
+): CampaignOverview {
   const { signed, state, submitted, turnedAway } = campaign
   const confidence = confidenceOf(state)
   return {
@@ -82,11 +86,11 @@ export function overviewOf(journal: Journal, campaign: ReportSource, now: Timest
     cancelled: state.cancelled ?? null,
     volunteers: countVolunteers(state, now, turnedAway),
     f: signed.manifest.f,
-    engines: enginesOf(signed.manifest),
-    assurance: assuranceOf(state.config),
+    engines: enginePolicyOf(signed.manifest),
+    assurance: assuranceLevelOf(state.config),
     ...(confidence && { confidence }),
-    tasks: state.tasks.map((task, index) => taskOf(campaign, task, index)),
-    accused: state.accusations.map((record) => accusationOf(journal, campaign, record)),
+    tasks: state.tasks.map((task, index) => buildTaskOverview(campaign, task, index)),
+    accused: state.accusations.map((record) => buildAccusation(journal, campaign, record)),
     credit: new Map(
       Object.entries(state.credit).map(([node, fuel]) => [node as NodeId, BigInt(fuel) as Fuel]),
     ),
@@ -95,14 +99,14 @@ export function overviewOf(journal: Journal, campaign: ReportSource, now: Timest
 }
 
 /** Builds one task's report without its output. */
-export function taskOf(
+export function buildTaskOverview(
   campaign: Pick<ReportSource, 'signed' | 'state'>,
   task: TaskRecord,
   index: number,
 ): TaskOverview {
   const { outcome } = task
   const undecided = task.replicas > 0 ? 'running' : 'pending'
-  const failure = failureOf(task)
+  const failure = summarizeTaskFailure(task)
   const progress = taskProgress(campaign.state, task)
   return {
     id: taskIdOf(campaign.signed.id, index),
@@ -123,7 +127,7 @@ export function taskOf(
 }
 
 function taskProgress(state: CoordinatorState, task: TaskRecord): TaskProgress | undefined {
-  const progress = progressOf(state, task)
+  const progress = bestTaskProgress(state, task)
   if (progress === undefined) return undefined
   const { cpuTime: cpuTimeMs, fuel, running } = progress
   const saved = task.agreedCheckpoint
@@ -136,7 +140,7 @@ function resultOf({ output, trap, fuel }: Vote): NonNullable<TaskOverview['resul
 }
 
 /** Builds an accusation with its evidence from the journal. The accused node's own documents come first. */
-export function accusationOf(
+export function buildAccusation(
   journal: Journal,
   campaign: Pick<ReportSource, 'signed'>,
   record: AccusationRecord,

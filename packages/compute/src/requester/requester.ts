@@ -14,7 +14,7 @@ import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { monitorLease } from '../coordinator/liveness.ts'
 import { initialState } from '../coordinator/state.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
-import { sharedOf } from '../protocol/shared-image.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
 import { Semaphore } from '../semaphore.ts'
 import { AgreedCheckpoints } from './agreed-checkpoints.ts'
 import { type Announcement, announce } from './announcer.ts'
@@ -22,7 +22,7 @@ import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
 import { CampaignBlocks } from './campaign-blocks.ts'
 import { toCampaignEvent } from './campaign-events.ts'
 import { registerCampaignStatus } from './campaign-status.ts'
-import { Campaigns } from './campaigns.ts'
+import { CampaignRegistry } from './campaigns.ts'
 import { ResultChecker } from './checking.ts'
 import { LegacyCheckpoints } from './checkpoints.ts'
 import type { RequesterComponents } from './components.ts'
@@ -38,7 +38,13 @@ import { CoordinatorLoop } from './loop.ts'
 import { JOURNAL_MIGRATIONS } from './migrations.ts'
 import { type ByteRange, OutputStore } from './outputs.ts'
 import { Referee } from './referee.ts'
-import { accusationOf, overviewOf, type ReportSource, reportOf, taskOf } from './report.ts'
+import {
+  buildAccusation,
+  buildCampaignOverview,
+  buildCampaignReport,
+  buildTaskOverview,
+  type ReportSource,
+} from './report.ts'
 import { createJournalReputation } from './reputation.ts'
 import { pinImage } from './shared-image.ts'
 import { WorkerMonitor } from './worker-monitor.ts'
@@ -54,7 +60,7 @@ class JournalingRequester implements Requester {
   readonly #listeners = new Set<(event: CampaignEvent) => void>()
   /** Validates one module at a time, because each may take a thread and much memory. */
   readonly #admissions = new Semaphore(1)
-  readonly #campaigns = new Campaigns()
+  readonly #campaigns = new CampaignRegistry()
   readonly #announcements = new Map<Campaign, Announcement>()
   readonly #campaignBlocks = new CampaignBlocks()
   readonly #routes: Router
@@ -192,23 +198,29 @@ class JournalingRequester implements Requester {
 
   report(id: CampaignId): CampaignReport {
     const { journal } = this.#started()
-    return reportOf(overviewOf(journal, this.#read(id), this.#components.clock.now()), (digest) => {
-      if (!journal.hasFile(this.find(id), digest)) return journal.blob(this.find(id), digest)
-      throw new AskeeError('compute/large-results', 'results above 64 KiB are read one by one, with output()')
-    })
+    return buildCampaignReport(
+      buildCampaignOverview(journal, this.#read(id), this.#components.clock.now()),
+      (digest) => {
+        if (!journal.hasFile(this.find(id), digest)) return journal.blob(this.find(id), digest)
+        throw new AskeeError(
+          'compute/large-results',
+          'results above 64 KiB are read one by one, with output()',
+        )
+      },
+    )
   }
 
   async overview(id: CampaignId): Promise<CampaignOverview> {
     const { journal } = this.#started()
     const campaign = await this.#runCooperatively(this.#campaigns.read(id, journal))
-    return overviewOf(journal, campaign, this.#components.clock.now())
+    return buildCampaignOverview(journal, campaign, this.#components.clock.now())
   }
 
   task(id: CampaignId, index: number): TaskOverview {
     const campaign = this.#read(id)
     const task = campaign.state.tasks[index]
     if (task === undefined) throw new AskeeError('compute/unknown-task', `the campaign has no task ${index}`)
-    return taskOf(campaign, task, index)
+    return buildTaskOverview(campaign, task, index)
   }
 
   async output(id: CampaignId, digest: Digest, range?: ByteRange): Promise<Uint8Array | undefined> {
@@ -245,7 +257,7 @@ class JournalingRequester implements Requester {
     for (const { result } of overview.tasks) {
       if (result !== null) outputs.set(result.output, await this.output(id, result.output))
     }
-    return reportOf(overview, (digest) => outputs.get(digest))
+    return buildCampaignReport(overview, (digest) => outputs.get(digest))
   }
 
   async ended(id: CampaignId, signal?: AbortSignal): Promise<void> {
@@ -312,7 +324,7 @@ class JournalingRequester implements Requester {
       for (const digest of new Set([module, list, ...this.#largeInputs(campaign)])) {
         campaign.unpin.push(this.#components.blocks.pin(digest))
       }
-      const image = sharedOf(signed.manifest)
+      const image = sharedImageOf(signed.manifest)
       // Lost shared data, like a lost input, fails the downloads of volunteers and not the start of this node.
       const pinned =
         image && (await pinImage(this.#components.blocks, image, campaign.unpin).catch(() => undefined))
@@ -357,7 +369,7 @@ class JournalingRequester implements Requester {
       if (effect.type === 'finished') this.#finish(campaign)
       if (effect.type === 'registered') this.#registered.add(effect.node)
       const event = toCampaignEvent(campaign.signed.id, effect, (record) =>
-        accusationOf(services.journal, campaign, record),
+        buildAccusation(services.journal, campaign, record),
       )
       if (event !== undefined) this.#emit(event)
     }

@@ -4,7 +4,7 @@ import { type Receipt, type Receipts, verifyReceipts } from '../protocol/documen
 import { revealAnswerSchema } from '../protocol/messages.ts'
 import { MAX_MESSAGE_BYTES } from '../protocol/names.ts'
 import { claimDigest } from '../protocol/result.ts'
-import { programOf } from '../protocol/shared-image.ts'
+import { programDigest } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 
 /** A parsed and verified response to a reveal request. */
@@ -12,7 +12,7 @@ export interface RevealResponse {
   /** The signed receipts. */
   readonly document: Uint8Array
   /** Reveals with inline outputs, and those outputs. */
-  readonly shown: { readonly reveals: Reveal[]; readonly outputs: Uint8Array[] }
+  readonly inline: { readonly reveals: Reveal[]; readonly outputs: Uint8Array[] }
   /** Reveals whose outputs were too large to send inline, and must be fetched as blocks. */
   readonly large: Reveal[]
   /** Leases that the worker refused, does not know, or revealed with an invalid output. */
@@ -36,7 +36,7 @@ export function parseRevealResponse(
   const left = new Set(asked)
   const out: RevealResponse = {
     document: answer.document ?? new Uint8Array(),
-    shown: { reveals: [], outputs: [] },
+    inline: { reveals: [], outputs: [] },
     large: [],
     lost: [],
     left: [],
@@ -51,14 +51,14 @@ export function parseRevealResponse(
   }
   if (answer.document !== null) {
     const receipts = verifyReceipts(answer.document, node).value
-    const inline = new Map(answer.reveals.map(({ lease, output }) => [lease, output]))
+    const outputs = new Map(answer.reveals.map(({ lease, output }) => [lease, output]))
     for (const receipt of receipts.receipts) {
       if (!matchesLease(campaign, node, receipts, receipt) || !left.delete(receipt.lease)) continue
-      const bytes = inline.get(receipt.lease) ?? null
+      const bytes = outputs.get(receipt.lease) ?? null
       if (bytes === null) out.large.push(asReveal(receipts, receipt))
       else if (isOutput(campaign, receipt, bytes)) {
-        out.shown.outputs.push(bytes)
-        out.shown.reveals.push(asReveal(receipts, receipt))
+        out.inline.outputs.push(bytes)
+        out.inline.reveals.push(asReveal(receipts, receipt))
       } else out.lost.push({ lease: receipt.lease, reason: 'output-missing' })
     }
   }
@@ -79,7 +79,7 @@ function matchesLease(campaign: Campaign, node: NodeId, receipts: Receipts, rece
     receipts.node === node &&
     receipts.consent === lease.consent &&
     receipts.campaign === id &&
-    receipts.module === programOf(manifest) &&
+    receipts.module === programDigest(manifest) &&
     receipt.task === lease.task &&
     receipt.input === campaign.inputs[lease.task] &&
     receipt.fuel <= manifest.resources.fuel

@@ -12,8 +12,9 @@ import type { Reveal } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
 import { COMMON_OUTPUT_BYTES, REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
+import { MIN_BYTES_PER_MS } from '../protocol/task-limits.ts'
 import { Semaphore } from '../semaphore.ts'
-import type { Attachments, Campaign } from './campaign.ts'
+import type { Campaign, JournalAttachments } from './campaign.ts'
 import { DownloadRace } from './download-race.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { OutputStore } from './outputs.ts'
@@ -39,8 +40,6 @@ export interface RevealCollectorInit {
 const FETCH_BUDGET_BYTES = 64 * 1024 * 1024
 /** Maximum bytes being downloaded at once for outputs above 16 MiB. An output above this limit is downloaded alone. */
 const HUGE_FETCH_BUDGET_BYTES = 256 * 1024 * 1024
-/** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
-const MIN_BANDWIDTH = 125
 
 /**
  * Requests reveals and downloads the outputs. Each worker's large outputs are fetched and journaled one at a time,
@@ -70,7 +69,7 @@ export class RevealCollector {
       try {
         const round = parseRevealResponse(campaign, node, left, await ask(campaign, node, left))
         this.#lose(campaign, node, round.lost)
-        const { reveals, outputs } = round.shown
+        const { reveals, outputs } = round.inline
         if (reveals.length > 0) {
           this.#feed(campaign, node, round, reveals, { outputs }).catch(() => undefined)
         }
@@ -175,7 +174,7 @@ export class RevealCollector {
           this.#hugeBudget.use(bytes, hold, signal).catch(reject)
         })
       const late = new AbortController()
-      const allowed = campaign.state.config.policy.revealTimeout + maxBytes / MIN_BANDWIDTH
+      const allowed = campaign.state.config.policy.revealTimeout + maxBytes / MIN_BYTES_PER_MS
       const cancel = timers.after(allowed, () =>
         late.abort(new AskeeError('mesh/timeout', `the output did not arrive within ${allowed} ms`)),
       )
@@ -213,7 +212,7 @@ export class RevealCollector {
     node: NodeId,
     { document: bytes }: RevealResponse,
     reveals: Reveal[],
-    output: Attachments,
+    output: JournalAttachments,
   ): Promise<void> {
     const { loop, clock } = this.#components
     const document = digestOf(bytes)

@@ -7,7 +7,7 @@ import {
   encodeChunkList,
   IMAGE_CHUNK_BYTES,
   type ImageRef,
-  notStored,
+  imageNotStoredError,
   storedChunks,
 } from '../protocol/shared-image.ts'
 
@@ -92,6 +92,6 @@ export async function pinCompleteImage(
   unpin: (() => void)[],
 ): Promise<readonly Digest[]> {
   const { chunks, isComplete } = await pinImage(blocks, image, unpin)
-  if (!isComplete) throw notStored(image)
+  if (!isComplete) throw imageNotStoredError(image)
   return chunks
 }

@@ -24,7 +24,7 @@ import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.
 import type { AdaptivePolicy, RefereePolicy } from '../coordinator/types.ts'
 import type { Feature } from '../protocol/features.ts'
 import {
-  enginesOf,
+  enginePolicyOf,
   extendManifest,
   KIND_DEADLINES,
   MAX_CAMPAIGN_DURATION,
@@ -39,11 +39,9 @@ import {
   COMMON_OUTPUT_BYTES,
   MAX_MODULE_BYTES,
 } from '../protocol/names.ts'
+import { MIN_BYTES_PER_MS } from '../protocol/task-limits.ts'
 
 type Spec = Omit<CampaignSpec, 'inputs'>
-
-/** The lowest bandwidth that timeouts allow for, in bytes per millisecond (1 Mbit/s). */
-const MIN_BANDWIDTH = 125
 
 /** The most memory, in bytes, that a node without the feature `long-tasks` offers. */
 const OLDER_NODE_MEMORY = 1024 ** 3
@@ -81,7 +79,7 @@ export async function checkModule({
  * @param secret the spot-check secret of an adaptive campaign
  * @throws AskeeError `compute/spec` naming what is out of range
  */
-export function prepare(
+export function buildSignedManifest(
   components: { identity: Identity; random: Random },
   spec: Spec,
   inputs: { readonly list: Digest; readonly count: number; readonly largest: number },
@@ -119,7 +117,7 @@ export function prepare(
     created,
     deadline: created + (isExtended || isRenewed ? Math.min(duration, longest) : duration),
     minReputation: spec.minReputation,
-    nonce: secret === undefined ? components.random.bytes(16) : nonceOf(secret),
+    nonce: secret === undefined ? components.random.bytes(16) : deriveManifestNonce(secret),
   })
   if (!isExtended) return signed
   return extendManifest(components.identity, signed, { deadline: created + duration, wallTime, ceilings })
@@ -144,7 +142,7 @@ function baselineOf(
  * Derives the manifest's nonce from the spot-check secret, which commits the requester to that secret. It has the usual
  * 16 bytes, so that every Askee version accepts the manifest.
  */
-export function nonceOf(secret: string): Uint8Array {
+export function deriveManifestNonce(secret: string): Uint8Array {
   return fromHex(digestOf(fromHex(secret))).subarray(0, 16)
 }
 
@@ -218,7 +216,7 @@ export function isDisputable(
  * The referee's settings for a request, or undefined if a checker or the majority decides.
  * @throws AskeeError `compute/spec`
  */
-export function refereePolicyOf(
+export function createRefereePolicy(
   random: Random,
   { referee = true, refereeBudget, check }: Pick<CampaignSpec, 'referee' | 'refereeBudget' | 'check'>,
 ): RefereePolicy | undefined {
@@ -246,7 +244,7 @@ const MAX_PROVISIONAL_OUTPUT_BYTES = 1_048_576
  * The adaptive policy for a request, or undefined if it is not adaptive.
  * @throws AskeeError `compute/spec`
  */
-export function adaptivePolicyOf(
+export function createAdaptivePolicy(
   random: Random,
   {
     assurance,
@@ -269,7 +267,7 @@ export function adaptivePolicyOf(
  * Derives the coordinator's configuration from a manifest.
  * @param largest the most bytes that a worker may have to download for one lease
  */
-export function configOf(
+export function buildCoordinatorConfig(
   { id, manifest, base }: SignedManifest,
   policy: CoordinatorPolicy,
   largest: number,
@@ -302,13 +300,13 @@ export function configOf(
     ...(base && { base: { deadline: base.manifest.deadline, hasLessMemory } }),
     minReputation: manifest.minReputation,
     wallTime: manifest.resources.wallTime,
-    engines: enginesOf(manifest),
+    engines: enginePolicyOf(manifest),
     ...(adaptive && { adaptive }),
     ...(audited && { audited }),
     ...(referee && { referee }),
     ...(check && { check }),
     ...(disputes && { disputes }),
     ...(claims && { claims }),
-    policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(largest / MIN_BANDWIDTH) },
+    policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(largest / MIN_BYTES_PER_MS) },
   }
 }

@@ -4,7 +4,7 @@ import { discountSuspension, findLostLeases } from '../coordinator/liveness.ts'
 import { isStuck } from '../coordinator/shortage.ts'
 import type { Announcement } from './announcer.ts'
 import type { Campaign } from './campaign.ts'
-import type { Campaigns } from './campaigns.ts'
+import type { CampaignRegistry } from './campaigns.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
 /** The loss reason for leases under a revoked consent. */
@@ -17,7 +17,7 @@ export interface WorkerMonitorComponents {
   readonly clock: Clock
   readonly timers: Timers
   readonly loop: CoordinatorLoop
-  readonly campaigns: Campaigns
+  readonly campaigns: CampaignRegistry
   readonly announcementOf: (campaign: Campaign) => Announcement | undefined
 }
 

@@ -1,6 +1,6 @@
 import type { LeaseId } from '@askee/core'
 import type { AdmittedWork } from '../api.ts'
-import { isLive } from './capacity.ts'
+import { isUncommitted } from './capacity.ts'
 import type { WorkerLease } from './state.ts'
 
 /** The error code sent to requesters while the worker is paused. They wait for this node and do not penalize it. */
@@ -16,6 +16,8 @@ const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]
 
 /** Returns the leases that must end because this `AdmittedWork` level does not allow their stage. */
 export function endedBy(work: AdmittedWork, leases: Iterable<WorkerLease>): LeaseId[] {
-  const ended = [...leases].filter((lease) => isLive(lease) && !KEPT_STAGES[work].includes(lease.stage))
+  const ended = [...leases].filter(
+    (lease) => isUncommitted(lease) && !KEPT_STAGES[work].includes(lease.stage),
+  )
   return ended.map(({ id }) => id)
 }

@@ -2,9 +2,9 @@ import type { CampaignId, NodeId } from '@askee/core'
 import { type CapacityUsage, emptyUsage, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Fixed overhead in bytes of a lease and its result. */
-export const LEASE_BYTES = 1024
+export const LEASE_OVERHEAD_BYTES = 1024
 
-export function isLive(lease: WorkerLease): boolean {
+export function isUncommitted(lease: WorkerLease): boolean {
   return lease.stage !== 'committed' && lease.stage !== 'revealed'
 }
 
@@ -39,8 +39,8 @@ export function addUsage(state: WorkerState, lease: WorkerLease): void {
 }
 
 /** Frees the slot or queue position of a lease that is no longer live. */
-export function endLive(state: WorkerState, lease: WorkerLease): void {
-  if (!isLive(lease)) return
+export function releaseUncommittedCapacity(state: WorkerState, lease: WorkerLease): void {
+  if (!isUncommitted(lease)) return
   if (lease.stage === 'queued') state.queued = state.queued.filter((id) => id !== lease.id)
   state.liveTasks.delete(taskKey(lease.campaign, lease.task))
   for (const usage of usagesOf(state, lease)) {
@@ -50,14 +50,14 @@ export function endLive(state: WorkerState, lease: WorkerLease): void {
 }
 
 /** Updates the size of a lease once its result is known. */
-export function resize(state: WorkerState, lease: WorkerLease, bytes: number): void {
+export function updateLeaseSize(state: WorkerState, lease: WorkerLease, bytes: number): void {
   for (const usage of usagesOf(state, lease)) usage.bytes += bytes - lease.bytes
   lease.bytes = bytes
 }
 
 /** Removes a lease and frees its capacity. */
 export function removeLease(state: WorkerState, lease: WorkerLease): void {
-  endLive(state, lease)
+  releaseUncommittedCapacity(state, lease)
   state.leases.delete(lease.id)
   for (const usage of usagesOf(state, lease)) {
     usage.held--

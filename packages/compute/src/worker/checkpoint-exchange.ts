@@ -13,7 +13,7 @@ import {
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
-import { OVER_VOLUNTEER_MEMORY } from '../coordinator/failures.ts'
+import { VOLUNTEER_MEMORY_LIMIT_CODE } from '../coordinator/failures.ts'
 import {
   decodeIndex,
   joinCheckpoint,
@@ -22,7 +22,7 @@ import {
   totalBytes,
 } from '../protocol/checkpoint-index.ts'
 import type { Feature } from '../protocol/features.ts'
-import { allowsUnagreedCheckpoints, isProven } from '../protocol/manifest.ts'
+import { allowsUnagreedCheckpoints, requiresZkProof } from '../protocol/manifest.ts'
 import {
   type ChunkedCheckpoint,
   type ProgressReport,
@@ -32,7 +32,7 @@ import {
 import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentGatedOperations, Permit } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { TaskSnapshot } from './saved-tasks.ts'
 
@@ -40,7 +40,7 @@ export interface CheckpointExchangeComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly logger: Logger
-  readonly gated: GatedWork
+  readonly gated: ConsentGatedOperations
   readonly bandwidth: ConsentBandwidth
   readonly leaseData: LeaseDataStore
   /** Whether the requester advertised the feature. */
@@ -104,7 +104,10 @@ export class CheckpointExchange {
       }
       const chunks = decodeIndex(await fetch(saved.index, MAX_INDEX_BYTES))
       if (totalBytes(chunks) > maxBytes) {
-        throw new AskeeError(OVER_VOLUNTEER_MEMORY, 'the checkpoint is larger than the memory of a task')
+        throw new AskeeError(
+          VOLUNTEER_MEMORY_LIMIT_CODE,
+          'the checkpoint is larger than the memory of a task',
+        )
       }
       const checkpoint = await joinCheckpoint(chunks, ({ digest }) => fetch(digest, MAX_CHUNK_BYTES))
       return { checkpoint, fuel: saved.fuel, spent: 0, inherited: saved.cpuTime }
@@ -130,7 +133,7 @@ export class CheckpointExchange {
     const { index, chunks } = stored
     const bytes = totalBytes(chunks)
     // A checkpoint would reveal the answer that the proof keeps secret.
-    if (isProven(permit.manifest) || signal.aborted) return
+    if (requiresZkProof(permit.manifest) || signal.aborted) return
     let keep: Digest | null = null
     if (this.acceptsProgress(permit)) {
       this.#share(permit, lease, stored)
@@ -157,7 +160,7 @@ export class CheckpointExchange {
   ): Promise<Digest | null> {
     if (!this.acceptsProgress(permit) || signal.aborted) return null
     // The fuel of a proven task would reveal something about its answer.
-    const fuel = isProven(permit.manifest) ? 0n : report.fuel
+    const fuel = requiresZkProof(permit.manifest) ? 0n : report.fuel
     try {
       const answer = await this.#send(permit, 'progress', { ...report, fuel }, signal)
       return decode(answer, progressAnswerSchema, PROTOCOL_LIMITS.progress.maxResponseBytes).keep

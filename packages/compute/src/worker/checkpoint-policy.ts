@@ -16,7 +16,7 @@ const MAX_FUEL_SCALE = 4
 const MAX_PERIOD_SCALE = 2
 
 /** Minimum unsaved CPU time for which an interrupted task is checkpointed. Less work is as quick to redo as to save. */
-export const MIN_UNSAVED: Milliseconds = 500
+export const MIN_CPU_TIME_TO_CHECKPOINT: Milliseconds = 500
 
 /**
  * Schedules a task's next checkpoint: at fuel `stopAt` or after `period` of CPU time, whichever comes first. Both

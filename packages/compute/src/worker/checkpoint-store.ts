@@ -1,7 +1,7 @@
 import { type Clock, CooperativeYield, type Digest, digestOf, type Timers } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { type Chunk, encodeIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentGatedOperations, Permit } from './gated-work.ts'
 
 /** A reference-counted checkpoint in the block store. Its blocks are pinned until the last reference is released. */
 export interface StoredCheckpoint {
@@ -15,11 +15,19 @@ export interface StoredCheckpoint {
 
 /** Writes checkpoints as blocks under their consent. A chunk that an earlier checkpoint still holds is not written again. */
 export class CheckpointStore {
-  readonly #components: { readonly gated: GatedWork; readonly clock: Clock; readonly timers: Timers }
+  readonly #components: {
+    readonly gated: ConsentGatedOperations
+    readonly clock: Clock
+    readonly timers: Timers
+  }
   /** Pinned blocks by consent and digest. */
   readonly #pinned = new Map<string, { holders: number; readonly unpin: () => void }>()
 
-  constructor(components: { readonly gated: GatedWork; readonly clock: Clock; readonly timers: Timers }) {
+  constructor(components: {
+    readonly gated: ConsentGatedOperations
+    readonly clock: Clock
+    readonly timers: Timers
+  }) {
     this.#components = components
   }
 

@@ -1,5 +1,5 @@
 import { AskeeError, decode, type NodeId } from '@askee/core'
-import { signClaims } from '../protocol/claims.ts'
+import { signSoftwareClaims } from '../protocol/claims.ts'
 import { claimsQuestionSchema } from '../protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { WorkerComponents } from './components.ts'
@@ -19,6 +19,6 @@ export function registerClaimsHandler(
     }
     const { challenge } = decode(body, claimsQuestionSchema, PROTOCOL_LIMITS.claims.maxRequestBytes)
     const { engine, tier } = executor.describe()
-    return signClaims(identity, { version, engine, tier, challenge })
+    return signSoftwareClaims(identity, { version, engine, tier, challenge })
   })
 }

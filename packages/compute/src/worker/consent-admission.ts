@@ -1,11 +1,11 @@
 import type { ConsentGate } from '@askee/consent'
 import { errorCode, type LeaseId, type NodeId } from '@askee/core'
 import type { Manifest, SignedManifest } from '../protocol/manifest.ts'
-import { sharedOf } from '../protocol/shared-image.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage } from './consent-storage.ts'
-import { consentQuestionOf } from './gated-work.ts'
+import { toWorkRequest } from './gated-work.ts'
 import type { WorkerLease } from './state.ts'
 
 /** The leases under one ended consent, and the error code that gives the reason. */
@@ -34,7 +34,7 @@ export class ConsentAdmission {
 
   /** A live consent that covers the campaign and has disk space for one task, or undefined. */
   covering(manifest: Manifest): ReturnType<ConsentGate['covering']> {
-    const covering = this.#consents.covering(consentQuestionOf(manifest, this.#reputation))
+    const covering = this.#consents.covering(toWorkRequest(manifest, this.#reputation))
     if (covering === undefined) return undefined
     const { bandwidth, storage } = this.#limits
     const { id } = covering.claims
@@ -46,11 +46,11 @@ export class ConsentAdmission {
   /** The error code with which the consent refuses the campaign, or null if it allows it. */
   refusal(manifest: Manifest, consent: string): string | null {
     try {
-      this.#consents.check(consent, consentQuestionOf(manifest, this.#reputation))
+      this.#consents.check(consent, toWorkRequest(manifest, this.#reputation))
       const { bandwidth, storage } = this.#limits
       if (!bandwidth.isOpen(consent)) return 'consent/bandwidth'
       // The consent may have been narrowed since the offer.
-      const fits = storage.couldHold(consent, reservedOutputBytes(manifest), sharedOf(manifest)?.bytes)
+      const fits = storage.couldHold(consent, reservedOutputBytes(manifest), sharedImageOf(manifest)?.bytes)
       return fits ? null : 'consent/storage-never'
     } catch (error) {
       return errorCode(error) ?? 'consent/internal'

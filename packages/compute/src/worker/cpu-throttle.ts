@@ -16,7 +16,7 @@ interface TrackedExecution {
 }
 
 /** The highest resource use by any single task of a consent. */
-export interface TaskUse {
+export interface PeakTaskUsage {
   /** Percent of one CPU. */
   readonly processor: number
   readonly memoryBytes: number
@@ -90,7 +90,7 @@ export class CpuThrottle {
   }
 
   /** Returns the highest CPU and memory use of any task that runs under one of these consent tokens. */
-  useOf(consents: readonly string[]): TaskUse {
+  useOf(consents: readonly string[]): PeakTaskUsage {
     const own = [...this.#running].filter(({ consent }) => consents.includes(consent))
     return {
       processor: Math.max(0, ...own.map(({ processor }) => processor.perSecond / 10)),

@@ -2,12 +2,12 @@ import { AskeeError, digestOf, type LeaseId, type Mesh, type Milliseconds } from
 import type { Execution, ExecutionOutcome, TaskResult } from '@askee/sandbox'
 import { surveyModule } from '@askee/wasm'
 import type { ReplayableTask } from '../disputes/replay.ts'
-import { isProven } from '../protocol/manifest.ts'
+import { requiresZkProof } from '../protocol/manifest.ts'
 import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 import { claimDigest, commitmentOf } from '../protocol/result.ts'
-import { programOf } from '../protocol/shared-image.ts'
+import { programDigest } from '../protocol/shared-image.ts'
 import type { Semaphore } from '../semaphore.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentGatedOperations, Permit } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { NonceSource } from './nonces.ts'
@@ -17,7 +17,7 @@ import {
   type RunnableTask,
   requestCheckpoint,
   startTask,
-  supervise,
+  superviseExecution,
   TaskRun,
   type TaskRunComponents,
 } from './task-run.ts'
@@ -61,7 +61,7 @@ export async function execute(
     const result = resultOf(outcome)
     // Unpin the checkpoint, so that it can be evicted if the output needs its space.
     components.saved.detach(lease)
-    if (!isProven(manifest)) return { ...result, isResumed }
+    if (!requiresZkProof(manifest)) return { ...result, isResumed }
     return { ...(await proven(components, task, result, manifest.resources.wallTime - spent)), isResumed }
   }
   const result = await components.images.use(permit, abort.signal, (shared) => {
@@ -119,7 +119,7 @@ export async function prepareReplay(
     throw new AskeeError('wasm/missing-export', 'only a module with checkpoints has a trace')
   const input = await inputOf(components.gated, permit, data)
   return {
-    module: programOf(manifest),
+    module: programDigest(manifest),
     bytes: module.bytes,
     ...(isConverted && { converted: module.digest }),
     input,
@@ -140,7 +140,7 @@ export async function prepareReplay(
         const { cpuTime } = components.gated.limitsOf(permit)
         const execution = await startTask(components.gated, { ...task, shared }, cpuTime, range)
         if (!isConverted) requestCheckpoint(execution).catch(() => undefined)
-        return supervise(components, task, execution)
+        return superviseExecution(components, task, execution)
       }
       const { outcome } = await components.images.use(permit, signal, (shared) =>
         components.slots.use(1, () => run(shared), signal),
@@ -167,13 +167,13 @@ async function proven(
   const claim = { campaign, task: lease.task, input, node: components.mesh.self, deadline }
   const answer = trap === null ? output : new Uint8Array()
   const follow = async (execution: Execution): Promise<Uint8Array> =>
-    resultOf((await supervise(components, { lease, data }, execution)).outcome).output
+    resultOf((await superviseExecution(components, { lease, data }, execution)).outcome).output
   const proof = await components.gated.prove(permit, claim, answer, Math.max(1, wallTime), follow)
   return { output: proof, trap: null, fuel: resources.fuel }
 }
 
 async function inputOf(
-  gated: GatedWork,
+  gated: ConsentGatedOperations,
   permit: Permit,
   { input, bytes, abort }: LeaseData,
 ): Promise<Uint8Array> {
@@ -207,7 +207,7 @@ async function committed(
   { output, trap, fuel }: TaskResult,
 ): Promise<Omit<CommittedResult, 'isResumed'>> {
   const { campaign, manifest } = permit
-  const module = programOf(manifest)
+  const module = programDigest(manifest)
   const outputDigest = digestOf(output)
   const nonce = nonces(campaign, lease, input)
   const claim = claimDigest({ module, input, output: outputDigest, trap, fuel })

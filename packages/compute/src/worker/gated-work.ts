@@ -22,7 +22,7 @@ import {
 import type { Claim, Prover } from '@askee/proofs'
 import { type Execution, type ExecutionRequest, type Executor, MIN_PROCESS_BYTES } from '@askee/sandbox'
 import { putPinned } from '../pinned-block.ts'
-import { enginesOf, type Manifest, needsOf } from '../protocol/manifest.ts'
+import { enginePolicyOf, type Manifest, requiredFeatures } from '../protocol/manifest.ts'
 import { requiredLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage } from './consent-storage.ts'
@@ -38,7 +38,7 @@ const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
 /** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
 
-export interface GatedWorkComponents {
+export interface ConsentGatedOperationsComponents {
   readonly mesh: Mesh
   /** The block store that holds large outputs until they are revealed. */
   readonly blocks: BlockStore
@@ -70,10 +70,7 @@ export interface Permit {
 }
 
 /** Builds the query that checks a campaign's tasks against a consent. */
-export function consentQuestionOf(
-  manifest: Manifest,
-  reputation: (requester: NodeId) => number,
-): WorkRequest {
+export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId) => number): WorkRequest {
   const { requester, kind, purpose } = manifest
   return { requester, kind, purpose, ...requiredLimits(manifest), requesterReputation: reputation(requester) }
 }
@@ -82,12 +79,12 @@ export function consentQuestionOf(
  * The worker's only way to run, fetch, store or publish anything. Each method checks the consent first, and again after
  * any wait (CON-1). test/meta/consent-gate.test.ts checks that no other worker code bypasses it.
  */
-export class GatedWork {
-  readonly #components: GatedWorkComponents
+export class ConsentGatedOperations {
+  readonly #components: ConsentGatedOperationsComponents
   /** Downloads in progress, by requester and digest. Their blocks do not count as the requester's until they arrive. */
   readonly #unproven = new Map<string, Set<object>>()
 
-  constructor(components: GatedWorkComponents) {
+  constructor(components: ConsentGatedOperationsComponents) {
     this.#components = components
   }
 
@@ -95,7 +92,7 @@ export class GatedWork {
   check({ consent, manifest }: Permit): ConsentPermissions {
     return this.#components.consents.check(
       consent,
-      consentQuestionOf(manifest, this.#components.requesterReputation),
+      toWorkRequest(manifest, this.#components.requesterReputation),
     )
   }
 
@@ -303,12 +300,12 @@ export class GatedWork {
     const limits = { ...request.limits, cpuPercent, processBytes }
     const compiled = reservation === undefined ? 'not-kept' : 'kept'
     // Its vote counts for the engine that this node offered.
-    const engine = enginesOf(permit.manifest) === 'diverse' ? { engine: 'described' as const } : {}
+    const engine = enginePolicyOf(permit.manifest) === 'diverse' ? { engine: 'described' as const } : {}
     try {
       const { mayFollow, requesterReputation } = this.#components
       const { memoryBytes } = permit.manifest.resources
       const isIsolated =
-        mayFollow?.({ ...consentQuestionOf(permit.manifest, requesterReputation), memoryBytes }) === false
+        mayFollow?.({ ...toWorkRequest(permit.manifest, requesterReputation), memoryBytes }) === false
       const series = isIsolated ? {} : { series: permit.consent }
       const consent = this.#components.consents.limitsOf(permit.consent)?.consent
       // Only the identity is published, so that the checkpoint in the request can be freed while the task runs.
@@ -351,7 +348,7 @@ export class GatedWork {
   }
 
   #shouldCompress(permit: Permit): boolean {
-    const isSupported = needsOf(permit.manifest).some((name) => COMPRESSING_FEATURES.includes(name))
+    const isSupported = requiredFeatures(permit.manifest).some((name) => COMPRESSING_FEATURES.includes(name))
     return isSupported && this.check(permit).resources.bandwidthMbpsMax <= MAX_COMPRESSED_MBPS
   }
 

@@ -9,7 +9,7 @@ import {
   type Timers,
 } from '@askee/core'
 import type { Permit } from './gated-work.ts'
-import type { ImageSwarm, Sources } from './image-swarm.ts'
+import type { ImageSourcesResponse, ImageSwarm } from './image-swarm.ts'
 
 export interface ImageDownloadComponents {
   readonly swarm: Pick<ImageSwarm, 'sources' | 'offered'>
@@ -163,7 +163,7 @@ export class ImageDownload {
    */
   async #poll(signal: AbortSignal): Promise<void> {
     const { swarm, timers } = this.#components
-    let found: Sources | undefined
+    let found: ImageSourcesResponse | undefined
     const asking = new Set<NodeId>()
     for (let poll = 0; ; poll++) {
       if (poll % POLLS_PER_LOOKUP === 0 || poll === 1) {

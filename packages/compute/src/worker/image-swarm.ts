@@ -18,23 +18,23 @@ import {
   sourcesAnswerSchema,
   verifyTicket,
 } from '../protocol/image-sources.ts'
-import { isPast } from '../protocol/manifest.ts'
+import { isPastDeadline } from '../protocol/manifest.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentGatedOperations, Permit } from './gated-work.ts'
 
 export interface ImageSwarmComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly blocks: BlockStore
-  readonly gated: GatedWork
+  readonly gated: ConsentGatedOperations
   readonly bandwidth: ConsentBandwidth
   /** Whether the governor admits no new work. */
   readonly isPaused: () => boolean
 }
 
 /** The requester's list of other volunteers with the shared data, and the ticket that authorizes fetching from them. */
-export type Sources = z.output<typeof sourcesAnswerSchema>
+export type ImageSourcesResponse = z.output<typeof sourcesAnswerSchema>
 
 interface SeededImage {
   readonly permit: Permit
@@ -94,7 +94,7 @@ export class ImageSwarm {
    * Asks the requester for other sources of the shared data, which also registers this node as a source.
    * @throws AskeeError `mesh/*`, `consent/*`
    */
-  async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<Sources> {
+  async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<ImageSourcesResponse> {
     const question = { campaign: permit.campaign, missing }
     const answer = await this.#ask(permit, permit.manifest.requester, 'sources', question, signal)
     return decode(answer, sourcesAnswerSchema, PROTOCOL_LIMITS.sources.maxResponseBytes)
@@ -161,7 +161,7 @@ export class ImageSwarm {
     const { gated, clock, isPaused } = this.#components
     try {
       gated.check(permit)
-      return !isPaused() && !isPast(permit.manifest, clock.now())
+      return !isPaused() && !isPastDeadline(permit.manifest, clock.now())
     } catch {
       return false
     }

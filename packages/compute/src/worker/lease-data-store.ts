@@ -1,5 +1,5 @@
 import { AskeeError, type Digest, type LeaseId, type NodeId } from '@askee/core'
-import { allowsUnagreedCheckpoints, baseOf, isProven } from '../protocol/manifest.ts'
+import { allowsUnagreedCheckpoints, baseManifestOf, requiresZkProof } from '../protocol/manifest.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import { ServedOutputs } from './served-outputs.ts'
 
@@ -21,7 +21,11 @@ export class LeaseDataStore {
     // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
     // signatures are not evidence.
     const isAgreed = about.saved !== null && 'index' in about.saved
-    const saved = (isAgreed ? !isProven(manifest) : allowsUnagreedCheckpoints(baseOf(about.signed).manifest))
+    const saved = (
+      isAgreed
+        ? !requiresZkProof(manifest)
+        : allowsUnagreedCheckpoints(baseManifestOf(about.signed).manifest)
+    )
       ? about.saved
       : null
     this.#data.set(lease, {

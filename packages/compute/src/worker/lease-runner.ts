@@ -1,5 +1,5 @@
 import { errorCode, errorText, type LeaseId, type Logger } from '@askee/core'
-import { causeOf } from '../coordinator/failures.ts'
+import { classifyFailure } from '../coordinator/failures.ts'
 import type { ActiveRuns } from './active-runs.ts'
 import type { ConsentStorage } from './consent-storage.ts'
 import { type ExecutionComponents, execute } from './execution.ts'
@@ -58,7 +58,7 @@ export class LeaseRunner {
   /** Deletes an ended lease's checkpoint if this node will not get the task again, and otherwise only unpins it. */
   #releaseCheckpoint(lease: Pick<WorkerLease, 'campaign' | 'task'>, reason: string): void {
     const { saved } = this.#components
-    if (reason === 'cancelled' || (causeOf(reason) ?? 'engine') !== 'engine') saved.forget(lease)
+    if (reason === 'cancelled' || (classifyFailure(reason) ?? 'engine') !== 'engine') saved.forget(lease)
     else saved.detach(lease)
   }
 

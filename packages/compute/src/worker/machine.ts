@@ -1,5 +1,13 @@
 import type { Fuel, LeaseId } from '@askee/core'
-import { addUsage, capacityRefusal, endLive, isLive, LEASE_BYTES, removeLease, resize } from './capacity.ts'
+import {
+  addUsage,
+  capacityRefusal,
+  isUncommitted,
+  LEASE_OVERHEAD_BYTES,
+  releaseUncommittedCapacity,
+  removeLease,
+  updateLeaseSize,
+} from './capacity.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
 import type { WorkerLease, WorkerState } from './state.ts'
 
@@ -54,7 +62,7 @@ export function step(state: WorkerState, event: WorkerEvent): WorkerStep {
       settled(state, event, effects)
       break
     case 'slept':
-      for (const lease of state.leases.values()) if (isLive(lease)) lease.expires += event.span
+      for (const lease of state.leases.values()) if (isUncommitted(lease)) lease.expires += event.span
       break
     case 'renewable':
       for (const id of event.leases) {
@@ -123,7 +131,7 @@ function leaseDuration(state: WorkerState, event: Of<'assigned'>, asked: number)
 
 /** The maximum number of bytes that the lease may occupy. */
 function sizeOf(event: Of<'assigned'>, { inputBytes }: Of<'assigned'>['leases'][number]): number {
-  return LEASE_BYTES + inputBytes + event.outputBytes
+  return LEASE_OVERHEAD_BYTES + inputBytes + event.outputBytes
 }
 
 function refusalOf(
@@ -156,9 +164,9 @@ function move(state: WorkerState, id: LeaseId, stage: WorkerLease['stage'], now:
 
 function computed(state: WorkerState, event: Of<'computed'>, effects: WorkerEffect[]): void {
   const lease = state.leases.get(event.lease)
-  if (lease === undefined || !isLive(lease)) return
-  endLive(state, lease)
-  resize(state, lease, LEASE_BYTES + event.outputBytes)
+  if (lease === undefined || !isUncommitted(lease)) return
+  releaseUncommittedCapacity(state, lease)
+  updateLeaseSize(state, lease, LEASE_OVERHEAD_BYTES + event.outputBytes)
   lease.fuel = event.fuel
   // The requester may be offline, so the result is kept until the campaign ends.
   lease.expires = lease.deadline
@@ -170,7 +178,7 @@ function computed(state: WorkerState, event: Of<'computed'>, effects: WorkerEffe
 
 function failed(state: WorkerState, event: Of<'failed'>, effects: WorkerEffect[]): void {
   const lease = state.leases.get(event.lease)
-  if (lease === undefined || !isLive(lease)) return
+  if (lease === undefined || !isUncommitted(lease)) return
   fail(state, lease, event.code, effects)
 }
 
@@ -196,7 +204,7 @@ function revealAsked(state: WorkerState, event: Of<'reveal-asked'>, effects: Wor
   for (const id of event.leases) {
     const lease = state.leases.get(id)
     const own = lease?.requester === event.from && lease.campaign === event.campaign
-    if (lease !== undefined && own && !isLive(lease)) {
+    if (lease !== undefined && own && !isUncommitted(lease)) {
       lease.stage = 'revealed'
       leases.push(id)
     } else unknown.push(id)
@@ -248,7 +256,7 @@ function creditFor(
 
 function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]): void {
   for (const lease of [...state.leases.values()]) {
-    if (isLive(lease)) {
+    if (isUncommitted(lease)) {
       const code = expiryOf(state, lease, event.now)
       if (code !== null) fail(state, lease, code, effects)
     } else if (event.now >= lease.expires + state.config.retention) {

@@ -1,6 +1,6 @@
 import type { CoveringConsent } from '@askee/consent'
 import { decode, encode, errorCode, type Mesh, type NodeId, type RequestOptions } from '@askee/core'
-import { CONDUCT_TOLD, type Feature, knownFeatures } from '../protocol/features.ts'
+import { ALLOWS_REPORTS_FLAG, type Feature, knownFeatures } from '../protocol/features.ts'
 import { featuredOfferAnswerSchema, type Offer } from '../protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 
@@ -38,7 +38,7 @@ export class OfferSender {
     }
     this.#pending = [...this.#pending, requester]
     try {
-      const features = [...this.#features(), ...(conduct === 'told' ? [CONDUCT_TOLD] : [])]
+      const features = [...this.#features(), ...(conduct === 'told' ? [ALLOWS_REPORTS_FLAG] : [])]
       const body = encode({ v: 2, ...offer, features })
       const answer = await this.#mesh.request(requester, PROTOCOLS.featuredOffer, body, options)
       const { maxResponseBytes } = PROTOCOL_LIMITS.featuredOffer

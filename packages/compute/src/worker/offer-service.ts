@@ -15,9 +15,9 @@ import type { Executor } from '@askee/sandbox'
 import { FEATURES, type Feature } from '../protocol/features.ts'
 import {
   isFromFuture,
-  isPast,
-  isProven,
+  isPastDeadline,
   type Manifest,
+  requiresZkProof,
   type SignedManifest,
   verifyManifest,
 } from '../protocol/manifest.ts'
@@ -132,7 +132,8 @@ export class OfferService {
     if (signed.base === undefined) signed = this.#extensions.get(signed.id) ?? signed
     const { manifest, id: campaign } = signed
     const now = clock.now()
-    if (manifest.requester === mesh.self || isPast(manifest, now) || isFromFuture(manifest, now)) return
+    if (manifest.requester === mesh.self || isPastDeadline(manifest, now) || isFromFuture(manifest, now))
+      return
     const covering = consents.covering(manifest)
     if (covering !== undefined && signed.base !== undefined) this.#rememberExtension(signed)
     if (this.#components.isPaused()) {
@@ -158,7 +159,7 @@ export class OfferService {
   #isCapable({ id, manifest }: SignedManifest): boolean {
     if (requiredLimits(manifest).memoryBytes > this.#init.memoryBytes) return false
     const { prover, logger } = this.#components
-    const hindrance = isProven(manifest) ? prover?.hindrance() : null
+    const hindrance = requiresZkProof(manifest) ? prover?.hindrance() : null
     if (hindrance === null) return true
     if (this.#unproven !== id) logger.warn({ campaign: id }, `no answers can be proven here: ${hindrance}`)
     this.#unproven = id

@@ -1,6 +1,6 @@
 import type { CampaignId, LeaseId, NodeId } from '@askee/core'
 import type { Feature } from '../protocol/features.ts'
-import { allowsUnagreedCheckpoints, baseOf } from '../protocol/manifest.ts'
+import { allowsUnagreedCheckpoints, baseManifestOf } from '../protocol/manifest.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { WorkerEffect } from './events.ts'
 import type { LeaseData } from './lease-data.ts'
@@ -68,7 +68,7 @@ export class Outboxes {
   ): void {
     if (held === undefined || held.result === null) return
     const { input, result, signed } = held
-    const { manifest } = baseOf(signed)
+    const { manifest } = baseManifestOf(signed)
     const deadline = result.isResumed || allowsUnagreedCheckpoints(manifest) ? null : manifest.deadline
     const hash = result.commitment
     this.of(campaign, requester, consent).push({ type: 'commitment', lease, input, hash, deadline, until })

@@ -3,15 +3,15 @@ import type { Identity } from '@askee/keys'
 import type { RevealAnswer } from '../protocol/messages.ts'
 import type { ConsentEndHandler } from './consent-end-handler.ts'
 import type { EndedLeases } from './ended-leases.ts'
-import type { GatedWork } from './gated-work.ts'
+import type { ConsentGatedOperations } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
-import { revealOf } from './reveal.ts'
+import { buildRevealResponse } from './reveal.ts'
 
 export interface RevealServiceComponents {
   readonly clock: Clock
   readonly identity: Identity
-  readonly gated: GatedWork
+  readonly gated: ConsentGatedOperations
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
   readonly endedLeases: EndedLeases
@@ -38,12 +38,12 @@ export class RevealService {
       const lease = leases.get(id)
       const data = leaseData.get(id)
       const result = data?.result
-      return lease && data && result ? [{ lease, materials: data, result }] : []
+      return lease && data && result ? [{ lease, data, result }] : []
     })
-    const answer = await revealOf(this.#components, campaign, held, effect?.unknown ?? [], refused)
+    const answer = await buildRevealResponse(this.#components, campaign, held, effect?.unknown ?? [], refused)
     if (answer.document !== null) {
-      const shown = answer.reveals.map(({ lease }) => lease)
-      leases.step({ type: 'shown', now, leases: shown, document: digestOf(answer.document) })
+      const revealed = answer.reveals.map(({ lease }) => lease)
+      leases.step({ type: 'shown', now, leases: revealed, document: digestOf(answer.document) })
     }
     return answer
   }

@@ -3,14 +3,14 @@ import type { Identity } from '@askee/keys'
 import { MAX_RECEIPTS, type Receipt, signReceipts } from '../protocol/documents.ts'
 import type { RevealAnswer } from '../protocol/messages.ts'
 import { BATCH_PAYLOAD_BYTES, INLINE_OUTPUT_BYTES, REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
-import { programOf } from '../protocol/shared-image.ts'
-import type { GatedWork } from './gated-work.ts'
+import { programDigest } from '../protocol/shared-image.ts'
+import type { ConsentGatedOperations } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { WorkerLease } from './state.ts'
 
-export interface HeldResult {
+export interface RevealableResult {
   readonly lease: WorkerLease
-  readonly materials: LeaseData
+  readonly data: LeaseData
   readonly result: CommittedResult
 }
 
@@ -18,10 +18,10 @@ export interface HeldResult {
  * Builds a reveal response with the signed receipts and outputs of as many leases as fit into one message. The
  * requester asks again for the rest. Large outputs are published as blocks.
  */
-export async function revealOf(
-  { gated, identity }: { readonly gated: GatedWork; readonly identity: Identity },
+export async function buildRevealResponse(
+  { gated, identity }: { readonly gated: ConsentGatedOperations; readonly identity: Identity },
   campaign: CampaignId,
-  held: readonly HeldResult[],
+  held: readonly RevealableResult[],
   unknown: readonly LeaseId[],
   refused: RevealAnswer['refused'] = [],
 ): Promise<RevealAnswer> {
@@ -31,7 +31,7 @@ export async function revealOf(
   const receipts: Receipt[] = []
   let size = 0
   let total = 0
-  for (const { lease, materials: data, result } of held) {
+  for (const { lease, data, result } of held) {
     // A document has one consent and one version.
     if (lease.consent !== first.lease.consent || result.isResumed !== first.result.isResumed) continue
     const { output, outputBytes, outputDigest, trap, fuel, nonce } = result
@@ -58,7 +58,7 @@ export async function revealOf(
     campaign,
     node: identity.id,
     consent: first.lease.consent,
-    module: programOf(first.materials.signed.manifest),
+    module: programDigest(first.data.signed.manifest),
     receipts,
   })
   return { document, reveals, unknown: [...unknown], refused }

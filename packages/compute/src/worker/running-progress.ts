@@ -20,7 +20,7 @@ export interface RunningProgressComponents {
 }
 
 /** Estimates the progress of the running tasks, with one status request per campaign. Never rejects. */
-export async function runningProgress(
+export async function estimateRunningProgress(
   components: RunningProgressComponents,
   leases: readonly WorkerLease[],
 ): Promise<RunningProgress[]> {

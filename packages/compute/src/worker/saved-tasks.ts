@@ -17,7 +17,7 @@ import { blobField, consentField, digestField, fuelField, leaseField } from '../
 import { MAX_MANIFEST_BYTES, verifyManifest } from '../protocol/manifest.ts'
 import { INLINE_INPUT_BYTES } from '../protocol/names.ts'
 import type { CheckpointStore, StoredCheckpoint } from './checkpoint-store.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentGatedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { Ledger } from './ledger.ts'
 import type { WorkerLease } from './state.ts'
@@ -61,7 +61,7 @@ export interface TaskSnapshot {
 }
 
 export interface SavedTasksComponents {
-  readonly gated: GatedWork
+  readonly gated: ConsentGatedOperations
   readonly store: CheckpointStore
   readonly clock: Clock
   readonly logger: Logger

@@ -7,14 +7,14 @@ import {
   IMAGE_CHUNK_BYTES,
   type ImageRef,
   imageReader,
-  sharedOf,
+  sharedImageOf,
 } from '../protocol/shared-image.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentGatedOperations, Permit } from './gated-work.ts'
 import { ImageDownload, type ImageDownloadComponents } from './image-download.ts'
 import type { ImageSwarm } from './image-swarm.ts'
 
 export interface SharedImagesComponents extends ImageDownloadComponents {
-  readonly gated: GatedWork
+  readonly gated: ConsentGatedOperations
   readonly swarm: ImageSwarm
   /** Whether the governor admits no new work. */
   readonly isPaused: () => boolean
@@ -54,7 +54,7 @@ export class SharedImages {
     signal: AbortSignal,
     work: (shared: SharedData | undefined) => Promise<T>,
   ): Promise<T> {
-    const ref = sharedOf(permit.manifest)
+    const ref = sharedImageOf(permit.manifest)
     if (ref === undefined) return work(undefined)
     signal.throwIfAborted()
     const key = `${permit.consent}/${permit.campaign}`

@@ -1,5 +1,5 @@
 import type { ConsentErrorCode, ConsentGate, ConsentInventory, ConsentLimits } from '@askee/consent'
-import { AskeeError, type BlockStore, type Digest } from '@askee/core'
+import { AskeeError, type BlockStore, type Digest, SerialQueue } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 
 export interface ConsentStorageComponents {
@@ -45,7 +45,8 @@ export class StorageQuota {
   #held = 0
   /** Bytes reserved for pending results. */
   promised = 0
-  #lastOperation: Promise<unknown> = Promise.resolve()
+  /** Serializes operations, so that counting, evicting and reserving space is atomic. */
+  readonly #queue = new SerialQueue()
 
   constructor(components: ConsentStorageComponents, token: string) {
     this.#components = components
@@ -68,7 +69,7 @@ export class StorageQuota {
 
   /** Measures the files recorded for the consent, and removes the records of missing files. */
   recount(limits: ConsentLimits): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       const { holdings, executor } = this.#components
       // An executor without a code cache cannot see another executor's compiled code, so it keeps the records.
       const isAllSeen = (executor.mostKeptBytes?.() ?? 0) > 0
@@ -85,7 +86,7 @@ export class StorageQuota {
   /** Evicts unreserved files until the consent is within its limit. */
   async trim(limits: ConsentLimits): Promise<void> {
     if (this.#used + this.promised <= limits.storageBytes) return
-    await this.#serialized(() => this.#evict(limits, 0))
+    await this.#queue.run(() => this.#evict(limits, 0))
   }
 
   /**
@@ -94,7 +95,7 @@ export class StorageQuota {
    * @throws AskeeError `consent/storage`
    */
   reserve(limits: ConsentLimits, wanted: FileRequest, begin: () => void): Promise<Reservation> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       begin()
       const { kind, digest, token } = wanted
       const key = keyOf(kind, digest)
@@ -119,21 +120,21 @@ export class StorageQuota {
 
   /** Deletes a block unless it is reserved. */
   discard(limits: ConsentLimits, digest: Digest): Promise<void> {
-    return this.#serialized(async () => {
+    return this.#queue.run(async () => {
       const file = this.#files.get(keyOf('block', digest))
       if (file?.holders === 0 && (await this.#erase(limits, file))) this.#delete(limits, file)
     })
   }
 
   async settled(): Promise<void> {
-    await this.#lastOperation
+    await this.#queue.settled()
   }
 
   #reservationFor(limits: ConsentLimits, file: StoredFile): Reservation {
     let settled: Promise<void> | undefined
     return {
       release: () => {
-        settled ??= this.#serialized(() => this.#release(limits, file))
+        settled ??= this.#queue.run(() => this.#release(limits, file))
         return settled
       },
     }
@@ -236,13 +237,6 @@ export class StorageQuota {
       `${more} more bytes on disk do not fit into consent ${consent}: it allows ${storageBytes}, and its tasks need ${this.needed} now. Wait until they are done, or grant more.`,
       details,
     )
-  }
-
-  /** Serializes operations, so that counting, evicting and reserving space is atomic. */
-  #serialized<T>(act: () => Promise<T>): Promise<T> {
-    const result = this.#lastOperation.then(act)
-    this.#lastOperation = result.catch(() => undefined)
-    return result
   }
 }
 

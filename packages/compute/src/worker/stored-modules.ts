@@ -10,7 +10,7 @@ import {
   MAX_INDEX_BYTES,
 } from '../protocol/checkpoint-index.ts'
 import { blobField, digestField } from '../protocol/fields.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentGatedOperations, Permit } from './gated-work.ts'
 import type { Ledger } from './ledger.ts'
 
 /** A module that passed admission, and its digest. */
@@ -24,7 +24,7 @@ export interface InstrumentedModule {
 }
 
 export interface StoredModulesComponents {
-  readonly gated: GatedWork
+  readonly gated: ConsentGatedOperations
   readonly logger: Logger
   readonly ledger: () => Ledger | null
 }

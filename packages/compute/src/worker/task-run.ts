@@ -8,19 +8,19 @@ import {
   type Timers,
 } from '@askee/core'
 import type { Execution, ExecutionOutcome, ExecutionRequest, SharedData } from '@askee/sandbox'
-import { OVER_VOLUNTEER_MEMORY, OVER_VOLUNTEER_TIME } from '../coordinator/failures.ts'
+import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
-import { type CheckpointPolicy, MIN_UNSAVED, nextCheckpoint } from './checkpoint-policy.ts'
+import { type CheckpointPolicy, MIN_CPU_TIME_TO_CHECKPOINT, nextCheckpoint } from './checkpoint-policy.ts'
 import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentGatedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { SavedTasks, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
 
 export interface TaskRunComponents extends CheckpointPolicy {
-  readonly gated: GatedWork
+  readonly gated: ConsentGatedOperations
   readonly throttle: CpuThrottle
   readonly saved: SavedTasks
   readonly exchange: CheckpointExchange
@@ -66,7 +66,7 @@ interface Segment {
   readonly before: Milliseconds
   readonly period: Milliseconds
   /** The volunteer's resource limits when this segment started. */
-  readonly limits: ReturnType<GatedWork['limitsOf']>
+  readonly limits: ReturnType<ConsentGatedOperations['limitsOf']>
 }
 
 /** Runs the task of one lease to its end: resumes it from the best checkpoint, saves it regularly, and reports its progress. */
@@ -207,7 +207,7 @@ export class TaskRun {
     // A poll fails only when the process or the consent has ended, which ends the segment too.
     const stopPolling = timers.every(every, () => void poll().catch(() => undefined))
     try {
-      const { outcome, spent } = await supervise(this.#components, this.#task, execution)
+      const { outcome, spent } = await superviseExecution(this.#components, this.#task, execution)
       return { outcome, spent: before + spent }
     } finally {
       stopPolling()
@@ -239,10 +239,10 @@ export class TaskRun {
     if (!ceilings) return
     const own = this.#components.gated.limitsOf(permit)
     if (code === 'fault/wall-time' && own.cpuTime < resources.wallTime) {
-      throw new AskeeError(OVER_VOLUNTEER_TIME, 'the task needs more time than the consent allows')
+      throw new AskeeError(VOLUNTEER_TIME_LIMIT_CODE, 'the task needs more time than the consent allows')
     }
     if (code === 'fault/host-memory' && own.processBytes < memoryBytes) {
-      throw new AskeeError(OVER_VOLUNTEER_MEMORY, 'the task needs more memory than this machine allows')
+      throw new AskeeError(VOLUNTEER_MEMORY_LIMIT_CODE, 'the task needs more memory than this machine allows')
     }
   }
 }
@@ -252,7 +252,7 @@ export class TaskRun {
  * @param cpuTime the CPU time that the task has left
  */
 export function startTask(
-  gated: GatedWork,
+  gated: ConsentGatedOperations,
   { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
   cpuTime: Milliseconds,
   options: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt' | 'onProgress'>,
@@ -263,7 +263,7 @@ export function startTask(
 }
 
 /** Supervises a task's process until it exits: applies freezes and the CPU limit, and stops it if its lease ends. */
-export async function supervise(
+export async function superviseExecution(
   { throttle, cpuTimeTracker, timers, logger }: TaskRunComponents,
   { lease, data }: Pick<RunnableTask, 'lease' | 'data'>,
   execution: Execution,
@@ -284,7 +284,7 @@ export async function supervise(
       )
       kill()
     }
-    if (cpuTime < MIN_UNSAVED) return kill()
+    if (cpuTime < MIN_CPU_TIME_TO_CHECKPOINT) return kill()
     // Lack of memory may be why the task is stopped.
     if (!hasMemoryToSave(peakMemoryBytes)) return abandon('not enough free memory')
     const gib = peakMemoryBytes / 1024 ** 3

@@ -2,7 +2,7 @@ import { AskeeError, type Fuel, type LeaseId } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { AdmittedWork } from '../api.ts'
 import { type ReplayableTask, type ReplayedState, replay } from '../disputes/replay.ts'
-import { isProven } from '../protocol/manifest.ts'
+import { requiresZkProof } from '../protocol/manifest.ts'
 import type { TraceAnswer, TraceQuestion } from '../protocol/messages.ts'
 import { MAX_STATE_BYTES } from '../protocol/names.ts'
 import { signTrace, type TracePoint } from '../protocol/trace.ts'
@@ -56,7 +56,7 @@ export class TraceService {
     if (!lease || !data?.result) throw new AskeeError('compute/no-lease', 'no such result is held here')
     if (this.#admitted !== 'all') throw new AskeeError(NOT_NOW, 'the owner wants no work now')
     // An intermediate state would reveal as much as the result.
-    if (isProven(data.signed.manifest)) throw new AskeeError('compute/secret', 'only a proof is shown')
+    if (requiresZkProof(data.signed.manifest)) throw new AskeeError('compute/secret', 'only a proof is shown')
     const key = `${question.at.join()}/${question.state}`
     if (this.#current?.lease !== lease.id || this.#current.question !== key) {
       if (this.#current?.isOver === false)
@@ -102,7 +102,7 @@ export class TraceService {
     let state: Uint8Array | null = null
     for (const at of question.at) {
       const reached = await this.#reach(task, at, cached)
-      places.push({ ...reached.place, at })
+      places.push({ ...reached.point, at })
       state = reached.state
     }
     const { signed, input } = data
@@ -120,11 +120,11 @@ export class TraceService {
 
   /** Replays the task up to `at`, starting from the nearest cached state. */
   async #reach(task: ReplayableTask, at: Fuel, cached: ReplayedState[]): Promise<ReplayedState> {
-    const known = cached.find(({ place }) => place.at <= at && (place.end || place.reached >= at))
+    const known = cached.find(({ point }) => point.at <= at && (point.end || point.reached >= at))
     if (known !== undefined) return known
-    const before = cached.filter(({ state, place }) => state !== null && place.reached < at)
+    const before = cached.filter(({ state, point }) => state !== null && point.reached < at)
     const nearest = before.reduce<ReplayedState | undefined>(
-      (best, one) => (best === undefined || one.place.reached > best.place.reached ? one : best),
+      (best, one) => (best === undefined || one.point.reached > best.point.reached ? one : best),
       undefined,
     )
     const reached = await replay(task, at, nearest?.state ?? undefined)

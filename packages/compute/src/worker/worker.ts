@@ -2,7 +2,7 @@ import { AskeeError, type Digest, errorText, type LeaseId, type NodeId, type Tim
 import type { AdmittedWork, ConsentUse, RunningProgress, StorageUse, Worker, WorkerStatus } from '../api.ts'
 import type { Settlement } from '../protocol/documents.ts'
 import type { Feature } from '../protocol/features.ts'
-import { CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC } from '../protocol/topic.ts'
+import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '../protocol/topic.ts'
 import { Semaphore } from '../semaphore.ts'
 import { ActiveRuns } from './active-runs.ts'
 import { endedBy, NOT_NOW } from './admitted.ts'
@@ -18,7 +18,7 @@ import { CpuThrottle } from './cpu-throttle.ts'
 import { CpuTimeTracker } from './cpu-time-tracker.ts'
 import { EndedLeases } from './ended-leases.ts'
 import type { WorkerEffect } from './events.ts'
-import { GatedWork } from './gated-work.ts'
+import { ConsentGatedOperations } from './gated-work.ts'
 import { registerWorkerHandlers } from './handlers.ts'
 import { Heartbeats } from './heartbeats.ts'
 import { ImageSwarm } from './image-swarm.ts'
@@ -33,7 +33,7 @@ import { createNonceSource } from './nonces.ts'
 import { OfferService } from './offer-service.ts'
 import { Outboxes } from './outboxes.ts'
 import { RevealService } from './reveal-service.ts'
-import { runningProgress } from './running-progress.ts'
+import { estimateRunningProgress } from './running-progress.ts'
 import { SavedTasks } from './saved-tasks.ts'
 import { SharedImages } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
@@ -90,7 +90,7 @@ class VolunteerWorker implements Worker {
     const bandwidth = new ConsentBandwidth(components)
     const storage = new ConsentStorage(components)
     const limits = { bandwidth, storage }
-    const gated = new GatedWork({
+    const gated = new ConsentGatedOperations({
       ...components,
       ...limits,
       requesterReputation,
@@ -197,7 +197,7 @@ class VolunteerWorker implements Worker {
         pace: (from, consent, bytes, signal) => this.#bandwidth.takeForResponse(from, consent, bytes, signal),
         assertRevealable: (from, leases) => this.#revealService.assertRevealable(from, leases),
       }),
-      ...[CAMPAIGN_TOPIC, FEATURED_CAMPAIGN_TOPIC].map((topic) =>
+      ...[CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) =>
         mesh.subscribe(topic, ({ body }) => this.#offerService.onAnnouncement(body)),
       ),
       mesh.onPeer((peer, state) => {
@@ -246,7 +246,7 @@ class VolunteerWorker implements Worker {
   progress(): Promise<RunningProgress[]> {
     const supports = (requester: NodeId, feature: Feature) => this.#offerService.supports(requester, feature)
     const parts = { ...this.#components, bandwidth: this.#bandwidth, leaseData: this.#leaseData, supports }
-    return runningProgress(parts, this.#leases.all())
+    return estimateRunningProgress(parts, this.#leases.all())
   }
 
   hasUncovered(requester: NodeId): boolean {

@@ -14,7 +14,7 @@ import type { EnginePolicy } from '../../src/protocol/engine-policy.ts'
 import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
 import { runToEnd } from '../../src/requester/generators.ts'
 
-export type Behavior =
+export type ChaosNodeBehavior =
   | 'honest'
   | 'slow'
   | 'flaky'
@@ -28,7 +28,7 @@ export type Behavior =
   | 'breaker'
   | 'refuser'
 
-export const FAULTS: readonly Behavior[] = [
+export const FAULTY_BEHAVIORS: readonly ChaosNodeBehavior[] = [
   'liar',
   'colluder',
   'silent',
@@ -42,14 +42,14 @@ export const FAULTS: readonly Behavior[] = [
 const MODULE = digestOf(utf8('module'))
 const SECOND = 1000
 
-export interface ChaosInit {
+export interface ChaosSimulationInit {
   /**
    * The campaign's deadline; default 200. Raise it if every task must succeed, because backoffs last up to a minute.
    */
   readonly deadlineSeconds?: number
   readonly f: number
   readonly tasks: number
-  readonly nodes: readonly Behavior[]
+  readonly nodes: readonly ChaosNodeBehavior[]
   /** Numbers that decide the order and timing of messages. They are used cyclically. */
   readonly choices: readonly number[]
   /** Number of steps between simulated crashes, which reload the state from the journal; 0 for no crashes. */
@@ -67,14 +67,14 @@ export function engineOf(node: number): EngineName {
 }
 
 /** Returns the output that a node reports for a task, according to its behavior and engine. */
-function answer({ nodes, faultyEngine }: ChaosInit, node: number, task: number): string {
+function answer({ nodes, faultyEngine }: ChaosSimulationInit, node: number, task: number): string {
   const behavior = nodes[node]
   if (behavior === 'liar') return `wrong by ${node} on ${task}`
   if (behavior === 'colluder' || behavior === 'copier') return `wrong together on ${task}`
   return engineOf(node) === faultyEngine ? `what the engine makes of ${task}` : `right on ${task}`
 }
 
-export function rightOutput(task: number): Digest {
+export function correctOutputDigest(task: number): Digest {
   return digestOf(utf8(`right on ${task}`))
 }
 
@@ -82,10 +82,10 @@ export function rightOutput(task: number): Digest {
  * Drives the coordinator with simulated workers whose messages are delayed, reordered, duplicated and mixed with
  * invalid ones, according to the scheduling choices. Maintains a journal as the requester would.
  */
-export class Chaos {
-  readonly #init: ChaosInit
+export class ChaosSimulation {
+  readonly #init: ChaosSimulationInit
   readonly #names: NodeId[]
-  readonly #mail: { readonly at: number; readonly event: CoordinatorEvent; repeated: boolean }[] = []
+  readonly #messages: { readonly at: number; readonly event: CoordinatorEvent; repeated: boolean }[] = []
   readonly #config: CoordinatorConfig
   #choice = 0
   #entropy = 0
@@ -102,7 +102,7 @@ export class Chaos {
   /** How many times each node has been disconnected. */
   readonly #blips = new Map<number, number>()
 
-  constructor(init: ChaosInit) {
+  constructor(init: ChaosSimulationInit) {
     this.#init = init
     this.#names = init.nodes.map((_, i) => `node-${i}` as NodeId)
     this.#config = {
@@ -179,25 +179,25 @@ export class Chaos {
   }
 
   #post(event: CoordinatorEvent, delay: number): void {
-    this.#mail.push({ at: this.#now + delay, event, repeated: false })
+    this.#messages.push({ at: this.#now + delay, event, repeated: false })
   }
 
   /** Delivers one message, not always the oldest, or lets time pass. */
   #next(): void {
-    const due = this.#mail.filter(({ at }) => at <= this.#now)
+    const due = this.#messages.filter(({ at }) => at <= this.#now)
     const choice = this.#pick(16)
     // The network must deliver something eventually.
     const overdue = due.some(({ at }) => this.#now - at > 10 * SECOND)
     if (due.length > 0 && (choice < 12 || overdue)) {
-      const letter = due[this.#pick(Math.min(3, due.length))] as (typeof due)[number]
+      const message = due[this.#pick(Math.min(3, due.length))] as (typeof due)[number]
       // Messages may be duplicated, but not forever, or time would not advance.
-      if (choice !== 0 || letter.repeated) this.#mail.splice(this.#mail.indexOf(letter), 1)
-      else letter.repeated = true
-      this.#feed({ ...letter.event, now: this.#now })
+      if (choice !== 0 || message.repeated) this.#messages.splice(this.#messages.indexOf(message), 1)
+      else message.repeated = true
+      this.#feed({ ...message.event, now: this.#now })
     } else if (choice === 12) this.#garbage()
     else {
       // Time advances faster while no message is in flight.
-      this.#now += (100 + this.#pick(400)) * (this.#mail.length === 0 ? 10 : 1)
+      this.#now += (100 + this.#pick(400)) * (this.#messages.length === 0 ? 10 : 1)
       this.#feed({ type: 'sweep', now: this.#now })
     }
     const entropy = toHex(utf8(`${this.#entropy++}`))
@@ -251,7 +251,7 @@ export class Chaos {
 
   #work(node: NodeId, lease: LeaseId, task: number): void {
     const i = this.#names.indexOf(node)
-    const behavior = this.#init.nodes[i] as Behavior
+    const behavior = this.#init.nodes[i] as ChaosNodeBehavior
     const delay = 50 + this.#pick(200)
     const gone = { type: 'lost', now: 0, losses: [{ lease, node, reason: 'silent' }] } as const
     const forgotten = { type: 'lost', now: 0, losses: [{ lease, node, reason: 'forgotten' }] } as const
@@ -282,7 +282,7 @@ export class Chaos {
   }
 
   #commit(i: number, lease: LeaseId, task: number, delay: number): void {
-    const commits = [{ lease, hash: this.#hash(i, this.#init.nodes[i] as Behavior, task, lease) }]
+    const commits = [{ lease, hash: this.#hash(i, this.#init.nodes[i] as ChaosNodeBehavior, task, lease) }]
     const node = this.#names[i] as NodeId
     this.#post({ type: 'committed', now: 0, node, document: MODULE, commits }, delay)
   }
@@ -291,17 +291,17 @@ export class Chaos {
    * Returns a node's commitment. A `copier` uses another node's id in it, and a `breaker` commits to a different result
    * than it reveals.
    */
-  #hash(i: number, behavior: Behavior, task: number, lease: LeaseId): Digest {
-    const said = behavior === 'breaker' ? `other than said on ${task}` : answer(this.#init, i, task)
+  #hash(i: number, behavior: ChaosNodeBehavior, task: number, lease: LeaseId): Digest {
+    const text = behavior === 'breaker' ? `other than said on ${task}` : answer(this.#init, i, task)
     const whose = behavior === 'copier' ? ('node-0' as NodeId) : (this.#names[i] as NodeId)
-    return commitmentOf(this.#claim(said, task), nonceOf(lease), whose, lease)
+    return commitmentOf(this.#claim(text, task), nonceOf(lease), whose, lease)
   }
 
-  #claim(said: string, task: number): Digest {
+  #claim(text: string, task: number): Digest {
     return claimDigest({
       module: MODULE,
       input: digestOf(utf8(`input ${task}`)),
-      output: digestOf(utf8(said)),
+      output: digestOf(utf8(text)),
       trap: null,
       fuel: 7n as Fuel,
     })
@@ -309,17 +309,17 @@ export class Chaos {
 
   #reveal(node: NodeId, lease: LeaseId): void {
     const i = this.#names.indexOf(node)
-    const behavior = this.#init.nodes[i] as Behavior
+    const behavior = this.#init.nodes[i] as ChaosNodeBehavior
     const task = this.state.leases.get(lease)?.task
     if (behavior === 'withholder' || task === undefined) {
       this.#post({ type: 'lost', now: 0, losses: [{ lease, node, reason: 'withheld' }] }, 5 * SECOND)
       return
     }
-    const said = answer(this.#init, i, task)
+    const text = answer(this.#init, i, task)
     const reveal: Reveal = {
       lease,
-      vote: { output: digestOf(utf8(said)), trap: null, fuel: '7' },
-      claim: this.#claim(said, task),
+      vote: { output: digestOf(utf8(text)), trap: null, fuel: '7' },
+      claim: this.#claim(text, task),
       nonce: toHex(nonceOf(lease)),
     }
     this.#post({ type: 'revealed', now: 0, node, document: MODULE, reveals: [reveal] }, 20 + this.#pick(100))
@@ -329,25 +329,25 @@ export class Chaos {
   #garbage(): void {
     const leases = [...this.state.leases.values()]
     const victim = leases[this.#pick(Math.max(1, leases.length))]
-    const stranger = this.#names[this.#pick(this.#names.length)] as NodeId
-    if (victim === undefined || victim.node === stranger) {
+    const otherNode = this.#names[this.#pick(this.#names.length)] as NodeId
+    if (victim === undefined || victim.node === otherNode) {
       if (this.#last !== null) this.#feed({ ...this.#last, now: this.#now })
       return
     }
     const { id } = victim
     const now = this.#now
-    const vote = { output: rightOutput(9999), trap: null, fuel: '1' }
+    const vote = { output: correctOutputDigest(9999), trap: null, fuel: '1' }
     const reveal: Reveal = { lease: id, vote, claim: MODULE, nonce: toHex(nonceOf(id)) }
     this.#feed({
       type: 'committed',
       now,
-      node: stranger,
+      node: otherNode,
       document: MODULE,
       commits: [{ lease: id, hash: MODULE }],
     })
-    this.#feed({ type: 'revealed', now, node: stranger, document: MODULE, reveals: [reveal] })
-    this.#feed({ type: 'lost', now, losses: [{ lease: id, node: stranger, reason: 'nonsense' }] })
-    this.#feed({ type: 'refused', now, node: stranger, refusals: [{ lease: id, code: 'consent/expired' }] })
+    this.#feed({ type: 'revealed', now, node: otherNode, document: MODULE, reveals: [reveal] })
+    this.#feed({ type: 'lost', now, losses: [{ lease: id, node: otherNode, reason: 'nonsense' }] })
+    this.#feed({ type: 'refused', now, node: otherNode, refusals: [{ lease: id, code: 'consent/expired' }] })
   }
 }
 

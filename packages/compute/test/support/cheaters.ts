@@ -26,7 +26,7 @@ interface Answer extends Lease {
   readonly order: number
   /** Whether the requester trusted the node when it assigned the task. */
   readonly isTrusted: boolean
-  isShown: boolean
+  isRevealed: boolean
 }
 
 const PROOF = digestOf(utf8('proof'))
@@ -41,7 +41,7 @@ const RIGHT = 'right'
 export class CheaterSimulation {
   readonly #driver: CoordinatorDriver
   readonly #random: { below(bound: number): number }
-  readonly #manners = new Map<NodeId, NodeBehavior>()
+  readonly #behaviors = new Map<NodeId, NodeBehavior>()
   readonly #streaks = new Map<NodeId, number>()
   readonly #turned = new Set<NodeId>()
   readonly #answers = new Map<LeaseId, Answer>()
@@ -51,7 +51,7 @@ export class CheaterSimulation {
   readonly #agreed = new Map<number, string>()
   #inbox: (() => readonly CoordinatorEffect[])[] = []
   /** Invariant violations. */
-  readonly wrongs: string[] = []
+  readonly violations: string[] = []
   /** Number of results that were accepted without replication. */
   alone = 0
 
@@ -59,7 +59,7 @@ export class CheaterSimulation {
     const adaptive = provisional !== undefined && { adaptive: { secret: `${seed}`, provisional } }
     this.#driver = new CoordinatorDriver({ f, count: tasks, disputes: true, ...adaptive })
     this.#random = seededRandom(seed)
-    for (const manner of nodes) this.#join(manner)
+    for (const behavior of nodes) this.#join(behavior)
   }
 
   run(steps: number): this {
@@ -73,9 +73,9 @@ export class CheaterSimulation {
     return this
   }
 
-  #join(manner: NodeBehavior): void {
-    const node = `node-${this.#manners.size}` as NodeId
-    this.#manners.set(node, manner)
+  #join(behavior: NodeBehavior): void {
+    const node = `node-${this.#behaviors.size}` as NodeId
+    this.#behaviors.set(node, behavior)
     this.#driver.join(node, 'v8', 'c0', ['disputes'])
   }
 
@@ -92,7 +92,7 @@ export class CheaterSimulation {
       driver.restart()
       return driver.feed({ type: 'resumed' })
     }
-    const node = `node-${this.#random.below(this.#manners.size)}` as NodeId
+    const node = `node-${this.#random.below(this.#behaviors.size)}` as NodeId
     this.#inbox.push(() => {
       driver.join(node, 'v8', 'c0', ['disputes'])
       return []
@@ -116,10 +116,10 @@ export class CheaterSimulation {
       } else if (effect.type === 'accused') {
         const { node, proof } = effect.accusation
         if (proof !== undefined) this.#proven.add(node)
-        const manner = this.#manners.get(node) as NodeBehavior
-        if (manner === 'honest') this.wrongs.push(`${node} is honest and accused`)
+        const behavior = this.#behaviors.get(node) as NodeBehavior
+        if (behavior === 'honest') this.violations.push(`${node} is honest and accused`)
         // Its new identity has no history.
-        if (!this.#accused.has(node) && this.#manners.size < 12) this.#join(manner)
+        if (!this.#accused.has(node) && this.#behaviors.size < 12) this.#join(behavior)
         this.#accused.add(node)
       }
     }
@@ -131,7 +131,7 @@ export class CheaterSimulation {
       if (this.#isSilent(node)) return this.#lose({ lease, node, task }, 'expired')
       const text = this.#isLying(node) ? `by ${node}` : RIGHT
       const order = this.#answers.size
-      this.#answers.set(lease, { lease, node, task, text, order, isTrusted, isShown: false })
+      this.#answers.set(lease, { lease, node, task, text, order, isTrusted, isRevealed: false })
       return this.#driver.commit({ lease, node, task }, text)
     })
   }
@@ -139,7 +139,7 @@ export class CheaterSimulation {
   #show({ lease, node }: Pick<Lease, 'lease' | 'node'>): readonly CoordinatorEffect[] {
     const answer = this.#answers.get(lease) as Answer
     if (this.#isSilent(node)) return this.#lose(answer, 'mesh/unreachable')
-    answer.isShown = true
+    answer.isRevealed = true
     return this.#driver.reveal(answer, answer.text)
   }
 
@@ -159,17 +159,17 @@ export class CheaterSimulation {
   }
 
   #isSilent(node: NodeId): boolean {
-    return this.#random.below(this.#manners.get(node) === 'honest' ? 20 : 6) === 0
+    return this.#random.below(this.#behaviors.get(node) === 'honest' ? 20 : 6) === 0
   }
 
   #isLying(node: NodeId): boolean {
-    const manner = this.#manners.get(node)
+    const behavior = this.#behaviors.get(node)
     const isTrusted = (this.#streaks.get(node) ?? 0) >= STREAK
-    if (manner === 'turncoat' && isTrusted && this.#random.below(4) === 0) this.#turned.add(node)
+    if (behavior === 'turncoat' && isTrusted && this.#random.below(4) === 0) this.#turned.add(node)
     return (
-      manner === 'inventor' ||
+      behavior === 'inventor' ||
       this.#turned.has(node) ||
-      (manner === 'sneak' && isTrusted && this.#random.below(3) === 0)
+      (behavior === 'sneak' && isTrusted && this.#random.below(3) === 0)
     )
   }
 
@@ -178,11 +178,11 @@ export class CheaterSimulation {
    * a later confirmed result.
    */
   #judge({ task, output }: { task: number; output: Digest }): void {
-    const shown = [...this.#answers.values()].filter(({ isShown }) => isShown)
-    const said = shown.filter((answer) => answer.task === task && outputOf(answer.text) === output)
-    const [first] = said
-    const voices = new Set(said.map(({ node }) => node).filter((node) => !this.#proven.has(node)))
-    if (first !== undefined && voices.size > this.#driver.state.config.f) {
+    const revealed = [...this.#answers.values()].filter(({ isRevealed }) => isRevealed)
+    const matching = revealed.filter((answer) => answer.task === task && outputOf(answer.text) === output)
+    const [first] = matching
+    const voters = new Set(matching.map(({ node }) => node).filter((node) => !this.#proven.has(node)))
+    if (first !== undefined && voters.size > this.#driver.state.config.f) {
       this.#agreed.set(task, first.text)
       return
     }
@@ -190,13 +190,13 @@ export class CheaterSimulation {
     const isRightLater = ({ node, order, isTrusted }: Answer): boolean =>
       isTrusted &&
       !this.#accused.has(node) &&
-      shown.some((other) => {
+      revealed.some((other) => {
         return other.node === node && other.order > order && this.#agreed.get(other.task) === other.text
       })
-    if (!said.some(isRightLater)) {
-      this.wrongs.push(`task ${task}: "${first?.text}" is final, as only ${[...voices]} said`)
+    if (!matching.some(isRightLater)) {
+      this.violations.push(`task ${task}: "${first?.text}" is final, as only ${[...voters]} said`)
     }
-    const isRelapse = first?.text !== RIGHT && this.#manners.get(first?.node as NodeId) !== 'sneak'
-    if (isRelapse) this.wrongs.push(`task ${task}: ${first?.node} has only lied since, and is believed`)
+    const isRelapse = first?.text !== RIGHT && this.#behaviors.get(first?.node as NodeId) !== 'sneak'
+    if (isRelapse) this.violations.push(`task ${task}: ${first?.node} has only lied since, and is believed`)
   }
 }

@@ -36,14 +36,14 @@ import { createFunctionExecutor, EMPTY_MODULE, honest, type TaskFunction } from 
 
 const HOUR = 3_600_000
 
-export const PERMISSIONS: ConsentPermissions = {
+export const TEST_PERMISSIONS: ConsentPermissions = {
   resources: { cpuPercentMax: 50, ramMbMax: 256, storageGbMax: 1, bandwidthMbpsMax: 10 },
   tasks: { kinds: ['scientific-compute'], minReputation: 0, maxDurationHours: 1 },
   monitoring: { userActivityYield: true, resourceMonitoring: true, auditLogging: true },
 }
 
 /** Short timeouts for tests on the in-memory mesh. */
-export const FAST: Omit<RequesterInit, 'journal'> = {
+export const FAST_REQUESTER_OPTIONS: Omit<RequesterInit, 'journal'> = {
   commitPeriod: 1,
   sweepPeriod: 20,
   // All nodes share one thread. The requester tolerates stalls of a second or more; shorter ones must not time out.
@@ -63,7 +63,7 @@ export const FAST: Omit<RequesterInit, 'journal'> = {
     busyBackoff: 20,
   },
 }
-export const FAST_WORKER: WorkerInit = {
+export const FAST_WORKER_OPTIONS: WorkerInit = {
   heartbeatPeriod: 60,
   offerJitter: 1,
   commitPeriod: 1,
@@ -150,7 +150,7 @@ export class Cluster {
         ...(checkExecutor && { checkExecutor }),
         ...(prover && { prover }),
       },
-      { ...FAST, journal, ...init },
+      { ...FAST_REQUESTER_OPTIONS, journal, ...init },
     )
     requester.onEvent((event) => {
       if (event.type === 'agreed') this.#judge(event.node, (this.#streaks.get(event.node) ?? 0) + 1)
@@ -183,7 +183,7 @@ export class Cluster {
     const holdings = createConsentInventory(database)
     await this.#exchange(mesh, registry, createRevocationStore({ database, clock: systemClock }))
     const { id: consent, token } = grantForTest(registry, this.requesterIdentity.id, {
-      permissions: options.permissions ?? PERMISSIONS,
+      permissions: options.permissions ?? TEST_PERMISSIONS,
       lifetime: 2 * HOUR,
     })
     const worker = createWorker(
@@ -202,7 +202,7 @@ export class Cluster {
         holdings,
         blocks,
       },
-      { ...FAST_WORKER, ...options.init },
+      { ...FAST_WORKER_OPTIONS, ...options.init },
     )
     await worker.start()
     this.#stops.push(() => worker.stop())

@@ -1,4 +1,4 @@
-import { type Digest, digestOf, type Fuel, type LeaseId, type NodeId, utf8 } from '@askee/core'
+import { type Digest, digestOf, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { step } from '../../src/coordinator/machine.ts'
 import { recordsOf, restoreState, type StateRecord } from '../../src/coordinator/records.ts'
@@ -11,12 +11,9 @@ import {
 } from '../../src/coordinator/state.ts'
 import type { EngineName, RecordKey } from '../../src/coordinator/types.ts'
 import type { Feature } from '../../src/protocol/features.ts'
-import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
+import { commitmentOf } from '../../src/protocol/result.ts'
 import { runToEnd } from '../../src/requester/generators.ts'
-
-const DOCUMENT = digestOf(utf8('document'))
-const NONCE = '07'.repeat(32)
-const FUEL = 5n as Fuel
+import { digestsForOutput, FAKE_DOCUMENT_DIGEST, NONCE } from './votes.ts'
 
 export interface Lease {
   readonly lease: LeaseId
@@ -92,25 +89,25 @@ export class CoordinatorDriver {
   }
 
   commit({ lease, node }: Lease, output: string): readonly CoordinatorEffect[] {
-    const hash = commitmentOf(claimOf(output).claim, Buffer.from(NONCE, 'hex'), node, lease)
-    return this.feed({ type: 'committed', node, document: DOCUMENT, commits: [{ lease, hash }] })
+    const hash = commitmentOf(digestsForOutput(output).claim, Buffer.from(NONCE, 'hex'), node, lease)
+    return this.feed({ type: 'committed', node, document: FAKE_DOCUMENT_DIGEST, commits: [{ lease, hash }] })
   }
 
-  reveal({ lease, node }: Lease, said: string): readonly CoordinatorEffect[] {
-    const { output, claim } = claimOf(said)
-    const vote = { output, trap: null, fuel: FUEL.toString() }
+  reveal({ lease, node }: Lease, result: string): readonly CoordinatorEffect[] {
+    const { output, claim } = digestsForOutput(result)
+    const vote = { output, trap: null, fuel: '5' }
     const reveals = [{ lease, vote, claim, nonce: NONCE }]
-    return this.feed({ type: 'revealed', node, document: DOCUMENT, reveals })
+    return this.feed({ type: 'revealed', node, document: FAKE_DOCUMENT_DIGEST, reveals })
   }
 
   /**
-   * Commits and reveals the outstanding leases with the result that `say` gives for each node. Replicas added meanwhile
+   * Commits and reveals the outstanding leases with the result that `resultOf` gives for each node. Replicas added meanwhile
    * are left open.
    */
-  vote(leases: readonly Lease[], say: (node: string) => string): void {
-    for (const lease of leases) this.commit(lease, say(lease.node))
+  vote(leases: readonly Lease[], resultOf: (node: string) => string): void {
+    for (const lease of leases) this.commit(lease, resultOf(lease.node))
     for (const lease of leases) {
-      if (this.state.leases.get(lease.lease)?.stage === 'asked') this.reveal(lease, say(lease.node))
+      if (this.state.leases.get(lease.lease)?.stage === 'asked') this.reveal(lease, resultOf(lease.node))
     }
   }
 
@@ -126,10 +123,4 @@ export class CoordinatorDriver {
 
 export function outputOf(text: string): Digest {
   return digestOf(utf8(text))
-}
-
-function claimOf(text: string): { output: Digest; claim: Digest } {
-  const output = outputOf(text)
-  const claim = claimDigest({ module: DOCUMENT, input: DOCUMENT, output, trap: null, fuel: FUEL })
-  return { output, claim }
 }

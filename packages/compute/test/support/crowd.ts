@@ -76,7 +76,7 @@ export interface CrowdReport {
 }
 
 /** A scheduled simulation event. */
-interface Letter {
+interface ScheduledEvent {
   readonly at: number
   readonly make: () => CoordinatorEvent
 }
@@ -87,7 +87,7 @@ export const RIGHT = digestOf(utf8('right'))
 const WRONG = digestOf(utf8('wrong'))
 
 /** Returns 20 nodes, of which the first behaves as given and the others are honest. */
-export function twentyNodes(first: Conduct = 'honest'): Conduct[] {
+export function createTwentyNodePool(first: Conduct = 'honest'): Conduct[] {
   return [first, ...Array<Conduct>(19).fill('honest')]
 }
 
@@ -108,19 +108,19 @@ class Crowd {
   readonly #trusted = new Set<NodeId>()
   readonly #accused = new Set<NodeId>()
   /** For each `turncoat` node, how many more correct results it returns before it starts to cheat. */
-  readonly #patience = new Map<NodeId, number>()
+  readonly #honestResultsLeft = new Map<NodeId, number>()
   /** For each `oscillator` node, how many results it has returned since it became trusted. */
   readonly #answers = new Map<NodeId, number>()
   #total = { results: 0, undecided: 0, replicas: 0, wrong: 0, provisional: 0 }
   #now = 1_000_000
   #campaign = 0
   #state!: CoordinatorState
-  #mail: Letter[] = []
+  #scheduled: ScheduledEvent[] = []
   /** When each node finishes its queued tasks. */
   #free = new Map<NodeId, number>()
   /** Tasks for which some node returned a wrong result. */
   #lies = new Set<number>()
-  #said = new Map<LeaseId, Digest>()
+  #outputs = new Map<LeaseId, Digest>()
 
   constructor(init: CrowdInit) {
     this.#init = init
@@ -146,19 +146,22 @@ class Crowd {
     }
     this.#state = initialState(config)
     this.#campaignRoutes = this.#routes.open('scientific-compute')
-    this.#mail = []
+    this.#scheduled = []
     this.#free.clear()
     this.#lies.clear()
-    this.#said.clear()
+    this.#outputs.clear()
     for (const node of this.#nodes) this.#feed(this.#offer(node))
     for (let sweep = this.#now; this.#state.phase === 'running'; ) {
-      const next = this.#mail.reduce<Letter | undefined>((a, b) => (a && a.at <= b.at ? a : b), undefined)
+      const next = this.#scheduled.reduce<ScheduledEvent | undefined>(
+        (a, b) => (a && a.at <= b.at ? a : b),
+        undefined,
+      )
       if (next === undefined || next.at > sweep + 200) {
         sweep += 200
         this.#now = Math.max(this.#now, sweep)
         this.#feed({ type: 'sweep', now: this.#now })
       } else {
-        this.#mail.splice(this.#mail.indexOf(next), 1)
+        this.#scheduled.splice(this.#scheduled.indexOf(next), 1)
         this.#now = Math.max(this.#now, next.at)
         this.#feed(next.make())
       }
@@ -224,23 +227,23 @@ class Crowd {
       const takes = this.#conductOf(node) === 'liar' ? 1 : 200 + this.#random.below(SECOND)
       const done = Math.max(this.#now, this.#free.get(node) ?? 0) + takes
       this.#free.set(node, done)
-      this.#mail.push({ at: done, make: () => this.#commit(node, lease, task) })
+      this.#scheduled.push({ at: done, make: () => this.#commit(node, lease, task) })
     } else if (effect.type === 'reveal') {
       const { node, lease } = effect
       const isDodged = this.#dodges(node, lease)
       const losses = [{ lease, node, reason: 'mesh/unreachable' }]
       const make = (): CoordinatorEvent =>
         isDodged ? { type: 'lost', now: this.#now, losses } : this.#reveal(node, lease)
-      this.#mail.push({ at: this.#now + 20, make })
+      this.#scheduled.push({ at: this.#now + 20, make })
     } else if (effect.type === 'settle') {
-      this.#mail.push({
+      this.#scheduled.push({
         at: this.#now + 20,
         make: () => ({ type: 'settled', now: this.#now, leases: [effect.lease] }),
       })
     } else if (effect.type === 'referee') {
       const reference = { vote: { output: RIGHT, trap: null, fuel: '7' }, engine: 'v8' } as const
       this.#total.replicas++
-      this.#mail.push({
+      this.#scheduled.push({
         at: this.#now + SECOND,
         make: () => ({ type: 'refereed', now: this.#now, task: effect.task, reference, cpuTime: SECOND }),
       })
@@ -257,7 +260,7 @@ class Crowd {
     const conduct = this.#conductOf(node)
     if (conduct !== 'silent' && (conduct !== 'crasher' || this.#random.below(2) === 0)) return false
     const post = (after: number, make: () => CoordinatorEvent): void => {
-      this.#mail.push({ at: this.#now + after * SECOND, make })
+      this.#scheduled.push({ at: this.#now + after * SECOND, make })
     }
     if (conduct === 'crasher') {
       post(1.5, () => ({ type: 'departed', now: this.#now, node, reason: 'disconnected' }))
@@ -270,7 +273,7 @@ class Crowd {
 
   #dodges(node: NodeId, lease: LeaseId): boolean {
     const isLate = this.#now > (this.#state.leases.get(lease)?.committedAt ?? 0)
-    return this.#conductOf(node) === 'dodger' && isLate && this.#said.get(lease) === WRONG
+    return this.#conductOf(node) === 'dodger' && isLate && this.#outputs.get(lease) === WRONG
   }
 
   #lying(node: NodeId, task: number): boolean {
@@ -286,9 +289,9 @@ class Crowd {
       return answers % 20 < 10
     }
     if (conduct === 'turncoat') {
-      const patience = this.#patience.get(node) ?? this.#random.below(30)
-      this.#patience.set(node, patience - 1)
-      return patience <= 0
+      const resultsLeft = this.#honestResultsLeft.get(node) ?? this.#random.below(30)
+      this.#honestResultsLeft.set(node, resultsLeft - 1)
+      return resultsLeft <= 0
     }
     return this.#random.below(1000) < 1000 * (this.#init.lies ?? 0.1)
   }
@@ -304,13 +307,13 @@ class Crowd {
     if (isLie && !isAlone) this.#lies.add(task)
     const wrong = isAlone ? digestOf(utf8(`wrong by ${node}`)) : WRONG
     const output = isLie ? wrong : RIGHT
-    this.#said.set(lease, output)
+    this.#outputs.set(lease, output)
     const hash = commitmentOf(this.#claim(task, output), fromHex(lease + lease), node, lease)
     return { type: 'committed', now: this.#now, node, document: MODULE, commits: [{ lease, hash }] }
   }
 
   #reveal(node: NodeId, lease: LeaseId): CoordinatorEvent {
-    const output = this.#said.get(lease) ?? RIGHT
+    const output = this.#outputs.get(lease) ?? RIGHT
     const claim = this.#claim(this.#state.leases.get(lease)?.task ?? 0, output)
     const vote = { output, trap: null, fuel: '7' }
     const reveals = [{ lease, vote, claim, nonce: lease + lease }]

@@ -59,7 +59,7 @@ export function wrong(variant: number): TaskFunction {
 }
 
 /** A task that never finishes. */
-export const silent: TaskFunction = () => new Promise<TaskResult>(() => {})
+export const neverEndingTask: TaskFunction = () => new Promise<TaskResult>(() => {})
 
 /** The smallest valid module: one page of memory and an empty `run`. */
 export const EMPTY_MODULE = Uint8Array.from([

@@ -4,13 +4,14 @@ import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { ConsentBandwidth } from '../../src/worker/consent-bandwidth.ts'
 import { ConsentStorage } from '../../src/worker/consent-storage.ts'
-import { GatedWork, type GatedWorkComponents } from '../../src/worker/gated-work.ts'
+import { ConsentGatedOperations, type ConsentGatedOperationsComponents } from '../../src/worker/gated-work.ts'
 import { createFunctionExecutor, honest } from './function-executor.ts'
 
-/** Creates a GatedWork with in-memory defaults for the components that a test does not supply. */
+/** Creates consent-gated operations with in-memory defaults for the components that a test does not supply. */
 export function gatedWork(
-  given: Pick<GatedWorkComponents, 'mesh' | 'consents'> & Partial<GatedWorkComponents>,
-): GatedWork {
+  given: Pick<ConsentGatedOperationsComponents, 'mesh' | 'consents'> &
+    Partial<ConsentGatedOperationsComponents>,
+): ConsentGatedOperations {
   const parts = {
     blocks: createMemoryBlockStore(),
     executor: createFunctionExecutor(honest),
@@ -22,7 +23,7 @@ export function gatedWork(
     processors: 1,
     ...given,
   }
-  return new GatedWork({
+  return new ConsentGatedOperations({
     storage: new ConsentStorage(parts),
     bandwidth: new ConsentBandwidth({ ...parts, clock: systemClock, timers: systemTimers }),
     ...parts,

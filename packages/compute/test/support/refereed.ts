@@ -4,7 +4,7 @@ import { CoordinatorDriver, type Lease, outputOf } from './coordinator-driver.ts
 
 /** Simulated task duration in milliseconds. It is long enough not to trigger the audit of suspiciously fast results. */
 export const TASK_TIME = 5000
-export const RIGHT = { output: outputOf('right'), trap: null, fuel: '5' }
+export const CORRECT_VOTE = { output: outputOf('right'), trap: null, fuel: '5' }
 
 export function campaign(
   nodes: string,
@@ -31,23 +31,24 @@ export function revealAll(driver: CoordinatorDriver, answer = answerOf): void {
   }
 }
 
-export function answer(driver: CoordinatorDriver, leases: readonly Lease[], say = answerOf): void {
+export function answer(driver: CoordinatorDriver, leases: readonly Lease[], resultOf = answerOf): void {
   driver.now += TASK_TIME
-  for (const lease of leases) driver.commit(lease, say(lease.node))
-  revealAll(driver, say)
+  for (const lease of leases) driver.commit(lease, resultOf(lease.node))
+  revealAll(driver, resultOf)
 }
 
 export function referee(driver: CoordinatorDriver, cpuTime = 60_000): void {
   const { running } = driver.state.referee
   if (running === undefined) return
-  const reference = cpuTime > (running.timeLimit ?? cpuTime) ? null : ({ vote: RIGHT, engine: 'v8' } as const)
+  const reference =
+    cpuTime > (running.timeLimit ?? cpuTime) ? null : ({ vote: CORRECT_VOTE, engine: 'v8' } as const)
   driver.feed({ type: 'refereed', task: running.task, reference, cpuTime })
 }
 
 /** Runs the campaign to its end, restarting the coordinator in each round. */
-export function play(driver: CoordinatorDriver, say = answerOf, cpuTime = 100): void {
+export function play(driver: CoordinatorDriver, resultOf = answerOf, cpuTime = 100): void {
   for (let round = 0; round < 2000 && driver.state.phase === 'running'; round++) {
-    answer(driver, driver.assign(), say)
+    answer(driver, driver.assign(), resultOf)
     driver.restart()
     referee(driver, cpuTime)
     driver.sweep(1000)

@@ -2,15 +2,15 @@ import { type Digest, digestOf, type Fuel, utf8 } from '@askee/core'
 import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
 import { claimDigest } from '../../src/protocol/result.ts'
 
-export const DOCUMENT = digestOf(utf8('document'))
+export const FAKE_DOCUMENT_DIGEST = digestOf(utf8('document'))
 export const NONCE = '07'.repeat(32)
 
 /** Returns the output digest and claim digest for a result with this output. */
-export function claimOf(output: string): { output: Digest; claim: Digest } {
+export function digestsForOutput(output: string): { output: Digest; claim: Digest } {
   const digest = digestOf(utf8(output))
   const claim = claimDigest({
-    module: DOCUMENT,
-    input: DOCUMENT,
+    module: FAKE_DOCUMENT_DIGEST,
+    input: FAKE_DOCUMENT_DIGEST,
     output: digest,
     trap: null,
     fuel: 5n as Fuel,
@@ -19,10 +19,10 @@ export function claimOf(output: string): { output: Digest; claim: Digest } {
 }
 
 /** Returns a fake digest for the node's signed receipts. */
-export function receiptsOf(node: string): Digest {
+export function fakeReceiptsDigest(node: string): Digest {
   return digestOf(utf8(`receipts of ${node}`))
 }
 
-export function types(effects: readonly CoordinatorEffect[]): string[] {
+export function effectTypes(effects: readonly CoordinatorEffect[]): string[] {
   return effects.map(({ type }) => type)
 }

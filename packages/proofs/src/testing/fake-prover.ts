@@ -2,19 +2,19 @@ import { AskeeError, utf8 } from '@askee/core'
 import type { Execution } from '@askee/sandbox'
 import { decodeProof, encodeProof } from '../document.ts'
 import type { Prover } from '../prover.ts'
-import { bindingOf, factorsOf, numberOf } from '../statement.ts'
+import { hashClaimBinding, numberOf, parseFactors } from '../statement.ts'
 
 /** An instant prover with forgeable proofs, for testing code that handles proofs. */
 export function createFakeProver(unavailableReason: string | null = null): Prover {
   return {
     hindrance: () => unavailableReason,
     async generateZKProof(claim, factor, _limits, follow) {
-      if (factorsOf(numberOf(claim.input), factor) === null) return new Uint8Array()
-      const proof = await follow(executionOf(utf8(String(bindingOf(claim)))))
+      if (parseFactors(numberOf(claim.input), factor) === null) return new Uint8Array()
+      const proof = await follow(executionOf(utf8(String(hashClaimBinding(claim)))))
       return encodeProof(claim, Buffer.from(proof).toString())
     },
     async verifyZKProof(claim, answer) {
-      if (decodeProof(claim, answer) === String(bindingOf(claim))) return
+      if (decodeProof(claim, answer) === String(hashClaimBinding(claim))) return
       throw new AskeeError('proofs/refused', 'the proof does not hold')
     },
   }

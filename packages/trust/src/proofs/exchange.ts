@@ -17,7 +17,7 @@ import {
 } from '@askee/core'
 import { z } from 'zod'
 import type { TrustStore } from '../trust-store.ts'
-import { encodeProof, MAX_PROOF_BYTES, openProof, type ProofKinds } from './proof.ts'
+import { decodeAndVerifyProof, encodeProof, MAX_PROOF_BYTES, type ProofKinds } from './proof.ts'
 import { MAX_PROOFS } from './proof-table.ts'
 
 /** Gossip topic for proofs of misbehavior. */
@@ -75,7 +75,7 @@ export function proofTopics({
     authorBurst: AUTHOR_BURST,
     validate: ({ body }) => {
       try {
-        return store.wants(openProof(body, kinds)) ? 'accept' : 'ignore'
+        return store.wants(decodeAndVerifyProof(body, kinds)) ? 'accept' : 'ignore'
       } catch (error) {
         if (!(error instanceof AskeeError)) throw error
         return error.code === 'trust/unknown-proof' ? 'ignore' : 'reject'
@@ -106,7 +106,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
 
   /** Applies a proof and returns whether it was new. */
   const accept = (bytes: Uint8Array): boolean => {
-    const proof = openProof(bytes, kinds)
+    const proof = decodeAndVerifyProof(bytes, kinds)
     if (!store.isolate(proof)) return false
     logger.info({ node: proof.node, kind: proof.kind }, 'a node was proven to contradict itself')
     return true
@@ -171,7 +171,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
     async tell(kind, documents) {
       try {
         const bytes = encodeProof(kind, documents)
-        if (!store.wants(openProof(bytes, kinds))) return
+        if (!store.wants(decodeAndVerifyProof(bytes, kinds))) return
         await mesh.publish(PROOFS_TOPIC, bytes).catch((error: unknown) => {
           logger.debug(
             { error: errorText(error) },

@@ -39,7 +39,7 @@ export function encodeProof(kind: string, documents: readonly Uint8Array[]): Uin
  * @throws AskeeError `trust/unknown-proof` for a kind from a newer version, `codec/*`, or the verifier's
  * error
  */
-export function openProof(bytes: Uint8Array, kinds: ProofKinds): Proof {
+export function decodeAndVerifyProof(bytes: Uint8Array, kinds: ProofKinds): Proof {
   const { kind, documents } = decode(bytes, proofSchema, MAX_PROOF_BYTES)
   const verify = Object.hasOwn(kinds, kind) ? kinds[kind] : undefined
   if (verify === undefined)

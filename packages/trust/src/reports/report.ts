@@ -7,7 +7,7 @@ import type { Conviction } from '../proofs/proof.ts'
 
 const DOMAIN = 'askee/report/1'
 /** Maximum number of nodes in one report. */
-export const MAX_REPORTED = 300
+export const MAX_REPORTED_NODES = 300
 /** Maximum size of a signed report, small enough that two fit in one proof. */
 export const MAX_REPORT_BYTES = 30 * 1024
 /** Maximum value of a count in a report. Larger counts would add no information. */
@@ -19,7 +19,7 @@ const reportSchema = z.strictObject({
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
   nodes: z
     .array(z.strictObject({ node: z.string().max(64), counts: z.array(count).length(2 * CRITERIA.length) }))
-    .max(MAX_REPORTED),
+    .max(MAX_REPORTED_NODES),
 })
 
 /** One observer's evidence about other nodes. A later report of the same observer replaces it. */
@@ -36,7 +36,7 @@ export function signReport(
   seen: readonly { readonly node: NodeId; readonly evidence: Evidence }[],
 ): Uint8Array {
   const whole = (value: number): number => Math.min(MAX_COUNT, Math.round(value))
-  const nodes = seen.slice(0, MAX_REPORTED).map(({ node, evidence }) => ({
+  const nodes = seen.slice(0, MAX_REPORTED_NODES).map(({ node, evidence }) => ({
     node,
     counts: CRITERIA.flatMap((criterion) => [
       whole(evidence[criterion].good),

@@ -1,0 +1,34 @@
+import { digestOf, type Fuel, type Random } from '@askee/core'
+import type { Identity } from '@askee/keys'
+import { type Manifest, type SignedManifest, signManifest } from '../../src/protocol/manifest.ts'
+import { EMPTY_MODULE } from './function-executor.ts'
+
+/** Signs a manifest for five tasks of the empty module that test consents allow. It expires after a minute. */
+export function signTestManifest(
+  identity: Identity,
+  random: Random,
+  {
+    created = Date.now(),
+    outputBytes = 100,
+    ...fields
+  }: Partial<Pick<Manifest, 'purpose' | 'module' | 'count' | 'created'>> & {
+    readonly outputBytes?: number
+  } = {},
+): SignedManifest {
+  return signManifest(identity, {
+    v: 1,
+    requester: identity.id,
+    purpose: 'tests',
+    kind: 'scientific-compute',
+    module: digestOf(EMPTY_MODULE),
+    inputs: digestOf(new Uint8Array()),
+    count: 5,
+    resources: { fuel: 100n as Fuel, memoryBytes: 65_536, outputBytes, wallTime: 1000 },
+    f: 1,
+    created,
+    deadline: created + 60_000,
+    minReputation: 0,
+    nonce: random.bytes(16),
+    ...fields,
+  })
+}
