@@ -64,15 +64,6 @@ describe('a campaign over the mesh', () => {
     expect(new Set(report.accused.map(({ node }) => node))).toEqual(new Set(colluders.map(({ id }) => id)))
   })
 
-  it('CMP-3 reports a task as undecidable when no results agree and no node is left', async () => {
-    const requester = await cluster.requester()
-    for (let i = 0; i < 3; i++) await cluster.volunteer(wrong(i))
-    const report = await requester.wait(await requester.submit(campaignOf(2, { deadline: 2000 })))
-    expect(report.tasks.map(({ state }) => state)).toEqual(['undecidable', 'undecidable'])
-    expect(report.tasks[0]?.reason).toContain('no eligible node is left')
-    expect(report.accused).toEqual([])
-  })
-
   it('CMP-4 finishes despite a silent worker by using a worker that joins late', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(2)

@@ -382,6 +382,19 @@ describe('deciding a task', () => {
     expect(new Set(state.accusations.map(({ node }) => node)).size).toBe(2)
   })
 
+  it('CMP-3 reports a task as undecidable when no results agree and no node is left', () => {
+    for (const name of ['a', 'b', 'c']) join(name)
+    vote({ a: '1', b: '2', c: '3' })
+    feed({ type: 'sweep' })
+    now = state.config.deadline
+    feed({ type: 'sweep' })
+    expect(state.tasks[0]!.outcome).toEqual({
+      kind: 'undecidable',
+      reason: expect.stringContaining('no eligible node is left'),
+    })
+    expect(state.accusations).toEqual([])
+  })
+
   it('CMP-3 assigns no more work to an accused node', () => {
     open(40)
     for (const name of ['a', 'b', 'liar']) join(name)

@@ -54,20 +54,6 @@ describe('a campaign that asks for engine diversity', () => {
     expect([...asked]).toEqual(['described', undefined])
   })
 
-  it('CMP-3 names the only available engine as the reason why its tasks are undecidable', async () => {
-    const requester = await cluster.requester()
-    await volunteers(3, 'v8')
-    const report = await requester.wait(await requester.submit(campaignOf(2, { ...DIVERSE, deadline: 2000 })))
-    expect(report.tasks).toMatchObject(
-      [0, 1].map(() => ({
-        state: 'undecidable',
-        result: null,
-        engines: {},
-        reason: expect.stringContaining('needs an engine other than v8'),
-      })),
-    )
-  })
-
   it('CMP-3 accepts no result and accuses no node when one engine is faulty', async () => {
     const requester = await cluster.requester()
     await volunteers(2, 'wasmtime', wrong(1))

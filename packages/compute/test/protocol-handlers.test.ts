@@ -100,10 +100,11 @@ describe('consent enforcement', () => {
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
     expect(worker.hasUncovered(requester.mesh.self)).toBe(false)
-    await requester.wait(await requester.submit(campaignOf(2, { deadline: 400 })))
+    const id = await requester.submit(campaignOf(2))
+    await expect.poll(() => worker.hasUncovered(requester.mesh.self)).toBe(true)
+    await requester.cancel(id, 'enough')
     expect(events).not.toContain('offer')
     expect(worker.status().completed).toBe(0)
-    expect(worker.hasUncovered(requester.mesh.self)).toBe(true)
   })
 
   it("CON-1 refuses work whose purpose differs from the consent's, at offer and at assignment", async () => {
