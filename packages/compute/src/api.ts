@@ -36,7 +36,6 @@ export type {
  */
 export type Assurance = 'strict' | 'audited' | 'adaptive'
 
-/** Resource limits of each task in a campaign. */
 export interface TaskResources {
   readonly fuel: Fuel
   readonly memoryBytes: number
@@ -63,14 +62,11 @@ export interface CampaignSpec {
   readonly engines?: EnginePolicy
   /** Default `strict`. */
   readonly assurance?: Assurance
-  /** Whether the requester settles disagreements and audits results in its own sandbox. Otherwise the majority decides. Default true. */
+  /** Whether the requester, rather than a majority, settles disagreements and audits results. Default true. */
   readonly referee?: boolean
   /** The referee's share of the campaign's computations, in percent. Default 3. */
   readonly refereeBudget?: number
-  /**
-   * With `adaptive`: the maximum number of provisional results at a time. Default 1,000. With 0, every result needs f+1
-   * nodes.
-   */
+  /** Limit on provisional results at a time with `adaptive`. Default 1,000; with 0 every result needs f+1 nodes. */
   readonly provisional?: number
   /**
    * A checker module that verifies each result on the requester's machine. One node computes each task, and a result
@@ -237,7 +233,6 @@ export type CampaignEvent =
     }
   | { readonly type: 'finished'; readonly campaign: CampaignId }
 
-/** One entry in the list of campaigns. */
 export interface CampaignSummary
   extends Pick<CampaignReport, 'id' | 'purpose' | 'state' | 'cancelled' | 'submitted' | 'volunteers'> {
   readonly tasks: number
@@ -304,10 +299,7 @@ export interface Requester extends Startable {
   /** Resolves with the report once the campaign has ended. */
   wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport>
   onEvent(listener: (event: CampaignEvent) => void): () => void
-  /**
-   * The data that a backup needs besides the journal: blocks of running campaigns, and results stored as separate
-   * files.
-   */
+  /** The data that a backup needs besides the journal: blocks of running campaigns, and result files. */
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
   /**
    * Whether `peer` may download this block: it must be registered, with a live consent, in a running campaign that uses
@@ -319,7 +311,7 @@ export interface Requester extends Startable {
 /** The volunteer's side: offers itself for campaigns that a consent covers, and does the work. */
 export interface Worker extends Startable {
   status(): WorkerStatus
-  /** Whether `peer` may download this block: an output for its requester, or shared data for another volunteer. Constant time. */
+  /** Whether `peer` may download this block: an output for its requester, or shared data for another volunteer. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
    * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.
@@ -344,10 +336,7 @@ export interface Worker extends Startable {
    * requesters are notified as for a suspended consent. Finished results are kept and revealed on request.
    */
   admit(work: AdmittedWork): void
-  /**
-   * Limits all tasks together to a percentage of all CPUs, initially 100. Not enforced on systems that cannot freeze a
-   * task.
-   */
+  /** Limits all tasks together to a percentage of all CPUs (initially 100), if the system can freeze tasks. */
   limit(percent: number): void
   /** Sets the number of concurrent tasks, at least 1. Tasks that are already running continue. */
   setSlots(slots: number): void
@@ -357,7 +346,6 @@ export interface Worker extends Startable {
   quiet(consents: readonly string[]): Promise<void>
 }
 
-/** Current resource use under one consent. */
 export interface ConsentUse {
   /** The highest CPU use (in percent of one CPU) and memory use of any single task. */
   readonly processor: number

@@ -105,7 +105,7 @@ describe('large outputs', () => {
 
 describe('an older journal with large outputs stored inline', () => {
   it('STO-2 opens with all its outputs', async () => {
-    // Written by the version before outputs were files: one campaign of three tasks is over, of the other five of eight are decided.
+    // The fixture has inline outputs: a finished campaign of three tasks, and one with five of eight tasks decided.
     writeFileSync(
       journal,
       gunzipSync(readFileSync(new URL('fixtures/records-journal.db.gz', import.meta.url))),

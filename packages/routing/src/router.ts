@@ -71,9 +71,7 @@ export interface FailureStreak {
 /** A node's reputation and anomaly score. */
 export type TrustScores = Pick<Candidate, 'trust' | 'anomaly'>
 
-/**
- * Strategies that rank single nodes. `redundant` is absent because replicas are always spread over operators.
- */
+/** Strategies that rank single nodes. `redundant` is absent because replicas are always spread over operators. */
 const WORK_STRATEGIES = [
   'semantic',
   'trust-first',

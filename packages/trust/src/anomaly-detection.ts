@@ -1,10 +1,7 @@
 import { medianOf, robustMedian } from './committees.ts'
 import { anomalyOf, TOLERATED_ERROR_RATE } from './zones.ts'
 
-/**
- * Reports in compressed sparse row form. Those about node i are at indexes `from[i]` to `from[i + 1]`, one
- * per observer.
- */
+/** Reports in compressed sparse row form. Those about node i are at indexes `from[i]` to `from[i + 1]`. */
 export interface ReportMatrix {
   readonly from: Uint32Array
   readonly good: Float64Array

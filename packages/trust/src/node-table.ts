@@ -4,7 +4,6 @@ import type { Observation } from './evidence.ts'
 import type { TrustState } from './trust-state.ts'
 import type { Zone } from './zones.ts'
 
-/** The stored record of one node. */
 export interface KnownNode {
   readonly node: NodeId
   readonly standing: TrustState

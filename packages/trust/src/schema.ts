@@ -1,6 +1,5 @@
 import type { Migration } from '@askee/store'
 
-/** Database migrations of the trust store. */
 export const TRUST_MIGRATIONS: readonly Migration[] = [
   {
     version: 1,

@@ -91,10 +91,7 @@ export function applyProof(before: TrustState, now: Timestamp, at = now): TrustS
 /** How long a suspected impostor stays quarantined after the last alarm. */
 const SUSPICION_PERIOD: Milliseconds = 3_600_000
 
-/**
- * Quarantines a node whose keys an impostor seems to use. Its evidence is unchanged, so it regains its former
- * trust afterwards.
- */
+/** Quarantines a node whose keys an impostor seems to use. Its evidence is kept, so its trust returns afterwards. */
 export function applySuspicion(before: TrustState, now: Timestamp): TrustState {
   const state = trustStateAt(before, now)
   const until = Math.max(state.until ?? 0, now + SUSPICION_PERIOD)

@@ -62,7 +62,6 @@ export interface TrustStore extends Startable {
    * @param reported reported evidence; defaults to the current reports
    */
   reputation(node: NodeId, reported?: Evidence): number
-  /** Whether the node may be given new work. */
   mayWork(node: NodeId): boolean
   /** Nodes excluded from work. An expired entry remains until `mayWork` is called for it. */
   readonly stopped: ReadonlySet<NodeId>
@@ -413,10 +412,7 @@ class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 
     })
   }
 
-  /**
-   * Logs a write error instead of throwing, so that work continues on a full disk with changes held in
-   * memory.
-   */
+  /** Logs a write error instead of throwing, so that work continues on a full disk with changes held in memory. */
   #tryWrite(write: () => void): void {
     try {
       write()

@@ -201,9 +201,7 @@ function assignRetries(ctx: StepContext, pool: Pool): void {
   state.retry = left
 }
 
-/**
- * Whether the task's next replica goes to a random node, as it does for an audit or if only newcomers have answered.
- */
+/** Whether the task's next replica goes to a random node: for an audit, or because only newcomers have answered. */
 function isDrawnAtRandom({ leases, nodes }: CoordinatorState, pool: Pool, task: TaskRecord): boolean {
   if (task.needsAuditor) return true
   if (task.lastReplica !== 'released' || task.leases.length === 0) return false
@@ -221,7 +219,6 @@ function assignAuditors(ctx: StepContext, pool: Pool, index: number, task: TaskR
   }
 }
 
-/** Summary of the nodes that hold a replica of a task. */
 interface ReplicaHolders {
   readonly operators: Set<NodeId>
   /** Whether any of these nodes has never computed for this requester. */

@@ -10,10 +10,7 @@ import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 const AUDITOR_OVERLOAD = 2
 /** Candidates considered per draw, which keeps the cost constant in a large pool. */
 const SAMPLE_SIZE = 64
-/**
- * Minimum number of tasks per slot for a campaign to defer each task's last replica. With fewer tasks, the delay would
- * slow the campaign noticeably.
- */
+/** Minimum tasks per slot for a campaign to defer each task's last replica. Smaller campaigns would be slowed. */
 const MIN_TASKS_PER_SLOT = 4
 /** A newcomer gets no new task while its unconfirmed results exceed its slots by more than this number. */
 const MAX_UNCONFIRMED = 1

@@ -66,10 +66,7 @@ export function isBlamelessLoss(reason: string): boolean {
   return BLAMELESS.has(reason) || (classifyFailure(reason) ?? 'engine') !== 'engine'
 }
 
-/**
- * The reliability incident that a lost lease counts as, or undefined if there is none. Ending a consent or using one's
- * own computer is not an incident.
- */
+/** Maps a lease's loss reason to a reliability incident. Ending a consent or using one's computer gives none. */
 export function incidentOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
   if (isBlamelessLoss(reason)) return undefined
   switch (blameOf(reason)) {

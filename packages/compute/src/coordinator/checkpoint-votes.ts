@@ -17,10 +17,7 @@ interface Vote extends ReportedCheckpoint {
 
 /** Maximum checkpoint reports stored per node and task. One replica may be almost a day ahead of the others. */
 const MAX_VOTES = 2048
-/**
- * Pause between two checkpoint uploads of a node, as a multiple of the last upload's duration. It limits uploading to a
- * quarter of the node's time.
- */
+/** A node's pause after a checkpoint upload, as a multiple of its duration. Uploads then take at most 25 % of time. */
 const UPLOAD_PAUSE = 3
 
 /**

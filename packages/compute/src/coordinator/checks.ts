@@ -90,10 +90,7 @@ export function findSuspectNodes(state: CoordinatorState): ReadonlySet<NodeId> {
   return suspects
 }
 
-/**
- * Whether the checker has rejected results and never passed one. No new task starts then, so that a faulty checker
- * wastes no volunteer time.
- */
+/** Whether the checker has only ever rejected results. No new task starts then, in case the checker is faulty. */
 export function isCheckerRejectingAll(state: CoordinatorState): boolean {
   return state.config.check !== undefined && !state.isCheckerProven && countRejectedResults(state) > 0
 }

@@ -264,9 +264,7 @@ function rejectAnswer(
   accuseNode(ctx, lease, 'wrong-result', lease.task, against)
 }
 
-/**
- * Records a confirmed result, and accepts the node's earlier unreplicated results that now have enough confirmations.
- */
+/** Records a confirmed result, and accepts the node's earlier unreplicated results that are now confirmed enough. */
 function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
   recordConfirmation(ctx, right)
@@ -277,7 +275,6 @@ function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   )
 }
 
-/** Accepts the unreplicated results of these leases. */
 export function acceptUnreplicated(ctx: StepContext, leases: readonly LeaseRecord[]): void {
   for (const lease of leases) {
     const task = ctx.state.tasks[lease.task]
@@ -357,9 +354,7 @@ export function replicateTask(ctx: StepContext, index: number): void {
   evaluateTask(ctx, index)
 }
 
-/**
- * Reassigns the uncommitted leases of a departed or excluded node. A disconnected node keeps them in case it returns.
- */
+/** Reassigns a departed or excluded node's uncommitted leases. A disconnected node keeps them in case it returns. */
 export function dropLiveLeases(ctx: StepContext, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
   for (const lease of [...ctx.state.leases.values()]) {

@@ -54,7 +54,6 @@ export function isEngineAllowed(node: HasEngine, barred: EngineName | null): boo
   return barred === null || node.engine !== barred
 }
 
-/** The reason reported for a task that needs a second engine. */
 export function missingEngineReason(engine: EngineName): string {
   return `needs an engine other than ${engine}`
 }

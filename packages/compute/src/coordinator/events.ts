@@ -130,7 +130,6 @@ export type CoordinatorEvent =
     }
   /** The settlements of these leases were delivered or are undeliverable. */
   | { readonly type: 'settled'; readonly now: Timestamp; readonly leases: readonly LeaseId[] }
-  /** The requester cancelled the campaign. */
   | { readonly type: 'cancelled'; readonly now: Timestamp; readonly reason: string }
   /** The requester restarted. Effects that may not have run are emitted again. */
   | { readonly type: 'resumed'; readonly now: Timestamp }
@@ -139,9 +138,7 @@ export type CoordinatorEvent =
       readonly type: 'assign'
       readonly now: Timestamp
       readonly entropy: string
-      /**
-       * Nodes whose results may stay unreplicated for a while, if the campaign allows it. All others are replicated.
-       */
+      /** Nodes whose results may be accepted provisionally without a second replica, if the campaign allows it. */
       readonly trusted?: ReadonlySet<NodeId>
       /** Nodes that have computed for this requester before. If absent, all nodes count as known. */
       readonly familiar?: ReadonlySet<NodeId>

@@ -107,10 +107,7 @@ function hasRunningTasks({ leases }: CoordinatorState): boolean {
   return leases.values().some(({ stage, away }) => stage === 'live' && !away)
 }
 
-/**
- * Returns the most frequent failure of a task without a result. Failures caused by a volunteer's own limits count only
- * if there are no others.
- */
+/** Returns a task's most frequent failure. Those caused by volunteers' own limits count only if there are no others. */
 export function summarizeTaskFailure({ failures, outcome }: TaskRecord): TaskFailure | undefined {
   if (failures === undefined || outcome?.kind === 'accepted') return undefined
   const all: FailureRecord[] = Object.values(failures)

@@ -74,7 +74,6 @@ export function renewLease(state: LivenessState, id: LeaseId, by: Milliseconds, 
     lease.expires = Math.max(lease.expires, Math.min(lease.expires + by, now + MAX_RENEWAL))
 }
 
-/** Records a message from the node. */
 export function recordContact({ nodes, silence }: LivenessState, node: NodeId, now: number): void {
   const contact = nodes.get(node)
   if (contact === undefined || now - contact.last >= silence) nodes.set(node, { since: now, last: now })

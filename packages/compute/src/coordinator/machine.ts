@@ -229,7 +229,6 @@ function saved(ctx: StepContext, event: CoordinatorEvent & { type: 'saved' }): v
   ctx.changes.add(`task/${lease.task}`)
 }
 
-/** Restores the leases of a node that was unreachable, for example asleep. */
 function returned(ctx: StepContext, event: CoordinatorEvent & { type: 'returned' }): void {
   const node = ctx.state.nodes[event.node]
   for (const id of event.leases) {

@@ -92,12 +92,10 @@ export function legacyTermsForNode(
   return config.base === undefined || nodes[node]?.features?.includes('long-tasks') ? undefined : config.base
 }
 
-/** Whether the node can be given work now. */
 export function isAvailable(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
   return isEligible(state, node, now) && now >= node.backoffUntil && !node.isBehind
 }
 
-/** Whether any registered node satisfies the predicate. */
 export function someNodeMatches(ctx: StepContext, fits: (node: NodeRecord) => boolean): boolean {
   for (const id in ctx.state.nodes) {
     const node = ctx.state.nodes[id as keyof typeof ctx.state.nodes]
@@ -106,10 +104,7 @@ export function someNodeMatches(ctx: StepContext, fits: (node: NodeRecord) => bo
   return false
 }
 
-/**
- * Whether the node is eligible for the task: it has no replica of it yet, has attempts left, and its consent is not
- * known to rule the task out.
- */
+/** Whether the node may get the task: it has no replica of it, has attempts left, and its consent may allow it. */
 export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
   if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS) return false
   const misfit = task.misfits?.[node]

@@ -29,7 +29,6 @@ const MAX_UNTRUSTED_TASKS = 3
 
 /** Counts of unreplicated and undecided work, used during assignment. */
 export interface UnreplicatedWork {
-  /** Number of unreplicated tasks. */
   count: number
   /** Nodes that have unconfirmed unreplicated results. Such a node's next vote also serves to confirm those results. */
   readonly unchecked: Set<NodeId>
@@ -225,9 +224,7 @@ export function selectLeasesToAcceptEarly(
   return confirmed.filter(({ node }, i) => i < excess || done.has(node))
 }
 
-/**
- * The last unreplicated result of each node that has no work left or has long been idle, and so will not vote again.
- */
+/** Returns the last unreplicated result of each node that has no work left or has long been idle. */
 function lastUnreplicated(
   { leases, tasks, config, nextFresh }: CoordinatorState,
   now: Timestamp,

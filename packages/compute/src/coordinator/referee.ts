@@ -16,10 +16,7 @@ export function plannedReplicas({ f, adaptive, audited }: CoordinatorConfig): nu
   return audited ? f + 1 : 2 * f + 1
 }
 
-/**
- * Returns how many tasks the referee may compute: a fixed share of the campaign's planned or actual replica count,
- * whichever is larger.
- */
+/** Returns how many tasks the referee may compute: its share of the planned or, if larger, actual replica count. */
 export function refereeBudget({ config, referee }: CoordinatorState): number {
   const share = config.referee?.share ?? 0
   if (share === 0) return 0

@@ -20,7 +20,6 @@ const MIN_LATENESS: Milliseconds = 30_000
 /** Minimum task duration for a dispute to use bisection. Rerunning a shorter task is cheaper. */
 const MIN_BISECTED: Milliseconds = 30_000
 
-/** The next step for a task of a campaign with a referee. */
 export type RefereedStep =
   | { readonly kind: 'accepted'; readonly winners: readonly LeaseRecord[] }
   | { readonly kind: 'undecidable'; readonly reason: string }
@@ -30,7 +29,6 @@ export type RefereedStep =
 
 const WAITING = { kind: 'waiting' } as const
 
-/** An undecided task with its leases. */
 interface OpenTask {
   readonly index: number
   readonly task: TaskRecord
@@ -70,10 +68,7 @@ export function nextRefereedStep(
   return { kind: 'no-quorum' }
 }
 
-/**
- * Returns the task's votes if they are unanimous and reach the quorum, so that the result can be kept when the campaign
- * ends early.
- */
+/** Returns the task's votes if they are unanimous and reach the quorum, for a campaign that ends early. */
 export function findUnanimousQuorum(state: CoordinatorState, task: TaskRecord): LeaseRecord[] | undefined {
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
   if (votes === undefined || other !== undefined || task.reference !== undefined) return undefined
@@ -91,9 +86,7 @@ function releaseLastReplica(ctx: StepContext, { index, task, stages }: OpenTask)
   requestReplicas(ctx, index, task, task.wanted + 1)
 }
 
-/**
- * Accepts the referee's result. In a diverse campaign, a node with another engine must first return the same result.
- */
+/** Accepts the referee's result. A diverse campaign first needs the same result from a node with another engine. */
 function followReference(ctx: StepContext, open: OpenTask, reference: RefereeResult): RefereedStep {
   const { config } = ctx.state
   const { revealed } = open.stages
@@ -181,10 +174,7 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   return WAITING
 }
 
-/**
- * Whether to wait briefly for the replicas beyond the first f+1. A different result that arrives after the wait still
- * reopens the task.
- */
+/** Whether to wait briefly for replicas beyond the first f+1. A later, different result still reopens the task. */
 function awaitsReplicas(ctx: StepContext, { index, task, stages }: OpenTask): boolean {
   const { state, now } = ctx
   const { stragglerFloor, stragglerFactor } = state.config.policy

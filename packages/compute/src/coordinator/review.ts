@@ -90,9 +90,7 @@ export function recordCorrection(ctx: StepContext, task: TaskRecord, vote: Vote)
   if (delivered.witnesses > 1) recordCollusion(ctx)
 }
 
-/**
- * Records that collusion was detected, and schedules a review of all results that no auditor or cleared node confirmed.
- */
+/** Records detected collusion, and schedules a review of all results that no auditor or cleared node confirmed. */
 export function recordCollusion(ctx: StepContext): void {
   if (ctx.state.referee.hasConspiracy) return
   ctx.state.referee.hasConspiracy = true

@@ -41,9 +41,7 @@ export interface CoordinatorState {
   stuckSince: Timestamp | null
   /** Set once the checker has passed a result, which shows that it works. */
   isCheckerProven?: true
-  /**
-   * The longest time from assignment to commitment of any accepted result. Tracked only with a checker or a referee.
-   */
+  /** The longest time from assignment to commitment of an accepted result. Set only with a checker or a referee. */
   slowestRight?: Milliseconds
   /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
   advancedAt?: Timestamp
@@ -117,9 +115,7 @@ export interface CoordinatorPolicy {
   readonly quickTurnaround: Milliseconds
   /** A commitment that takes longer than this after the assignment shrinks the node's lease window. */
   readonly slowTurnaround: Milliseconds
-  /**
-   * How long a task that failed on every volunteer waits for a new volunteer. Older journals lack the grace periods.
-   */
+  /** How long a task that failed on every volunteer waits for a new one. Older journals lack the grace periods. */
   readonly failureGrace: Milliseconds
   /** Replaces `failureGrace` if the task only exceeded the volunteers' own limits, or some volunteer completed it. */
   readonly misfitGrace: Milliseconds
@@ -256,10 +252,7 @@ export interface LeaseRecord {
   readonly consent: string
   readonly issued: Timestamp
   stage: LeaseStage
-  /**
-   * Set while the node is unreachable. The task needs another replica, but this one counts again if the node returns
-   * before the decision.
-   */
+  /** Set while the node is unreachable. The lease is replaced, but still counts if the node returns in time. */
   away?: true
   /** For an away lease, the time before which no replacement is assigned. */
   awaitedUntil?: Timestamp
@@ -319,10 +312,7 @@ export interface NodeRecord {
   isStopped?: true
   /** Set while the node computes a task that others have decided. It gets no new work meanwhile. */
   isBehind?: true
-  /**
-   * Number of the node's unreplicated results since a trusted node was last caught cheating. Tracked only with a
-   * referee.
-   */
+  /** Number of the node's unreplicated results since a trusted node was last caught cheating. Needs a referee. */
   singles?: number
   /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
   isSecretive?: true
@@ -344,9 +334,7 @@ export interface AccusationRecord {
   readonly task: number
   readonly lease: LeaseId
   readonly offence: 'wrong-result' | 'broken-commitment'
-  /**
-   * Digests of the signed evidence: the node's commitment and receipts, and the receipts of the nodes that outvoted it.
-   */
+  /** Digests of the evidence: the node's commitment and receipts, and the receipts of the nodes that outvoted it. */
   readonly evidence: readonly Digest[]
   /** Digest of a publicly verifiable fraud proof; absent if there is none. */
   readonly proof?: Digest
@@ -363,7 +351,6 @@ export interface SettlementRecord {
   readonly receipt: Digest | null
 }
 
-/** The state of a newly submitted campaign. */
 export function initialState(config: CoordinatorConfig): CoordinatorState {
   // Two engines need two nodes, even with f = 0.
   const voters = config.adaptive === undefined && !config.audited ? 2 * config.f + 1 : config.f + 1

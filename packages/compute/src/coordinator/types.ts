@@ -1,4 +1,3 @@
-/** Plain types that the coordinator's state, its events and its rules share. */
 import type { Digest, LeaseId, Milliseconds, NodeId } from '@askee/core'
 import type { EngineDescription } from '@askee/sandbox'
 import type { TrapCode } from '@askee/wasm'
@@ -9,7 +8,6 @@ export type CheckVerdict = 'right' | 'wrong' | 'none'
 /** The two leases whose results differ. */
 export type Disputants = readonly [LeaseId, LeaseId]
 
-/** How a dispute ended. */
 export interface DisputeOutcome {
   /** Leases whose signed documents contradict the task's actual execution. */
   readonly guilty: readonly {
@@ -25,10 +23,7 @@ export type EngineName = EngineDescription['engine']
 
 /** Settings for accepting unreplicated results from trusted nodes. */
 export interface AdaptivePolicy {
-  /**
-   * The secret that selects results to spot-check: 32 bytes in hexadecimal. The manifest's nonce is a prefix of its
-   * digest.
-   */
+  /** The secret that selects results to spot-check (32 bytes, hexadecimal). The manifest's nonce derives from it. */
   readonly secret: string
   /** Maximum number of unreplicated, undecided tasks at a time. */
   readonly provisional: number
@@ -65,9 +60,7 @@ export interface RefereeState {
 
 export interface RefereeRun {
   readonly task: number
-  /**
-   * A CPU time limit below the campaign's. Set for a run outside the referee's budget, within its minimum allowance.
-   */
+  /** A CPU time limit below the campaign's, set for a run that the referee makes beyond its budget. */
   readonly timeLimit?: Milliseconds
 }
 

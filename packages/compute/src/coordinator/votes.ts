@@ -6,7 +6,6 @@ export function voteKey(vote: Vote): string {
   return `${vote.output}/${vote.trap ?? ''}/${vote.fuel}`
 }
 
-/** A task's leases grouped by stage. */
 export interface LeasesByStage {
   readonly live: LeaseRecord[]
   readonly committed: LeaseRecord[]

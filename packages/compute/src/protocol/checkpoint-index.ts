@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import { AskeeError, type Digest, fromHex, toHex } from '@askee/core'
 
-/** One block of a checkpoint. */
 export interface Chunk {
   readonly digest: Digest
   readonly bytes: number

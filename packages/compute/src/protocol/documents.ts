@@ -18,9 +18,7 @@ const RECEIPTS_DOMAIN = 'askee/receipts/1'
 const SETTLEMENT_DOMAIN = 'askee/settlement/1'
 
 const MAX_COMMITMENT_BYTES = 128 * 1024
-/**
- * Maximum receipts in one signed document. Batching amortizes the signature check, which is half of a receipt's cost.
- */
+/** Maximum receipts in one signed document. Batching amortizes the signature check, half of a receipt's cost. */
 export const MAX_RECEIPTS = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
 const MAX_SETTLEMENT_BYTES = 128 * 1024

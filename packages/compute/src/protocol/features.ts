@@ -38,10 +38,7 @@ export const FEATURES = [
 
 export type Feature = (typeof FEATURES)[number]
 
-/**
- * A flag in an offer's feature list: the consent allows the requester to share reports on this node's reliability.
- * Without it, no such reports are shared.
- */
+/** A flag in an offer's feature list, without which the requester shares no reports on the node's reliability. */
 export const ALLOWS_REPORTS_FLAG = 'conduct-told'
 
 /** Maximum number of features that a node may list, and maximum length of each name. */

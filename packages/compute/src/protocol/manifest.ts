@@ -13,10 +13,7 @@ const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
 const HOUR = 3_600_000
 
-/**
- * For each task kind, the maximum duration in milliseconds of a task, and of a campaign that has no manifest extension
- * (CMP-1).
- */
+/** Maximum duration in milliseconds of a task, and of a campaign without an extension, by task kind (CMP-1). */
 export const KIND_DEADLINES: Readonly<Record<TaskKind, number>> = {
   'ml-training': 24 * HOUR,
   'data-processing': 8 * HOUR,
@@ -108,9 +105,7 @@ const extensionSchema = z
     needs: z.tuple([z.literal('long-tasks' satisfies Feature)]),
     manifest: blobField(MAX_MANIFEST_BYTES),
     wallTime: common.resources.shape.wallTime,
-    /**
-     * Whether nodes with lower limits than the campaign's may take tasks, handing back any that exceed those limits.
-     */
+    /** Whether nodes with lower limits than the campaign's may take tasks and hand back those that do not fit. */
     ceilings: z.boolean(),
   })
   .refine((e) => e.deadline > e.created && e.deadline - e.created <= MAX_CAMPAIGN_DURATION, {
@@ -270,7 +265,6 @@ export function isFromFuture(manifest: Pick<Manifest, 'created'>, now: Timestamp
   return manifest.created > now + MAX_CLOCK_SKEW
 }
 
-/** Whether the campaign's deadline has passed. */
 export function isPastDeadline(manifest: Pick<Manifest, 'deadline'>, now: Timestamp): boolean {
   return now >= manifest.deadline
 }

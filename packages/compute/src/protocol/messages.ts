@@ -91,7 +91,6 @@ export const heartbeatSchema = z.strictObject({
   v: z.literal(1),
   campaigns: z.array(z.strictObject({ campaign: campaignField, leases })).max(64),
 })
-/** Leases that the worker should forget. */
 export const dropSchema = z.strictObject({ drop: z.array(leaseField).max(64 * MAX_BATCH) })
 
 export const commitSchema = z.strictObject({

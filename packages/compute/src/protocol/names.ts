@@ -54,10 +54,7 @@ export const INLINE_OUTPUT_BYTES = 64 * 1024
 /** Maximum payload bytes in one batch, so that the framed message stays below `maxRequestBytes`. */
 export const BATCH_PAYLOAD_BYTES = 512 * 1024
 export const MAX_MESSAGE_BYTES = MIB
-/**
- * Maximum size of an assignment from a requester to which this worker made no offer. It fits a manifest and a few
- * leases.
- */
+/** Maximum size of an assignment from a requester to which no offer was made. It fits a manifest and a few leases. */
 export const MAX_UNSOLICITED_ASSIGN_BYTES = 16 * 1024
 /** Maximum total output size in one reveal, inline or not. A single output is always allowed. */
 export const REVEAL_OUTPUT_BYTES = 16 * MIB

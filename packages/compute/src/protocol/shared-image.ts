@@ -17,7 +17,6 @@ export const IMAGE_CHUNK_BYTES = 1024 * 1024
 const PIECE_BYTES = 256 * 1024
 const CACHED_PIECES = 128
 
-/** Identifies a campaign's shared data. */
 export interface ImageRef {
   /** Digest of the chunk list: the block that holds the 32-byte digests of the chunks, in order. */
   readonly digest: Digest

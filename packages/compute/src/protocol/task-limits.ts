@@ -21,9 +21,7 @@ export function requiredLimits({ resources, ceilings }: Manifest): {
   return { memoryBytes: Math.min(resources.memoryBytes, MIN_PROCESS_BYTES), durationMs: 1 }
 }
 
-/**
- * Bytes that a worker reserves for each result in advance. Space for a larger result is allocated when it is complete.
- */
+/** Bytes that a worker reserves for each result in advance. A larger result gets its space when it is complete. */
 export function reservedOutputBytes({ resources, ceilings }: Manifest): number {
   return Math.min(resources.outputBytes, ceilings ? TYPICAL_OUTPUT_BYTES : COMMON_OUTPUT_BYTES)
 }

@@ -3,10 +3,7 @@ import { isFromFuture, isPastDeadline, MAX_MANIFEST_BYTES, verifyAnnouncement } 
 
 /** The pubsub topic for signed manifests of versions 1 and 2, which every release supports. */
 export const CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/1'
-/**
- * The topic for manifests of version 3 and above. It is separate because the first release would penalize peers that
- * forward them.
- */
+/** The topic for manifests of version 3 and above, which first-release nodes would penalize on the old topic. */
 export const CAMPAIGN_TOPIC_V2: TopicName = '/askee/topic/campaigns/2'
 
 /** The topic on which a manifest of this version is announced. */

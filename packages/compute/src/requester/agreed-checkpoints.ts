@@ -44,17 +44,11 @@ interface Pinned {
   users: number
 }
 
-/**
- * Minimum download rate in bytes per millisecond (0.25 Mbit/s). Slower downloads are abandoned, so that one node cannot
- * block a task's checkpoints.
- */
+/** Minimum download rate in bytes per ms (0.25 Mbit/s), so that a slow node cannot block a task's checkpoints. */
 const MIN_DOWNLOAD_RATE = 31
 const DOWNLOAD_SLACK = 60_000
 
-/**
- * Receives progress reports, downloads the checkpoints that f+1 replicas agree on, and serves them to nodes that take
- * over a task.
- */
+/** Receives progress reports, downloads checkpoints that f+1 replicas agree on, and serves them to resuming nodes. */
 export class AgreedCheckpoints {
   readonly #components: AgreedCheckpointsComponents
   readonly #maxBytes: number
@@ -74,10 +68,7 @@ export class AgreedCheckpoints {
     this.#maxBytes = init.checkpointBytes
   }
 
-  /**
-   * Registers the handler for progress reports. The returned function unregisters it and unpins all checkpoints,
-   * leaving them on disk for the next start.
-   */
+  /** Registers the progress report handler. The returned function unregisters it and unpins all checkpoints. */
   open(): () => void {
     const limits = PROTOCOL_LIMITS.progress
     const close = this.#components.mesh.handle(PROTOCOLS.progress, limits, async ({ from, body }) => {
@@ -111,10 +102,7 @@ export class AgreedCheckpoints {
     }
   }
 
-  /**
-   * Returns the checkpoint that a new lease should resume from, or null. The lease's node may download that checkpoint
-   * until it first reports progress.
-   */
+  /** Returns a new lease's starting checkpoint, or null. Its node may download it until its first progress report. */
   lend(
     campaign: Campaign,
     { lease, node, task }: { readonly lease: LeaseId; readonly node: NodeId; readonly task: number },

@@ -15,7 +15,6 @@ export interface AnnouncerInit {
   readonly longest: Milliseconds
 }
 
-/** A campaign's periodic announcement. */
 export interface Announcement {
   /** Resets the interval to its minimum. */
   hurry(): void

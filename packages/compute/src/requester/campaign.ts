@@ -32,7 +32,6 @@ export interface Campaign {
   readonly turnedAway: Map<NodeId, OfferRefusal>
   readonly routes: CampaignRouter
   pending: PendingEvent[]
-  /** Aborts the campaign's pending operations. */
   readonly abort: AbortController
   /** Functions that unpin the campaign's blocks. */
   readonly unpin: (() => void)[]

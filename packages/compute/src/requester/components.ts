@@ -8,7 +8,6 @@ import type { Sealing } from '@askee/store'
 import type { ConsentListener } from './handlers.ts'
 import type { ReputationSource } from './reputation.ts'
 
-/** The dependencies of a requester. */
 export interface RequesterComponents {
   readonly mesh: Mesh
   readonly identity: Identity

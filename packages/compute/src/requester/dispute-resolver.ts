@@ -107,9 +107,7 @@ export class DisputeResolver {
     for (const effect of effects) if (effect.type === 'dispute') void this.#settle(campaign, effect)
   }
 
-  /**
-   * Runs one dispute and reports its outcome to the coordinator. Never rejects: errors make the dispute inconclusive.
-   */
+  /** Runs one dispute and reports its outcome to the coordinator. Never rejects: errors make it inconclusive. */
   async #settle(campaign: Campaign, dispute: Dispute): Promise<void> {
     const { loop, clock, timers, logger } = this.#components
     const { signal } = campaign.abort

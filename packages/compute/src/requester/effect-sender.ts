@@ -99,7 +99,6 @@ export class EffectSender {
     }
   }
 
-  /** Drops the queues of a campaign that has ended. */
   forget(campaign: Campaign): void {
     this.#queues.delete(campaign)
   }

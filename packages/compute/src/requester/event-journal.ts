@@ -31,7 +31,6 @@ export function migrateEventJournal(database: Database): void {
   database.exec('DROP TABLE events')
 }
 
-/** Reads the events of one campaign. */
 class EventReader {
   readonly state: CoordinatorState
   readonly changes = new Set<RecordKey>(['campaign'])

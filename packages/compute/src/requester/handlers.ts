@@ -42,10 +42,7 @@ import type { Campaign } from './campaign.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { ReputationSource } from './reputation.ts'
 
-/**
- * Called with the consent in each accepted offer. `conduct` is `told` if the consent allows reports on the node's
- * reliability to be shared.
- */
+/** Called with each accepted offer's consent. `conduct` is `told` if it allows reports on the node's reliability. */
 export type ConsentListener = (
   node: NodeId,
   agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },

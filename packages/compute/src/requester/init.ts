@@ -33,7 +33,6 @@ export interface RequesterInit {
 
 type Resolved = Required<Omit<RequesterInit, 'policy'>> & { readonly policy: CoordinatorPolicy }
 
-/** Fills in the defaults of the requester's options. */
 export function resolveRequesterInit(init: RequesterInit): Resolved {
   return {
     version: '0.0',

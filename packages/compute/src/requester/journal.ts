@@ -31,7 +31,6 @@ export interface JournaledCampaign {
   readonly isTidy: boolean
 }
 
-/** A digest and its content. */
 type Blob = readonly [Digest, Uint8Array]
 
 /** Rows read or written per transaction. */
@@ -64,7 +63,6 @@ export interface Journal {
   state(campaign: CampaignId): CoordinatorState
   blob(campaign: CampaignId, digest: Digest): Uint8Array | undefined
   holds(campaign: CampaignId, digest: Digest): boolean
-  /** Size of a blob, in bytes. */
   blobSize(campaign: CampaignId, digest: Digest): number | undefined
   /** Whether this output of the campaign is stored as a separate file. */
   hasFile(campaign: CampaignId, digest: Digest): boolean

@@ -139,10 +139,7 @@ export class CoordinatorLoop {
     if (this.#dirty.size > 0) this.#flushIn(delay)
   }
 
-  /**
-   * Syncs a committed transaction to disk, then runs its effects. A failed sync is retried, because the transaction
-   * cannot be rolled back.
-   */
+  /** Syncs a committed transaction to disk, then runs its effects. It retries, because a rollback is impossible. */
   async #syncAndAcknowledge(stepped: readonly Stepped[]): Promise<void> {
     const { log, timers } = this.#components
     const hasBacklog = this.#dirty.size > 0

@@ -1,7 +1,6 @@
 import type { Migration } from '@askee/store'
 import { migrateEventJournal } from './event-journal.ts'
 
-/** The journal's tables. */
 export const JOURNAL_MIGRATIONS: readonly Migration[] = [
   {
     version: 1,

@@ -49,7 +49,6 @@ import { createJournalReputation } from './reputation.ts'
 import { pinImage } from './shared-image.ts'
 import { WorkerMonitor } from './worker-monitor.ts'
 
-/** Creates the requester's side of replicated computation. See {@link Requester}. */
 export function createRequester(components: RequesterComponents, init: RequesterInit): Requester {
   return new JournalingRequester(components, init)
 }

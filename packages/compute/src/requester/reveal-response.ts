@@ -7,7 +7,6 @@ import { claimDigest } from '../protocol/result.ts'
 import { programDigest } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 
-/** A parsed and verified response to a reveal request. */
 export interface RevealResponse {
   /** The signed receipts. */
   readonly document: Uint8Array

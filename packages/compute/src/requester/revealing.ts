@@ -58,9 +58,7 @@ export class RevealCollector {
     this.#init = init
   }
 
-  /**
-   * Collects a worker's results for these leases. Never rejects: leases that cannot be revealed are reported as lost.
-   */
+  /** Collects a worker's results for these leases. Never rejects: unrevealed leases are reported as lost. */
   async reveal(campaign: Campaign, node: NodeId, batch: readonly LeaseId[]): Promise<void> {
     const { clock, timers, ask } = this.#components
     let left = batch

@@ -234,10 +234,7 @@ export function createRefereePolicy(
 /** Default limit on provisional results at a time. */
 const DEFAULT_PROVISIONAL = 1000
 
-/**
- * Maximum output bytes for provisional results. Volunteers store a result until it is accepted, so larger ones would
- * fill their storage quota.
- */
+/** Maximum output size for provisional results. Volunteers store them until accepted, which uses their quota. */
 const MAX_PROVISIONAL_OUTPUT_BYTES = 1_048_576
 
 /**

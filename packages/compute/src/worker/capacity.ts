@@ -26,7 +26,6 @@ export function capacityRefusal(
   return fits(state.total, 1) && fits(own, share) ? null : 'compute/busy'
 }
 
-/** Adds an accepted lease to the usage counters. */
 export function addUsage(state: WorkerState, lease: WorkerLease): void {
   const own = state.usage.get(lease.requester) ?? emptyUsage()
   state.usage.set(lease.requester, own)
@@ -55,7 +54,6 @@ export function updateLeaseSize(state: WorkerState, lease: WorkerLease, bytes: n
   lease.bytes = bytes
 }
 
-/** Removes a lease and frees its capacity. */
 export function removeLease(state: WorkerState, lease: WorkerLease): void {
   releaseUncommittedCapacity(state, lease)
   state.leases.delete(lease.id)

@@ -32,7 +32,7 @@ import {
 import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { ConsentGatedOperations, Permit } from './gated-work.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { TaskSnapshot } from './saved-tasks.ts'
 
@@ -40,10 +40,9 @@ export interface CheckpointExchangeComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly logger: Logger
-  readonly gated: ConsentGatedOperations
+  readonly gated: GatedWork
   readonly bandwidth: ConsentBandwidth
   readonly leaseData: LeaseDataStore
-  /** Whether the requester advertised the feature. */
   readonly supports: (requester: NodeId, feature: Feature) => boolean
 }
 
@@ -59,9 +58,7 @@ const SHORT_REPORT_BURST = 100
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
   readonly #components: CheckpointExchangeComponents
-  /**
-   * For each lease, the checkpoints offered to its requester, oldest first: index digest → function that withdraws it.
-   */
+  /** The checkpoints offered under each lease, oldest first, as functions that withdraw them by index digest. */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
   /** The monotonic time at which the token bucket for short tasks' final reports is full again. */
   #refilledAt: Milliseconds = 0
@@ -152,7 +149,7 @@ export class CheckpointExchange {
     }
   }
 
-  /** Sends a progress report. Never rejects. @returns the checkpoint that the requester is downloading from this lease */
+  /** Sends a progress report, and returns the checkpoint that the requester is downloading. Never rejects. */
   async report(
     permit: Permit,
     report: Omit<ProgressReport, 'v' | 'campaign'>,

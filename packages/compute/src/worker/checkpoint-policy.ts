@@ -9,9 +9,7 @@ export interface CheckpointPolicy {
 
 /** Checkpoints above this size are made less often, to reduce disk writes. */
 const CHEAP_BYTES = 64 * 1024 ** 2
-/**
- * Maximum factor by which a large checkpoint lengthens the fuel interval, so that tasks are saved every few minutes.
- */
+/** Maximum factor by which large checkpoints lengthen the fuel interval, so that tasks are saved every few minutes. */
 const MAX_FUEL_SCALE = 4
 const MAX_PERIOD_SCALE = 2
 

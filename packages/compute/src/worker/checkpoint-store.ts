@@ -1,7 +1,7 @@
 import { type Clock, CooperativeYield, type Digest, digestOf, type Timers } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { type Chunk, encodeIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
-import type { ConsentGatedOperations, Permit } from './gated-work.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
 
 /** A reference-counted checkpoint in the block store. Its blocks are pinned until the last reference is released. */
 export interface StoredCheckpoint {
@@ -13,10 +13,10 @@ export interface StoredCheckpoint {
   release(blocks: 'delete' | 'keep'): void
 }
 
-/** Writes checkpoints as blocks under their consent. A chunk that an earlier checkpoint still holds is not written again. */
+/** Stores checkpoints as blocks under their consent. Chunks shared with a pinned checkpoint are written once. */
 export class CheckpointStore {
   readonly #components: {
-    readonly gated: ConsentGatedOperations
+    readonly gated: GatedWork
     readonly clock: Clock
     readonly timers: Timers
   }
@@ -24,7 +24,7 @@ export class CheckpointStore {
   readonly #pinned = new Map<string, { holders: number; readonly unpin: () => void }>()
 
   constructor(components: {
-    readonly gated: ConsentGatedOperations
+    readonly gated: GatedWork
     readonly clock: Clock
     readonly timers: Timers
   }) {

@@ -11,7 +11,6 @@ import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import type { Sealing } from '@askee/store'
 
-/** The worker's dependencies. */
 export interface WorkerComponents {
   readonly mesh: Mesh
   readonly identity: Identity

@@ -13,20 +13,15 @@ export interface ConsentBandwidthComponents {
 const OVERHEAD_FACTOR = 1.08
 const OVERHEAD_BYTES = 512
 
-/** The bandwidth accounting of one consent. */
 interface Account {
   readonly bucket: TokenBucket
   readonly requester: NodeId
   /** The id of any token in the consent's renewal chain. */
   readonly token: string
-  /** Measures the bytes transferred. */
   readonly meter: RateMeter
 }
 
-/**
- * Enforces each consent's bandwidth limit (CON-2) on all traffic for its requester, both directions combined. Consents
- * do not delay each other.
- */
+/** Enforces each consent's bandwidth limit (CON-2) separately, on its incoming and outgoing traffic combined. */
 export class ConsentBandwidth {
   readonly #components: ConsentBandwidthComponents
   readonly #accounts = new Map<string, Account>()
@@ -35,7 +30,6 @@ export class ConsentBandwidth {
     this.#components = components
   }
 
-  /** Number of consents being tracked. */
   get size(): number {
     return this.#accounts.size
   }

@@ -2,7 +2,7 @@ import type { ConsentGate, EndedConsents } from '@askee/consent'
 import type { Clock, LeaseId } from '@askee/core'
 import type { ConsentAdmission } from './consent-admission.ts'
 import type { ConsentStorage } from './consent-storage.ts'
-import type { ConsentGatedOperations } from './gated-work.ts'
+import type { GatedWork } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
 import type { ModuleCache } from './module-cache.ts'
@@ -15,7 +15,7 @@ export interface ConsentEndHandlerComponents {
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
   readonly modules: ModuleCache
-  readonly gated: ConsentGatedOperations
+  readonly gated: GatedWork
   readonly storage: ConsentStorage
 }
 

@@ -51,7 +51,7 @@ export class ConsentStorage {
     return this.resultBytes(outputBytes) + this.#components.blocks.diskBytes(1)
   }
 
-  /** Whether the consent's limit could ever fit a campaign with results and shared data of these sizes. True for an unknown consent. */
+  /** Whether results and shared data of these sizes could ever fit the consent's limit. True if it is unknown. */
   couldHold(token: string, outputBytes: number, sharedBytes = 0): boolean {
     const { consents, blocks } = this.#components
     const limits = consents.limitsOf(token)

@@ -1,6 +1,5 @@
 import type { LeaseId, NodeId } from '@askee/core'
 
-/** Maximum number of ended leases to remember. */
 const MAX_ENTRIES = 4096
 
 /**

@@ -3,10 +3,7 @@ import type { Settlement } from '../protocol/documents.ts'
 
 /** Inputs of the worker's state machine, named after the actions of the TLA+ specification. */
 export type WorkerEvent =
-  /**
-   * A campaign was announced. `consent` is the live consent that covers it; `capable` is whether this machine can run
-   * it.
-   */
+  /** A campaign was announced. `consent` is the live consent that covers it, or null if there is none. */
   | {
       readonly type: 'announced'
       readonly now: Timestamp

@@ -38,7 +38,7 @@ const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
 /** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
 
-export interface ConsentGatedOperationsComponents {
+export interface GatedWorkComponents {
   readonly mesh: Mesh
   /** The block store that holds large outputs until they are revealed. */
   readonly blocks: BlockStore
@@ -47,9 +47,7 @@ export interface ConsentGatedOperationsComponents {
   readonly consents: ConsentGate
   /** Records which data is stored under which consent. */
   readonly holdings: ConsentInventory
-  /** Enforces each consent's disk limit. */
   readonly storage: ConsentStorage
-  /** Enforces each consent's bandwidth limit. */
   readonly bandwidth: ConsentBandwidth
   readonly uses: ConsentUseRecorder
   readonly logger: Logger
@@ -79,12 +77,12 @@ export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId
  * The worker's only way to run, fetch, store or publish anything. Each method checks the consent first, and again after
  * any wait (CON-1). test/meta/consent-gate.test.ts checks that no other worker code bypasses it.
  */
-export class ConsentGatedOperations {
-  readonly #components: ConsentGatedOperationsComponents
+export class GatedWork {
+  readonly #components: GatedWorkComponents
   /** Downloads in progress, by requester and digest. Their blocks do not count as the requester's until they arrive. */
   readonly #unproven = new Map<string, Set<object>>()
 
-  constructor(components: ConsentGatedOperationsComponents) {
+  constructor(components: GatedWorkComponents) {
     this.#components = components
   }
 

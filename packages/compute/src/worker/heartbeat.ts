@@ -4,7 +4,6 @@ import { MAX_BATCH, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import type { WorkerLease } from './state.ts'
 
-/** Maximum number of campaigns in one heartbeat. */
 const MAX_CAMPAIGNS = 64
 
 /**

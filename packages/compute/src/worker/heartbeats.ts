@@ -10,7 +10,6 @@ export interface HeartbeatsComponents {
   readonly isHeld: (lease: LeaseId) => boolean
   /** Whether the task is frozen because the owner is using the machine. */
   readonly isFrozen: (lease: WorkerLease) => boolean
-  /** Whether the requester advertised the feature. */
   readonly supports: (requester: NodeId, feature: Feature) => boolean
   /** Called with the leases that the requester no longer wants. */
   readonly onDrop: (requester: NodeId, leases: readonly LeaseId[]) => void

@@ -39,20 +39,17 @@ export interface WorkerInit {
   readonly retention?: Milliseconds
   /** Maximum CPU time between checkpoints of a task with a small checkpoint. Default 120,000. */
   readonly checkpointPeriod?: Milliseconds
-  /**
-   * Fuel interval at which tasks are checkpointed, so that replicas can compare states. Default 2^40, about a minute.
-   */
+  /** Fuel between the checkpoints at which replicas compare their states. Default 2^40, about a minute. */
   readonly checkpointFuel?: bigint
   /** Shortest time between two progress reports of a task. Default 5,000. */
   readonly progressPeriod?: Milliseconds
-  /** A lease that waits this long behind running tasks is handed back, so that an idle node can take it. Default 30,000. */
+  /** How long a lease waits for a slot before it is handed back for an idle node to take. Default 30,000. */
   readonly queueTimeout?: Milliseconds
   /** Maximum number and total size of cached instrumented modules. Defaults 16 and 128 MiB. */
   readonly modules?: number
   readonly moduleBytes?: number
 }
 
-/** Fills in the default options. */
 export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
   return {
     version: '0.0',

@@ -1,6 +1,5 @@
 interface Entry<T> {
   readonly value: Promise<T>
-  /** Aborts the load. */
   readonly loading: AbortController
   isLoaded: boolean
   /** Number of callers waiting for the load. */
@@ -28,7 +27,6 @@ export class LruCache<K, T> {
     this.#weigh = weigh
   }
 
-  /** The total weight of the cached values. */
   get weight(): number {
     return this.#weight
   }

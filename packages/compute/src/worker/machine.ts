@@ -21,10 +21,7 @@ const KEPT_RECEIPTS = 8
 
 type Of<Type extends WorkerEvent['type']> = WorkerEvent & { type: Type }
 
-/**
- * The worker's deterministic state machine. It mutates and returns `state`. Only the requester of a lease can affect
- * that lease.
- */
+/** Applies one event to the worker's state, in place and deterministically. Only a lease's requester can affect it. */
 export function step(state: WorkerState, event: WorkerEvent): WorkerStep {
   const effects: WorkerEffect[] = []
   switch (event.type) {

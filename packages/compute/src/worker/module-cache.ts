@@ -3,7 +3,7 @@ import { instrumentInThread, surveyModule } from '@askee/wasm'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { Semaphore } from '../semaphore.ts'
-import type { ConsentGatedOperations, Permit } from './gated-work.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
 import { type InstrumentedModule, StoredModules, type StoredModulesComponents } from './stored-modules.ts'
 
@@ -17,7 +17,7 @@ const CONCURRENT_PASSES = 1
  * accounting, cancellation or download delays.
  */
 export class ModuleCache {
-  readonly #gated: ConsentGatedOperations
+  readonly #gated: GatedWork
   readonly #logger: Logger
   readonly #stored: StoredModules
   readonly #cache: LruCache<string, InstrumentedModule>

@@ -64,12 +64,10 @@ export class OfferSender {
     await this.#mesh.request(requester, PROTOCOLS.paused, encode({ v: 1, ...notice }), options)
   }
 
-  /** Whether an offer to this requester is under way. */
   isOffering(requester: NodeId): boolean {
     return this.#pending.includes(requester)
   }
 
-  /** Whether the requester advertised the feature. */
   supports(requester: NodeId, feature: Feature): boolean {
     return this.#known.get(requester)?.includes(feature) ?? false
   }

@@ -43,7 +43,6 @@ export interface OfferServiceComponents {
   /** Called just before an offer is sent to a requester. */
   readonly onOffer: (requester: SignedManifest['manifest']['requester']) => void
   readonly stopping: () => AbortSignal
-  /** The current number of task slots. */
   readonly slots: () => number
   /** Whether the governor admits no new work. */
   readonly isPaused: () => boolean
@@ -100,7 +99,6 @@ export class OfferService {
     return this.#sender.isOffering(requester)
   }
 
-  /** Whether the requester advertised the feature. */
   supports(requester: NodeId, feature: Feature): boolean {
     return this.#sender.supports(requester, feature)
   }
@@ -119,7 +117,6 @@ export class OfferService {
     this.#sender.forget(peer)
   }
 
-  /** Handles a raw campaign announcement. */
   onAnnouncement(body: Uint8Array): void {
     const { mesh, clock, consents, logger, step } = this.#components
     let signed: SignedManifest

@@ -61,9 +61,7 @@ export type OutboxNotice = (
       readonly lease: LeaseId
       readonly input: Digest
       readonly hash: Digest
-      /**
-       * The campaign's deadline. Null if the result may depend on another node's checkpoint, and so is not provable.
-       */
+      /** The campaign's deadline. Null if the result may depend on another node's checkpoint and is not provable. */
       readonly deadline: Timestamp | null
     }
   | { readonly type: 'failure'; readonly lease: LeaseId; readonly code: string }

@@ -7,7 +7,6 @@ import type { LeaseData } from './lease-data.ts'
 import { Outbox, type OutboxComponents, type OutboxInit } from './outbox.ts'
 
 export interface OutboxesComponents extends OutboxComponents {
-  /** Whether the requester advertised the feature. */
   readonly supports: (requester: NodeId, feature: Feature) => boolean
 }
 
@@ -61,7 +60,6 @@ export class Outboxes {
     return outbox
   }
 
-  /** Queues the commitment of a finished task. */
   commit(
     { lease, campaign, requester, consent, until }: WorkerEffect & { type: 'commit' },
     held: LeaseData | undefined,

@@ -15,7 +15,6 @@ export interface RunningProgressComponents {
   readonly mesh: Mesh
   readonly bandwidth: ConsentBandwidth
   readonly leaseData: LeaseDataStore
-  /** Whether the requester advertised the feature. */
   readonly supports: (requester: NodeId, feature: Feature) => boolean
 }
 

@@ -17,7 +17,7 @@ import { blobField, consentField, digestField, fuelField, leaseField } from '../
 import { MAX_MANIFEST_BYTES, verifyManifest } from '../protocol/manifest.ts'
 import { INLINE_INPUT_BYTES } from '../protocol/names.ts'
 import type { CheckpointStore, StoredCheckpoint } from './checkpoint-store.ts'
-import type { ConsentGatedOperations, Permit } from './gated-work.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { Ledger } from './ledger.ts'
 import type { WorkerLease } from './state.ts'
@@ -61,7 +61,7 @@ export interface TaskSnapshot {
 }
 
 export interface SavedTasksComponents {
-  readonly gated: ConsentGatedOperations
+  readonly gated: GatedWork
   readonly store: CheckpointStore
   readonly clock: Clock
   readonly logger: Logger
@@ -76,10 +76,7 @@ interface Entry {
 
 type Task = Pick<WorkerLease, 'campaign' | 'task'>
 
-/**
- * Stores the newest local checkpoint of each task. It survives restarts and the end of its lease, so that a new lease
- * of the same task can resume from it.
- */
+/** Stores each task's newest local checkpoint, from which it resumes after a restart or under a new lease. */
 export class SavedTasks {
   readonly #components: SavedTasksComponents
   readonly #entries = new Map<string, Entry>()
@@ -123,9 +120,7 @@ export class SavedTasks {
     }
   }
 
-  /**
-   * Saves a task's checkpoint. Never rejects: if the write fails, the task keeps its older checkpoint and continues.
-   */
+  /** Saves a task's checkpoint. Never rejects: if the write fails, the task continues with its older checkpoint. */
   async save(
     permit: Permit,
     lease: WorkerLease,
@@ -202,7 +197,6 @@ export class SavedTasks {
     this.#write((ledger) => ledger.saveTask(entry.record.lease, encode(entry.record)))
   }
 
-  /** Deletes the task's checkpoint. */
   forget(task: Task): void {
     this.#replace(keyOf(task), undefined)
   }

@@ -61,9 +61,7 @@ export interface WorkerLease {
   readonly requester: NodeId
   readonly consent: string
   readonly module: Digest
-  /**
-   * When a live lease expires. After the commit it is the campaign's deadline, until which a reveal may be requested.
-   */
+  /** When the lease expires. Once the result is committed, this is the campaign's deadline. */
   expires: Timestamp
   readonly deadline: Timestamp
   /** The bytes that the lease counts against `heldBytes`. */

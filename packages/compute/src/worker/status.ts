@@ -4,7 +4,6 @@ import { taskIdOf } from '../protocol/task-id.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { WorkerState } from './state.ts'
 
-/** Builds the public status from the worker's state. */
 export function workerStatus(
   { config, leases, completed, failed, refused, credit }: WorkerState,
   dataOf: (lease: LeaseId) => Pick<LeaseData, 'signed' | 'ends'> | undefined,

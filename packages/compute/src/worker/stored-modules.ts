@@ -10,7 +10,7 @@ import {
   MAX_INDEX_BYTES,
 } from '../protocol/checkpoint-index.ts'
 import { blobField, digestField } from '../protocol/fields.ts'
-import type { ConsentGatedOperations, Permit } from './gated-work.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
 import type { Ledger } from './ledger.ts'
 
 /** A module that passed admission, and its digest. */
@@ -24,7 +24,7 @@ export interface InstrumentedModule {
 }
 
 export interface StoredModulesComponents {
-  readonly gated: ConsentGatedOperations
+  readonly gated: GatedWork
   readonly logger: Logger
   readonly ledger: () => Ledger | null
 }
@@ -42,9 +42,7 @@ const recordSchema = z.strictObject({
  */
 export class StoredModules {
   readonly #components: StoredModulesComponents
-  /**
-   * Weak references to the modules in use. A runner is reused only for the identical byte array, so copies are avoided.
-   */
+  /** Weak references to the modules in use, because a runner is reused only for the identical byte array. */
   readonly #inUse = new Map<
     string,
     { readonly bytes: WeakRef<Uint8Array> } & Omit<InstrumentedModule, 'bytes'>

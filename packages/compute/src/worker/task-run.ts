@@ -13,14 +13,14 @@ import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import { type CheckpointPolicy, MIN_CPU_TIME_TO_CHECKPOINT, nextCheckpoint } from './checkpoint-policy.ts'
 import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
-import type { ConsentGatedOperations, Permit } from './gated-work.ts'
+import type { GatedWork, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { SavedTasks, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
 
 export interface TaskRunComponents extends CheckpointPolicy {
-  readonly gated: ConsentGatedOperations
+  readonly gated: GatedWork
   readonly throttle: CpuThrottle
   readonly saved: SavedTasks
   readonly exchange: CheckpointExchange
@@ -66,10 +66,10 @@ interface Segment {
   readonly before: Milliseconds
   readonly period: Milliseconds
   /** The volunteer's resource limits when this segment started. */
-  readonly limits: ReturnType<ConsentGatedOperations['limitsOf']>
+  readonly limits: ReturnType<GatedWork['limitsOf']>
 }
 
-/** Runs the task of one lease to its end: resumes it from the best checkpoint, saves it regularly, and reports its progress. */
+/** Runs one lease's task to its end: resumes it from a checkpoint, saves it regularly, and reports its progress. */
 export class TaskRun {
   readonly #components: TaskRunComponents
   readonly #task: RunnableTask
@@ -166,7 +166,7 @@ export class TaskRun {
     const last = from && { fuel: from.fuel, bytes: from.checkpoint.byteLength }
     const { stopAt, period } = nextCheckpoint(this.#components, last)
     this.#fuel = from?.fuel ?? (0n as Fuel)
-    // A stop cannot be cancelled later, so before the first checkpoint it assumes the largest size. The poll knows the real one.
+    // A scheduled stop cannot be cancelled, so the largest size is assumed until the first checkpoint is made.
     const expectedBytes = last?.bytes ?? Math.min(this.#task.memoryBytes, limits.processBytes)
     const execution = await startTask(gated, this.#task, left, {
       ...(stopAt < permit.manifest.resources.fuel && hasMemoryToSave(expectedBytes) && { stopAt }),
@@ -252,7 +252,7 @@ export class TaskRun {
  * @param cpuTime the CPU time that the task has left
  */
 export function startTask(
-  gated: ConsentGatedOperations,
+  gated: GatedWork,
   { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
   cpuTime: Milliseconds,
   options: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt' | 'onProgress'>,

@@ -18,7 +18,7 @@ import { CpuThrottle } from './cpu-throttle.ts'
 import { CpuTimeTracker } from './cpu-time-tracker.ts'
 import { EndedLeases } from './ended-leases.ts'
 import type { WorkerEffect } from './events.ts'
-import { ConsentGatedOperations } from './gated-work.ts'
+import { GatedWork } from './gated-work.ts'
 import { registerWorkerHandlers } from './handlers.ts'
 import { Heartbeats } from './heartbeats.ts'
 import { ImageSwarm } from './image-swarm.ts'
@@ -44,7 +44,6 @@ import { TraceService } from './trace-service.ts'
 const SERVING_WAIT_MS = 15_000
 const THAW_PERIOD_MS = 250
 
-/** Creates the volunteer's side of replicated computation. See {@link Worker}. */
 export function createWorker(components: WorkerComponents, init: WorkerInit = {}): Worker {
   return new VolunteerWorker(components, resolveWorkerInit(init))
 }
@@ -90,7 +89,7 @@ class VolunteerWorker implements Worker {
     const bandwidth = new ConsentBandwidth(components)
     const storage = new ConsentStorage(components)
     const limits = { bandwidth, storage }
-    const gated = new ConsentGatedOperations({
+    const gated = new GatedWork({
       ...components,
       ...limits,
       requesterReputation,
@@ -356,10 +355,7 @@ class VolunteerWorker implements Worker {
       this.#leases.step({ type: 'dropped', now: this.#components.clock.now(), from, leases })
   }
 
-  /**
-   * Thaws the tasks repeatedly while they stop, because user input would otherwise freeze them again before they can
-   * save a checkpoint and exit.
-   */
+  /** Keeps thawing tasks while they stop, because user input would freeze them before they can save a checkpoint. */
   #thawUntilStopped(isStopping: () => boolean): void {
     const { thaw, timers } = this.#components
     if (thaw === undefined) return

@@ -4,14 +4,13 @@ import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { ConsentBandwidth } from '../../src/worker/consent-bandwidth.ts'
 import { ConsentStorage } from '../../src/worker/consent-storage.ts'
-import { ConsentGatedOperations, type ConsentGatedOperationsComponents } from '../../src/worker/gated-work.ts'
+import { GatedWork, type GatedWorkComponents } from '../../src/worker/gated-work.ts'
 import { createFunctionExecutor, honest } from './function-executor.ts'
 
-/** Creates consent-gated operations with in-memory defaults for the components that a test does not supply. */
+/** Creates a GatedWork with in-memory defaults for the components that a test does not supply. */
 export function gatedWork(
-  given: Pick<ConsentGatedOperationsComponents, 'mesh' | 'consents'> &
-    Partial<ConsentGatedOperationsComponents>,
-): ConsentGatedOperations {
+  given: Pick<GatedWorkComponents, 'mesh' | 'consents'> & Partial<GatedWorkComponents>,
+): GatedWork {
   const parts = {
     blocks: createMemoryBlockStore(),
     executor: createFunctionExecutor(honest),
@@ -23,7 +22,7 @@ export function gatedWork(
     processors: 1,
     ...given,
   }
-  return new ConsentGatedOperations({
+  return new GatedWork({
     storage: new ConsentStorage(parts),
     bandwidth: new ConsentBandwidth({ ...parts, clock: systemClock, timers: systemTimers }),
     ...parts,

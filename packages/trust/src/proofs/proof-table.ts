@@ -5,7 +5,6 @@ import type { Proof } from './proof.ts'
 /** Maximum number of stored proofs. There is at most one per node. */
 export const MAX_PROOFS = 1000
 
-/** Database access to stored proofs. */
 export interface ProofTable {
   has(node: NodeId, now: Timestamp): boolean
   /** Nodes with a proof that is valid at `now`, newest first. */

@@ -21,7 +21,6 @@ export const REPORTS_TOPIC: TopicName = '/askee/topic/reports/1'
 const ENVELOPE_BYTES = 256
 /** Interval between two reports of one observer. */
 const REPORT_INTERVAL: Milliseconds = 3_600_000
-/** Tolerated clock skew. */
 const MAX_CLOCK_SKEW: Milliseconds = 300_000
 
 /**
