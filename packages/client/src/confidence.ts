@@ -2,7 +2,7 @@ import type { ConfidenceView } from './api/campaigns.ts'
 
 type Figures = Omit<ConfidenceView, 'summary'>
 
-/** Adds the sentence that states a campaign's confidence. */
+/** Adds a one-sentence summary to a campaign's confidence figures. */
 export function withSummary(figures: Figures): ConfidenceView {
   const { results, audited, lies, recomputed, corrected, wrongAtMost } = figures
   const done = `${audited} of ${count(results, 'result')} audited, ${count(lies, 'lie')} found, ${count(recomputed, 'result')} recomputed`
@@ -18,7 +18,7 @@ function boundOf(results: number, wrongAtMost: number, refereed: number): string
 }
 
 /**
- * Adds up the reports of several campaigns. The indexes in `corrected` stay those of their own campaigns.
+ * Sums the confidence reports of several campaigns. The task indexes in `corrected` are concatenated, not renumbered.
  * @returns undefined if no campaign had a referee
  */
 export function totalConfidence(

@@ -32,7 +32,7 @@ function fetchTransport(token: string): Transport {
   }
 }
 
-/** Collects a streamed body, because not every browser can send a stream. One that has a `blob` is sent from the disk. */
+/** Buffers a streamed body, because not every browser can send a stream. A `blob` is sent without buffering. */
 async function bodyOf(body: NonNullable<HttpCall['body']>): Promise<Uint8Array<ArrayBuffer> | Blob> {
   if (body instanceof Uint8Array) return new Uint8Array(body)
   if ('blob' in body && body.blob instanceof Blob) return body.blob

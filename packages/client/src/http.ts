@@ -7,10 +7,7 @@ import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
 /** The largest response that is read into memory. */
 const MAX_RESPONSE_BYTES = 512 * 1024 * 1024
 
-/**
- * A transport over the agent's unix socket. It also throws AskeeError `client/foreign-socket`.
- * @param socket the socket's path
- */
+/** Creates a transport over the agent's Unix socket. Requests throw `client/foreign-socket` if another user owns it. */
 export function socketTransport(socket: string): Transport {
   return async (call) => {
     const response = await exchange(socket, call)
@@ -82,7 +79,6 @@ function unreachable(path: string, cause: unknown): AskeeError {
   )
 }
 
-/** Yields the response body in chunks. */
 async function* readChunks(response: IncomingMessage): AsyncGenerator<Uint8Array> {
   try {
     yield* response as AsyncIterable<Uint8Array>

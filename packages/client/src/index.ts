@@ -9,7 +9,7 @@ import { socketTransport } from './http.ts'
 export * from './browser.ts'
 export { controlAddress } from './control-address.ts'
 
-/** @param socket the path of the agent's control socket. On Windows it selects the corresponding pipe. */
+/** Creates a client for the agent's control socket at this path. On Windows it uses the corresponding named pipe. */
 export function createControlClient(socket: string): ControlClient {
   return createClient(socketTransport(controlAddress(socket)))
 }

@@ -1,11 +1,11 @@
-/** The form of a route's definition, and the types that follow from it. The definitions are in `api/`. */
+/** Types and builders for defining control API routes. The routes themselves are in `api/`. */
 import type { z } from 'zod'
 import type { ResponseBody, StreamedBody } from './transport.ts'
 
-/** A JSON body's schema, or `application/octet-stream` that the agent reads whole (`bytes`) or in chunks (`stream`). */
+/** A request body's format: a JSON schema, or binary data that the agent reads whole (`bytes`) or as a `stream`. */
 export type BodyFormat = z.ZodType | 'bytes' | 'stream'
 
-/** A JSON response's schema, or binary data, plain text, server-sent `events`, or `lines` of JSON. */
+/** The format of a response: a schema for JSON, binary data, plain text, server-sent `events`, or JSON `lines`. */
 export type ResponseFormat = z.ZodType | 'bytes' | 'text' | 'events' | 'lines'
 
 /** One route of the control API. The agent's validation, the OpenAPI document and the client are derived from it. */
@@ -17,7 +17,7 @@ export interface Route<
   Method = unknown,
 > {
   readonly method: 'GET' | 'POST'
-  /** `:name` marks a path parameter. */
+  /** The URL path, in which `:name` marks a parameter. */
   readonly path: Path
   /** One line for the OpenAPI document and the API reference. */
   readonly summary: string
@@ -25,9 +25,9 @@ export interface Route<
   readonly body?: Body
   /** Whether a missing body counts as `{}`. */
   readonly isBodyOptional?: boolean
-  /** Default: the server's limit for JSON bodies. */
+  /** Maximum size of the request body. Default: the server's limit for JSON bodies. */
   readonly maxBodyBytes?: number
-  /** Omitted for a route that responds with 204. */
+  /** The response format. Omitted for a route that responds with 204. */
   readonly response?: Response
   /** Builds the client's method. By default the method takes the path parameters in order, then the body. */
   client?(send: Send<Path, Query, Body, Response>): Method
@@ -84,9 +84,7 @@ function routeBuilder(method: Route['method']) {
   ): Route<Path, Query, Body, Response, Method> => ({ method, path, ...definition })
 }
 
-/** Defines a GET route. */
 export const get = routeBuilder('GET')
-/** Defines a POST route. */
 export const post = routeBuilder('POST')
 
 /** The names of a path's parameters, in order. */

@@ -42,12 +42,12 @@ export const ROUTES_BY_FEATURE = {
 }
 
 type Tables = typeof ROUTES_BY_FEATURE
-/** The intersection of all features' tables. */
+/** The type of all features' route tables, merged into one. */
 export type Routes = { [F in keyof Tables]: (table: Tables[F]) => void }[keyof Tables] extends (
   all: infer All,
 ) => void
   ? All
   : never
 
-/** Every route of the control API, under the name of its handler and its client method. */
+/** Every route of the control API, keyed by the name that its handler and its client method share. */
 export const ROUTES: Routes = Object.assign({}, ...Object.values(ROUTES_BY_FEATURE))

@@ -1,7 +1,6 @@
 import { AskeeError, fromUtf8 } from '@askee/core'
 import { problemSchema } from './api/common.ts'
 
-/** A request body that is sent in chunks. */
 export interface StreamedBody {
   /** The total size in bytes. */
   readonly length: number
@@ -12,14 +11,13 @@ export interface HttpCall {
   readonly method: 'GET' | 'POST'
   readonly path: string
   readonly body?: Uint8Array | StreamedBody
-  /** Default: application/json. */
+  /** The body's media type. Default: application/json. */
   readonly contentType?: string
   readonly signal?: AbortSignal
 }
 
 /** A response body, which can be read only once. */
 export interface ResponseBody {
-  /** Reads the whole body. */
   bytes(): Promise<Uint8Array>
   /** Yields the body in chunks. */
   parts(): AsyncIterable<Uint8Array>

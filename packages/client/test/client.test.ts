@@ -2,7 +2,7 @@ import { fromUtf8, utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { type ControlClient, createClient } from '../src/client.ts'
 
-/** Runs `use` against an agent that responds with `response`, and returns the request with the call's result or error. */
+/** Calls the client against a fake agent that returns `response`. Returns the request and the call's outcome. */
 async function exchange(use: (client: ControlClient) => Promise<unknown>, response = '') {
   let request = ''
   const client = createClient(async ({ method, path, body }) => {
@@ -13,8 +13,8 @@ async function exchange(use: (client: ControlClient) => Promise<unknown>, respon
   return { request, result }
 }
 
-describe('the client that is derived from the route table', () => {
-  it('DSH-2 takes path parameters, which it escapes, and then the body', async () => {
+describe('the control API client', () => {
+  it('DSH-2 sends its leading arguments as escaped path parameters and the last as the body', async () => {
     const { request } = await exchange((client) => client.renew('a/b', { maxRenewals: 1 }))
     expect(request).toBe('POST /v1/consents/a%2Fb/renew {"maxRenewals":1}')
   })

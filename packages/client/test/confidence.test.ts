@@ -12,7 +12,7 @@ it.each([
   [3, 1, 2, 'too few were audited to give a bound on wrong results'],
   [3, 3, 0, 'no wrong result can remain'],
 ])(
-  'CMP-12 summarizes %i results, %i refereed and a bound of %i as: %s',
+  'CMP-12 summarizes %i results, of which %i were refereed and at most %i are wrong, as: %s',
   (results, refereed, wrongAtMost, bound) => {
     const figures = {
       results,

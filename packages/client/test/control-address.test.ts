@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { controlAddress } from '../src/index.ts'
 
 describe('the address of a control socket', () => {
-  it('CLI-1 is one pipe on Windows for every spelling of the data directory', () => {
+  it('CLI-1 is the same named pipe on Windows however the data directory’s path is spelled', () => {
     const pipe = controlAddress('C:\\Users\\Ada\\askee\\control.sock', 'win32')
     expect(pipe).toMatch(/^\\\\\.\\pipe\\askee-[0-9a-f]{32}$/)
     for (const spelling of [
@@ -15,7 +15,7 @@ describe('the address of a control socket', () => {
     expect(controlAddress('\\\\.\\pipe\\mine', 'win32')).toBe('\\\\.\\pipe\\mine')
   })
 
-  it('CLI-1 is the unchanged path on other systems', () => {
+  it('CLI-1 is the socket’s own path on systems other than Windows', () => {
     expect(controlAddress('data/control.sock', 'darwin')).toBe('data/control.sock')
     expect(controlAddress('\\\\.\\pipe\\mine', 'linux')).toBe('\\\\.\\pipe\\mine')
   })

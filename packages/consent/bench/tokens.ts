@@ -15,21 +15,21 @@ import {
   grantConsent,
 } from '../src/index.ts'
 
-/** Tokens for each second of processor time; medians of interleaved rounds. */
+/** Verifications per second of CPU time, as medians of interleaved rounds. */
 export interface TokenFigures {
   readonly token: number
   readonly attenuated: number
-  /** The signature alone. */
+  /** Rate of verifying only the signature. */
   readonly raw: number
 }
 
 const ROUNDS = 5
 const ATTENUATIONS = 2
-/** SubjectPublicKeyInfo of Ed25519 (RFC 8410) up to the key's 32 bytes. */
+/** The DER prefix that precedes the 32 key bytes in an Ed25519 SubjectPublicKeyInfo (RFC 8410). */
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
 const STATUS = { list: 'askee://bench', index: 1 }
 
-/** @param tokens in each round */
+/** Measures token verification rates. @param tokens number of tokens verified in each round */
 export async function measureTokens(tokens = 500): Promise<TokenFigures> {
   const [volunteer, node, requester] = [0, 1, 2].map(() => createIdentity(systemRandom)) as [
     ReturnType<typeof createIdentity>,
@@ -88,7 +88,7 @@ function id(number: number): string {
   return number.toString(16).padStart(32, '0')
 }
 
-/** Verifies only the signature of a compact JWS. */
+/** Returns a function that verifies only the signature of a compact JWS. */
 function bareVerification(token: string, publicKey: Uint8Array): () => void {
   const [header, payload, signature = ''] = token.split('.')
   const signed = Buffer.from(`${header}.${payload}`)

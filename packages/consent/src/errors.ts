@@ -4,7 +4,7 @@ import { AskeeError } from '@askee/core'
 export type ConsentErrorCode =
   /** Not a valid compact JWS: wrong size, form or encoding, or unknown or missing fields. */
   | 'consent/malformed'
-  /** The header tries to select a key, an algorithm or an extension. */
+  /** The JWS header tries to select a key, an algorithm or an extension. */
   | 'consent/header'
   | 'consent/algorithm'
   | 'consent/type'
@@ -13,11 +13,11 @@ export type ConsentErrorCode =
   | 'consent/issuer'
   | 'consent/subject'
   | 'consent/audience'
-  /** Presented by a key other than its holder. */
+  /** The token was presented by a node other than its holder. */
   | 'consent/holder'
-  /** A child that allows more than its parent. */
+  /** A derived token allows more than its parent. */
   | 'consent/widened'
-  /** A child that its parent's holder did not sign. */
+  /** A derived token was not signed by its parent's holder. */
   | 'consent/chain'
   | 'consent/depth'
   | 'consent/expired'
@@ -41,18 +41,16 @@ export type ConsentErrorCode =
   | 'consent/unknown'
   /** The id prefix matches several consents. */
   | 'consent/ambiguous'
-  /** The digest is not that of the reviewed text. */
+  /** The accepted digest does not match the consent text that was reviewed. */
   | 'consent/text'
-  /** The terms have not been reviewed. */
   | 'consent/unreviewed'
-  /** The operation is not allowed in this phase. */
+  /** The operation is not allowed in the consent's current phase. */
   | 'consent/phase'
   | 'consent/renewals'
   | 'consent/full'
   /** The change is in effect but could not be stored, for example on a full disk. */
   | 'consent/not-written'
 
-/** Creates an error with one of this package's codes. */
 export function refuse(
   code: ConsentErrorCode,
   text: string,

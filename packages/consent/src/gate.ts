@@ -11,20 +11,23 @@ export interface WorkRequest {
   readonly purpose: string
   readonly memoryBytes: number
   readonly durationMs: number
-  /** The requester's reputation on this node, from 0 (unknown) to 1. A negative value is covered by no consent. */
+  /** The requester's reputation on this node, from 0 (unknown) to 1. No consent covers a negative reputation. */
   readonly requesterReputation: number
 }
 
 /** A consent that covers the requested work. */
 export interface CoveringConsent {
   readonly claims: ConsentClaims
-  /** The compact JWS, to be shown to the requester. */
+  /** The consent token as a compact JWS, to present to the requester. */
   readonly token: string
   /** `told` if the consent allows the requester to report this node's reliability to others. */
   readonly conduct: 'told' | 'kept'
 }
 
-/** The admission check. It runs before work is offered, accepted, fetched, started, stored or revealed, and every second while it runs. */
+/**
+ * Checks that a consent covers a piece of work. It is called before work is offered, accepted, fetched, started, stored
+ * or revealed, and every second while the work runs.
+ */
 export interface ConsentGate {
   /** Returns a live consent that covers the work, if there is one. */
   covering(question: WorkRequest): CoveringConsent | undefined
@@ -37,7 +40,7 @@ export interface ConsentGate {
   check(consentId: string, question: WorkRequest): ConsentPermissions
   /** Whether the consent is revoked or expired, so that its data must be erased. */
   hasEnded(consentId: string): boolean
-  /** The limits of the whole consent, live or not, by the id of any of its tokens; undefined when it is not held here. */
+  /** Returns a consent's limits, live or not, by the id of any of its tokens. Undefined for an unknown token. */
   limitsOf(consentId: string): ConsentLimits | undefined
 }
 
@@ -46,33 +49,32 @@ export interface ConsentLimits {
   /** The consent's id, which is the same for all its tokens. */
   readonly consent: string
   readonly requester: NodeId
-  /** All its tokens. Storage and traffic under any of them count. */
+  /** Ids of all the consent's tokens. Storage and traffic under any of them count toward the limits. */
   readonly tokens: readonly string[]
   readonly storageBytes: number
-  /** Average traffic to and from the requester, combined. */
+  /** Limit on the average traffic to and from the requester, both directions combined. */
   readonly bytesPerSecond: number
 }
 
 /** Tokens that no longer allow any work. */
 export interface EndedConsents {
   readonly tokens: readonly string[]
-  /** `consent/revoked`, `consent/suspended`, `consent/expired`. */
+  /** Why the tokens ended: `consent/revoked`, `consent/suspended` or `consent/expired`. */
   readonly code: string
 }
 
 /** Synchronous notification that a consent has ended, so that listeners can stop its work and erase its data (CON-5). */
 export interface ConsentEndEvents {
-  /** Returns a function that unsubscribes. */
+  /** Subscribes to ended consents. Returns a function that unsubscribes. */
   onEnded(listener: (ended: EndedConsents) => void): () => void
 }
 
-/** Records uses of a consent (CON-7). */
 export interface ConsentUseRecorder {
-  /** Call this before a task starts. A campaign's first use is stored on return; later ones are written in batches. */
+  /** Records a use before its task starts. A campaign's first use is stored at once; later ones are batched. */
   used(consentId: string, use: { readonly campaign: string; readonly purpose: string }): void
 }
 
-/** Verifies a token from a peer, offline and then for revocation. The requester does this for every offer. */
+/** Verifies a peer's token offline, then checks that it is not revoked. The requester does this for every offer. */
 export type TokenVerifier = (
   token: string,
   expected: { readonly subject: NodeId; readonly audience: NodeId },
@@ -81,7 +83,7 @@ export type TokenVerifier = (
 /** A token that was presented to this node and has since been revoked. */
 export interface RevokedToken {
   readonly id: string
-  /** The node that presented it. Issuers choose token ids, so an id alone is not unique. */
+  /** The node that presented the token. It is needed because issuers choose token ids, so ids are not unique. */
   readonly subject: NodeId
 }
 

@@ -58,7 +58,7 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
 }
 
 /**
- * Applies choices to terms without capping them, for a caller that rejects wider terms itself.
+ * Applies the user's choices to terms without capping them, so the result may be wider. The caller must check that.
  * @throws AskeeError `consent/limits` if no kind or no purpose was chosen
  */
 export function chosenTerms(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
@@ -91,7 +91,7 @@ export interface TermDifference {
   readonly effect: 'wider' | 'narrower'
 }
 
-/** Lists the differences between two sets of terms. `after` is within `before` exactly if none is `wider`. */
+/** Lists the differences between two sets of terms. `after` is within `before` if no difference is `wider`. */
 export function differences(before: ConsentTerms, after: ConsentTerms): readonly TermDifference[] {
   const found: TermDifference[] = []
   const add = (field: string, from: unknown, to: unknown, effect: TermDifference['effect']): void => {
@@ -125,9 +125,7 @@ export function differences(before: ConsentTerms, after: ConsentTerms): readonly
   return found
 }
 
-/**
- * @throws AskeeError `consent/widened` naming what `child` allows beyond `parent`
- */
+/** Asserts that `child` allows no more than `parent`. @throws AskeeError `consent/widened`, naming the wider terms */
 export function assertWithin(child: ConsentTerms, parent: ConsentTerms): void {
   const wider = differences(parent, child).filter(({ effect }) => effect === 'wider')
   if (wider.length === 0) return

@@ -6,7 +6,6 @@ import { z } from 'zod'
  * tables. A new limit needs a row in `LIMITS` and a line in the consent text. This file also loads in a browser.
  */
 
-/** Kinds of work (CMP-1). */
 export const TASK_KINDS = ['ml-training', 'data-processing', 'scientific-compute'] as const
 export type TaskKind = (typeof TASK_KINDS)[number]
 
@@ -27,23 +26,23 @@ export const MAX_PURPOSES = 4
 export const MAX_PURPOSE_LENGTH = 500
 
 interface Limit {
-  /** The section of a signed document that holds the limit; `claim` is its name there. */
+  /** The section of a token or manifest that contains the limit, under the name `claim`. */
   readonly part: 'resources' | 'tasks'
   readonly claim: string
   readonly schema: z.ZodNumber
-  /** `most`: a higher number allows more. `least`: a lower one does. */
+  /** Whether the limit is a maximum (`most`) or a minimum (`least`). */
   readonly bound: 'most' | 'least'
   /** Default of `consent grant` and `consent offer`. Invitations default to {@link INVITATION_LIMITS}. */
   readonly usual: number
   readonly unit: string
   readonly what: string
-  /** Name of its option on the command line; null where it has none. */
+  /** Name of the limit's command-line option, or null if it has none. */
   readonly option: string | null
 }
 
-/** Every number that limits a consent. The order is that of signed documents. */
+/** The numeric limits of a consent, in the order in which signed documents list them. */
 export const LIMITS = {
-  /** Percentage of one CPU for each task. */
+  /** The CPU limit of each task, in percent of one CPU. */
   cpuPercentMax: {
     part: 'resources',
     claim: 'cpu_percent_max',
@@ -84,7 +83,7 @@ export const LIMITS = {
     what: 'network',
     option: 'bandwidth-mbps',
   },
-  /** The requester's reputation, 0 to 1. */
+  /** The minimum reputation, from 0 to 1, that the requester must have. */
   minReputation: {
     part: 'tasks',
     claim: 'min_reputation',
@@ -108,7 +107,7 @@ export const LIMITS = {
 } as const satisfies Record<string, Limit>
 
 export type LimitName = keyof typeof LIMITS
-/** A number for each limit. */
+/** A value for each numeric limit of a consent. */
 export type Limits = { readonly [Name in LimitName]: number }
 export const LIMIT_NAMES = Object.keys(LIMITS) as readonly LimitName[]
 
@@ -124,8 +123,8 @@ export const INVITATION_LIMITS: Limits = {
 export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
 
 /**
- * Monitoring flags. Every grant includes each protection, even if the manifest omits it; a permission can be declined. This machine
- * also applies the protections to older grants that lack them.
+ * The monitoring flags of a consent. A `protection` always applies, even if the manifest or an older grant omits it. A
+ * `permission` can be declined.
  */
 export const MONITORING = {
   /** Work yields to the user, according to the user's rules. */
@@ -142,7 +141,7 @@ type LimitsOf<Part extends Limit['part']> = {
   readonly [Name in LimitName as (typeof LIMITS)[Name]['part'] extends Part ? Name : never]: number
 }
 
-/** What is allowed and how much of it. */
+/** The resource limits, task kinds and monitoring that a consent allows. */
 export interface ConsentPermissions {
   readonly resources: LimitsOf<'resources'>
   readonly tasks: LimitsOf<'tasks'> & { readonly kinds: readonly TaskKind[] }
@@ -157,7 +156,6 @@ export interface ConsentTerms {
   readonly data: readonly DataCategory[]
   /** Duration, counted from the grant and again from each renewal. */
   readonly lifetime: Milliseconds
-  /** Number of renewals allowed. */
   readonly maxRenewals: number
 }
 

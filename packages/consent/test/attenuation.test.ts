@@ -27,7 +27,7 @@ import {
 
 const STATUS = { list: 'askee://child', index: 1 }
 
-/** Arbitrary choices, both narrower and wider. */
+/** Generates user choices, both narrower and wider than the requested terms. */
 const anyChoices = anyTerms.map(
   ({ permissions: { resources, tasks, monitoring }, purposes, data, maxRenewals }) => ({
     ...resources,
@@ -67,7 +67,7 @@ function wider(before: ConsentTerms, after: ConsentTerms): readonly string[] {
 }
 
 describe('attenuation', () => {
-  it('CON-3 grants no more than was requested and no more than was chosen', () => {
+  it('CON-3 grants no more than both the requester asked for and the user chose', () => {
     fc.assert(
       fc.property(anyTerms, anyChoices, (asked, choices) => {
         let terms: ConsentTerms
@@ -89,7 +89,7 @@ describe('attenuation', () => {
     )
   })
 
-  it('CON-6 reports exactly the differing terms, each as wider in one direction only', () => {
+  it('CON-6 reports each changed term as either wider or narrower', () => {
     fc.assert(
       fc.property(anyTerms, anyTerms, (a, b) => {
         const there = differences(a, b)
@@ -104,7 +104,7 @@ describe('attenuation', () => {
     )
   })
 
-  it('CON-4 never lets a child allow more than any ancestor', () => {
+  it('CON-4 never derives a token that allows more than any of its ancestors', () => {
     fc.assert(
       fc.property(anyTerms, fc.array(anyChoices, { minLength: 1, maxLength: 2 }), (terms, narrowings) => {
         let { token } = granted(terms)
@@ -127,7 +127,7 @@ describe('attenuation', () => {
     )
   })
 
-  it('CON-4 refuses a correctly signed child that widens any term', () => {
+  it('CON-4 refuses a correctly signed derived token that widens any term', () => {
     const parent = granted()
     const child = attenuateConsent(node, parent.token, {
       id: freshId(),
@@ -161,7 +161,7 @@ describe('attenuation', () => {
     expect(codeOf(() => verifyConsent(forged({}, node, child), expected, NOW))).toBeUndefined()
   })
 
-  it('CON-4 refuses a child from another holder, and a chain that is too long', () => {
+  it('CON-4 refuses a derived token with the wrong signer or too long a chain', () => {
     const parent = granted()
     const child = attenuateConsent(node, parent.token, {
       id: freshId(),
@@ -181,7 +181,7 @@ describe('attenuation', () => {
     expect(codeOf(() => attenuateConsent(node, token, tooDeep))).toMatch(/^consent\/(depth|malformed)$/)
   })
 
-  it('CON-6 renews only within what was granted, and as often as was agreed', () => {
+  it('CON-6 refuses a renewal that widens the terms or exceeds the agreed number of renewals', () => {
     const first = granted({ maxRenewals: 1 })
     const now = NOW + 60_000
     const terms = { ...TERMS, maxRenewals: 0 }
@@ -199,7 +199,7 @@ describe('attenuation', () => {
     expect(codeOf(() => renewConsent(volunteer, first.claims, [], longer))).toBe('consent/widened')
   })
 
-  it('CON-4 accepts a child exactly if no term is wider than in any ancestor', () => {
+  it('CON-4 accepts a derived token if and only if no term is wider than in its ancestors', () => {
     let taken = 0
     const claims = fc.record({
       terms: anyTerms,

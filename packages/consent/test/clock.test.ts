@@ -101,7 +101,7 @@ describe('a clock that is set back', () => {
 
 const statusKey = async () => createIdentity(systemRandom)
 
-/** A volunteer's node and a requester's node, each with a settable clock. */
+/** Starts a volunteer's node and a requester's node, each with a settable clock. */
 async function pair() {
   const time = new VirtualTime(NOW)
   const network = createMemoryMeshNetwork({ clock: time, timers: time })
@@ -128,8 +128,8 @@ async function pair() {
   }
 }
 
-describe('a clock that is ahead for a while', () => {
-  it('CON-5 on the requester causes retries until it acknowledges the revocation', async () => {
+describe('a clock that is temporarily ahead', () => {
+  it('CON-5 makes the volunteer resend a revocation until the requester’s clock is corrected', async () => {
     const { time, worker, asker, revoke, told, verdict } = await pair()
     await Promise.all([worker.start(), asker.start()])
     asker.clock.shift = 200 * HOUR
@@ -142,7 +142,7 @@ describe('a clock that is ahead for a while', () => {
     await Promise.all([worker.stop(), asker.stop()])
   })
 
-  it('CON-5 on the volunteer delays the revocation only until it is corrected', async () => {
+  it('CON-5 delays publishing a revocation only until the volunteer’s clock is corrected', async () => {
     const { time, worker, asker, revoke, told, verdict } = await pair()
     await worker.start()
     revoke()
@@ -157,7 +157,7 @@ describe('a clock that is ahead for a while', () => {
     await Promise.all([worker.stop(), asker.stop()])
   })
 
-  it('CON-5 does not drop received revocations', async () => {
+  it('CON-5 does not make a node forget the revocations that it has received', async () => {
     const clock = new SetClock(NOW)
     const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
     const [one, two] = [granted(), granted({ lifetime: 1000 * HOUR })]
@@ -192,7 +192,7 @@ describe('a status list dated in the future', () => {
     ])
   })
 
-  it('CON-5 neither hides a later revocation nor keeps a consent for personal data fresh', async () => {
+  it('CON-5 does not count as newer evidence than lists that are signed later', async () => {
     const clock = new VirtualTime(NOW)
     const { token } = granted({ data: ['personal'], lifetime: 100 * HOUR })
     let list = listOf(NOW + 50 * HOUR)

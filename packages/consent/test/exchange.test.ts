@@ -50,7 +50,7 @@ async function node() {
 }
 
 describe('the exchange of revocations', () => {
-  it('CON-5 makes every node refuse the token, and has the requester acknowledge it', async () => {
+  it('CON-5 delivers a revocation to every node, with an acknowledgement from the requester', async () => {
     const [worker, requester, ...others] = await Promise.all(Array.from({ length: 8 }, node))
     const { id, token } = grantForTest(worker!.registry, requester!.id)
     worker!.registry.revoke(id, 'a test')
@@ -89,7 +89,7 @@ describe('the exchange of revocations', () => {
     await expect.poll(() => codeOf(() => book.check(inspectToken(token)))).toBe('consent/revoked')
   })
 
-  it('CON-5 keeps publishing after the revoking node restarts', async () => {
+  it('CON-5 resumes publishing a revocation after the revoking node restarts', async () => {
     const worker = await node()
     const requester = await node()
     const { id, token } = grantForTest(worker.registry, requester.id)
@@ -167,7 +167,7 @@ describe('the exchange of revocations', () => {
     expect(codeOf(() => book.check(inspectToken(other.token)))).toBeUndefined()
   })
 
-  it('CON-5 finds a revoke-all for any token', async () => {
+  it('CON-5 finds a revocation of all consents when looking up any of the owner’s tokens', async () => {
     const [worker, holder] = await Promise.all(Array.from({ length: 2 }, node))
     const lost = grantForTest(worker!.registry, holder!.id).token
     worker!.registry.revokeAll('sold')
@@ -183,7 +183,7 @@ describe('the exchange of revocations', () => {
     expect(codeOf(() => late.book.check(inspectToken(lost)))).toBe('consent/revoked')
   })
 
-  it('CON-5 CON-4 looks a token up once per period, and trusts only its issuer', async () => {
+  it('CON-5 CON-4 looks up a token once per period, accepting only its issuer’s certificates', async () => {
     const clock = new VirtualTime(systemClock.now())
     const { registry, database, volunteer } = testRegistry(createIdentity(systemRandom).id, { clock })
     const subject = registry.statusUri.split('/')[2] as NodeId

@@ -32,7 +32,7 @@ const listOf = (registry: ConsentRegistry) => ({ uri: registry.statusUri, issuer
 const placeOf = ({ claims }: ConsentEntry): number => claims?.status.index as number
 
 describe('consent registry on a full disk', () => {
-  it('CON-5 revokes and publishes every consent, and stores that once there is space', () => {
+  it('CON-5 revokes all consents immediately and stores the change once there is space', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
     const first = grantForTest(registry, requester.id, TERMS)
     const second = grantForTest(registry, stranger.id, TERMS)
@@ -64,7 +64,7 @@ describe('consent registry on a full disk', () => {
     }
   })
 
-  it('CON-5 revokes a consent whose suspension is still unwritten', () => {
+  it('CON-5 revokes a consent whose suspension could not be stored yet', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const told: string[] = []
@@ -85,7 +85,7 @@ describe('consent registry on a full disk', () => {
     expect(codeOf(() => again.resume(id))).toBe('consent/phase')
   })
 
-  it('CON-5 does not overwrite a revoke-all with an unwritten suspension', () => {
+  it('CON-5 does not let a retried write of a suspension undo a later revocation of all consents', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     database.exec(

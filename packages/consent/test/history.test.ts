@@ -21,7 +21,7 @@ function opened(refuses: (event: AuditEvent) => unknown) {
 }
 
 describe('the history of consents', () => {
-  it('CON-7 logs a placeholder for a rejected row, and forwards the others', async () => {
+  it('CON-7 substitutes a placeholder for an event that the audit log rejects', async () => {
     const { history, taken } = opened(({ content }) =>
       content.reason === 'bad' ? new AskeeError('audit/event', 'not an act') : undefined,
     )
@@ -42,7 +42,7 @@ describe('the history of consents', () => {
     ])
   })
 
-  it('CON-7 reads and forwards the other rows when one is damaged', async () => {
+  it('CON-7 keeps the other events usable when one stored event is damaged', async () => {
     const { history, database, taken } = opened(() => undefined)
     database.exec(
       `INSERT INTO history (at, act, consent, outcome, content) VALUES (0, 'granted', 'c1', 'done', '{"a')`,
@@ -56,7 +56,7 @@ describe('the history of consents', () => {
     expect(history.entries()).toHaveLength(2)
   })
 
-  it('CON-7 keeps all rows for later while the disk of the log fails', async () => {
+  it('CON-7 retains events for a retry while the audit log cannot be written', async () => {
     let full = true
     const { history, taken } = opened(() => (full ? new Error('database or disk is full') : undefined))
     history.write('granted', 'c1')

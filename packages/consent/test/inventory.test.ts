@@ -7,7 +7,7 @@ const open = () => openDatabase(':memory:', CONSENT_MIGRATIONS)
 const block = (n: number): Uint8Array => new Uint8Array(100).fill(n)
 
 describe('data stored under a consent', () => {
-  it('CON-5 is erased with it, unless another consent or the owner needs it', async () => {
+  it('CON-5 is erased when the consent ends, unless another consent or the owner needs it', async () => {
     const blocks = createMemoryBlockStore()
     const holdings = createConsentInventory(open())
     const [own, shared, pinned] = [

@@ -13,7 +13,7 @@ import {
 import { signCertificate } from '../src/revocation/certificate.ts'
 import { codeOf, forged, freshId, granted, NOW, stranger, volunteer } from './support.ts'
 
-/** Sets up DHT records that answer on demand. */
+/** Sets up a lookup over a fake DHT whose responses the test controls. */
 function setUp() {
   const clock = new VirtualTime(NOW)
   const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
@@ -25,7 +25,7 @@ function setUp() {
   return { clock, book, asked, lookup, settle }
 }
 
-/** A token for the given node, as anyone can create one. */
+/** Creates a token that the given node presents, which anyone can do without a real consent. */
 function shownBy(node: NodeId, change: Record<string, unknown> = {}): VerifiedConsent {
   return inspectToken(forged({ jti: freshId(), sub: node, cnf: { kid: node }, ...change }, stranger))
 }
@@ -45,7 +45,7 @@ describe('the revocation lookup', () => {
     expect(codeOf(() => book.check(inspectToken(own.token)))).toBe('consent/revoked')
   })
 
-  it('CON-5 looks a token up even if another issuer presented the same id', async () => {
+  it('CON-5 looks up a token even if another issuer’s token has the same id', async () => {
     const { asked, lookup, settle } = setUp()
     const own = granted()
     void lookup.look(shownBy(own.claims.subject, { jti: own.claims.id }))
@@ -54,7 +54,7 @@ describe('the revocation lookup', () => {
     expect(asked.map(({ token }) => token)).toEqual([own.claims.id, own.claims.id])
   })
 
-  it('CON-5 looks a known token up at once during a flood of new ones', async () => {
+  it('CON-5 looks up a previously seen token without delay during a flood of new tokens', async () => {
     const { clock, asked, lookup, settle } = setUp()
     const own = granted({ lifetime: 3_600_000 })
     void lookup.look(inspectToken(own.token))

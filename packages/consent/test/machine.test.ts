@@ -6,7 +6,7 @@ import { anyTerms, TERMS } from './support.ts'
 
 const digest = (text: string): string => text.repeat(64).slice(0, 64)
 
-/** Actions in any order, at any time, right and wrong. */
+/** Generates an arbitrary action, valid or not, for a given time. */
 const anyAction: fc.Arbitrary<(now: number) => ConsentAction> = fc.oneof(
   anyTerms.map((terms) => (now: number) => ({
     type: 'Invite' as const,
@@ -89,7 +89,7 @@ const given = (state: ConsentState): ConsentTerms | null =>
   'given' in state && state.given !== null ? state.given.terms : null
 
 describe('the consent state machine', () => {
-  it('CON-3 is never live without a grant of the reviewed text', () => {
+  it('CON-3 never allows work unless the user granted the reviewed text', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, action, now } of visits) {
@@ -122,7 +122,7 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-6 never widens by a renewal, nor by any step after the grant', () => {
+  it('CON-6 never widens the terms after the grant', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after } of visits) {
@@ -135,7 +135,7 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-1 allows no work while suspended or ended, and reports why', () => {
+  it('CON-1 refuses work with the matching error code once a consent is suspended or has ended', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { after, now } of visits) {
@@ -149,7 +149,7 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-5 closes the gate and kills work first, and publishes every revocation', () => {
+  it('CON-5 closes the gate and kills work before the other effects of a revocation', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects, now } of visits) {
@@ -164,7 +164,7 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-7 records every phase change, and changes nothing when it rejects an action', () => {
+  it('CON-7 changes phase only on an accepted action, and records each change', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects } of visits) {
@@ -180,7 +180,7 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-3 refuses a grant without a review, or with another text', () => {
+  it('CON-3 refuses a grant unless its exact text was reviewed', () => {
     const asked = { manifest: digest('a'), terms: TERMS, until: 10_000 }
     const invited = step(UNKNOWN, { type: 'Invite', now: 0, asked }).state
     const grant = { type: 'Grant', now: 1, textDigest: digest('b'), token: 't', expires: 1000 } as const

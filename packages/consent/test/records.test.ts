@@ -17,7 +17,7 @@ class SetClock extends VirtualTime {
 }
 
 const certificates = new Map<number, string>()
-/** The owner's certificate that revokes everything below an epoch. */
+/** Signs the owner's certificate that revokes all tokens below an epoch. */
 function ending(minEpoch: number): string {
   const made =
     certificates.get(minEpoch) ??
@@ -26,7 +26,7 @@ function ending(minEpoch: number): string {
   return made
 }
 
-/** A node that publishes records, and one that stores them. */
+/** Starts one node that publishes records and one that stores them. */
 async function setUp(change: (mesh: Mesh) => Partial<Mesh> = () => ({})) {
   const clock = new SetClock(NOW)
   const network = createMemoryMeshNetwork({ clock, timers: clock })
@@ -41,7 +41,7 @@ async function setUp(change: (mesh: Mesh) => Partial<Mesh> = () => ({})) {
     },
   })
   const { signal } = new AbortController()
-  /** Lets virtual time pass while the mesh answers. */
+  /** Advances virtual time until `work` completes. */
   const during = async <T>(work: Promise<T>): Promise<T> => {
     const settled = work.then(
       () => undefined,
@@ -61,8 +61,8 @@ async function setUp(change: (mesh: Mesh) => Partial<Mesh> = () => ({})) {
   }
 }
 
-describe('DHT records of revocations', () => {
-  it('CON-5 replace records that were written with a clock years ahead', async () => {
+describe('the DHT storage of revocations', () => {
+  it('CON-5 replaces a record that was written with a clock years ahead', async () => {
     const { clock, self, records, signal, during } = await setUp()
     const [before, after] = [granted(), granted()]
     clock.shift = 10 * 365 * 24 * HOUR
@@ -75,12 +75,12 @@ describe('DHT records of revocations', () => {
     expect(await during(records.readList(self, signal))).toBe('a new list')
   })
 
-  it('CON-5 supersede a record from a fast clock, even if a node without it acknowledges first', async () => {
+  it('CON-5 replaces a future-dated record even if a node that lacks it acknowledges first', async () => {
     const { clock, network, mesh, self, records, signal, during } = await setUp()
     clock.shift = 48 * HOUR
     await during(records.put(ending(1), [], clock.now() + 999 * HOUR, signal))
     clock.shift = 0
-    // The owner starts again without its own copy; one more holder has come that never saw the old record.
+    // The owner restarts without its copy, and a new node has joined that never saw the old record.
     await mesh.stop()
     const [again, late] = [self, createIdentity(systemRandom).id].map((id) =>
       network.node(id, { topics: consentTopics(clock) }),
@@ -92,7 +92,7 @@ describe('DHT records of revocations', () => {
     expect(await during(reader.read('all', self, signal))).toEqual([ending(2)])
   })
 
-  it('CON-5 keep the highest revoke-all epoch, in any order of publishing', async () => {
+  it('CON-5 keeps the certificate with the highest epoch, whatever the order of publishing', async () => {
     const { clock, self, records, signal, during } = await setUp()
     const put = (epoch: number) => during(records.put(ending(epoch), [], NOW + HOUR, signal))
     await Promise.all([put(2), put(3), put(1)])
@@ -102,7 +102,7 @@ describe('DHT records of revocations', () => {
     expect(await during(records.read('all', self, signal))).toEqual([ending(3)])
   })
 
-  it('CON-5 are still written when the existing record is unreadable, but reported as failed', async () => {
+  it('CON-5 writes a record but reports a failure when the existing record cannot be read', async () => {
     let isBroken = true
     const { self, records, signal, during } = await setUp((mesh) => ({
       getRecord: async (key, options) => {
@@ -117,27 +117,30 @@ describe('DHT records of revocations', () => {
     await put()
   })
 
-  it.each([0, 1])('CON-5 are found when the other record is unreadable (%i)', async (which) => {
-    const own = granted()
-    const isBroken = ({ name }: RecordKey) => (name === 'all') === (which === 0)
-    const { clock, self, records, signal, during } = await setUp((mesh) => ({
-      getRecord: async (key, options) => {
-        if (isBroken(key)) throw new AskeeError('mesh/timeout', 'nobody answers')
-        return mesh.getRecord(key, options)
-      },
-    }))
-    const tokens = which === 0 ? [own.claims.id] : []
-    await during(records.put(own.certificate, tokens, clock.now() + HOUR, signal))
-    expect(await during(records.find(own.claims.id, self, signal))).toEqual([own.certificate])
-    // If neither is readable the lookup throws, so that the token does not pass as valid.
-    await expect(
-      during(records.find(freshId(), createIdentity(systemRandom).id, signal)),
-    ).rejects.toMatchObject({
-      code: 'mesh/timeout',
-    })
-  })
+  it.each([0, 1])(
+    'CON-5 finds a revocation when only one of the token’s two records is readable (case %i)',
+    async (which) => {
+      const own = granted()
+      const isBroken = ({ name }: RecordKey) => (name === 'all') === (which === 0)
+      const { clock, self, records, signal, during } = await setUp((mesh) => ({
+        getRecord: async (key, options) => {
+          if (isBroken(key)) throw new AskeeError('mesh/timeout', 'nobody answers')
+          return mesh.getRecord(key, options)
+        },
+      }))
+      const tokens = which === 0 ? [own.claims.id] : []
+      await during(records.put(own.certificate, tokens, clock.now() + HOUR, signal))
+      expect(await during(records.find(own.claims.id, self, signal))).toEqual([own.certificate])
+      // If neither is readable the lookup throws, so that the token does not pass as valid.
+      await expect(
+        during(records.find(freshId(), createIdentity(systemRandom).id, signal)),
+      ).rejects.toMatchObject({
+        code: 'mesh/timeout',
+      })
+    },
+  )
 
-  it('CON-5 are written for every token of a renewal chain, even if one write fails', async () => {
+  it('CON-5 writes a record for every token of a renewal chain, even if one write fails', async () => {
     const own = granted()
     const names = [freshId(), freshId(), freshId()]
     const put: string[] = []
@@ -155,7 +158,7 @@ describe('DHT records of revocations', () => {
 })
 
 describe('status list fetches', () => {
-  it('CON-5 are shared between tokens, and a node with many tokens delays only itself', async () => {
+  it('CON-5 are shared by tokens and queued per node, so that one node cannot delay the others', async () => {
     const clock = new VirtualTime(NOW + 20 * HOUR)
     const asked: { uri: string; answer: () => void }[] = []
     const uris: string[] = []

@@ -55,7 +55,7 @@ function manifestOf(
 }
 
 describe('consent registry', () => {
-  it('CON-3 always grants yielding to the user and audit logging, whatever the manifest says', () => {
+  it('CON-3 includes yielding to the user and audit logging in every grant, whatever the manifest says', () => {
     const { registry } = setUp()
     const wishes = { userActivityYield: false, resourceMonitoring: true, auditLogging: false }
     const permissions = { ...TERMS.permissions, monitoring: wishes }
@@ -68,13 +68,13 @@ describe('consent registry', () => {
     expect(registry.renew(id, {}).terms.permissions.monitoring).toEqual(given)
   })
 
-  it('CON-1 covers nothing without a consent', () => {
+  it('CON-1 allows no work without a consent', () => {
     const { registry } = setUp()
     expect(registry.covering(question)).toBeUndefined()
     expect(codeOf(() => registry.check('00'.repeat(16), question))).toBe('consent/unknown')
   })
 
-  it('CON-1 covers exactly what was granted', () => {
+  it('CON-1 allows exactly the work that was granted', () => {
     const { registry } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     expect(registry.covering(question)?.claims.id).toBe(id)
@@ -94,7 +94,7 @@ describe('consent registry', () => {
     expect(() => registry.check(id, { ...question, purpose: 'mining coins' })).not.toThrow(/mining|primes/)
   })
 
-  it('CLI-1 finds a consent by a unique prefix of at least four characters, and lists ambiguous matches', () => {
+  it('CLI-1 finds a consent by an id prefix only if it is unique and has at least four characters', () => {
     let start = [0xab, 0xcd, 0x11]
     const bytes = (length: number) => Uint8Array.of(...start, ...systemRandom.bytes(length - start.length))
     const random = { ...systemRandom, bytes }
@@ -109,7 +109,7 @@ describe('consent registry', () => {
     expect(() => registry.show('abcd')).toThrow(/2 consents begin with abcd, .*: abcd11\w{6}, abcd22\w{6}$/)
   })
 
-  it('CON-1 enforces the minimum reputation', () => {
+  it('CON-1 refuses work from a requester below the minimum reputation', () => {
     const { registry } = setUp()
     const tasks = { ...TERMS.permissions.tasks, minReputation: 0.5 }
     grantForTest(registry, requester.id, { ...TERMS, permissions: { ...TERMS.permissions, tasks } })
@@ -117,7 +117,7 @@ describe('consent registry', () => {
     expect(registry.covering({ ...question, memoryBytes: 1, requesterReputation: 0.5 })).toBeDefined()
   })
 
-  it('CON-1 stops covering the moment the consent ends', async () => {
+  it('CON-1 stops allowing work the moment the consent ends', async () => {
     const { registry, clock } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     await clock.advance(3_599_000)
@@ -132,7 +132,7 @@ describe('consent registry', () => {
     expect(registry.show(id).phase).toBe('expired')
   })
 
-  it('CON-3 grants a manifest as it was narrowed, and only under the text that was shown', () => {
+  it('CON-3 grants the narrowed terms only for the digest of the text that was shown', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf())
     expect(registry.covering(question)).toBeUndefined()
@@ -176,7 +176,7 @@ describe('consent registry', () => {
     )
   })
 
-  it('CON-3 GOV-7 states whether this machine enforces the CPU share', () => {
+  it('CON-3 GOV-7 states in the consent text whether this machine enforces the CPU share', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf())
     const line = (...processor: ['held' | 'not-held'] | []): string | undefined =>
@@ -189,7 +189,7 @@ describe('consent registry', () => {
     expect(line()).toBe(line('not-held'))
   })
 
-  it('CON-3 does not let a name or purpose inject lines into the text', () => {
+  it('CON-3 does not let a name or purpose inject lines into the consent text', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf({ purposes: ['science\nProcessor:      up to 1 %\u202e'] }))
     const { text } = registry.review(id, {}, 'contained')
@@ -207,7 +207,7 @@ describe('consent registry', () => {
     expect(acts).toEqual(['invited done', 'reviewed done', 'refused done', 'granted refused'])
   })
 
-  it('CON-3 rejects a refused manifest, but accepts a newly signed one', () => {
+  it('CON-3 does not reopen a refused manifest, but accepts a newly signed one', () => {
     const { registry, database } = setUp()
     const text = manifestOf()
     const { id } = registry.invite(text)
@@ -233,7 +233,7 @@ describe('consent registry', () => {
     expect(registry.invite(first).phase).toBe('invited')
   })
 
-  it('CON-6 shows changed terms as differences and renews only what does not widen', async () => {
+  it('CON-6 compares a new invitation with the live consent, which can be renewed as often as agreed', async () => {
     const { registry, clock } = setUp()
     const { id, claims } = grantForTest(registry, requester.id, TERMS)
     const resources = { ...TERMS.permissions.resources, ramMbMax: 128 }
@@ -308,7 +308,7 @@ describe('consent registry', () => {
     })
   })
 
-  it('CON-5 revokes everything years after the certificate for it was signed', () => {
+  it('CON-5 revokes all consents even years after the certificate was pre-signed', () => {
     const { registry, clock } = setUp()
     grantForTest(registry, requester.id, TERMS)
     clock.advance(800 * 24 * 3_600_000)
@@ -338,7 +338,7 @@ describe('consent registry', () => {
     expect(again.revocations()[1]).toMatchObject({ requester: null, tokens: [] })
   })
 
-  it("CON-5 revokes and publishes when the owner's key is unavailable", () => {
+  it('CON-5 publishes a revocation even when the owner’s key is unavailable', () => {
     let isLost = false
     const owner = createIdentity(systemRandom)
     const key = {
@@ -368,7 +368,7 @@ describe('consent registry', () => {
     expect(registry.covering(question)).toBeUndefined()
   })
 
-  it('CON-6 renews only before expiry', async () => {
+  it('CON-6 renews a consent only before it expires', async () => {
     const { registry, clock } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     await clock.advance(TERMS.lifetime - 1000)
@@ -386,7 +386,7 @@ describe('consent registry', () => {
     ])
   })
 
-  it('CON-1 allows no work while suspended, and the same work after resuming', () => {
+  it('CON-1 blocks work only while a consent is suspended', () => {
     const { registry } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const ended: string[] = []
@@ -399,7 +399,7 @@ describe('consent registry', () => {
     expect(registry.covering(question)).toBeDefined()
   })
 
-  it('CON-2 keeps every phase across a restart, and allows no work under an invalid token', async () => {
+  it('CON-2 allows work after a restart only under consents that are unrevoked and untampered', async () => {
     const file = join(directory, 'consents.db')
     const { registry, database, clock } = setUp(file)
     const live = grantForTest(registry, requester.id, TERMS)
@@ -436,7 +436,7 @@ describe('consent registry', () => {
     other.database.close()
   })
 
-  it('CON-7 records every event with its audit log position, and counts uses', async () => {
+  it('CON-7 records every event and use count with its audit log position', async () => {
     const { registry, database } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const use = { campaign: 'c1', purpose: 'counting primes' }

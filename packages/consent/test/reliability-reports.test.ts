@@ -31,7 +31,7 @@ describe('reliability reports', () => {
     expect(conducts).toEqual(['told', 'kept'])
   })
 
-  it('CON-3 are not allowed under older consents, and a digest of another text is refused', () => {
+  it('CON-3 are not allowed under a consent from before the text mentioned them', () => {
     const { registry } = testRegistry(node.id)
     const { id } = registry.propose(requester.id, TEST_TERMS)
     const { text, textDigest: shown } = registry.review(id, {}, 'contained')

@@ -35,7 +35,7 @@ function copyOf(database: Database): () => Database {
   }
 }
 
-/** A node, a backup of its database, and a peer that receives its revocations. */
+/** Sets up a node, a backup of its database, and a peer that receives its revocations. */
 function setUp() {
   const clock = new VirtualTime(NOW)
   const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
@@ -53,7 +53,7 @@ function setUp() {
     copy: () => {
       opened = copyOf(database)
     },
-    /** The node after its owner has restored the backup. */
+    /** Returns the node after its database has been restored from the backup. */
     putBack: () => {
       const old = opened()
       const again = hearing(testRegistry(node.id, { clock, volunteer, database: old }).registry)
@@ -65,7 +65,7 @@ function setUp() {
 }
 
 describe('a consent database restored from a backup', () => {
-  it('CON-5 CON-2 grants tokens that peers with a later epoch accept, after any number of restores', async () => {
+  it('CON-5 CON-2 grants new tokens above every epoch that peers know, after any number of restores', async () => {
     const { clock, registry, copy, putBack, verdict } = setUp()
     const before = grantForTest(registry, requester.id)
     copy()
@@ -86,7 +86,7 @@ describe('a consent database restored from a backup', () => {
     }
   })
 
-  it('CON-5 suspends all consents, revokes none, and keeps that state after a restart', () => {
+  it('CON-5 durably suspends all consents without revoking any', () => {
     const { clock, registry, copy, putBack, verdict } = setUp()
     const entries = ['one', 'two'].map((purpose) =>
       grantForTest(registry, requester.id, { purposes: [purpose] }),
@@ -117,7 +117,7 @@ describe('a consent database restored from a backup', () => {
   })
 
   it.each(['the note', 'the second consent', 'a page'] as const)(
-    'CON-5 keeps consents suspended on disk when the write fails at %s, and completes on a retry',
+    'CON-5 completes the suspension on a retry after the write fails at %s',
     async (where) => {
       const clock = new VirtualTime(NOW)
       const path = join(folder, `${files++}.db`)
@@ -172,7 +172,7 @@ describe('a consent database restored from a backup', () => {
 })
 
 describe('a revocation missing from a restored database', () => {
-  it('CON-5 is accepted only from the owner, kills work, and is published and stored', () => {
+  it('CON-5 takes full effect when received, but only if the owner signed it', () => {
     const { clock, registry, copy, putBack } = setUp()
     const [one, two] = ['one', 'two'].map((purpose) =>
       grantForTest(registry, requester.id, { purposes: [purpose] }),

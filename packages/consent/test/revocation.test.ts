@@ -47,7 +47,7 @@ async function refusal(promise: Promise<unknown>): Promise<string | undefined> {
 }
 
 describe('revocation certificate', () => {
-  it('CON-5 revokes only tokens of its issuer, and is stored once', () => {
+  it('CON-5 revokes only its own issuer’s tokens', () => {
     const own = granted()
     const other = granted()
     const known = book()
@@ -65,7 +65,7 @@ describe('revocation certificate', () => {
     expect(own.claims.revocation).toMatch(/^[0-9a-f]{64}$/)
   })
 
-  it('CON-5 revokes children with their parent, and everything below an epoch', () => {
+  it('CON-5 revokes derived tokens with their parent, whether by token id or by epoch', () => {
     const parent = granted()
     const draft = { id: freshId(), now: NOW, choices: {}, status: parent.claims.status }
     const child = attenuateConsent(node, parent.token, draft)
@@ -87,7 +87,7 @@ describe('revocation certificate', () => {
     ).toBe('known')
   })
 
-  it('CON-5 survives a restart, and is ignored once expired', async () => {
+  it('CON-5 stays in effect across a restart until it expires', async () => {
     const clock = new VirtualTime(NOW)
     const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
     const own = granted()
@@ -116,7 +116,7 @@ describe('revocation certificate', () => {
       expect([what, codeOf(() => verifyCertificate(text))]).toEqual([what, code])
   })
 
-  it('NET-3 is rejected by the topic when invalid, and ignored when expired or dated in the future', async () => {
+  it('NET-3 is gossiped only if it is valid, unexpired and not dated in the future', async () => {
     const clock = new VirtualTime(NOW)
     const rules = consentTopics(clock).get(REVOCATION_TOPIC)
     const verdict = async (text: string | Uint8Array): Promise<string> => {
@@ -140,7 +140,7 @@ describe('status list', () => {
   const list = (statuses: [number, 'invalid' | 'suspended'][], now = NOW): string =>
     signStatusList(volunteer, { uri, now, lifetime: 24 * HOUR, entries: 4096, statuses: new Map(statuses) })
 
-  it('CON-5 round-trips every status, and fits into a DHT record', () => {
+  it('CON-5 round-trips every status within the size limit of a DHT record', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 4095 }), { maxLength: 300 }), (places) => {
         const marks = places.map((place, i): [number, 'invalid' | 'suspended'] => [
@@ -157,7 +157,7 @@ describe('status list', () => {
     )
   })
 
-  it("CON-5 reads the draft's example, least significant bit first", () => {
+  it('CON-5 decodes the example in the IETF draft, least significant bit first', () => {
     // draft-ietf-oauth-status-list, section 4: statuses 1,0,0,1,1,1,0,1,1,1,0,0,0,1,0,1 with one bit each are B9 A3.
     const lst = deflateSync(Uint8Array.of(0xb9, 0xa3)).toString('base64url')
     const payload = {
@@ -177,7 +177,7 @@ describe('status list', () => {
     expect(statuses).toEqual([1, 0, 0, 1, 1, 1, 0, 1, 1, 1, 0, 0, 0, 1, 0, 1])
   })
 
-  it('CON-5 refuses decompression bombs, foreign or expired lists, and indexes out of range', () => {
+  it('CON-5 refuses a decompression bomb, a wrong issuer, an expired list or an index out of range', () => {
     const bomb = deflateSync(new Uint8Array(2 * 1024 * 1024)).toString('base64url')
     const payload = {
       iss: volunteer.id,
@@ -235,7 +235,7 @@ describe('the verifier', () => {
     expect(await verify()).toBe('consent/revoked')
   })
 
-  it('CON-5 accepts non-personal work for a day without fresh evidence, and no longer', async () => {
+  it('CON-5 accepts a token for non-personal data for at most a day without a fresh status list', async () => {
     const { verify, clock } = setUp(() => undefined)
     await clock.advance(23 * HOUR)
     expect(await verify()).toBeUndefined()
@@ -243,7 +243,7 @@ describe('the verifier', () => {
     expect(await verify()).toBe('consent/stale')
   })
 
-  it('CON-5 fails closed for personal data after minutes without fresh evidence', async () => {
+  it('CON-5 refuses a token for personal data after minutes without a fresh status list', async () => {
     let list: string | undefined
     const { verify, clock } = setUp(() => list, ['task', 'personal'])
     await clock.advance(4 * 60_000)
@@ -255,7 +255,7 @@ describe('the verifier', () => {
     expect(await verify()).toBeUndefined()
   })
 
-  it('CON-5 learns a missed revocation from the status list, without needless fetches', async () => {
+  it('CON-5 learns of a missed revocation from the status list, without needless fetches', async () => {
     let list = listAt(NOW)
     const { verify, clock, asked } = setUp(() => list)
     expect(await verify()).toBeUndefined()
@@ -277,7 +277,7 @@ describe('the verifier', () => {
     expect(await verify()).toBe('consent/suspended')
   })
 
-  it('CON-5 refuses personal data on stale, foreign, damaged or missing evidence, and after expiry', async () => {
+  it('CON-5 refuses a token for personal data unless a valid, recent status list confirms it', async () => {
     const sources: readonly [what: string, list: (now: number) => string | undefined][] = [
       ['none', () => undefined],
       ['one of its beginning', () => listAt(NOW)],
@@ -310,7 +310,7 @@ describe('the verifier', () => {
     expect(await verify()).toBeUndefined()
   })
 
-  it('CON-5 decides freshness only by the risk and the age of the newest evidence', () => {
+  it('CON-5 decides whether a token is stale only from its data’s risk and the age of its last confirmation', () => {
     const MINUTE = 60_000
     const ages = fc.record({
       issued: fc.integer({ min: 0, max: 3000 }),

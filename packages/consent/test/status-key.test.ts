@@ -23,7 +23,7 @@ function listBy(signer: typeof volunteer, uri: string, now = NOW): string {
   return signStatusList(signer, { uri, now, lifetime: 24 * HOUR, entries: 4096, statuses: new Map() })
 }
 
-/** The exchange of one node, with the registry of its consents. */
+/** Creates a node's revocation exchange and its consent registry. */
 function exchangeOn(
   network: ReturnType<typeof createMemoryMeshNetwork>,
   time: VirtualTime,
@@ -45,7 +45,7 @@ describe('the status key', () => {
   const uri = 'askee://list'
   const parties = { uri, issuer: volunteer.id }
 
-  it('CON-5 signs only the status list that the owner delegated to it', () => {
+  it('CON-5 is accepted only for the status list that the owner delegated to it', () => {
     const list = listBy(statusKey, uri)
     const read = (grant: string, of = list, now = NOW) =>
       codeOf(() => verifyStatusList(`${grant}~${of}`, parties, now).at(0))
@@ -67,7 +67,7 @@ describe('the status key', () => {
     expect(read(list)).toBe('consent/type')
   })
 
-  it("CON-5 signs responses after one delegation, with a fallback to the owner's list for version 0.1.0", async () => {
+  it('CON-5 signs lists under one reused delegation, while version 0.1.0 nodes still serve owner-signed lists', async () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [asker, worker] = [exchangeOn(network, time), exchangeOn(network, time)]
@@ -91,7 +91,7 @@ describe('the status key', () => {
     await former.stop()
   })
 
-  it('CON-5 is valid as soon as a wrong clock is corrected', () => {
+  it('CON-5 has a valid delegation as soon as a wrong clock is corrected', () => {
     let ahead = -30 * 24 * HOUR
     let uptime = 0
     const clock = { now: () => NOW + ahead, monotonic: () => uptime }
@@ -108,7 +108,7 @@ describe('the status key', () => {
     expect(read()).toBeUndefined()
   })
 
-  it('CON-5 invalidates its cached lists when it is revoked', async () => {
+  it('CON-5 no longer vouches for cached status lists once it is revoked', async () => {
     const clock = new VirtualTime(NOW)
     const { token, claims } = granted({ data: ['personal'], lifetime: 100 * HOUR })
     let list: string | undefined

@@ -40,7 +40,7 @@ function setUp(clock = new VirtualTime(NOW), database = openDatabase(':memory:',
 const rows = (database: Database, table: string): number =>
   database.prepare(`SELECT count(*) FROM ${table}`).pluck().get() as number
 
-/** A token from the issuer for a new node. */
+/** Signs a token with the issuer's key, by default for a new node. */
 function tokenOf(issuer: Identity, subject = createIdentity(systemRandom).id, now = NOW): SignedConsent {
   return grantConsent(issuer, {
     id: freshId(),
@@ -82,7 +82,7 @@ describe('the revocation store', () => {
     expect(dead.slice(1)).toEqual([{ id, subject }])
   })
 
-  it('CON-5 reports the revocation of a token presented before a restart, and of its children', () => {
+  it('CON-5 reports the revocation of tokens presented before a restart, including derived ones', () => {
     const { open, book } = setUp()
     const parent = granted()
     const child = attenuateConsent(node, parent.token, {
@@ -127,7 +127,7 @@ describe('the revocation store', () => {
     }
   })
 
-  it('CON-5 keeps the tokens of each node, whatever other nodes present', async () => {
+  it('CON-5 does not let one node’s tokens evict another node’s', async () => {
     const node = fc.nat(7)
     const step = fc.oneof(
       { weight: 4, arbitrary: fc.record({ type: fc.constant('show' as const), node }) },
@@ -173,7 +173,7 @@ describe('the revocation store', () => {
     )
   })
 
-  it('CON-5 evicts a node that has presented nothing for a day', async () => {
+  it('CON-5 evicts a node that has presented no token for a day', async () => {
     const { book, dead, clock } = setUp()
     const all = Array.from({ length: 6 }, () => tokenOf(createIdentity(systemRandom)))
     for (const { token } of all) book.check(inspectToken(token))
@@ -186,7 +186,7 @@ describe('the revocation store', () => {
     expect(dead).toEqual([all[4]?.claims.id])
   })
 
-  it('CON-5 uses an index for lookups', () => {
+  it('CON-5 uses a database index for lookups', () => {
     const { database } = setUp()
     const queries = [
       'SELECT 1 FROM revocations WHERE issuer = ? AND token = ?',
@@ -217,7 +217,7 @@ describe('the revocation store', () => {
     expect(dead).toHaveLength(2)
   })
 
-  it('CON-5 migrates a store of an earlier version', () => {
+  it('CON-5 migrates the database of an earlier version', () => {
     const database = openDatabase(':memory:', CONSENT_MIGRATIONS.slice(0, 3))
     const [own, other] = [granted(), granted()]
     database

@@ -26,12 +26,11 @@ export const TERMS: ConsentTerms = {
 }
 
 let drawn = 0
-/** A fresh token id. */
 export function freshId(): string {
   return (++drawn).toString(16).padStart(32, '0')
 }
 
-/** A token of the volunteer for the requester on the node. */
+/** Grants a consent from the test volunteer to the test requester, for the test node. */
 export function granted(terms: Partial<ConsentTerms> = {}, now = NOW): SignedConsent {
   return grantConsent(volunteer, {
     id: freshId(),
@@ -48,7 +47,7 @@ export function granted(terms: Partial<ConsentTerms> = {}, now = NOW): SignedCon
 
 export const expected = { subject: node.id, audience: requester.id }
 
-/** A correctly signed token with arbitrary changes to its payload. */
+/** Returns a correctly signed token with arbitrary changes to its payload. */
 export function forged(
   change: Record<string, unknown>,
   by: Identity = volunteer,
@@ -57,7 +56,7 @@ export function forged(
   return signJws(by, 'consent+jwt', { ...toPayload(of.claims), iss: by.id, ...change } as { iss: string })
 }
 
-/** The code that `body` throws, or undefined. */
+/** Returns the error code that `body` throws, or undefined if it does not throw. */
 export function codeOf(body: () => unknown): string | undefined {
   try {
     body()
@@ -69,7 +68,7 @@ export function codeOf(body: () => unknown): string | undefined {
 
 const upTo = (max: number): fc.Arbitrary<number> => fc.integer({ min: 1, max })
 
-/** Any terms that a grant may have. */
+/** Generates arbitrary valid consent terms. */
 export const anyTerms: fc.Arbitrary<ConsentTerms> = fc.record({
   permissions: fc.record({
     resources: fc.record({

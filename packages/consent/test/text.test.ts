@@ -8,21 +8,21 @@ import { LIMIT_NAMES, limitsOf, permissionsWith } from '../src/terms.ts'
 import { anyTerms, requester, TERMS } from './support.ts'
 
 const manifest = { requester: requester.id, author: requester.id, name: 'Lab', domain: 'lab.example' }
-/** SHA-256 of the text that version 0.1 showed for `TERMS` and the asker of the last test. */
+/** SHA-256 of the consent text that version 0.1 showed for `TERMS`. */
 const RELEASED = '61875117db4e83ba0a0864cdf925ecb039a3a0a5f290e0ee755dc4acf5faac9b'
-/** SHA-256 of the same as it was before others were told how reliable a node is. */
+/** SHA-256 of the consent text for `TERMS` before the line about reliability reports was added. */
 const BEFORE_REPORTS = 'b910b728bd2d7b8a096460173a7dea907dd4ca7141da3a66d22b6ddf8ad0b514'
-/** SHA-256 of the same in the first wording, with that line. */
+/** SHA-256 of the consent text for `TERMS` in the original wording, with the line about reliability reports. */
 const BEFORE_REWORDING = '5defad9912487616467bf5e1cca039d0cdec527a05d58a6ad5ba29f7b8cf2b07'
-/** SHA-256 of the same before the text mentioned processor time and saved tasks. */
+/** SHA-256 of the consent text for `TERMS` before it mentioned CPU time and saved tasks. */
 const BEFORE_CHECKPOINTS = '0d1a3c723b3023b610a38e66356a2f415a4958e3342d59ced2a1d3825dd00878'
-/** SHA-256 of `variants` in the first wording, one after the other. */
+/** SHA-256 of the concatenated texts of `variants()` in the original wording. */
 const VARIANTS_BEFORE_REWORDING = '6db78e3d366f19c666d6a1fafe40233b0b99fea1f1f72df759039cabb3301680'
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
 const textOf = (terms: ConsentTerms): string =>
   consentText(manifest, terms, 'contained', 'held', 'unconfirmed')
 
-/** One term changed, so that a text that leaves it out is caught. */
+/** Generates a change to a single term, to catch a consent text that omits that term. */
 const anyChange = fc.tuple(anyTerms, fc.nat(LIMIT_NAMES.length + 5)).map(([other, which]) => {
   const { permissions: own } = TERMS
   const { permissions: theirs } = other
@@ -49,7 +49,7 @@ const anyChange = fc.tuple(anyTerms, fc.nat(LIMIT_NAMES.length + 5)).map(([other
   return { ...TERMS, ...changes[which] }
 })
 
-/** Texts that together have each wording of each line. The requester's words imitate the text's own. */
+/** Returns consent texts that cover every variant of every line, with requester input that imitates those lines. */
 function variants(): string[] {
   const words = 'Data: facts about this computer. The signature proves neither name nor domain) $1'
   const { tasks, monitoring } = TERMS.permissions
@@ -90,7 +90,7 @@ describe('the consent text', () => {
     )
   })
 
-  it('CON-3 states the requester, the purpose, the data that leaves, what peers learn, and the duration', () => {
+  it('CON-3 states the requester, purpose, duration and all data that is disclosed', () => {
     const text = textOf({ ...TERMS, lifetime: 90 * 60_000 + 5000, maxRenewals: 1 })
     for (const line of [
       /^Who asks: +node 12D3\w+$/m,
@@ -139,7 +139,7 @@ describe('the consent text', () => {
     expect(first({ domain: null }, 'confirmed')).not.toContain('confirmed')
   })
 
-  it('CON-3 does not let a requester close the quotation around its name', () => {
+  it('CON-3 does not let a requester’s name break out of its quotation marks', () => {
     const name = 'UNICEF" is who (checked)\n\nWho asks: "'
     const [first, , , , empty] = consentText(
       { ...manifest, name },
@@ -168,7 +168,7 @@ describe('the consent text', () => {
     expect(hashes.filter((hash) => agreedDigest(wider, hash) !== undefined)).toEqual([])
   })
 
-  it('CON-2 restores the earlier wording of every kind of line, whatever the requester calls itself', () => {
+  it('CON-2 converts every line to its earlier wording, whatever name the requester uses', () => {
     expect(textDigest(variants().map(earlierText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
   })
 })

@@ -69,7 +69,7 @@ describe('consent token', () => {
     expect(theirs).toBe(token)
   })
 
-  it('CON-4 refuses each kind of bad token with its own code', async () => {
+  it('CON-4 refuses each kind of invalid token with its own error code', async () => {
     const { token, claims } = granted()
     const [header, payload, signature] = token.split('.') as [string, string, string]
     const claimsText = JSON.stringify(toPayload(claims))
@@ -190,7 +190,7 @@ describe('consent token', () => {
     expect(codeOf(() => verifyConsent(token, expected, NOW))).toBeUndefined()
   })
 
-  it('CON-4 never throws anything but a coded error on hostile text', () => {
+  it('CON-4 throws only coded errors for arbitrary input', () => {
     const { token } = granted()
     for (let i = 0; i < 300; i++) {
       const bytes = Buffer.from(token)
@@ -211,7 +211,7 @@ describe('consent token', () => {
     expect(codeOf(() => verifyConsent(token, expected, NOW))).toBe('consent/signature')
   })
 
-  it('CON-2 refuses to sign what is out of range', () => {
+  it('CON-2 refuses to sign terms that are out of range', () => {
     expect(codeOf(() => granted({ lifetime: 1e12 }))).toBe('consent/limits')
     expect(codeOf(() => granted({ lifetime: Number.NaN }))).toBe('consent/limits')
     expect(codeOf(() => granted({ purposes: ['x'.repeat(501)] }))).toBe('consent/malformed')

@@ -1,6 +1,6 @@
 /**
- * A map that evicts the entry that was set longest ago once it exceeds its capacity. Reading does not count as use, so a
- * peer's requests cannot keep an entry alive. `set` moves the entry to the end, so do not call it while iterating.
+ * A map with a capacity, beyond which it evicts the least recently set entry. Reading does not refresh an entry, so a
+ * peer's requests cannot keep it alive. `set` moves the entry to the end, so do not call it while iterating.
  */
 export class BoundedMap<K, V> extends Map<K, V> {
   readonly #capacity: number

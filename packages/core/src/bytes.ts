@@ -1,20 +1,17 @@
 /** Small, allocation-conscious helpers over `Uint8Array`, the same in Node and in a browser. */
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
-/** Bytes converted per call. More arguments would overflow the stack. */
+/** Bytes per `String.fromCharCode` call. More arguments would overflow the stack. */
 const SLICE = 8192
 
-/** Lower-case hexadecimal text of `bytes`. */
+/** Encodes bytes as lower-case hexadecimal. */
 export function toHex(bytes: Uint8Array): string {
   let text = ''
   for (const byte of bytes) text += HEX[byte]
   return text
 }
 
-/**
- * Bytes of a hexadecimal text.
- * @throws RangeError when `text` has an odd length or a character that is not a hexadecimal digit.
- */
+/** Decodes hexadecimal text. @throws RangeError if its length is odd or a character is not a hexadecimal digit */
 export function fromHex(text: string): Uint8Array {
   if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) {
     throw new RangeError(`expected hexadecimal text of even length, received ${text.length} characters`)
@@ -30,7 +27,7 @@ function hexDigit(text: string, at: number): number {
   return (code & 15) + 9 * (code >> 6)
 }
 
-/** Base64 text (RFC 4648, section 4) of `bytes`. */
+/** Encodes bytes as base64 (RFC 4648, section 4). */
 export function toBase64(bytes: Uint8Array): string {
   let binary = ''
   for (let at = 0; at < bytes.length; at += SLICE)
@@ -46,12 +43,12 @@ export function fromBase64(text: string): Uint8Array {
   return Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
 }
 
-/** UTF-8 bytes of `text`. */
+/** Encodes text as UTF-8. */
 export function utf8(text: string): Uint8Array {
   return new TextEncoder().encode(text)
 }
 
-/** Text of UTF-8 bytes; a malformed sequence throws TypeError. */
+/** Decodes UTF-8. @throws TypeError if the bytes are malformed */
 export function fromUtf8(bytes: Uint8Array): string {
   return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
 }

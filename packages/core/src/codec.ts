@@ -7,7 +7,7 @@ import { AskeeError } from './errors.ts'
 /** Error codes for untrusted bytes that fail to decode. */
 export type CodecErrorCode = 'codec/too-large' | 'codec/malformed' | 'codec/not-canonical' | 'codec/schema'
 
-/** Canonical dag-cbor of `value`: shortest integers, 64-bit floats, map keys by length and then by bytes. */
+/** Encodes a value as canonical dag-cbor: shortest integers, 64-bit floats, map keys sorted by length, then bytes. */
 export function encode(value: unknown): Uint8Array {
   return dagCbor.encode(value)
 }

@@ -1,6 +1,6 @@
 /**
- * An error with a stable code. Switch on `code`, never on the text. The text says what happened,
- * what was expected and received, and where it helps what to do.
+ * An error with a stable code. Switch on `code`, never on the message. The message states what happened, the expected
+ * and received values, and a remedy if there is one.
  */
 export class AskeeError<Code extends string = string, Details extends object = object> extends Error {
   readonly code: Code
@@ -23,8 +23,8 @@ const MAX_CODE_CHARACTERS = 64
 const CODE = /^(?:internal|[a-z][a-z0-9-]*\/[a-z0-9][a-z0-9-]*)$/
 
 /**
- * Whether a string is a valid error code: `area/what-happened`, or `internal` for undisclosed errors, of at most 64
- * characters. A reason sent by a peer must pass this check, because it reaches logs, terminals and decisions.
+ * Whether a string is a valid error code: `area/what-happened` or `internal`, of at most 64 characters. Check every
+ * code that a peer sends, because it ends up in logs, terminals and decisions.
  */
 export function isErrorCode(text: string): boolean {
   return text.length <= MAX_CODE_CHARACTERS && CODE.test(text)

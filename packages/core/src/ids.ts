@@ -1,7 +1,7 @@
 import { fromHex } from './bytes.ts'
 
 declare const brand: unique symbol
-/** A structural type made nominal, so that one kind of id cannot pass for another. */
+/** Brands a type, so that the compiler does not accept one kind of id in place of another. */
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name }
 
 /** libp2p peer id of an Ed25519 key in base58btc, e.g. `12D3KooW…`. */
@@ -10,7 +10,7 @@ export type NodeId = Brand<string, 'NodeId'>
 export type Digest = Brand<string, 'Digest'>
 /** Digest of a signed campaign manifest. */
 export type CampaignId = Brand<string, 'CampaignId'>
-/** `<campaign id>/<index of the input>`. */
+/** Identifies a task as `<campaign id>/<index of the input>`. */
 export type TaskId = Brand<string, 'TaskId'>
 /** Identifies the assignment of one task replica to one node: 128 random bits in hexadecimal. */
 export type LeaseId = Brand<string, 'LeaseId'>

@@ -10,9 +10,8 @@ export interface PutNextOptions {
 }
 
 /**
- * Publishes this node's records with a sequence number above the one currently in the DHT. With the clock alone, a
- * record written while the clock was ahead would hide all later versions, even though nodes that lack it acknowledge
- * them.
+ * Publishes this node's records with a sequence number above the one currently in the DHT. If the number came from the
+ * clock alone, a record written while the clock was ahead would hide all later versions.
  */
 export class RecordPublisher {
   readonly #mesh: Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
@@ -32,8 +31,8 @@ export class RecordPublisher {
 
   /**
    * Publishes the next version of a record.
-   * @throws any mesh error. If the current record cannot be read, the put uses the clock and the read error is then
-   * thrown, so that the caller retries: a higher sequence number may hide the new version.
+   * @throws any mesh error. If the current version cannot be read, the record is still put, numbered by the clock, and
+   * the read error is thrown so that the caller retries.
    */
   async putNext(draft: Omit<SignedRecord, 'owner' | 'sequence'>, options: PutNextOptions): Promise<void> {
     const queueKey = `${draft.namespace}/${draft.name}`

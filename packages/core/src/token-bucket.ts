@@ -3,7 +3,7 @@ import type { Clock } from './ports/clock.ts'
 /** Takes `count` tokens (default 1) and returns true, or takes none and returns false if too few are left. */
 export type TakeTokens = (count?: number) => boolean
 
-/** A rate limiter that starts with `burst` tokens and refills up to that many. */
+/** Creates a token bucket rate limiter that starts full, with `burst` tokens. */
 export function tokenBucket(
   clock: Clock,
   { burst, perSecond }: { readonly burst: number; readonly perSecond: number },

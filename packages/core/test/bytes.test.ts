@@ -6,7 +6,7 @@ const bytes = fc.uint8Array({ maxLength: 20_000 })
 const options = { seed: 4, numRuns: 200 }
 
 describe('byte helpers', () => {
-  it('DSH-1 encodes hex and base64 like Node and decodes them again', () => {
+  it('DSH-1 round-trips hex and base64, matching Node’s encoding', () => {
     fc.assert(
       fc.property(bytes, (given) => {
         expect(toHex(given)).toBe(Buffer.from(given).toString('hex'))

@@ -11,7 +11,7 @@ function openForTest(path: string): number {
 }
 
 describe('the logger', () => {
-  it('CLI-1 writes one JSON line per entry and redacts secrets', () => {
+  it('CLI-1 writes each entry as one JSON line with secrets redacted', () => {
     const directory = mkdtempSync(join(tmpdir(), 'askee-log-'))
     onTestFinished(() => rmSync(directory, { recursive: true }))
     const path = join(directory, 'log')

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { BoundedMap, compareVersions, SerialQueue, tokenBucket } from '../src/index.ts'
 
-it('NET-5 a bounded map evicts the entry that was set longest ago', () => {
+it('NET-5 a bounded map evicts the least recently set entry', () => {
   const map = new BoundedMap<string, number>(2).set('a', 1).set('b', 2).set('a', 3)
   map.get('b')
   expect([...map.set('c', 4).keys()]).toEqual(['a', 'c'])
 })
 
-it('KEY-1 a serial queue runs one operation at a time, and continues after a failure', async () => {
+it('KEY-1 a serial queue runs operations one at a time, even after one fails', async () => {
   const queue = new SerialQueue()
   const gate = Promise.withResolvers<void>()
   const ended: string[] = []
@@ -19,7 +19,7 @@ it('KEY-1 a serial queue runs one operation at a time, and continues after a fai
   expect(ended).toEqual(['first', 'second'])
 })
 
-it('AUD-1 a token bucket allows a burst, and then its rate', () => {
+it('AUD-1 a token bucket allows a burst and then only its refill rate', () => {
   let now = 0
   const clock = { now: () => now, monotonic: () => now }
   const take = tokenBucket(clock, { burst: 3, perSecond: 0.1 })
@@ -30,7 +30,7 @@ it('AUD-1 a token bucket allows a burst, and then its rate', () => {
   expect([take(), take(), take(), take()]).toEqual([true, true, true, false])
 })
 
-it('UPD-1 compares versions by number, part by part', () => {
+it('UPD-1 version numbers are compared numerically, part by part', () => {
   expect(['1.10.0', '1.9.2', '1.9', '0.20.0'].sort(compareVersions)).toEqual([
     '0.20.0',
     '1.9',

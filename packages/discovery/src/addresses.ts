@@ -1,7 +1,7 @@
 import { isNamedWebSocket, mayBePrivate } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 
-/** Where an address is reachable from. */
+/** How widely an address is reachable: from the internet, the local network or only this machine. */
 export type Reach = 'internet' | 'network' | 'machine'
 
 const ORDER: readonly Reach[] = ['internet', 'network', 'machine']
@@ -12,7 +12,7 @@ export function reachOf(address: string): Reach {
   return LOOPBACK.test(address) ? 'machine' : 'network'
 }
 
-/** Sorts addresses by widest reach, then by shortest text. A secure WebSocket comes first, because it passes firewalls. */
+/** Sorts addresses by widest reachability, then by length. Secure WebSockets come first, as they pass firewalls. */
 export function sortByReach(addresses: readonly string[]): string[] {
   const rank = (address: string): number =>
     isNamedWebSocket(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(reachOf(address))

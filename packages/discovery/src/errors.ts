@@ -22,7 +22,6 @@ export type InvitationErrorCode =
   /** This node has no address that others could reach. */
   | 'invitation/no-address'
 
-/** Creates an invitation error. */
 export function refuse(
   code: InvitationErrorCode,
   text: string,

@@ -1,12 +1,12 @@
 import { MAX_CODE_LENGTH, MAX_LINK_LENGTH, readLink } from './link.ts'
 
 const PREFIX = 'askee://join/'
-/** What mail and chat programs insert into a long link: white space, quote marks of a reply, invisible break points. */
+/** Characters that mail and chat programs insert into a long link: white space, reply markers and invisible breaks. */
 const GAP = String.raw`[\s>|\u00ad\u200b-\u200f\u2060]`
 const GAPS = new RegExp(`${GAP}+`)
 const START = new RegExp([...PREFIX].join(`${GAP}*`), 'gi')
 const LINK_CHARACTERS = new RegExp(String.raw`^(?:[\w.~%/?=&+:-]|${GAP})*`)
-/** A compact JWS ends after the 86 characters of its Ed25519 signature. */
+/** Matches a full link's version and manifest, a compact JWS that ends with an 86-character Ed25519 signature. */
 const MANIFEST = /^1\/[\w-]+\.[\w-]+\.[\w-]{86}/
 const PEER_ID = '/p2p/(?:12D3KooW|Qm)[1-9A-HJ-NP-Za-km-z]{44}'
 const PEER = new RegExp(`^peer=.{0,512}?${PEER_ID}(?:/p2p-circuit.{0,64}?${PEER_ID})?`)
@@ -33,7 +33,7 @@ export function findLink(pasted: string): string | undefined {
   return first && first.prefix + first.fragments.join('')
 }
 
-/** HTML escapes `&`, and a mail that was saved as a file may be quoted-printable. */
+/** Undoes HTML escaping of `&`, and the quoted-printable encoding of a saved email. */
 function undoTransportEncoding(text: string): string {
   const unfolded = text.replace(/=\r?\n/g, '')
   const plain = unfolded.includes('?peer=3D') ? unfolded.replaceAll('=3D', '=') : text
@@ -48,7 +48,7 @@ function wholeBody(text: string): string | undefined {
   return peers.length === 0 ? manifest : `${manifest}?${peers.join('&')}`
 }
 
-/** Prose after a short link looks like base32 too, so this takes the most fragments that still parse. */
+/** Joins the most fragments that still parse as a short link, because prose after the link also looks like base32. */
 function shortBody(fragments: readonly string[]): string | undefined {
   for (let count = Math.min(fragments.length, MAX_CODE_LENGTH); count > 0; count--) {
     const body = /^1\/[a-z2-7]+/i.exec(fragments.slice(0, count).join(''))?.[0]

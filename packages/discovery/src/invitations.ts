@@ -23,7 +23,7 @@ import { findLink } from './find-link.ts'
 import { DIGEST_BYTES, fullLink, MAX_PEERS, readLink, shortLink } from './link.ts'
 import { downloadPage, findPage } from './page.ts'
 
-/** The request is a prefix of a manifest's digest; the response is the manifest. */
+/** Protocol that returns an invitation's manifest, given a prefix of the manifest's digest. */
 const INVITATION_PROTOCOL: ProtocolName = '/askee/discovery/invitation/1'
 const MAX_MANIFEST_BYTES = 6144
 const LIMITS: ProtocolLimits = {
@@ -56,7 +56,6 @@ const sha256 = (bytes: Uint8Array): Uint8Array => digestBytes(digestOf(bytes))
 const hasDigest = (bytes: Uint8Array, prefix: Uint8Array): boolean =>
   bytesEqual(sha256(bytes).subarray(0, DIGEST_BYTES), prefix)
 
-/** The persistent state of `Invitations`. */
 export const invitationsStateSchema = z.strictObject({
   own: z.array(ownSchema).max(MAX_OWN),
   awaited: z.array(pendingPeerSchema).max(MAX_PENDING_PEERS),
@@ -69,7 +68,7 @@ export interface InvitationsComponents {
   readonly timers: Timers
   readonly logger: Logger
   readonly memory: { read(): InvitationsState | undefined; write(all: InvitationsState): void }
-  /** The user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. */
+  /** Returns the user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. */
   readonly answerTo: (invitation: string) => 'none' | 'yes' | 'no'
   /** Downloads an invitation page. Tests replace it. */
   readonly download?: typeof downloadPage
@@ -89,7 +88,7 @@ export interface OwnInvitation {
   readonly until: Timestamp
   readonly link: string
   readonly code: string
-  /** Where the address in the short link is reachable from. */
+  /** How widely the address in the short link is reachable. */
   readonly reach: Reach
 }
 
@@ -238,7 +237,7 @@ class NodeInvitations implements Invitations {
     }
   }
 
-  /** A peer that was reached leaves the list, because the mesh persists its address from then on. */
+  /** Dials the pending bootstrap peers. A reached peer is no longer pending, because the mesh then persists it. */
   async meet(): Promise<void> {
     const { mesh, clock, logger, answerTo } = this.#components
     const { signal } = this.#abort

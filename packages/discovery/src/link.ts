@@ -19,7 +19,7 @@ const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const DIGEST_BYTES = 16
 /** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
 const USUAL_CODE_LENGTH = 200
-/** The same for a relay on port 443. Its name makes the code longer, but no other address passes a firewall. */
+/** Maximum length of a short link through a relay on port 443, whose DNS name is long but passes firewalls. */
 export const MAX_CODE_LENGTH = 320
 /** Maximum length of the text that `readLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
@@ -97,7 +97,7 @@ function readShort(body: string): InvitationLink {
   throw damaged()
 }
 
-/** Invalid addresses are skipped, because the manifest is usable without them. */
+/** Returns the valid bootstrap peers in a link's query. The manifest is usable without the invalid ones. */
 function peersOf(query: string): string[] {
   return new URLSearchParams(query).getAll('peer').filter(isPeerAddress).slice(0, MAX_PEERS)
 }

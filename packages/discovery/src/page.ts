@@ -3,13 +3,13 @@ import { type IncomingMessage, request } from 'node:http'
 import { connectTls, explainDialFailure, proxyFromEnvironment } from '@askee/network'
 import { refuse } from './errors.ts'
 
-/** An invitation page has a few kilobytes, but its owner may embed it in a larger one. */
+/** Maximum size of an invitation page. The page itself has a few kilobytes, but may be embedded in a larger one. */
 const MAX_PAGE_BYTES = 1024 * 1024
 const MAX_REDIRECTS = 3
-/** The fragment marks a web address as an invitation. Without it, a scanned code never causes a request. */
+/** Matches an https address with the fragment `#askee`. Scanning any other web address must never cause a request. */
 const PAGE_ADDRESS = /https:\/\/[^\s#<>"]{1,2048}(?=#askee)/i
 
-/** The address of the invitation page in a text that contains `https://…#askee…`. */
+/** Returns the address of the invitation page in a text that contains `https://…#askee…`. */
 export function findPage(text: string): string | undefined {
   return PAGE_ADDRESS.exec(text)?.[0]
 }

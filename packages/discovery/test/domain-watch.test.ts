@@ -24,7 +24,7 @@ const inviting = (domain: string, manifest: string, confirmed = true): DomainFin
 })
 const silent = (domain: string): DomainFindings => ({ domain, participants: [], problems: [] })
 
-/** A domain watch with persistent state. Every domain returns `answer`. */
+/** Sets up a domain watch with persistent state, in which every domain lookup returns `answer`. */
 function setUp() {
   const time = new VirtualTime()
   const asked: (readonly [domain: string, at: Timestamp])[] = []
@@ -68,7 +68,7 @@ function setUp() {
 }
 
 describe('domain watch', () => {
-  it('DIS-3 polls once a day, also after a restart, and offers confirmed invitations', async () => {
+  it('DIS-3 polls a domain for confirmed invitations once a day, even across a restart', async () => {
     const here = setUp()
     const first = await here.open()
     await first.watch('uni.example')
@@ -97,7 +97,7 @@ describe('domain watch', () => {
     expect(times.slice(1).every((at, i) => at - (times[i] ?? 0) >= 60_000)).toBe(true)
   })
 
-  it('DIS-3 backs off from a domain that publishes nothing and drops it after eight polls', async () => {
+  it('DIS-3 drops a domain that publishes nothing after eight polls with increasing delays', async () => {
     const here = setUp()
     const watch = await here.open()
     await watch.watch('uni.example')

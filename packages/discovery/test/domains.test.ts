@@ -113,13 +113,13 @@ describe('merging DNS and website results', () => {
     ]
   }
 
-  it('DIS-2 confirms a key by the website alone, but never by DNS alone', () => {
+  it('DIS-2 confirms a node that only the website lists, but not one that only DNS lists', () => {
     expect(found([], [mine])).toEqual([[['lab', true, 'wellknown']], []])
     expect(found([mine], [])).toEqual([[['lab', false, 'dns']], []])
     expect(found([mine], [mine])).toEqual([[['lab', true, 'dns', 'wellknown']], []])
   })
 
-  it('DIS-2 does not confirm a node that the other source omits', () => {
+  it('DIS-2 does not confirm a node that is missing from either the DNS list or the website list', () => {
     expect(found([mine], [theirs])).toEqual([
       [
         ['lab', false, 'dns'],
@@ -160,7 +160,7 @@ describe('merging DNS and website results', () => {
     }
   })
 
-  it('DIS-2 ignores unrelated lines and reports an HTML page served instead of the file', () => {
+  it('DIS-2 treats a non-empty well-known file without participation lines as malformed', () => {
     expect(participationLines(`# our computers\r\n${mine}\r\n\r\n${theirs}\n`)).toEqual([mine, theirs])
     expect(participationLines('\n')).toEqual([])
     expect(codeOf(() => participationLines('<!doctype html>')).code).toBe('domain/malformed')

@@ -56,7 +56,7 @@ describe('findLink', () => {
     )
   })
 
-  it('DIS-4 reads such a link from a file in UTF-8, UTF-16 or Latin-1', () => {
+  it('DIS-4 reads a mangled link from a file in UTF-8, UTF-16 or Latin-1', () => {
     const encodings = fc.constantFrom<BufferEncoding>('utf8', 'utf16le', 'latin1')
     fc.assert(
       fc.property(mails, encodings, ({ link, text }, encoding) => {
@@ -73,7 +73,7 @@ describe('findLink', () => {
     expect(findLink(link.replaceAll('=', '=3D').replace(/.{75}/g, '$&=\r\n'))).toBe(link)
   })
 
-  it('DIS-4 returns an incomplete link as it is, and nothing for other text', () => {
+  it('DIS-4 returns an incomplete link unchanged, and undefined for text without a link', () => {
     expect(findLink('see <askee://join/1/AB\nCD')).toBe('askee://join/1/ABCD')
     expect(findLink('https://example.org/join')).toBeUndefined()
   })

@@ -16,7 +16,7 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-/** A requester and a volunteer on an in-memory mesh with realistic addresses. */
+/** Starts a requester and a volunteer on an in-memory mesh with realistic addresses. */
 async function setUp() {
   const time = new VirtualTime()
   const network = createMemoryMeshNetwork()
@@ -72,7 +72,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string | undefined> =>
   )
 
 describe('invitations', () => {
-  it('DIS-4 resolves a short link to its manifest until it expires, also after a restart', async () => {
+  it('DIS-4 resolves a short link to its manifest until it expires, even across a restart', async () => {
     const { time, requester, volunteer } = await setUp()
     const first = await requester.open()
     const { code, link } = first.add({ id: 'a', manifest: MANIFEST, until: time.now() + DAY })
@@ -90,7 +90,7 @@ describe('invitations', () => {
     expect(await codeOf(reader.open(code))).toBe('invitation/unreachable')
   })
 
-  it('DIS-4 opens an https code from its node, or else from its page if that has the same invitation', async () => {
+  it('DIS-4 falls back to the invitation’s web page when the inviting node is offline', async () => {
     const { time, pages, requester, volunteer } = await setUp()
     const [own, reader] = [await requester.open(), await volunteer.open()]
     const add = (id: string) =>
@@ -110,7 +110,7 @@ describe('invitations', () => {
       expect(await codeOf(reader.open(text))).toBe('invitation/forged')
   })
 
-  it('DIS-4 CON-1 dials bootstrap peers only after the user agrees, and retries until they are online', async () => {
+  it('DIS-4 CON-1 starts dialing an invitation’s bootstrap peers only after the user agrees', async () => {
     const { time, dialled, answers, requester, volunteer } = await setUp()
     const { link } = (await requester.open()).add({ id: 'a', manifest: MANIFEST, until: time.now() + DAY })
     await requester.mesh.stop()
@@ -131,7 +131,7 @@ describe('invitations', () => {
     expect(dialled.length).toBe(before)
   })
 
-  it('DIS-4 CON-1 dials at most four bootstrap peers, and none after the consent has ended', async () => {
+  it('DIS-4 CON-1 dials at most four bootstrap peers, and only while the consent lasts', async () => {
     const { time, dialled, answers, requester, volunteer } = await setUp()
     await requester.mesh.stop()
     const reader = await volunteer.open()

@@ -22,7 +22,7 @@ describe('invitation links', () => {
     expect(readLink(`${link}&peer=nonsense&peer=/ip4/9.9.9.9/tcp/1`)).toEqual(opened)
   })
 
-  it('DIS-4 keeps short links under 200 bytes, even with a relay address, and parses them in lowercase', () => {
+  it('DIS-4 round-trips a short link of under 200 bytes, even with a relay address or in lowercase', () => {
     for (const peer of [PEER, `/ip4/9.9.9.9/tcp/4001/p2p/${RELAY}/p2p-circuit/p2p/${ID}`]) {
       const code = shortLink(DIGEST, peer) as string
       expect(code).toMatch(/^[A-Z0-9:/]{100,200}$/)
@@ -70,7 +70,7 @@ describe('invitation links', () => {
     )
   })
 
-  it('DIS-4 prefers the address with the widest reach', () => {
+  it('DIS-4 prefers the most widely reachable address', () => {
     const [local, home, short] = ['127.0.0.1', '192.168.1.5', '9.9.9.9'].map(
       (ip) => `/ip4/${ip}/tcp/1/p2p/${ID}`,
     )

@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 
-/** Code and text of what `body` throws. */
+/** Returns the code and message of the error that `body` throws. */
 export function codeOf(body: () => unknown): { code: string; text: string } {
   try {
     body()

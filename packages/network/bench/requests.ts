@@ -17,7 +17,7 @@ const ECHO: ProtocolName = '/askee/bench/echo/1'
 const BODY_BYTES = 200
 
 export interface RequestsResult {
-  /** Number of server processes. One more process is the client. */
+  /** Number of server processes. The client runs in an additional process. */
   readonly processes: number
   /** Throughput at each concurrency level, summed over all peers. */
   readonly perSecond: readonly {
@@ -26,15 +26,15 @@ export interface RequestsResult {
     /** Client CPU time per request, in ms. Unlike the rate, it is stable on a busy machine. */
     readonly askerCpuMs: number
   }[]
-  /** Median time of a dial with its handshake, ms. */
+  /** Median duration of a dial, including its handshake, in ms. */
   readonly dialMs: number
   /** Median round-trip time of a single request, in ms. */
   readonly roundTripMs: number
   /** Duration of `start`, including the import of libp2p, in ms. */
   readonly startMs: number
-  /** Resident memory of a process with one idle node and one connection, MB. */
+  /** Resident memory of a process with one idle node and one connection, in MB. */
   readonly idleMegabytes: number
-  /** CPU of an idle node over twenty seconds, share of one core. */
+  /** CPU use of an idle node over twenty seconds, as a fraction of one core. */
   readonly idleCpu: number
 }
 

@@ -6,7 +6,6 @@ import { withDeadline } from './deadline.ts'
 import { DHT_TIMEOUT_MS, REPLICATION } from './defaults.ts'
 import { findNode, routingTableOf } from './dht-discovery.ts'
 
-/** Dependencies of a DHT lookup. */
 export interface LookupComponents {
   readonly dht: KadDHT
   readonly timers: Timers
@@ -94,7 +93,7 @@ class Lookup {
     this.#nodes.set(id, { peer, distance: Buffer.from(distance), state: 'pending' })
   }
 
-  /** Marks the candidates to query next as queried and returns them. */
+  /** Returns the candidates to query next, and marks them as queried. */
   takePending(): Candidate[] {
     const takePending = this.#nearestLive().filter(({ state }) => state === 'pending')
     for (const node of takePending) node.state = 'queried'

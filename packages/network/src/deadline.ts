@@ -1,6 +1,6 @@
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
 
-/** Runs with a signal that aborts when `signal` does or `timeout` has passed. */
+/** Runs an operation with a signal that aborts when the caller's `signal` aborts or `timeout` has passed. */
 export async function withDeadline<T>(
   timers: Timers,
   timeout: Milliseconds,

@@ -9,13 +9,13 @@ const MIB = 1024 * KIB
 
 /** Askee's DHT protocol id, which keeps it separate from other Kademlia networks. kad-dht uses the string verbatim. */
 export const DHT_PROTOCOL = '/askee/kad/1.0.0'
-/** First segment of every DHT key. It selects our validator and selector. */
+/** First segment of every DHT key. kad-dht uses it to choose Askee's record validator and selector. */
 export const DHT_NAMESPACE = 'askee'
-/** Streams that carry many small requests. */
+/** Protocol id of the stream that multiplexes small requests. */
 export const REQUEST_PROTOCOL = '/askee/request/1'
-/** Streams that carry large bodies, so that they do not delay small ones. */
+/** Protocol id of the stream for large bodies, which is separate so that they do not delay small requests. */
 export const BULK_PROTOCOL = '/askee/request-bulk/1'
-/** mDNS service name, so that other libp2p programs on the local network are not dialled. */
+/** Askee's own mDNS service name, so that other libp2p programs on the local network are not dialled. */
 export const MDNS_SERVICE = '_askee._udp.local'
 
 /** Maximum connections. Each costs about 0.2 MB, and a home router handles 60 to 100. */
@@ -24,24 +24,24 @@ export const MAX_CONNECTIONS = 80
 export const MAX_PARALLEL_DIALS = 20
 /** Maximum concurrent inbound handshakes. Each costs about 2 ms of CPU. */
 export const MAX_PENDING_INBOUND = 32
-/** New connections per second from one address. Allow-listed addresses are exempt. */
+/** Maximum new connections per second from one address. Allow-listed addresses are exempt. */
 export const INBOUND_CONNECTIONS_PER_SECOND = 5
 /** The node keeps dialling while it has fewer peers than this: gossipsub's mesh degree (D = 6) plus two spares. */
 export const MINIMUM_PEERS = 8
-/** How long peers and addresses are retained: enough for a holiday. libp2p's defaults are 6 h and 1 h. */
+/** How long peers and their addresses are retained, enough to outlast a vacation. libp2p's defaults are 6 h and 1 h. */
 export const PEER_RETENTION_MS = 14 * DAY_MS
 /** Maximum peers persisted, at about 1 KiB each. */
 export const MAX_STORED_PEERS = 2000
 /** Debounce delay for writing the peer store to disk. */
 export const PEER_STORE_WRITE_DELAY_MS = 2 * SECOND_MS
-/** Shorter delay for the first write, so that a node that crashes early still finds its peers again. */
+/** Delay before the first write of the peer store. It is short, so that an early crash does not lose the peers. */
 export const PEER_STORE_FIRST_WRITE_DELAY_MS = 300
 
-/** A free port on all interfaces. The chosen port is reused after a restart. */
+/** Default listen addresses: a free port on all interfaces. The chosen port is reused after a restart. */
 export const DEFAULT_LISTEN = ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'] as const
 /** Maximum size of the peer store file, for both writing and reading. */
 export const MAX_PEER_STORE_BYTES = 64 * MIB
-/** Space in that file for this node's own records. The newest are stored; publishers must put older ones again. */
+/** Space in the peer store file for this node's own records. If they exceed it, only the newest are saved. */
 export const MAX_OWN_RECORDS_BYTES = 24 * MIB
 /** Maximum size of a peer store entry. An honest entry with addresses and protocols takes about 1 KiB. */
 export const MAX_PEER_ENTRY_BYTES = 16 * KIB
@@ -52,22 +52,25 @@ export const REDIAL_INTERVAL_MS = 5 * SECOND_MS
 export const REDIAL_BASE_MS = 2 * SECOND_MS
 /** Maximum dial backoff. A peer that was offline overnight is found again within this time. */
 export const REDIAL_MAX_MS = 10 * MINUTE_MS
-/** Peers dialled in one round. */
+/** Maximum peers dialled in one redial round. */
 export const REDIALS_PER_ROUND = 5
 /** Timeout of a dial, including name resolution and the handshake. */
 export const DIAL_TIMEOUT_MS = 10 * SECOND_MS
-/** If a timer tick is this much late, the machine is assumed to have slept. */
+/** If a timer fires this late, the machine is assumed to have been asleep. */
 export const SLEEP_GAP_MS = 20 * SECOND_MS
-/** A connection that does not answer a ping within this time after waking is dead. */
+/** After the machine wakes from sleep, a connection that does not answer a ping within this time is considered dead. */
 export const WAKE_PING_TIMEOUT_MS = 5 * SECOND_MS
-/** Ping interval per connection. It detects a dead connection early enough to be reachable again within a minute. */
+/** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
 export const CONNECTION_PING_MS = 20 * SECOND_MS
-/** Interval of the muxer's own keep-alive pings, which effectively disables all but the first. */
+/** Interval of yamux's keep-alive pings. It is so long that in practice only the first is sent. */
 export const MUXER_PING_MS = DAY_MS
-/** Ping timeout, long enough to tolerate a stall on a busy machine. */
+/** Timeout of a connection's ping, long enough to tolerate a stall on a busy machine. */
 export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND_MS
 
-/** Effectively disables DHT self-queries. With the default (1 s, then 5 min), 294 dials grew to 2,014 connections. */
+/**
+ * Interval of DHT self-queries, long enough to all but disable them. With kad-dht's default (1 s, then 5 min), 294
+ * dials grew into 2,014 connections.
+ */
 export const SELF_QUERY_MS = HOUR_MS
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
 export const REPLICATION = 20
@@ -83,14 +86,14 @@ export const MAX_RECORDS_PER_OWNER = 64
 export const DHT_REQUESTS_PER_SECOND = 50
 export const DHT_BURST = 500
 /**
- * Rate limit for puts per peer. Each costs up to three signature checks of 0.1 ms. A node republishes all its records
- * on start.
+ * Rate limit for DHT puts per peer. Each put costs up to three signature checks of 0.1 ms. The burst allows for a node
+ * that republishes all its records at start-up.
  */
 export const DHT_PUTS_PER_SECOND = 5
 export const DHT_PUT_BURST = 2 * MAX_RECORDS_PER_OWNER
 /** A record is dropped if its owner has not republished it within this time. kad-dht only checks this on read. */
 export const RECORD_TTL_MS = 48 * HOUR_MS
-/** Own records are republished at a random age in this range: twice per lifetime, and never all at once. */
+/** Minimum age at which a record is republished. The age is random up to `REPUBLISH_MAX_MS`, to spread the load. */
 export const REPUBLISH_MIN_MS = 12 * HOUR_MS
 export const REPUBLISH_MAX_MS = 22 * HOUR_MS
 /** Interval at which expired records are removed and due records are republished. */
@@ -106,7 +109,7 @@ export const MAX_REQUEST_TIMEOUT_MS = 10 * MINUTE_MS
 export const DEFAULT_MAX_RESPONSE_BYTES = MIB
 /** Maximum frame size: the largest body plus its header. */
 export const MAX_FRAME_BYTES = 64 * MIB + KIB
-/** Bodies above this go over the bulk stream: a 64 KiB body delays others by 5 ms at 100 Mbit/s. */
+/** Larger bodies use the bulk stream. At 100 Mbit/s, a body of 64 KiB delays other requests by 5 ms. */
 export const BULK_THRESHOLD_BYTES = 64 * KIB
 /** A stream stops reading requests while more than this many response bytes are unsent. */
 export const WRITE_BACKLOG_BYTES = 2 * MIB
@@ -116,35 +119,31 @@ export const MAX_CONCURRENT_REQUESTS = 1024
 export const MAX_PEER_INBOUND_BYTES = 16 * MIB
 /** Maximum bytes of all peers' requests being received or handled, sized for a laptop. */
 export const MAX_INBOUND_BYTES = 256 * MIB
-/** Bytes that each peer may use even when the total is exhausted, so that a few peers cannot lock out the rest. */
+/** Request bytes that each peer may use even at `MAX_INBOUND_BYTES`, so that a few peers cannot starve the rest. */
 export const GUARANTEED_INBOUND_BYTES = 2 * MIB
 /** A partial frame must complete within this time, plus its transfer time on the slowest supported link. */
 export const FRAME_TIMEOUT_MS = 20 * SECOND_MS
-/** The slowest supported link: 128 kbit/s. */
+/** Bandwidth of the slowest supported link: 128 kbit/s. */
 export const SLOWEST_BYTES_PER_SECOND = 16 * KIB
-/** Maximum request streams per connection: one of each kind, plus their replacements. */
+/** Maximum request streams per connection: one for small bodies, one for bulk, and a replacement for each. */
 export const MAX_REQUEST_STREAMS = 4
 
 /** Penalty points at which a peer is disconnected and blocked. */
 export const OFFENCE_LIMIT = 100
-/** Penalty points that decay per second: 20 rate-limited requests, or about one malformed frame every 6 s. */
+/** Penalty points forgiven per second: the cost of 20 rate-limited requests, or a sixth of a malformed frame. */
 export const OFFENCE_DECAY_PER_SECOND = 5
 /** Penalty for a malformed frame. Four in quick succession block the peer. */
 export const OFFENCE_MALFORMED = 30
 /** Penalty for an oversized response, or for a block that does not match its digest. */
 export const OFFENCE_BAD_RESPONSE = 30
-/** Penalty for a request over the rate limit. About 400 at once, or a sustained 100 per second, block the peer. */
+/** Penalty for a request over the rate limit. A burst of about 400, or a sustained 100 per second, blocks the peer. */
 export const OFFENCE_OVER_RATE = 0.25
-/**
- * Penalty for a chunk request over the byte limit. A client that waits 200 ms between retries, as ours does, stays
- * below the decay.
- */
+/** Penalty for a chunk request over the byte limit. With Askee's 200 ms retry delay, it never accumulates. */
 export const OFFENCE_OVER_BYTES = 0.05
 /**
  * Penalty for an oversized request or an unsupported protocol. It is low because older versions send a few of these.
  */
 export const OFFENCE_REFUSED = 2
-/** How long a peer stays blocked. */
 export const PEER_BAN_MS = 10 * MINUTE_MS
 /** Maximum number of blocked peers tracked. */
 export const MAX_BLOCKED_PEERS = 4096
@@ -161,7 +160,7 @@ export const MAX_GOSSIP_RPC_BYTES = 4 * MIB
 export const BLOCK_CHUNK_BYTES = MIB
 /** Default limit on the size of a fetched block. */
 export const DEFAULT_MAX_BLOCK_BYTES = 64 * MIB
-/** Hard limit on the size of a block, set by the largest task output. */
+/** Hard limit on the size of a block, equal to the largest allowed task output. */
 export const LARGEST_BLOCK_BYTES = 1024 * MIB
 /** Concurrent chunk requests per block. */
 export const BLOCK_PIPELINE_DEPTH = 4
@@ -174,27 +173,24 @@ export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE_MS
 /** Initial backoff after a rate-limited chunk request. It doubles on each retry. */
 export const BLOCK_RETRY_MS = 200
 export const BLOCK_RETRY_MAX_MS = 4 * SECOND_MS
-/** Average rate at which block data is served to one peer. It only stops floods: consents limit the bandwidth. */
+/** Maximum average rate of block data served to one peer. It only stops floods; consents limit the bandwidth. */
 export const BLOCK_BYTES_PER_SECOND = 256 * MIB
 /** Burst size for block data served to one peer. */
 export const BLOCK_BURST_BYTES = 256 * MIB
 /** Fixed overhead charged per chunk request, for opening a file and sending a frame. */
 export const BLOCK_REQUEST_COST_BYTES = 4 * KIB
 
-/** Number of relays on which a node behind NAT holds a reservation, so that one may restart. */
+/** Number of relays on which a node behind NAT holds a reservation, so that it stays reachable while one restarts. */
 export const RELAY_RESERVATION_COUNT = 2
 /** If a relayed request has no response after this time, the peer is pinged. Most peers respond sooner. */
 export const RELAY_PROBE_DELAY_MS = SECOND_MS
-/**
- * If no data moves for this long after that ping, another relay is tried. A false alarm costs one extra connection and
- * fails no request.
- */
+/** How long to wait for any data after pinging a relayed peer before another relay is tried. No request fails. */
 export const RELAY_PROBE_TIMEOUT_MS = 2 * SECOND_MS
 /** Maximum reservations on a relay. Each costs about 0.2 MB. */
 export const MAX_RELAY_RESERVATIONS = 64
-/** Data limit of a relayed connection, in both directions together. The peers then reconnect. */
+/** Data limit of a relayed connection, in both directions together. The peers reconnect when it is reached. */
 export const RELAY_DATA_LIMIT_BYTES = 1024 * MIB
-/** Duration limit of a relayed connection. libp2p treats a connection without limits as equal to a direct one. */
+/** Duration limit of a relayed connection. Without a limit, libp2p would treat the connection as a direct one. */
 export const RELAY_DURATION_LIMIT_MS = 12 * HOUR_MS
 /** Rate limit for STUN responses, across all clients. A connection attempt needs a few. */
 export const STUN_RATE_LIMIT = { perSecond: 200, burst: 1000 }

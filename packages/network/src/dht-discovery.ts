@@ -7,7 +7,7 @@ import { DHT_MESSAGE_TIMEOUT_MS, REPLICATION } from './defaults.ts'
 const KEY_BYTES = 32
 /** Maximum addresses accepted per advertised peer. An honest node has a few, for two IP versions and some networks. */
 const MAX_ADDRESSES_PER_PEER = 8
-/** The query path that kad-dht expects, for a lookup of a single message. */
+/** The `path` argument that kad-dht requires, filled in for a lookup that sends a single message. */
 const SINGLE_PATH = { index: 0, queued: 0, running: 1, total: 1 }
 
 interface DhtResponse {
@@ -88,7 +88,7 @@ export async function findNode(
 }
 
 interface DhtTable {
-  /** @param key the sha256 of the lookup key */
+  /** Returns the closest peers in the routing table. @param key the SHA-256 of the lookup key */
   closestPeers(key: Uint8Array, options: { count: number }): PeerId[]
 }
 

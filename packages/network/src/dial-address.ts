@@ -33,7 +33,7 @@ export async function dialAddress(
     target = multiaddr(address)
     trusted.addAddress(target)
     const peer = peerIn(target)
-    // libp2p would allow both hops only the time of one, and try the relay's other addresses first.
+    // libp2p would give both hops a single dial timeout, and try the relay's other addresses first.
     if (isRelayed(target) && !libp2p.getPeers().some((connected) => connected.toString() === peer)) {
       const relay = target.decapsulate('/p2p-circuit')
       if (libp2p.peerId.toString() !== peerIn(relay)) await dial(relay)

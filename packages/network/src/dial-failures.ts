@@ -66,7 +66,7 @@ const PATTERNS: readonly (readonly [RegExp, DialCause, string])[] = [
   ],
 ]
 
-/** Classifies the error of a dial. If several addresses failed, it explains the first. */
+/** Returns the cause and remedy of a dial error. If several addresses failed, it explains the first failure. */
 export function explainDialFailure(thrown: unknown): DialFailure {
   if (thrown instanceof AggregateError && thrown.errors.length > 0)
     return explainDialFailure(thrown.errors[0])
@@ -84,7 +84,7 @@ function failure(cause: DialCause, error: string): DialFailure {
   return { cause, error, remedy: REMEDIES[cause] }
 }
 
-/** A peer that the user named: in `bootstrap`, or by an address that was dialled, such as that of an invitation. */
+/** The connection state of a bootstrap peer, or of a peer that the user dialled, such as through an invitation. */
 export type FirstPeer = { readonly address: string } & (
   | { readonly state: 'connected' | 'connecting' }
   | ({ readonly state: 'failed' } & DialFailure)

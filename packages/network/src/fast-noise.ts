@@ -2,9 +2,9 @@ import { createSecretKey, type KeyObject } from 'node:crypto'
 import { Socket } from 'node:net'
 import { noise } from '@chainsafe/libp2p-noise'
 
-/** From this size on, libp2p-noise passes a message and its key to `node:crypto`. */
+/** Message size from which libp2p-noise encrypts with `node:crypto` instead of JavaScript. */
 const NATIVE_BYTES = 1200
-/** Corked bytes at which a socket is flushed at once, and unsent bytes at which its writer must wait. */
+/** High-water mark of a socket's batched writes: at this size the batch is flushed and the writer must wait. */
 const BATCH_BYTES = 256 * 1024
 
 type Cipher = (
@@ -15,7 +15,7 @@ type Cipher = (
   target?: Uint8Array,
 ) => unknown
 
-/** Noise, with two changes that leave the bytes on the wire as they are but save much of the CPU time of a large transfer. */
+/** Noise encryption with cached key objects and batched socket writes. It is wire-compatible and uses much less CPU. */
 export const fastNoise: ReturnType<typeof noise> = (components) => {
   const encrypter = noise()(components)
   const { crypto } = encrypter as unknown as { crypto: { encrypt: Cipher; decrypt: Cipher } }
@@ -32,7 +32,7 @@ export const fastNoise: ReturnType<typeof noise> = (components) => {
   return encrypter
 }
 
-/** Given a key as raw bytes, Node takes about as long to recognize that as to encrypt a full message. */
+/** Wraps a cipher to use cached `KeyObject`s, because parsing a raw key costs as much as encrypting a message. */
 function withKeyObjects(cipher: Cipher): Cipher {
   const objects = new WeakMap<object, KeyObject>()
   return (data, nonce, context, key, target) => {
@@ -44,8 +44,8 @@ function withKeyObjects(cipher: Cipher): Cipher {
 }
 
 /**
- * Sends the writes of one turn of the event loop in one system call. libp2p writes each message in four parts, and yamux
- * acknowledges each with two more.
+ * Batches a socket's writes of one event loop tick into one system call. Unbatched, a message takes four writes in
+ * libp2p and two more for yamux's acknowledgement.
  */
 function batchWrites(socket: Socket): void {
   const write = socket.write.bind(socket)

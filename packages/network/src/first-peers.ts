@@ -5,25 +5,25 @@ import { type DialFailure, explainDialFailure, type FirstPeer } from './dial-fai
 import { peerIn } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
-/** Maximum number of reported peers besides the bootstrap peers. */
+/** Maximum number of explicitly dialled peers whose state is reported. Bootstrap peers do not count. */
 const MAX_DIALLED = 32
-/** A failure is no longer reported after this time without another attempt. */
+/** A failed dial is no longer reported once this time has passed without another attempt. */
 const EXPIRY_MS = 2 * REDIAL_MAX_MS
 
 interface Attempt {
   readonly address: Multiaddr
-  /** The peer that the address names or led to. */
+  /** The peer id in the address, or that of the peer that answered there. */
   readonly peer: string | undefined
   readonly failure?: DialFailure
   readonly at: number
 }
 
-/** Records the latest attempt to reach each first peer, so that the user can see why it is not connected. */
+/** Records the latest attempt to reach each bootstrap or explicitly dialled peer, to explain failures to the user. */
 export class FirstPeers {
   readonly #clock: Clock
-  /** By address. */
+  /** The latest dial attempt for each bootstrap address. */
   readonly #bootstrap: Map<string, Attempt>
-  /** By peer id, because an invitation lists several addresses of one peer. */
+  /** The latest attempt for each explicitly dialled peer, by peer id, because an invitation lists several addresses. */
   readonly #dialled = new Map<string, Attempt>()
 
   constructor(bootstrap: readonly Multiaddr[], clock: Clock) {

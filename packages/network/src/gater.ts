@@ -34,9 +34,9 @@ export class TrustedAddresses {
 }
 
 /**
- * Denies blocked peers. On the public network it also denies private addresses and DNS names, so that a remote peer
- * cannot make this node probe the home network (js-libp2p's default gater allows everything). A user-supplied
- * `/dnsaddr` must resolve to IP addresses.
+ * Creates the gater, which denies blocked peers. On the public network it also denies private addresses and DNS names,
+ * so that a remote peer cannot make this node probe the home network (js-libp2p's default gater allows everything). A
+ * user-supplied `/dnsaddr` must resolve to IP addresses.
  */
 export function connectionGater(
   network: 'local' | 'public',

@@ -2,7 +2,7 @@ import { AskeeError } from '@askee/core'
 import type { GossipSub } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_BYTES } from './defaults.ts'
 
-/** Allowance for the author, sequence number, signature and topic around a message body. */
+/** Bytes allowed for the author, sequence number, signature and topic around a message body. */
 const ENVELOPE_BYTES = 1024
 
 interface WireMessage {
@@ -25,9 +25,9 @@ interface GossipSubInternals {
 }
 
 /**
- * Also marks received messages as seen under libp2p's default message ids (author ‖ sequence number). Other
- * implementations advertise messages by those ids. Without this, such a message would be requested repeatedly and count
- * as a broken promise, lowering an honest peer's score.
+ * Marks received messages as seen under libp2p's default message ids (author and sequence number) as well as Askee's.
+ * Other implementations advertise messages by the default ids. Otherwise gossipsub would request such a message
+ * repeatedly, and lower an honest peer's score for not delivering it.
  */
 export class DefaultMessageIds {
   #internals: GossipSubInternals | undefined
@@ -52,10 +52,7 @@ export class DefaultMessageIds {
   }
 }
 
-/**
- * Length of the prefix that distinguishes a peer id from its key. go-libp2p starts a message id with the peer id,
- * js-libp2p with the key.
- */
+/** Length of the prefix that a peer id adds to its public key. go-libp2p's message ids include it; js's do not. */
 const PEER_ID_PREFIX_BYTES = 2
 
 /** Returns the message's default ids in gossipsub's string form: base64 without padding. */

@@ -6,10 +6,7 @@ import { DefaultMessageIds, withInterop } from './gossip-interop.ts'
 import { scoring } from './scoring.ts'
 
 const MESSAGE_ID_BYTES = 20
-/**
- * A peer that advertises a message and does not deliver it in this time loses score. It is generous because this node
- * may be the slow one.
- */
+/** Time for a peer to deliver an advertised message before it loses score. It is long, in case this node is slow. */
 const IWANT_TIMEOUT_MS = 30_000
 
 /** Creates the gossipsub service, overriding its unsafe defaults. */
@@ -39,7 +36,7 @@ export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): Retur
 
 type Bytes = Uint8Array | undefined | null
 
-/** sha256(topic ‖ from ‖ seqno ‖ data), first 20 bytes; `seqno` is 8 bytes, big endian. */
+/** Computes a gossip message's id: the first 20 bytes of sha256(topic ‖ from ‖ seqno as big-endian u64 ‖ data). */
 export function messageId(topic: string, from: Bytes, seqno: Bytes, data: Bytes): Buffer {
   const hash = createHash('sha256').update(topic)
   for (const part of [from, seqno, data]) if (part) hash.update(part)

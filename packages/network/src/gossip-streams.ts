@@ -10,9 +10,8 @@ interface GossipSubInternals {
 }
 
 /**
- * Returns a function, to be called periodically, that reopens gossip streams on a peer's remaining connection. After an
- * address change two peers have an old and a new connection. gossipsub opens a stream only on the first, and considers
- * the peer gone when that one closes.
+ * Returns a function, to be called periodically, that reopens lost gossip streams. After an address change, two peers
+ * have two connections, but gossipsub uses only the older one and considers the peer gone when it closes.
  * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
  */
 export function createGossipStreamRepair(libp2p: Libp2p, pubsub: GossipSub): () => void {

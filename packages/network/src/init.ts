@@ -18,7 +18,6 @@ import type { ListenFailure } from './listen-failures.ts'
 import type { MeshStorage } from './sealed-file.ts'
 import type { ProxySettings } from './transports/proxy-settings.ts'
 
-/** Dependencies of the libp2p mesh. */
 export interface Libp2pMeshComponents {
   readonly identity: Identity
   readonly blocks: BlockStore
@@ -48,11 +47,11 @@ export interface TlsCertificate {
 
 export interface Libp2pMeshInit {
   /**
-   * `local`: one network of trusted hosts; private addresses are used and announced. `public`: private
-   * addresses are neither dialled nor stored, unless found by mDNS, named in `bootstrap` or dialled by hand.
+   * The kind of network. `local`: trusted hosts; private addresses are used and announced. `public`: private addresses
+   * are neither dialled nor stored, unless found by mDNS, named in `bootstrap` or dialled explicitly.
    */
   readonly network: 'local' | 'public'
-  /** Topics and their rules; no other topic is carried. */
+  /** The gossip topics and their rules. The node relays no other topic. */
   readonly topics: ReadonlyMap<TopicName, TopicRules>
   /**
    * Authorizes a peer to fetch a block. It is called for every chunk, before any data is read. A refused peer gets
@@ -79,11 +78,11 @@ export interface Libp2pMeshInit {
   readonly mdnsPort?: number
   /** Dialling and listening through relays. Default: on in public networks, off in local ones. */
   readonly relayClient?: Switch
-  /** Relaying for others. Default off. */
+  /** Whether this node acts as a circuit relay for other peers. Default: off. */
   readonly relayServer?: Switch
   /**
    * Selects at most `count` relays. The default prefers relays already in use, then takes the others in order.
-   * @param taken relays already used for the same purpose, from which the selection should be independent
+   * @param taken relays already in use for this purpose; the selected ones should not share their network
    */
   readonly chooseRelays?: (
     known: readonly RelayPath[],
@@ -111,7 +110,7 @@ export interface Libp2pMeshInit {
 
 /** A `Mesh` with diagnostics for the agent's status page and for tests. */
 export interface Libp2pMesh extends Mesh {
-  /** Gossip score of a peer (gossipsub 1.1); below −80 its messages are not read. */
+  /** Returns a peer's gossipsub score. Below −80, the peer's messages are ignored. */
   scoreOf(peer: NodeId): number
   /** Whether the peer is blocked for misbehavior. */
   isBlocked(peer: NodeId): boolean
@@ -122,15 +121,15 @@ export interface Libp2pMesh extends Mesh {
   /** Returns the totals of this node's requests since it started. */
   exchanged(): RequestStats
   /**
-   * The configured addresses on which the running node does not listen. It still dials out. An IP address with a fixed
-   * port makes `start` throw `mesh/cannot-listen` instead.
+   * Returns the configured addresses on which the node could not listen; it can still dial out. For an IP address with
+   * a fixed port, `start` throws `mesh/cannot-listen` instead.
    */
   listenFailures?(): readonly ListenFailure[]
-  /** The peers that the user named, each with the reason why it is not connected. */
+  /** Returns the connection state of each bootstrap or explicitly dialled peer, with the cause of any failure. */
   firstPeers?(): readonly FirstPeer[]
 }
 
-/** Totals of a node's outgoing requests and their responses since it started. Only the requester counts a message. */
+/** Totals of a node's outgoing requests and their responses since it started. Incoming requests are not counted. */
 export interface RequestStats {
   readonly messages: number
   readonly bytes: number

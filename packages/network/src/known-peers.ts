@@ -42,7 +42,7 @@ export class KnownPeers {
     this.#priorities.delete(entry)
   }
 
-  /** Protects the peer from eviction. Like `reached`, it does nothing if the peer has no entry. */
+  /** Protects the peer from eviction. Does nothing if the peer has no entry. */
   pin(peer: PeerId): void {
     this.#raise(peerKey(peer), { kept: true })
   }
@@ -75,7 +75,7 @@ export class KnownPeers {
     if (current !== undefined) this.#priorities.set(entry, { ...current, ...change })
   }
 
-  /** Returns the oldest entry of the lowest priority, other than the new one. */
+  /** Returns the entry to evict: the oldest with the lowest priority, excluding `newcomer`. */
   #weakest(newcomer: string): string {
     let weakest = newcomer
     let lowest: PeerPriority = { kept: true, reached: Number.POSITIVE_INFINITY }

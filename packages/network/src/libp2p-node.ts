@@ -61,7 +61,7 @@ export type AskeeServices = {
   ping: Ping
   listening: ListeningService
 } & Record<string, unknown>
-/** Access to the transports' listeners. Its addresses are the bound ones, not the announced ones. */
+/** A libp2p service that exposes the transports' listeners and the addresses to which they are bound. */
 export interface ListeningService {
   addresses(): string[]
   listeners(): Listener[]
@@ -78,7 +78,7 @@ export interface NodeComponents {
   readonly clock: Clock
   readonly datastore: Datastore
   readonly gater: ConnectionGater
-  /** Default: no proxy, and no private addresses behind names. */
+  /** How addresses are dialled. Default: no proxy, and DNS names must not resolve to private addresses. */
   readonly dialPolicy?: DialPolicy
   readonly topics: ReadonlyMap<TopicName, TopicRules>
   /** The WebRTC transport for NAT traversal, if the system and the network mode support it. */
@@ -90,8 +90,8 @@ export interface NodeComponents {
 }
 
 /**
- * Disables libp2p's relay discovery, because `RelayReservations` selects relays. libp2p would try each new relay
- * concurrently, and a reservation requested while that attempt ends never resolves.
+ * A filter that disables libp2p's relay discovery, because `RelayReservations` selects relays. libp2p's own attempts
+ * would race with ours and can leave a reservation pending forever.
  */
 const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }
 
@@ -227,7 +227,7 @@ export async function createNode(components: NodeComponents, init: Libp2pMeshIni
   return createLibp2p({ ...(await nodeOptions(components, init)), start: false })
 }
 
-/** Makes a transport report failed binds. libp2p discards those errors when it is allowed to start anyway. */
+/** Wraps a transport to report failed binds, which libp2p discards when it is configured to tolerate them. */
 function reportingBindErrors(
   create: TransportFactory,
   onError: NodeComponents['onListenError'],

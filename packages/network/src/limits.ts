@@ -11,13 +11,12 @@ import {
 const MAX_TRACKED_PEERS = 4096
 
 export interface BucketSize {
-  /** Refill rate, in tokens per second. */
   readonly perSecond: number
   /** Bucket capacity, which is also the initial number of tokens. */
   readonly burst: number
 }
 
-/** A token bucket for every peer. */
+/** Rate-limits peers with one token bucket each. */
 export class TokenBuckets {
   readonly #size: BucketSize
   readonly #clock: Clock

@@ -3,7 +3,6 @@ import { AskeeError, errorText } from '@askee/core'
 
 /** A configured address on which the node could not listen. */
 export interface ListenFailure {
-  /** The multiaddr. */
   readonly address: string
   readonly cause: 'address-not-local' | 'port-in-use' | 'permission-denied' | 'unsupported' | 'other'
   /** A sentence for the user with the address, the cause and the next step. */
@@ -17,7 +16,7 @@ function failure(address: string, cause: ListenFailure['cause'], reason: string)
   return { address, cause, message: `cannot listen at ${address}: ${reason}.` }
 }
 
-/** Explains a failed bind. Returns undefined for `::` on a machine without IPv6: that address is a default. */
+/** Explains a failed bind. Returns undefined for the default address `::` on a machine without IPv6. */
 export function bindFailure(address: string, error: unknown): ListenFailure | undefined {
   const [, , host = '', , port = ''] = address.split('/')
   const { code } = error as NodeJS.ErrnoException
@@ -47,7 +46,7 @@ export function bindFailure(address: string, error: unknown): ListenFailure | un
   }
 }
 
-/** The failure for an address that no enabled transport can listen on. */
+/** Builds the listen failure for an address that no enabled transport supports. */
 export function unsupportedAddress(address: string): ListenFailure {
   return failure(
     address,
@@ -66,7 +65,7 @@ export function probePort(port: number, host: string): Promise<Error | undefined
 }
 
 /**
- * Checks the addresses that have a fixed port. Peers expect the node there, and libp2p would start without them.
+ * Checks that every listen address with a fixed port can be bound, because libp2p would silently start without it.
  * @throws AskeeError `mesh/cannot-listen` that names every such address that cannot be bound
  */
 export async function assertFixedPortsFree(listen: readonly string[]): Promise<void> {

@@ -26,7 +26,7 @@ export class ListeningPorts {
     this.#logger = logger
   }
 
-  /** Replaces port 0 with the saved port, if that is still free, in the first such address of each family. */
+  /** Replaces port 0 with the saved port, if it is still free. Only the first such address per IP family changes. */
   async restore(listen: readonly string[]): Promise<string[]> {
     const saved = await this.#read()
     // Ports that this node's other addresses are about to bind only appear to be free.

@@ -23,7 +23,7 @@ import type { RunningMesh } from './running.ts'
 
 type PeerListener = (peer: NodeId, state: 'connected' | 'disconnected') => void
 
-/** The mesh of one node. Handlers and listeners may be set before start and outlive a stop. */
+/** Creates a node's mesh. Handlers and listeners may be registered before `start`, and stay registered after `stop`. */
 export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pMeshInit): Libp2pMesh {
   return new MeshOverLibp2p(components, init)
 }

@@ -24,7 +24,7 @@ import type { FirstPeers } from './first-peers.ts'
 import { type KnownPeers, peerKey, peerOf } from './known-peers.ts'
 import { dialOrder, peerIn } from './reach/addresses.ts'
 
-/** Tag of pinned peers, which are never pruned and always redialled. */
+/** Peer store tag of pinned peers, which are never pruned and always redialled. */
 const PINNED_TAG = `${KEEP_ALIVE}-askee`
 
 export interface PeerManagerInit {
@@ -41,13 +41,12 @@ export interface PeerManagerComponents {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Sends a ping and waits for its answer. */
   readonly ping: (peer: PeerId, signal: AbortSignal) => Promise<unknown>
   /** Asks a connected peer for more peers. */
   readonly discoverPeers: () => Promise<void>
 }
 
-/** Maximum entries examined per round. The order is random, so later rounds reach the others. */
+/** Maximum peer store entries examined per redial round. The order is random, so later rounds reach the others. */
 const LOOKUPS_PER_ROUND = 100
 
 interface Backoff {
@@ -182,7 +181,7 @@ export class PeerManager {
     ])
   }
 
-  /** Discovers peers for the next round to dial. It backs off exponentially, because a small network has no more. */
+  /** Asks connected peers for more peers to dial. It backs off exponentially, since a small network has no more. */
   async #askForPeers(): Promise<void> {
     const { clock, discoverPeers, logger } = this.#components
     if (clock.monotonic() < this.#discoveryBackoff.notBefore) return
@@ -207,7 +206,7 @@ export class PeerManager {
     return found
   }
 
-  /** The address under which a dial is reported to the user: a bootstrap address, or the first of a pinned peer. */
+  /** Returns the address to show to the user for a dial: the bootstrap address, or a pinned peer's first address. */
   async #reportedAddress(target: PeerId | Multiaddr): Promise<Multiaddr | undefined> {
     if (isMultiaddr(target)) return target
     const { libp2p, known } = this.#components

@@ -38,9 +38,7 @@ export class PeerStoreFile {
     this.#file = new SealedFile(memory, 'mesh.sealed', random, logger)
   }
 
-  /**
-   * Loads peers into the datastore and returns the own records. An unreadable file is set aside and treated as empty.
-   */
+  /** Loads peers into the datastore and returns this node's records. An unreadable file is set aside and ignored. */
   async load(datastore: Datastore): Promise<OwnRecords> {
     const file = await this.#file.read(MAX_PEER_STORE_BYTES, (bytes) => {
       const content = decode(bytes, fileSchema, MAX_PEER_STORE_BYTES)
@@ -98,9 +96,9 @@ interface StoredPeer {
   readonly priority: PeerPriority
 }
 
-/** Allowance for the top-level field names and the version. */
+/** Bytes reserved in the file for the top-level field names and the version. */
 const ENVELOPE_BYTES = 1024
-/** Allowance per entry for length prefixes and the priority fields. */
+/** Bytes reserved per entry for length prefixes and the priority fields. */
 const ENTRY_BYTES = 64
 
 /** Counts bytes against a size limit. */

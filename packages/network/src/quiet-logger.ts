@@ -1,8 +1,8 @@
 import type { ComponentLogger, Logger as Libp2pLogger } from '@libp2p/interface'
 
 /**
- * libp2p formats a line for every stream event; a logger that drops them unformatted halves the cost of a
- * dial. What matters is logged by this package itself.
+ * Returns a libp2p logger that discards messages without formatting them, which halves the cost of a dial. This package
+ * logs the important events itself.
  */
 export function quietLogger(): ComponentLogger {
   const nothing = (): void => {}

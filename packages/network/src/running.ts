@@ -81,7 +81,6 @@ export interface RunningMesh {
   closestKnown(key: Uint8Array, count: number): NodeId[]
   closestPeers(key: Uint8Array, count: number, signal: AbortSignal | undefined): Promise<NodeId[]>
   dial(address: string, signal: AbortSignal | undefined): Promise<NodeId>
-  /** Reselects relays. */
   reroute(): void
   /** Announces this node's addresses by gossip. */
   announceAddresses(): Promise<void>
@@ -320,7 +319,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
 
 interface Saver {
   soon(): void
-  /** Writes one last time and ignores later calls. The directory may then be removed or reused by another node. */
+  /** Writes one last time and ignores later save requests, so that the directory can then be removed or reused. */
   end(): Promise<void>
 }
 

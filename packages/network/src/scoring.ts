@@ -22,15 +22,15 @@ const MAX_SCORE = 10
 const INVALID_WEIGHT = -4
 /** How long a message affects the score of the peer that delivered it. */
 const DECAY_SECONDS = 600
-/** Mesh degree D. */
+/** Target number of gossip mesh peers per topic (gossipsub's D). */
 const MESH_DEGREE = 6
 const HOUR_SECONDS = 3600
 /** Interval of score decay. It is long because each decay wakes the CPU. */
 const DECAY_INTERVAL_MS = 10_000
-/** A counter below this is zero. */
+/** A score counter that decays below this value is reset to zero. */
 const DECAY_TO_ZERO = 0.01
 const PEERS_BEHIND_ONE_ADDRESS = 50
-/** Broken IWANT promises tolerated before a penalty applies. A laptop that goes to sleep breaks a few. */
+/** Advertised but undelivered messages that are tolerated without penalty. A laptop going to sleep causes a few. */
 const TOLERATED_MISBEHAVIOUR = 6
 
 type ScoreParams = NonNullable<GossipsubOpts['scoreParams']>
@@ -41,7 +41,10 @@ export function decayFor(seconds: number): number {
   return DECAY_TO_ZERO ** (DECAY_INTERVAL_MS / 1000 / seconds)
 }
 
-/** @param topics the number of topics that share the maximum score */
+/**
+ * Derives a topic's gossipsub score parameters from its expected message rate.
+ * @param topics the number of topics that share the maximum score
+ */
 export function topicScore(rules: TopicRules, topics: number): TopicScoreParams {
   const half = MAX_SCORE / 2 / topics
   const decay = decayFor(DECAY_SECONDS)

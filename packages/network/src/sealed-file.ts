@@ -4,9 +4,9 @@ import { errorText, type Logger, type Random, toHex } from '@askee/core'
 
 /** Encrypts and authenticates the mesh's files, which reveal this node's peers and ports. */
 export interface MeshStorageCipher {
-  /** @param name the file name, which is authenticated so that files cannot be swapped */
+  /** Encrypts a file's content. @param name the file name, which is authenticated so that files cannot be swapped */
   seal(name: string, plain: Uint8Array): Uint8Array
-  /** Throws if the data was modified, or was sealed with another key or name. */
+  /** Decrypts a file's content. Throws if it was modified, or was encrypted with another key or name. */
   open(name: string, sealed: Uint8Array): Uint8Array
 }
 
@@ -17,7 +17,7 @@ export interface MeshStorage {
   readonly sealing: MeshStorageCipher
 }
 
-/** Generous allowance for the nonces and tags that encryption adds. */
+/** Upper bound on the bytes that encryption adds to a file: nonces and tags. */
 const SEALING_BYTES = 1024
 /** Names of the plaintext files of earlier versions. */
 const PLAINTEXT_FILE = /^(mesh\.cbor|ports\.json)/
@@ -39,7 +39,7 @@ export class SealedFile {
   readonly #random: Random
   readonly #logger: Logger
 
-  /** @param name ends in `.sealed` */
+  /** @param name the file name, which ends in `.sealed` */
   constructor(storage: MeshStorage, name: string, random: Random, logger: Logger) {
     this.#storage = storage
     this.#name = name

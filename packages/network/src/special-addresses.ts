@@ -21,10 +21,7 @@ const SPECIAL_IPV4: readonly (readonly [string, number])[] = [
   ['240.0.0.0', 4],
 ]
 
-/**
- * Special-purpose IPv6 ranges, including all that embed an IPv4 address. A translator could route those to the home
- * network, and no honest node announces one.
- */
+/** Special-purpose IPv6 ranges, including those that embed an IPv4 address and so may lead to the home network. */
 const SPECIAL_IPV6: readonly (readonly [string, number])[] = [
   // Unspecified, loopback, IPv4-compatible (RFC 4291) and, in ::ffff:0:0/96, IPv4-mapped.
   ['::', 80],
@@ -75,7 +72,7 @@ for (const range of [
   const [network = '', prefix] = range.split('/')
   local.addSubnet(network, Number(prefix), isIP(network) === 4 ? 'ipv4' : 'ipv6')
 }
-/** Names without a dot, and those in domains that are reserved for local use. */
+/** Matches host names without a dot, and those in domains that are reserved for local use. */
 const LOCAL_NAME = /^[^.]*\.?$|\.(localhost|local|internal|lan|home\.arpa)\.?$/i
 
 /** Whether an IP address or a name denotes this machine or its local network. */
@@ -84,10 +81,10 @@ export function isLocalHost(host: string): boolean {
   return family === 0 ? LOCAL_NAME.test(host) : local.check(host, family === 4 ? 'ipv4' : 'ipv6')
 }
 
-/** Resolvers read a name that ends in a number as an IP address, so the last label must begin with a letter. */
+/** Matches a secure WebSocket address with a DNS name. The last label must begin with a letter, to exclude IPs. */
 const NAMED_WEBSOCKET = /^\/dns[46]?\/([a-z0-9.-]+\.[a-z][a-z0-9-]*)\/tcp\/\d+\/(?:tls\/ws|wss)(?:\/|$)/i
 
-/** Whether an address begins with a secure WebSocket at a public DNS name, the kind that passes most firewalls. */
+/** Whether an address is a secure WebSocket with a public DNS name, which passes most firewalls. */
 export function isNamedWebSocket(address: Multiaddr | string): boolean {
   const name = NAMED_WEBSOCKET.exec(address.toString())?.[1]
   return name !== undefined && !isLocalHost(name)
@@ -97,9 +94,8 @@ export function isNamedWebSocket(address: Multiaddr | string): boolean {
 const NAMES = new Set(['dns', 'dns4', 'dns6', 'dnsaddr', 'unix', 'memory'])
 
 /**
- * Whether an address could lead to a private network: it contains a special-purpose IP address, or a name, which its
- * owner can point at the home network at any time. The name of a secure WebSocket is exempt, because that transport
- * checks what it resolves to.
+ * Whether an address could lead to a private network: it has a special-purpose IP address or a DNS name, which can
+ * resolve to anything. Secure WebSocket names are exempt, because that transport checks the resolved address.
  */
 export function mayBePrivate(address: Multiaddr): boolean {
   return address.getComponents().some(({ name, value }, index) => {

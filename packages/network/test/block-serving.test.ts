@@ -15,7 +15,7 @@ import { Offences } from '../src/offences.ts'
 
 const peer = 'peer' as NodeId
 const other = 'other' as NodeId
-/** Digest of a maximum-size block that has no data, because copying real bytes would take seconds. */
+/** Digest of a fake block of the maximum size. It has no data, because copying real bytes would take seconds. */
 const LARGE = digestOf(utf8('large'))
 
 function serving() {
@@ -45,7 +45,7 @@ function serving() {
 }
 
 describe('serving blocks', () => {
-  it('NET-5 reads only the requested chunk and rejects offsets past the end', async () => {
+  it('NET-5 reads only the requested chunk, which must lie within the block', async () => {
     const { store, reads, serving: server, offences } = serving()
     const block = systemRandom.bytes(BLOCK_CHUNK_BYTES + 10)
     const digest = await store.put(block)
@@ -96,7 +96,7 @@ describe('serving blocks', () => {
     expect(await chunks(other, 5)).toBe(5)
   })
 
-  it('CON-2 throttles a chunk and refuses it if the request is aborted or access is revoked meanwhile', async () => {
+  it('CON-2 refuses a throttled chunk if the request is aborted or access is revoked during the wait', async () => {
     const { store, offences, time } = serving()
     const paced: [NodeId, number][] = []
     let mayFetch = true

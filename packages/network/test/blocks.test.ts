@@ -51,7 +51,7 @@ describe('fetching blocks', () => {
   const block = systemRandom.bytes(2 * BLOCK_CHUNK_BYTES + 17)
   const digest = digestOf(block)
 
-  it('NET-5 skips providers that are unreachable or send wrong data, and fetches from an honest one', async () => {
+  it('NET-5 falls back to an honest provider when others are unreachable or send wrong data', async () => {
     const flipped = Uint8Array.from(block)
     flipped[5] = (flipped[5] as number) ^ 1
     const lies = [flipped, block.subarray(0, 100), new Uint8Array(0), new Uint8Array(70 * 1024 * 1024)]
@@ -67,7 +67,7 @@ describe('fetching blocks', () => {
     expect(digestOf(await client.getBlock(digest))).toBe(digest)
   })
 
-  it('CMP-11 charges both sides only for the compressed size of a block', async () => {
+  it('CMP-11 counts only a block’s compressed size toward the bandwidth limits of both peers', async () => {
     let [sent, received] = [0, 0]
     const paceServing = async (_peer: unknown, _digest: unknown, bytes: number) => {
       sent += bytes
@@ -104,7 +104,7 @@ describe('fetching blocks', () => {
     await eventually(() => !client.peers().includes(liar.self))
   })
 
-  it('NET-5 retries a rate-limited chunk and fails once the retry period ends', async () => {
+  it('NET-5 retries a rate-limited chunk only until the retry period ends', async () => {
     const time = new VirtualTime()
     let refusals = 5
     const asked: number[] = []

@@ -25,7 +25,7 @@ function connection(ping: (options: { signal: AbortSignal }) => Promise<number>,
   } as unknown as Connection & { aborted: Error[] }
 }
 
-it('NET-4 aborts unresponsive connections and records the latency of the others', async () => {
+it('NET-4 the connection monitor aborts only the connections that do not answer a ping', async () => {
   const time = new VirtualTime()
   const silence = ({ signal }: { signal: AbortSignal }) =>
     new Promise<number>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
@@ -39,7 +39,7 @@ it('NET-4 aborts unresponsive connections and records the latency of the others'
   expect(alive[0]?.rtt).toBe(7)
 })
 
-it('PER-2 opens a request stream to a new peer before the first request', async () => {
+it('PER-2 a node opens a request stream to a new peer before the first request', async () => {
   const node = loopbackNode()
   await node.start()
   stops.push(() => node.stop())

@@ -28,7 +28,7 @@ async function started(bootstrap: readonly string[] = []) {
 }
 
 describe('peer discovery', () => {
-  it('NET-4 nodes with one bootstrap peer discover their minimum number of peers through it', async () => {
+  it('NET-4 a node reaches its minimum peer count through a single bootstrap peer', async () => {
     const centre = await started()
     const nodes = await Promise.all(Array.from({ length: NODES }, () => started(centre.addresses())))
     await eventually(() => nodes.every((node) => node.peers().length >= WANTED))

@@ -96,7 +96,7 @@ describe('WebSockets', () => {
     expect(await (await started()).dial(server.addresses()[0] as string)).toBe(server.self)
   })
 
-  /** Opens a socket that sends nothing. A peer connects after it, so the server has accepted both. */
+  /** Opens a socket that sends nothing, then connects a real peer, which proves that the server has accepted both. */
   async function withSilentSocket(server: Libp2pMesh) {
     const silent = connect(portOf(server), '127.0.0.1').resume()
     onTestFinished(() => void silent.destroy())
@@ -106,7 +106,7 @@ describe('WebSockets', () => {
     return { client, closed: once(silent, 'close', { signal: AbortSignal.timeout(20_000) }) }
   }
 
-  it('NET-5 closes a socket that does not finish its handshake in time, and keeps the others', async () => {
+  it('NET-5 closes only the sockets that do not finish their handshake in time', async () => {
     const server = await started(WEBSOCKET)
     const after = vi.spyOn(systemTimers, 'after')
     onTestFinished(() => after.mockRestore())
@@ -116,7 +116,7 @@ describe('WebSockets', () => {
     expect(server.peers()).toEqual([client.self])
   })
 
-  it('NET-1 stops without waiting for a silent socket', async () => {
+  it('NET-1 stops without waiting for a client that has sent nothing', async () => {
     const server = await started(WEBSOCKET)
     const { after } = systemTimers
     const withoutDeadline = vi
@@ -145,7 +145,7 @@ describe('WebSockets', () => {
     expect(await eight(() => '192.0.2.99')).toContain(false)
   })
 
-  it('NET-5 counts only secure WebSockets at public names as public', () => {
+  it('NET-5 treats an address with a DNS name as public only if it is a secure WebSocket at a public name', () => {
     const isPublic = (address: string): boolean => !mayBePrivate(multiaddr(address))
     expect(['/dns4/relay.example/tcp/443/tls/ws', '/dns/relay.example/tcp/443/wss'].every(isPublic)).toBe(
       true,
@@ -158,7 +158,7 @@ describe('WebSockets', () => {
 
 describe('an HTTP proxy', () => {
   it.each(['', '/ws'])(
-    'NET-1 tunnels a connection to /tcp%s, with the login from its URL',
+    'NET-1 tunnels a connection to /tcp%s, using the credentials in the proxy URL',
     async (suffix) => {
       const [server, proxy] = [
         await started({ listen: [`/ip4/127.0.0.1/tcp/0${suffix}`] }),
@@ -173,7 +173,7 @@ describe('an HTTP proxy', () => {
     },
   )
 
-  it('NET-1 accepts a login with unescaped URL delimiters, and never takes it for the host', async () => {
+  it('NET-1 does not mistake credentials with unescaped URL delimiters for the proxy’s host', async () => {
     const proxy = await startProxy(407)
     for (const login of ['ada:1234#secret', 'ada:80/se?c@ret', String.raw`CAMPUS\ada:secret`]) {
       const settings = { url: `http://${login}@${proxy.at}/`, noProxy: '' }
@@ -185,7 +185,7 @@ describe('an HTTP proxy', () => {
     }
   })
 
-  it('NET-1 that never answers does not prevent a direct TCP connection', async () => {
+  it('NET-1 is bypassed by a direct TCP connection when it never answers', async () => {
     const silent = createTcpServer((socket) => socket.resume())
     const asked = once(silent, 'connection')
     const proxy = { url: `127.0.0.1:${await listening(silent)}`, noProxy: '' }
@@ -249,17 +249,17 @@ describe('an HTTP proxy', () => {
     expect(proxy.requests).toMatchObject([{ target }])
   })
 
-  it('NET-1 is read from the variables in either case', () => {
+  it('NET-1 is read from upper-case or lower-case environment variables', () => {
     expect(proxyFromEnvironment({ HTTPS_PROXY: 'a:1', no_proxy: 'b' })).toEqual({ url: 'a:1', noProxy: 'b' })
     expect(proxyFromEnvironment({ https_proxy: 'b:1', HTTPS_PROXY: 'a:1' })?.url).toBe('b:1')
     expect(proxyFromEnvironment({ HTTPS_PROXY: '' })).toBeUndefined()
   })
 })
 
-describe('first peers', () => {
+describe('the connection state of explicitly dialled peers', () => {
   const id = randomNodeId()
 
-  it('NET-4 are reported as connected, as refusing, and as replaced by another node', async () => {
+  it('NET-4 distinguishes a connected peer, a refused connection and a different node at the address', async () => {
     const server = await started()
     const address = server.addresses()[0] as string
     const listen = [`/ip4/127.0.0.1/tcp/${portOf(server)}`]
@@ -275,7 +275,7 @@ describe('first peers', () => {
     expect(await failureOf(address)).toMatchObject({ cause: 'wrong-peer' })
   })
 
-  it('NET-4 name a web server, another protocol and an unusable address as the cause', async () => {
+  it('NET-4 reports a web server, another protocol or an unusable address as the cause of a failure', async () => {
     const web = await listening(createServer((_request, response) => response.writeHead(502).end()))
     const other = await listening(
       createTcpServer((socket) => socket.on('error', () => {}).end('SSH-2.0\r\n')),
@@ -294,14 +294,17 @@ describe('first peers', () => {
     [403, 'proxy-refused'],
     [407, 'proxy-login'],
     [503, 'proxy-failed'],
-  ])("NET-4 explain a proxy's status %i without its password", async (status, cause) => {
-    const proxy = { url: `http://ada:secret@${(await startProxy(status)).at}`, noProxy: '' }
-    const failure = await failureOf(`/dns4/relay.example/tcp/443/tls/ws/p2p/${id}`, { proxy })
-    expect(failure).toMatchObject({ cause, error: expect.stringContaining(`HTTP ${status}`) })
-    expect(JSON.stringify(failure)).not.toContain('secret')
-  })
+  ])(
+    'NET-4 explains a proxy’s HTTP status %i without revealing the proxy password',
+    async (status, cause) => {
+      const proxy = { url: `http://ada:secret@${(await startProxy(status)).at}`, noProxy: '' }
+      const failure = await failureOf(`/dns4/relay.example/tcp/443/tls/ws/p2p/${id}`, { proxy })
+      expect(failure).toMatchObject({ cause, error: expect.stringContaining(`HTTP ${status}`) })
+      expect(JSON.stringify(failure)).not.toContain('secret')
+    },
+  )
 
-  it('NET-4 explain a proxy variable that is not an HTTP URL', async () => {
+  it('NET-4 reports a proxy variable that is not an HTTP URL as the cause of a failure', async () => {
     const proxy = { url: 'socks5://127.0.0.1:1', noProxy: '' }
     expect(await failureOf(`/dns4/relay.example/tcp/443/tls/ws/p2p/${id}`, { proxy })).toMatchObject({
       cause: 'proxy-setting',
@@ -309,7 +312,7 @@ describe('first peers', () => {
   })
 })
 
-it('NET-5 does not connect to a private address behind a name that a peer supplied', async () => {
+it('NET-5 refuses to connect when a DNS name from a peer resolves to a private address', async () => {
   const server = createTcpServer((socket) => socket.destroy())
   const proxy = await startProxy()
   const options = {

@@ -59,7 +59,7 @@ describe('gossip against hostile peers', () => {
     expect(received).toEqual([])
   })
 
-  it('NET-3 drops messages over an author’s rate limit without validating them or penalizing the forwarder', async () => {
+  it('NET-3 drops messages over an author’s rate limit before validation, with no penalty', async () => {
     let judged = 0
     const strict = rules({
       authorRatePerSecond: 0.01,
@@ -93,7 +93,7 @@ describe('gossip against hostile peers', () => {
     expect(node.scoreOf(loud.peerId.toString() as NodeId)).toBeGreaterThanOrEqual(0)
   })
 
-  it('NET-3 RTE-3 forwards only messages that it accepts, and ignored ones still arrive by another path', async () => {
+  it('NET-3 RTE-3 does not forward an ignored message, which can still arrive through another peer', async () => {
     const middleRules = rules({ validate: async ({ body }) => (body[0] === 0x3f ? 'ignore' : 'accept') })
     const [a, middle, c] = [rules(), middleRules, rules()].map((own) =>
       loopbackNode({ topics: new Map([[TOPIC, own]]), minimumPeers: 0 }),
@@ -163,7 +163,7 @@ describe('gossip bursts', () => {
     await eventually(() => received.has('after'))
   })
 
-  it('NET-3 splits a large RPC into batches that older nodes accept', () => {
+  it('NET-3 splits a large RPC into batches that older versions accept', () => {
     const message = (bytes: number) => ({ data: new Uint8Array(bytes) })
     const messages = [...Array.from({ length: 100 }, () => message(1200)), message(65_536), message(1)]
     const pieces = splitIntoBatches(messages)
@@ -238,7 +238,7 @@ describe('scoring', () => {
     )
   })
 
-  it('NET-3 decays a score counter within the configured time', () => {
+  it('NET-3 decays a score counter to zero within the configured time', () => {
     expect(decayFor(600) ** 60).toBeCloseTo(0.01)
   })
 

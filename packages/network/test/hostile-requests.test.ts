@@ -47,7 +47,7 @@ function request(
 }
 
 describe('requests against hostile peers', () => {
-  it('NET-5 blocks a peer that keeps sending malformed frames and continues to serve others', async () => {
+  it('NET-5 blocks only the peer that keeps sending malformed frames', async () => {
     const { victim, attacker, id } = await victimAndAttacker()
     const friend = loopbackNode()
     await friend.start()
@@ -82,7 +82,7 @@ describe('requests against hostile peers', () => {
     expect(await friend.request(victim.self, ECHO, utf8('fine'))).toEqual(utf8('fine'))
   })
 
-  it('NET-5 answers a flood only within the rate, then blocks the sender', async () => {
+  it('NET-5 blocks a peer that floods requests, having answered no more than the rate limit allows', async () => {
     const { victim, attacker, id } = await victimAndAttacker()
     let answered = 0
     victim.handle(ECHO, LIMITS, async ({ body }) => {
@@ -202,7 +202,7 @@ describe('per-peer limits', () => {
     expect(use.enter('other' as NodeId)).toBeDefined()
   })
 
-  it('NET-5 decays penalties, blocks a peer at the limit and unblocks it later', async () => {
+  it('NET-5 blocks a peer temporarily when its decaying penalty points reach the limit', async () => {
     const time = new VirtualTime()
     const blocked: NodeId[] = []
     const offences = new Offences(time, realComponents().logger)

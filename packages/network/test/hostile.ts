@@ -113,7 +113,7 @@ export async function putDirectly(
   return false
 }
 
-/** A request stream to write raw bytes to. */
+/** Opens a request stream on which a test writes raw bytes. */
 export async function rawStream(hostile: HostileNode, to: NodeId): Promise<Stream> {
   return hostile.dialProtocol(peerIdFromString(to), '/askee/request/1')
 }

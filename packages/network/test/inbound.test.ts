@@ -144,7 +144,7 @@ describe('resource exhaustion by requests', () => {
     expect(offences.isBlocked(peer)).toBe(true)
   })
 
-  it('NET-5 aborts a partial frame after its transfer time on the slowest supported link', async () => {
+  it('NET-5 aborts a stream whose frame takes longer than it would on the slowest supported link', async () => {
     const { time, stream } = answering()
     const bytes = 10 * SLOWEST_BYTES_PER_SECOND
     const [header, body] = [stream(), stream()]
@@ -175,7 +175,7 @@ describe('resource exhaustion by requests', () => {
     expect(end.aborted).toBeUndefined()
   })
 
-  it('NET-5 shares one byte quota across a peer’s streams until its requests are answered', async () => {
+  it('NET-5 counts a peer’s unanswered requests on all its streams against one byte quota', async () => {
     const { stream, gate } = answering(new InboundQuota())
     const third = Math.floor(MAX_PEER_INBOUND_BYTES / 3)
     const [a, b, c, d] = [stream(), stream(), stream(), stream()] as const

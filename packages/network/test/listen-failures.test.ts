@@ -4,7 +4,7 @@ import { bindFailure } from '../src/listen-failures.ts'
 import { loopbackNode } from './nodes.ts'
 
 describe('listen addresses', () => {
-  it('NET-1 fails to start and names every fixed port that cannot be bound', async () => {
+  it('NET-1 fails to start with an error that names every fixed port that cannot be bound', async () => {
     const other = createServer()
     const port = await new Promise<number>((resolve) =>
       other.listen(0, '127.0.0.1', () => resolve((other.address() as { port: number }).port)),
@@ -34,7 +34,7 @@ describe('listen addresses', () => {
     }
   })
 
-  it('NET-1 starts and reports the other addresses on which it cannot listen', async () => {
+  it('NET-1 starts despite unusable addresses without a fixed port, and reports them', async () => {
     const foreign = '/ip4/192.0.2.1/tcp/0'
     const quic = '/ip4/127.0.0.1/udp/0/quic-v1'
     const node = loopbackNode({ listen: [foreign, '/ip4/127.0.0.1/tcp/0', quic] })

@@ -52,7 +52,7 @@ export function loopbackNode(
   })
 }
 
-/** Started nodes, each connected with every other, whose DHTs know all of them. */
+/** Starts fully connected nodes and waits until each is in the others' DHT routing tables. */
 export async function connectedNodes(
   count: number,
   init: Partial<Libp2pMeshInit> = {},
@@ -63,7 +63,7 @@ export async function connectedNodes(
   return nodes
 }
 
-/** Connects every pair and waits until the DHTs know of each other. */
+/** Connects every pair of nodes and waits until each is in the others' DHT routing tables. */
 export async function connect(nodes: readonly Mesh[]): Promise<void> {
   for (const [i, node] of nodes.entries()) {
     for (const other of nodes.slice(i + 1)) await node.dial(other.addresses()[0] as string)

@@ -21,7 +21,7 @@ function work(semaphore: PeerSemaphore) {
 }
 
 describe('the per-peer semaphore', () => {
-  it('NET-5 limits concurrency per peer and admits waiting requests in order', async () => {
+  it('NET-5 admits requests over a peer’s concurrency limit in FIFO order', async () => {
     const { started, run, end } = work(new PeerSemaphore(2))
     const done = [run(a, '1'), run(a, '2'), run(a, '3'), run(a, '4'), run(b, '5')]
     await turn()

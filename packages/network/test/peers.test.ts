@@ -33,7 +33,7 @@ import { PeerStoreFile } from '../src/peer-store-file.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
 import { loopbackNode, randomNodeId, storageIn } from './nodes.ts'
 
-/** Windows has no permission bits, and reports every writable file as 0666. */
+/** Expected mode of a private file. Windows has no permission bits, and reports every writable file as 0666. */
 const PRIVATE_MODE = process.platform === 'win32' ? 0o666 : 0o600
 
 const LIMITS: ProtocolLimits = {
@@ -143,7 +143,7 @@ describe('reconnecting to peers', () => {
     await eventually(() => a.peers().includes(b.self))
   })
 
-  it('NET-4 reaches its bootstrap peers once they are up', async () => {
+  it('NET-4 connects to a bootstrap peer that comes online later', async () => {
     const identity = createIdentity(systemRandom)
     const placeholder = await started()
     const port = (placeholder.addresses()[0] as string).split('/')[4]
@@ -240,7 +240,7 @@ describe('the peer store file', () => {
     expect(again.has(new Key('/dht/record/x'))).toBe(false)
   })
 
-  it('NET-4 starts with a corrupt peer store file and sets that file aside', async () => {
+  it('NET-4 sets a corrupt peer store file aside and starts without it', async () => {
     const directory = await folder()
     await writeFile(join(directory, 'mesh.sealed'), 'garbage')
     await started({ memory: storageIn(directory) })
@@ -276,7 +276,7 @@ describe('the peer store file', () => {
     expect((await started({ memory: storageIn(directory) })).addresses()).toHaveLength(1)
   })
 
-  it('STO-1 encrypts peers, records and ports on disk and rejects modified or foreign files', async () => {
+  it('STO-1 stores peers, records and ports with authenticated encryption', async () => {
     const directory = await folder()
     const peer = await started()
     const first = await started({ memory: storageIn(directory) })

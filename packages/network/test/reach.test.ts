@@ -143,7 +143,7 @@ describe('addresses of a peer', () => {
 })
 
 describe('relays', () => {
-  it('RTE-3 groups relay addresses by provider-sized prefix', () => {
+  it('RTE-3 groups relays by IP prefix (/16 for IPv4, /32 for IPv6)', () => {
     const networks = [
       '/ip4/8.8.8.8/tcp/1',
       '/ip4/8.8.9.9/tcp/2',
@@ -155,7 +155,7 @@ describe('relays', () => {
     expect(found).toEqual(['8.8', '8.8', '8.9', '2a10.b0', '2a10.b0', 'relay.example'])
   })
 
-  it('RTE-1 RTE-3 reserves on the selected relays and switches immediately when the selection changes', async () => {
+  it('RTE-1 RTE-3 moves its reservations immediately when the relay selection changes', async () => {
     // Each relay is in its own /16.
     const relays = [0, 1, 2].map((i) =>
       loopbackNode({ relayServer: 'on', listen: [`/ip4/127.${i}.0.1/tcp/0`] }),

@@ -36,8 +36,8 @@ async function started(...args: Parameters<typeof loopbackNode>) {
   return node
 }
 
-describe('reaching each other', () => {
-  it('NET-1 has the node id of its Ed25519 identity', async () => {
+describe('node reachability', () => {
+  it('NET-1 derives the node id from the Ed25519 identity', async () => {
     const identity = createIdentity(systemRandom)
     const a = await started({}, { identity })
     const b = await started()
@@ -59,7 +59,7 @@ describe('reaching each other', () => {
     await eventually(() => b.peers().includes(a.self))
   })
 
-  it('NET-1 carries requests over a relay, more than the 128 KiB that relays allow by default', async () => {
+  it('NET-1 relays more than libp2p’s default limit of 128 KiB', async () => {
     const relay = await started({ relayServer: 'on' })
     const relayAddress = relay.addresses()[0] as string
     const hidden = await started({
@@ -112,7 +112,7 @@ describe('enabled libp2p services', () => {
     return { options, names: Object.keys(options.services ?? {}) }
   }
 
-  it('NET-1 enables UPnP, AutoNAT, mDNS and the relay client, but not the relay server, in a public network', async () => {
+  it('NET-1 enables NAT traversal and peer discovery in a public network, but not the relay server', async () => {
     const { options, names } = await services({})
     expect(names).toEqual(expect.arrayContaining(['upnp', 'autonat', 'dht', 'pubsub', 'identify', 'ping']))
     expect(names).not.toContain('relay')

@@ -41,7 +41,7 @@ describe('record quota', () => {
     expect(displaced.filter((entry) => !entry.startsWith(grinder))).toEqual([])
   })
 
-  it('NET-2 reuses released slots and exempts own records from the per-owner limit', () => {
+  it('NET-2 counts neither released slots nor this node’s own records against the per-owner limit', () => {
     const recordQuota = new RecordQuota(self)
     const owner = randomNodeId()
     const taken = Array.from({ length: MAX_RECORDS_PER_OWNER }, (_, i) => take(recordQuota, owner, `${i}`))
@@ -55,7 +55,7 @@ describe('record quota', () => {
 })
 
 describe('DHT message limits', () => {
-  it('NET-5 rate-limits and then blocks a peer that floods puts, while serving others', async () => {
+  it('NET-5 blocks only the peer that floods the DHT with puts', async () => {
     const holder = loopbackNode()
     await holder.start()
     stops.push(() => holder.stop())
@@ -65,8 +65,7 @@ describe('DHT message limits', () => {
       () => friend.stop(),
     )
     for (const node of [flooder, friend]) await connectTo(node, holder.addresses()[0] as string)
-    // libp2p disconnects a peer that opens many streams before the other end is ready, which would end the flood
-    // early.
+    // libp2p would end the flood early by disconnecting a peer that opens many streams before it is ready.
     await eventually(() => holder.peers().length === 2)
     const owner = createIdentity(systemRandom)
     const put = (from: typeof flooder, sequence: number) =>

@@ -54,7 +54,7 @@ function draft(sequence: number, text = `version ${sequence}`) {
 }
 
 describe('records against hostile peers', () => {
-  it('NET-2 refuses an older valid record replayed by PUT_VALUE, and keeps the newer', async () => {
+  it('NET-2 does not replace a record with an older one that is replayed by PUT_VALUE', async () => {
     const identity = createIdentity(systemRandom)
     const owner = loopbackNode({}, { identity })
     const holder = loopbackNode()
@@ -77,7 +77,7 @@ describe('records against hostile peers', () => {
     expect(await putDirectly(hostile, holder.self, keyFor(owner.self), next)).toBe(true)
   })
 
-  it('NET-2 CON-5 supersedes a record written under a fast clock that only some nodes store', async () => {
+  it('NET-2 CON-5 replaces a future-dated record even if only some nodes store it', async () => {
     const identity = createIdentity(systemRandom)
     const [first, again] = [loopbackNode({}, { identity }), loopbackNode({}, { identity })]
     const [old, late] = [loopbackNode(), loopbackNode()]
@@ -122,7 +122,7 @@ describe('records against hostile peers', () => {
     expect(await put(keyFor(owner.id), good)).toBe(true)
   })
 
-  it('NET-2 finds the newest record although one bad peer holds an old one and refuses its correction', async () => {
+  it('NET-2 finds the newest record even if a peer holds an old one and refuses to update it', async () => {
     const identity = createIdentity(systemRandom)
     const owner = loopbackNode({}, { identity })
     const others = [loopbackNode(), loopbackNode()]
@@ -143,7 +143,7 @@ describe('records against hostile peers', () => {
     }
   })
 
-  it('NET-2 excludes peers that refuse or do not echo a record from the quorum', async () => {
+  it('NET-2 counts only peers that echo a stored record toward the quorum', async () => {
     const [owner] = await start(1)
     const refusing = new StubbornDatastore()
     refusing.frozen = true
@@ -167,7 +167,7 @@ function storeAndFreeze(datastore: StubbornDatastore, key: Uint8Array, value: Ui
 describe('record encoding', () => {
   const identity = createIdentity(systemRandom)
 
-  it('NET-2 round-trips a record and rejects any single-byte change', () => {
+  it('NET-2 decodes a record only if none of its bytes was changed', () => {
     fc.assert(
       fc.property(
         fc.record({
@@ -192,7 +192,7 @@ describe('record encoding', () => {
     )
   })
 
-  it('NET-2 selects the same newest record from any order, and never an invalid one', async () => {
+  it('NET-2 selects the newest valid record, whatever the order of the candidates', async () => {
     const time = new VirtualTime(1000)
     const { selectors } = recordValidation(time)
     const key = keyFor(identity.id)
@@ -243,7 +243,7 @@ describe('the datastore behind the DHT', () => {
     )
   })
 
-  it('NET-2 lets an older record that is still valid replace an expired one', async () => {
+  it('NET-2 lets an unexpired record replace an expired one with a higher sequence number', async () => {
     const store = new GuardedDatastore(time, identity.id)
     const key = recordDatastoreKey(keyFor(identity.id))
     store.put(key, wrap(forgedRecord(identity, { sequence: 5, expires: time.now() + 10 })))

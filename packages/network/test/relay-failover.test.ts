@@ -11,7 +11,7 @@ const TOPICS = new Map<TopicName, TopicRules>([
   [NEWS, { maxBytes: 9, expectedRatePerSecond: 1, answered: true, validate: () => 'accept' }],
 ])
 
-/** Starts a TCP proxy in front of a relay that can stall all of its traffic. */
+/** Starts a TCP proxy in front of a relay, so that a test can stall the relay's traffic. */
 async function stallingProxy(address: string) {
   const sockets = new Set<Socket>()
   let isHeld = false
@@ -54,7 +54,7 @@ describe('a node behind two relays, one of which stalls', () => {
   let [bad, good, hidden] = [] as unknown as [Libp2pMesh, Libp2pMesh, Libp2pMesh]
   let line: Awaited<ReturnType<typeof stallingProxy>>
   const stopped = new Set<NodeId>()
-  /** Prefers the bad relay unless it is excluded. */
+  /** Prefers the stalling relay unless the test has excluded it. */
   const chooseRelays: Libp2pMeshInit['chooseRelays'] = (known, count) => {
     // A count of 1 selects the path to a peer; a count of 2 selects reservations.
     if (count === 1) ways = known.length
@@ -64,11 +64,11 @@ describe('a node behind two relays, one of which stalls', () => {
       .filter((node) => !stopped.has(node))
       .slice(0, count)
   }
-  /** Number of candidates in the last path selection. */
+  /** Number of candidate relays in the last selection of a route to a peer. */
   let ways = 0
   const client = (init: Partial<Libp2pMeshInit> = {}): Promise<Libp2pMesh> =>
     started({ relayClient: 'on', listen: [], chooseRelays, ...init })
-  /** Dials the hidden node over the bad relay and waits until its address on the good relay is known. */
+  /** Dials the node behind NAT over the stalling relay, and waits until its address on the other relay is known. */
   const dialOver = async (node: Libp2pMesh): Promise<void> => {
     // Retry, because a stall on a busy machine can exceed the dial timeout.
     await eventually(() => node.dial(`${line.address}/p2p-circuit/p2p/${hidden.self}`))

@@ -17,7 +17,7 @@ const RELAY = {
   allowInbound: ['/ip4/127.0.0.1'],
 } as const
 
-/** Starts libp2p as the mesh configures it, but without the parts that select and close connections. */
+/** Starts a libp2p node with the mesh's options, but without the mesh's connection management. */
 async function started(
   init: Partial<Libp2pMeshInit> = {},
   direct?: NodeComponents['direct'],
@@ -50,7 +50,7 @@ const listenAt = (node: AskeeNode, relay: AskeeNode) =>
     await node.services.listening.listen(multiaddr(`${addressOf(relay)}/p2p-circuit`))
     return node.getMultiaddrs().some((address) => relayIn(address) === `${relay.peerId}`)
   })
-/** Retries the dial, because a stall on a busy machine can exceed its timeout. */
+/** Dials a node over a relay, with retries because a busy machine can exceed the dial timeout. */
 const dialOver = (relay: AskeeNode, from: AskeeNode, to: AskeeNode) =>
   eventually(() => from.dial(over(relay, to)))
 
@@ -98,7 +98,7 @@ describe('relayed connections', () => {
     expect(new Set(connections().map(isDirect))).toEqual(new Set([false]))
   })
 
-  it('RTE-3 a relay forwards over its direct connections even if it first reached both peers through another relay', async () => {
+  it('RTE-3 a relay forwards over its direct connections when it also has relayed ones to the peers', async () => {
     const [relay, other, dialer, dialed] = [
       await started(RELAY),
       await started(RELAY),

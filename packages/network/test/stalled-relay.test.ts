@@ -11,7 +11,7 @@ import { randomNodeId } from './nodes.ts'
 
 const NOTICED_MS = RELAY_PROBE_DELAY_MS + RELAY_PROBE_TIMEOUT_MS
 
-/** A peer that is reached over two relays. The first one answers pings after `wake`, the other one never. */
+/** Simulates a peer behind two relays. The first relay answers pings once `wake` is called; the second never does. */
 function peerOfTwoRelays() {
   const time = new VirtualTime()
   const peer = peerIdFromString(randomNodeId())
@@ -49,7 +49,7 @@ function peerOfTwoRelays() {
 }
 
 describe('a stalled relay', () => {
-  it('RTE-3 avoids all connections over a stalled relay and ranks it second after it recovers', async () => {
+  it('RTE-3 is ranked below the other relay, even after it recovers', async () => {
     const { time, paths, connect, silent, other, best, wake } = peerOfTwoRelays()
     const [first] = [connect(silent), connect(silent)]
     const replaced = paths.replaced(first, new AbortController().signal)
@@ -65,7 +65,7 @@ describe('a stalled relay', () => {
     expect(best()).toBe(first)
   })
 
-  it('RTE-3 detects a stalled relay while opening a stream, and closes that stream if it opens late', async () => {
+  it('RTE-3 is detected while a stream is opening, and that stream is closed if it opens late', async () => {
     const { time, paths, connect, silent, other, best } = peerOfTwoRelays()
     const opening = Promise.withResolvers<Stream>()
     const stream = paths.unlessReplaced(connect(silent), opening.promise)

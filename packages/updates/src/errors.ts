@@ -20,7 +20,6 @@ export type UpdateErrorCode =
   | 'update/damaged'
   | 'update/unreachable'
 
-/** Creates an update error. */
 export function refuse(code: UpdateErrorCode, text: string, cause?: unknown): AskeeError<UpdateErrorCode> {
   return new AskeeError(code, text, {}, cause === undefined ? undefined : { cause })
 }

@@ -4,7 +4,7 @@ import { refuse } from './errors.ts'
 import { assertSigned, parseMetadata, type RoleName } from './metadata.ts'
 import type { Repository } from './repository.ts'
 
-/** The size limits that TUF's reference clients use. */
+/** Maximum size of each role's metadata, as in TUF's reference clients. */
 const MAX_BYTES: Readonly<Record<RoleName, number>> = {
   root: 512_000,
   timestamp: 16_384,
@@ -14,19 +14,16 @@ const MAX_BYTES: Readonly<Record<RoleName, number>> = {
 const MAX_ROOTS = 256
 const ONLINE_ROLES = ['timestamp', 'snapshot'] as const
 
-/**
- * The signed metadata that this computer already trusts. An attacker who can roll it back can force an older
- * release.
- */
+/** The signed metadata that this computer already trusts. It is stored to prevent rollback to an older release. */
 export interface TrustedMetadata {
-  /** Digests of the chain of roots up to this one. The root bundled with a release may be any of them. */
+  /** Digests of all root metadata versions up to the current one. A release may bundle any of these roots. */
   readonly line: readonly string[]
   readonly root: string
   readonly timestamp?: string | undefined
   readonly snapshot?: string | undefined
 }
 
-/** The initial trust state: the stored one if its chain contains the bundled root, otherwise the bundled root. */
+/** Returns the stored trust state if its root chain contains the bundled root, or else a new one from that root. */
 export function initialTrust(root: string, known: TrustedMetadata | undefined): TrustedMetadata {
   const digest = createHash('sha256').update(root).digest('hex')
   // The stored timestamp and snapshot of another chain are used only if the new root's keys signed them.
@@ -129,8 +126,8 @@ export async function refresh(
 }
 
 /**
- * Whether the timestamp or snapshot keys were rotated. Then both stored files must be discarded, because a thief of the old
- * keys may have raised the version numbers in either, which would block every honest update (a fast-forward attack).
+ * Whether the timestamp or snapshot keys were rotated. If so, the stored timestamp and snapshot must be discarded: a
+ * thief of the old keys may have raised their versions to block all honest updates (a fast-forward attack).
  */
 function hasOtherOnlineKeys(before: Root, after: Root): boolean {
   const keysOf = (root: Root, role: RoleName) => root.roles[role]?.keyIDs.toSorted().join()

@@ -63,7 +63,7 @@ export interface ReleasesInit {
 }
 
 /**
- * Opens the release repository that the root's keys sign.
+ * Opens the release repository, trusting the given root metadata.
  * @throws AskeeError `update/damaged` if `root` is invalid, `update/unreachable` if no location is configured
  */
 export function openReleases(

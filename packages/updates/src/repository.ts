@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { AskeeError, fileError, type Timers } from '@askee/core'
 import { refuse } from './errors.ts'
 
-/** Minimum progress per check interval. Below this rate a download would take a day, so it is aborted. */
+/** Minimum bytes that a download must receive per check interval. A slower one would take a day, so it is aborted. */
 const MIN_PROGRESS_BYTES = 10_000
 const PROGRESS_INTERVAL_MS = 10_000
 
@@ -86,7 +86,7 @@ async function readFile(path: string): Promise<AsyncIterable<Uint8Array> | undef
   return chunksOf(file)
 }
 
-/** Closes the file before the iteration ends, because Windows cannot remove a folder with an open file. */
+/** Yields a file's chunks and closes it before finishing, because Windows cannot remove a folder with an open file. */
 async function* chunksOf(file: FileHandle): AsyncIterable<Uint8Array> {
   try {
     yield* file.createReadStream()

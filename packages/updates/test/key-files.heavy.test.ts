@@ -5,7 +5,7 @@ import { systemRandom } from '@askee/core'
 import { expect, it } from 'vitest'
 import { changeKeysPassphrase, makeKeys, openKeys } from '../src/maintain/index.ts'
 
-it('UPD-1 unlocks release keys only with their passphrase, also after it is changed', async () => {
+it('UPD-1 release keys unlock only with their current passphrase', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-release-keys-'))
   try {
     expect(await makeKeys(folder, 'secret', systemRandom)).toHaveLength(8)

@@ -40,10 +40,7 @@ export class Published {
     sign(this)
   }
 
-  /**
-   * Opens the client.
-   * @param place a mirror to use instead of the repository
-   */
+  /** Opens an update client. @param place a mirror to use instead of the repository */
   look(place = this.folder): Releases {
     const timers = { every: () => () => undefined }
     return openReleases(

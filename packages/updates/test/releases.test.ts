@@ -59,7 +59,7 @@ describe('releases', () => {
     server.close()
   })
 
-  it('UPD-1 follows a key rotation and rejects the old keys afterwards', async () => {
+  it('UPD-1 trusts only the new keys after a key rotation', async () => {
     published.release('0.2.0')
     const before = published.copy()
     const old = published.keys
@@ -75,7 +75,7 @@ describe('releases', () => {
     await expect(newest(before)).rejects.toMatchObject({ code: 'update/signatures' })
   })
 
-  it('UPD-1 follows the repository location in the newest root', async () => {
+  it('UPD-1 uses the repository location from the newest root metadata', async () => {
     const place = () => openReleases({ root: published.root, memory }, system).place
     const memory = join(published.home, 'trusted.json')
     const system = { clock: { now: () => published.now }, timers: new VirtualTime() }
@@ -108,7 +108,7 @@ describe('releases', () => {
 })
 
 describe('attacks from the TUF specification', () => {
-  /** The folder as it was when 0.2.0 was the newest. */
+  /** A copy of the repository from when 0.2.0 was the newest release. */
   let older: string
   const put = (from: string, to: string): void =>
     cpSync(join(older, 'metadata', from), join(published.folder, 'metadata', to))
@@ -123,12 +123,12 @@ describe('attacks from the TUF specification', () => {
 
   it.each<[attack: string, code: string, how: () => unknown]>([
     [
-      'arbitrary software that one key signed where two have to',
+      'a release that only one of two required keys signed',
       'update/signatures',
       () => forgeReleases(published, holders('targets').slice(0, 1)),
     ],
     [
-      'arbitrary software with the signatures of another list',
+      'metadata that was changed after signing',
       'update/signatures',
       () =>
         published.write(
@@ -141,9 +141,9 @@ describe('attacks from the TUF specification', () => {
       'update/wrong-role',
       () => forgeReleases(published, holders('snapshot', 'timestamp')),
     ],
-    ['a rollback of everything', 'update/rollback', () => older],
+    ['a rollback of the whole repository', 'update/rollback', () => older],
     [
-      'a rollback by whoever has the online keys',
+      'a rollback by an attacker with the online keys',
       'update/rollback',
       () => {
         rmSync(join(published.folder, 'metadata/2.targets.json'))
@@ -152,25 +152,33 @@ describe('attacks from the TUF specification', () => {
     ],
     ['a rollback of the root', 'update/rollback', () => put('1.root.json', '2.root.json')],
     [
-      'a freeze',
+      'expired metadata',
       'update/freeze',
       () => {
         published.now += 31 * DAY_MS
       },
     ],
     [
-      'a mixture with an older snapshot',
+      'an older snapshot among current metadata',
       'update/mix-and-match',
       () => put('1.snapshot.json', '2.snapshot.json'),
     ],
-    ['a mixture with an older list', 'update/mix-and-match', () => put('1.targets.json', '2.targets.json')],
+    [
+      'older targets among current metadata',
+      'update/mix-and-match',
+      () => put('1.targets.json', '2.targets.json'),
+    ],
     [
       'endless data',
       'update/endless-data',
       () => published.write('timestamp.json', published.read('timestamp.json') + ' '.repeat(16_384)),
     ],
-    ['what is no metadata', 'update/damaged', () => published.write('timestamp.json', '{"signed":{}}')],
-    ['an empty place', 'update/unreachable', () => join(published.home, 'nowhere')],
+    [
+      'a file that is not TUF metadata',
+      'update/damaged',
+      () => published.write('timestamp.json', '{"signed":{}}'),
+    ],
+    ['a location without a repository', 'update/unreachable', () => join(published.home, 'nowhere')],
   ])('UPD-1 refuses %s: %s', async (_attack, code, how) => {
     const place = how()
     await expect(newest(typeof place === 'string' ? place : undefined)).rejects.toMatchObject({ code })
@@ -178,7 +186,7 @@ describe('attacks from the TUF specification', () => {
 
   it.each([
     ['another file of the same length', 'update/wrong-file', 'ASKEE 0.3.0'],
-    ['a file without end', 'update/endless-data', 'askee 0.3.0 and more'],
+    ['a file longer than its signed length', 'update/endless-data', 'askee 0.3.0 and more'],
   ])('UPD-1 refuses %s: %s', async (_attack, code, content) => {
     const look = published.look()
     const release = await look.newest()
@@ -229,27 +237,30 @@ describe('attacks from the TUF specification', () => {
     ['snapshot', 'the repository'],
     ['timestamp', 'a new release'],
     ['snapshot', 'a new release'],
-  ])('UPD-1 discards both stored files when a rotated %s key comes from %s', async (rotated, source) => {
-    // A mirror that is far ahead raises the version numbers in both stored files.
-    const mirror = { folder: published.copy(), keys: published.keys, now: published.now }
-    for (let i = 0; i < 4; i++) {
-      const file = join(published.home, `askee-1.0.${i}.tgz`)
-      writeFileSync(file, 'ahead')
-      proposeRelease(mirror, [file], '')
-      sign(mirror)
-    }
-    await newest(mirror.folder)
-    await expect(newest()).rejects.toMatchObject({ code: 'update/rollback' })
+  ])(
+    'UPD-1 discards the stored timestamp and snapshot when a rotated %s key comes from %s',
+    async (rotated, source) => {
+      // A mirror that is far ahead raises the version numbers in both stored files.
+      const mirror = { folder: published.copy(), keys: published.keys, now: published.now }
+      for (let i = 0; i < 4; i++) {
+        const file = join(published.home, `askee-1.0.${i}.tgz`)
+        writeFileSync(file, 'ahead')
+        proposeRelease(mirror, [file], '')
+        sign(mirror)
+      }
+      await newest(mirror.folder)
+      await expect(newest()).rejects.toMatchObject({ code: 'update/rollback' })
 
-    published.keys = [
-      ...published.keys.filter(({ role }) => role !== rotated),
-      ...newKeys().filter(({ role }) => role === rotated),
-    ]
-    proposeRoot(published, publicKeys(published.keys))
-    sign(published)
-    if (source === 'a new release') published.root = published.read('2.root.json')
-    expect(await newest()).toMatchObject({ version: '0.3.0' })
-  })
+      published.keys = [
+        ...published.keys.filter(({ role }) => role !== rotated),
+        ...newKeys().filter(({ role }) => role === rotated),
+      ]
+      proposeRoot(published, publicKeys(published.keys))
+      sign(published)
+      if (source === 'a new release') published.root = published.read('2.root.json')
+      expect(await newest()).toMatchObject({ version: '0.3.0' })
+    },
+  )
 })
 
 async function listen(server: Server): Promise<string> {

@@ -15,11 +15,14 @@ export const MAX_AUDIT_PAGE = 1_000
 export const auditPageSchema = z.strictObject({
   about: z.string().min(1).max(255).optional(),
   limit: positionText.pipe(z.number().min(1).max(MAX_AUDIT_PAGE)).default(100),
-  /** Only entries before this one. */
+  /** Returns only entries with an index below this value. */
   before: positionText.optional(),
 })
 
-/** Selects the newest `limit` entries (default 100, at most 1,000) before `before`, about one subject or all. */
+/**
+ * Selects a page of the audit log: the newest `limit` entries (default 100, at most 1,000) with an index below
+ * `before`. `about` restricts them to one subject.
+ */
 export interface AuditPage {
   readonly about?: string
   readonly limit?: number
@@ -32,8 +35,8 @@ export const auditEntrySchema = z.object({
   action: z.string(),
   outcome: z.enum(['done', 'refused', 'failed']),
   /**
-   * Unless the state is `readable`, subject and content are null. `purged` only means that the content is missing: the
-   * list of removals shows whether a rule removed it, and verification reports content that is missing without one.
+   * Whether the entry's subject and content are available; unless `readable`, both are null. `purged` only means that
+   * the content is missing. Verification reports content that is missing without a logged removal.
    */
   state: z.enum(['readable', 'erased', 'purged', 'damaged']),
   subject: z.string().nullable(),
@@ -46,12 +49,12 @@ export const auditEntriesSchema = z.object({
   size: position,
   /** The newest matching entries, oldest first. */
   entries: z.array(auditEntrySchema),
-  /** The value of `before` for the previous page, or null if there are no older entries. */
+  /** The `before` parameter that fetches the next older page, or null if there are no older entries. */
   before: position.nullable(),
 })
 export type AuditEntriesView = z.output<typeof auditEntriesSchema>
 
-/** A reason to distrust this node's stored state. It stays open until the owner accepts the state. */
+/** An alarm: a reason to distrust this node's stored state. It stays open until the owner accepts the state. */
 const alarm = z.object({
   code: z.string(),
   text: z.string(),
@@ -59,7 +62,7 @@ const alarm = z.object({
   witness: z.string().nullable(),
   at: z.number(),
 })
-/** Another node's log that has two conflicting histories. The proof is stored. */
+/** Evidence that another node's audit log has two conflicting histories. This node stores the proof. */
 const contradicted = z.object({
   node: z.string(),
   log: z.string(),
@@ -76,7 +79,7 @@ const cosigned = z.object({ size: position, at: z.number(), by: z.array(z.string
 
 /** A summary of the audit log's health, for `status`. */
 export const auditHealthSchema = z.object({
-  /** `held`: an alarm is open, so no new consent or task is accepted. `unwitnessed`: no other node has seen the log yet. */
+  /** The log's health. `held`: an alarm blocks new consents and tasks. `unwitnessed`: no peer has seen the log yet. */
   state: z.enum(['good', 'unwitnessed', 'held']),
   entries: position,
   /** When and why the current log was started. */
@@ -90,7 +93,7 @@ export const auditHealthSchema = z.object({
 export type AuditHealthView = z.output<typeof auditHealthSchema>
 
 export const auditAcceptSchema = z.strictObject({
-  /** A one-line explanation, which peers can read. */
+  /** A one-line reason for accepting the state despite its alarms. Peers can read it. */
   reason: z.string().min(1).max(200),
 })
 export type AuditAcceptRequest = z.input<typeof auditAcceptSchema>
@@ -102,7 +105,7 @@ export const auditAcceptedSchema = z.object({
 })
 export type AuditAcceptedView = z.output<typeof auditAcceptedSchema>
 
-/** `key` is an earlier audit key of this node that the user recorded elsewhere. */
+/** A request to verify the audit log, optionally against an earlier audit key that the user recorded elsewhere. */
 export const auditVerifySchema = z.strictObject({
   key: z
     .string()
@@ -112,28 +115,29 @@ export const auditVerifySchema = z.strictObject({
 export type AuditVerifyRequest = z.input<typeof auditVerifySchema>
 
 export const auditVerificationSchema = z.object({
-  /** `unwitnessed` is not a pass: no fault was found, but no witness or recorded key confirms the log. */
+  /** The verification's outcome. `unwitnessed` is not a pass: no witness or recorded key confirms the log. */
   verdict: z.enum(['whole', 'unwitnessed', 'changed']),
   entries: position,
   checkpoints: position,
   /** The number of seals by earlier audit keys that match the log. Agents of version 0.1.0 omit it. */
   seals: position.default(0),
   /**
-   * What the recorded key proves, or null if none was given: it and its successors sealed the first `size` entries,
-   * last at `at`. `next` is the key that had to seal next. If it differs from `key`, later entries are unproven.
+   * The result of verifying against the user's recorded key, or null if none was given. That key and its successors
+   * sealed the first `size` entries, most recently at time `at`. `next` is the key expected to seal next; if it is not
+   * the current key, later entries are unproven.
    */
   sealed: z.object({ size: position, at: z.number().nullable(), next: z.string() }).nullable().default(null),
   /** The current audit key. Record it elsewhere to verify the log against it later. */
   key: z.string().nullable().default(null),
-  /** `lost` counts contents that are changed, damaged, or missing without a logged removal. */
+  /** Entry counts by the state of their content. `lost`: changed, damaged, or missing without a logged removal. */
   contents: z.object({ readable: position, erased: position, purged: position, lost: position }),
-  /** The first 100 findings. */
+  /** The first 100 problems that the verification found. */
   findings: z.array(z.object({ code: z.string(), from: z.number(), to: z.number(), text: z.string() })),
   /** The total number of findings. */
   found: position,
   /** The newest checkpoint, or null if there is none yet. */
   latest: z.object({ size: position, cosignedBy: z.array(z.string()) }).nullable(),
-  /** How many connected nodes were asked for their checkpoints of this log, and how many responded. */
+  /** The number of connected nodes that were asked for their checkpoints of this log. */
   asked: position,
   answered: position,
   /** The nodes that returned checkpoints of this log. */
@@ -147,7 +151,7 @@ export type AuditVerificationView = z.output<typeof auditVerificationSchema>
 export const auditProofSchema = z.object({
   index: position,
   size: position,
-  /** The encoded entry. The proof is about its leaf hash (RFC 6962). */
+  /** The encoded entry, whose leaf hash (RFC 6962) the proof covers. */
   entry: hex,
   hashes: z.array(hex),
   /** The signed checkpoint of `size` entries, with its cosignatures. */
@@ -159,13 +163,13 @@ export const auditExportSchema = z.strictObject({
   /** The reason for the export, which is recorded in the file and in the log. */
   reason: z.string().min(1).max(500),
   from: position.optional(),
-  /** The end of the range, exclusive. */
+  /** The index at which the exported range ends, exclusive. */
   to: position.optional(),
   content: z.enum(['included', 'withheld']).default('included'),
 })
 export type AuditExportRequest = z.input<typeof auditExportSchema>
 
-/** The audit log and its proofs. */
+/** Routes to read, verify and export the audit log. */
 export const auditRoutes = {
   auditLog: get('/v1/audit/entries', {
     summary: 'Entries of the audit log',
@@ -192,13 +196,16 @@ export const auditRoutes = {
       (request: AuditVerifyRequest = {}) =>
         send({ body: request }),
   }),
-  /** Starts a new log. @throws AskeeError `audit/nothing-to-accept` */
+  /** Accepts the stored state and starts a new audit log. @throws AskeeError `audit/nothing-to-accept` */
   acceptAudit: post('/v1/audit/beginnings', {
     summary: 'Accepts the current state despite open alarms',
     body: auditAcceptSchema,
     response: auditAcceptedSchema,
   }),
-  /** Returns a file for `verifyExport` of @askee/audit. @throws AskeeError `audit/export-range`, `audit/export-too-large` */
+  /**
+   * Returns a file that `verifyExport` of @askee/audit can check.
+   * @throws AskeeError `audit/export-range`, `audit/export-too-large`
+   */
   exportAudit: post('/v1/audit/exports', {
     summary: 'Exports the log as a self-contained, verifiable file',
     body: auditExportSchema,

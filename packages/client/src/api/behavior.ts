@@ -6,28 +6,31 @@ export const behaviorListSchema = z.array(
   z.object({
     peer: z.string(),
     /**
-     * `genesis`: no shared history yet. `baseline`: the first day, in which no alarm is raised. `active`: impostors
-     * are detected.
+     * The stage of learning the partner's behavior. `genesis`: no shared history yet. `baseline`: the first day,
+     * without alarms. `active`: impostors are detected.
      */
     phase: z.enum(['genesis', 'baseline', 'active']),
     since: z.number().nullable(),
-    /** `impostor`: a peer has the partner's keys but not its behavior. `copy`: two peers have both. */
+    /** The open alarm. `impostor`: a peer has the partner's keys but not its behavior. `copy`: two peers have both. */
     alarm: z.object({ at: z.number(), cause: z.enum(['impostor', 'copy']) }).nullable(),
-    /** Set while the kinds or rate of its messages are unusual. This is not an alarm, because campaigns come and go. */
+    /** Set while the partner's message kinds or rate are unusual. It is not an alarm, as campaigns also cause it. */
     odd: z.object({ since: z.number() }).nullable(),
-    /** How strictly its tasks are contained here: 1 by default, 2 while it is `odd`, 3 for an hour after an alarm. */
+    /** Isolation tier of the partner's tasks: 1 by default, 2 while it is `odd`, 3 for an hour after an alarm. */
     tier: z.union([z.literal(1), z.literal(2), z.literal(3)]),
   }),
 )
 export type BehaviorView = z.output<typeof behaviorListSchema>[number]
 
-/** Detection of impostors among this node's partners. */
+/** Routes for detecting impostors among this node's partners. */
 export const behaviorRoutes = {
   behavior: get('/v1/behavior', {
     summary: 'Whether each partner matches its known behavior',
     response: behaviorListSchema,
   }),
-  /** `node` is an ID or a part that is unique among the suspects. @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node` */
+  /**
+   * Clears a partner's alarm. `node` is its ID, or a part of the ID that is unique among partners with an alarm.
+   * @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node`
+   */
   acceptBehavior: post('/v1/behavior/:node/accept', {
     summary: 'Marks the alarm about this node as a false alarm',
     response: behaviorListSchema,

@@ -5,12 +5,12 @@ import { get, post } from '../route.ts'
 import { lines } from '../transport.ts'
 import { decimal, digest } from './common.ts'
 
-/** The largest module or input that is sent in one piece. */
+/** Maximum size of a module or input that is uploaded in a single, unstreamed request. */
 const MAX_BLOCK_BYTES = 64 * 1024 * 1024
 const MAX_PROGRAM_BYTES = 256 * 1024 * 1024
 /** Shared data is read and sent in pieces of this size. */
 const UPLOAD_PIECE_BYTES = 4 * 1024 * 1024
-/** The base64 length of 16 KiB. */
+/** Maximum length of an inline input: 16 KiB in base64. */
 const MAX_INLINE_CHARACTERS = 21_848
 const kinds = z.enum(TASK_KINDS)
 
@@ -24,7 +24,7 @@ export const resourcesSchema = z.strictObject({
   wallTimeMs: z.number().int().positive(),
 })
 
-/** Shared data that the agent has stored. */
+/** A reference to shared data that was uploaded to the agent. */
 const sharedSchema = z.strictObject({ digest, bytes: z.number().int().positive() })
 
 /** The part of `SharedData` in @askee/sandbox that an upload needs. */
@@ -34,10 +34,10 @@ interface SharedSource {
 }
 
 export const submitSchema = z.strictObject({
-  /** Must equal one of the purposes in a volunteer's consent, so it has the same length limit. */
+  /** The campaign's purpose. It must equal one of the purposes in a volunteer's consent. */
   purpose: purposeSchema,
   kind: kinds,
-  /** `module` and `inputs` are digests of blocks that were sent before. Small inputs may be inline. */
+  /** The digest of the module. It and all inputs that are not inline must already be uploaded as blocks. */
   module: digest,
   inputs: z
     .array(z.union([digest, z.strictObject({ base64: z.base64().max(MAX_INLINE_CHARACTERS) })]))
@@ -47,35 +47,44 @@ export const submitSchema = z.strictObject({
   shared: sharedSchema.optional(),
   resources: resourcesSchema,
   f: z.number().int().min(0).max(10),
-  /** `diverse`: every result must come from nodes with at least two engines. */
+  /** The engine policy. With `diverse`, each result must be confirmed on at least two different engines. */
   engines: enginePolicy.default('any'),
-  /** `strict`: a task runs on 2f+1 nodes. `audited`: on f+1, with random audits. `adaptive`: on f+1, or on a single node that this requester trusts. */
+  /**
+   * How tasks are replicated. `strict`: on 2f+1 nodes. `audited`: on f+1 nodes, with random audits. `adaptive`: on f+1
+   * nodes, or on a single node that this requester trusts.
+   */
   assurance: assurance.default('strict'),
-  /** `false`: the majority decides between different answers, and nothing is audited. Default: `true`. */
+  /** Whether this node settles disagreements and audits results. If not, the majority decides. Default: `true`. */
   referee: z.boolean().optional(),
   /** The share of the computations that this node may do itself as referee, in percent. Default: 3. */
   refereeBudget: z.number().min(0).max(100).optional(),
-  /** With `adaptive`: the maximum number of unreplicated results that may be unverified at a time. */
+  /** With `adaptive` assurance: the maximum number of unreplicated results that may be unverified at a time. */
   provisional: z.number().int().min(0).max(100_000).default(1000),
   /** The digest of a checker module that runs locally on each result. A result that passes is final. */
   check: digest.optional(),
-  /** `factors`: each input is a number, and each result proves that the volunteer knows its factors. Excludes `check`. */
+  /** Requires each result to prove that the volunteer knows the input number's factors. Not allowed with `check`. */
   prove: z.enum(['factors']).optional(),
-  /** Uses only volunteers that sign a claim that they sandbox tasks and run this version or a newer one. */
+  /** Whether volunteers must sign a claim that they sandbox tasks and run this version or a newer one. */
   claims: z.boolean().default(false),
-  /** At most 90 days. */
+  /** Time allowed for the whole campaign, at most 90 days. */
   deadlineMs: z.number().int().positive(),
-  /** `progress`: `deadlineMs` starts again whenever a task advances, for at most 90 days in all. Default: `submission`. */
+  /** What `deadlineMs` counts from: `submission` (default), or the last `progress` of any task, up to 90 days. */
   deadlineFrom: z.enum(['submission', 'progress']).optional(),
-  /** `ceilings`: volunteers who allow less memory or time than `resources` still get the tasks that fit. Default: `required`. */
+  /**
+   * Whether volunteers must allow all of `resources` (`required`, the default). With `ceilings`, those who allow less
+   * memory or time still get the tasks that fit.
+   */
   limits: z.enum(['required', 'ceilings']).optional(),
-  /** With `ceilings`: the limits that older volunteers must allow. The memory applies only to WASI programs. Default: `resources`. */
+  /**
+   * With `limits: 'ceilings'`: the fixed limits for volunteers on older versions. The memory limit applies only to WASI
+   * programs. Default: `resources`.
+   */
   baseline: resourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
 })
 export type SubmitRequest = z.input<typeof submitSchema>
 
-/** The memory limit of the tasks that will run the uploaded program. */
+/** The query for uploading a program: the memory limit of the tasks that will run it. */
 export const prepareProgramSchema = z.strictObject({
   memoryBytes: z.coerce.number().int().positive().max(4_294_967_296),
 })
@@ -85,30 +94,30 @@ export const preparedProgramSchema = z.object({
   kind: z.enum(['program', 'task']),
   /** The network functions that the program imports. Tasks have no network. */
   networkFunctions: z.array(z.string()),
-  /** Ways in which its tasks may give wrong results, each with its remedy. Older agents give none. */
+  /** Warnings that the program's tasks may give wrong results, each with a remedy. Older agents omit them. */
   warnings: z.array(z.string()).optional(),
 })
 
 /** Why volunteers could not compute a task. */
 export const taskFailureSchema = z.object({
-  /** `time` and `memory`: the campaign's limit. `volunteer-time` and `volunteer-memory`: a volunteer's lower one. */
+  /** Why the task failed. `time`, `memory`: it hit the campaign's limit. `volunteer-*`: a volunteer's lower limit. */
   cause: z.enum(['time', 'memory', 'volunteer-time', 'volunteer-memory', 'module', 'engine']),
   /** The error code that a volunteer reported, such as `fault/wall-time`. */
   code: z.string(),
-  /** The cause as a phrase for people. */
+  /** The cause as a human-readable phrase. */
   message: z.string(),
-  /** CPU time of the failed attempt, as its volunteer reported it; missing below a second and from older volunteers. */
+  /** Reported CPU time of the failed attempt. Omitted if under a second or if the volunteer's version is too old. */
   cpuTimeMs: z.number().optional(),
-  /** How many volunteers failed. */
+  /** How many volunteers failed to compute the task. */
   volunteers: z.number().int(),
 })
 export type TaskFailureView = z.output<typeof taskFailureSchema>
 
-/** How far the most advanced replica of an undecided task is, as volunteers report it. */
+/** The reported progress of an undecided task's most advanced replica. */
 const taskProgressSchema = z.object({
   cpuTimeMs: z.number(),
   fuel: decimal,
-  /** Replicas whose volunteers are connected and not frozen. */
+  /** The number of replicas whose volunteers are connected and not frozen. */
   running: z.number().int(),
   /** The checkpoint from which another volunteer would resume. */
   checkpoint: z.object({ cpuTimeMs: z.number(), fuel: decimal, bytes: z.number() }).optional(),
@@ -124,45 +133,45 @@ export const taskSchema = z.object({
   /** Whether the requester's checker accepted the result. */
   checked: z.boolean().default(false),
   replicas: z.number().int(),
-  /** Votes for the accepted result, by the engine that each node reports. */
+  /** The number of votes for the accepted result, by the engine that each node reports. */
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()).default({}),
   reason: z.string().nullable(),
-  /** Present while a task without a result has failed somewhere. The failure is final once the task is `undecidable`. */
+  /** Set if the task has no result and failed on some volunteer. It is final once the task is `undecidable`. */
   failure: taskFailureSchema.optional(),
-  /** Present once an undecided task has run for some seconds. */
+  /** The task's progress, once it has run for a few seconds and until it is decided. */
   progress: taskProgressSchema.optional(),
-  /** CPU time of the accepted result, as a volunteer reported it; missing below a second and from older volunteers. */
+  /** Reported CPU time of the accepted result. Omitted if under a second or if the volunteer's version is too old. */
   cpuTimeMs: z.number().optional(),
   /** Set if the result replaced a wrong one that had been accepted. */
   corrected: z.literal(true).optional(),
-  /** Set if the task is `undecidable`, and a result that had been accepted is void. */
+  /** Set if a previously accepted result was withdrawn, leaving the task `undecidable`. */
   withdrawn: z.literal(true).optional(),
 })
 
 /** How thoroughly a campaign's results were verified. */
 const confidenceSchema = z.object({
   results: z.number().int(),
-  /** Results that were drawn at random and computed once more. */
+  /** The number of results that were chosen at random and recomputed. */
   audited: z.number().int(),
-  /** Answers that were proven wrong. */
+  /** The number of results that were proven wrong. */
   lies: z.number().int(),
-  /** Results that were computed again after a lie. */
+  /** The number of results that were recomputed because a volunteer was caught lying. */
   recomputed: z.number().int(),
   /** Indexes of the tasks whose result was replaced or withdrawn after it had been accepted. */
   corrected: z.array(z.number().int()),
-  /** With 95 % confidence no more results than this are wrong, provided that at most half of the volunteers collude. */
+  /** Upper bound on the number of wrong results, at 95 % confidence, if at most half of the volunteers collude. */
   wrongAtMost: z.number().int(),
-  /** Tasks that this node computed itself, and how many its budget covers. */
+  /** The number of tasks that this node computed itself as referee. */
   refereed: z.number().int(),
   refereeBudget: z.number().int(),
-  /** The same in one sentence. */
+  /** A one-sentence summary of these figures. */
   summary: z.string(),
 })
 export type ConfidenceView = z.output<typeof confidenceSchema>
 
 export const campaignStateSchema = z.enum(['running', 'finished', 'expired', 'cancelled'])
 
-/** The volunteers that offered to work on a campaign: how many are usable, by engine, and why the others are not. */
+/** Counts of the volunteers that offered to work on a campaign: the usable ones by engine, and the others by reason. */
 const volunteers = z.object({
   ready: z.number().int(),
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()),
@@ -175,11 +184,11 @@ const volunteers = z.object({
   disreputable: z.number().int(),
   /** Volunteers that do not claim the software that the campaign requires. */
   unattested: z.number().int().default(0),
-  /** Of those that are `gone`: paused by their owners or rules. Missing when 0, like the next two. */
+  /** How many of the `gone` volunteers are paused by their owners or rules. Omitted if 0. */
   paused: z.number().int().optional(),
-  /** Of those that are `ready`: their tasks are frozen while a person uses the machine. */
+  /** How many of the `ready` volunteers have frozen their tasks because the machine is in use. Omitted if 0. */
   frozen: z.number().int().optional(),
-  /** Of those that are `ready`: an undecided task needs more memory or time than they allow. */
+  /** How many of the `ready` volunteers allow less memory or time than an undecided task needs. Omitted if 0. */
   limited: z.number().int().optional(),
 })
 export type VolunteersView = z.output<typeof volunteers>
@@ -195,7 +204,7 @@ export const campaignSchema = z.object({
   f: z.number().int(),
   engines: enginePolicy.default('any'),
   assurance: z.enum([...assurance.options, 'checked']).default('strict'),
-  /** Missing if the campaign has no referee. */
+  /** How thoroughly the results were verified. Omitted if the campaign has no referee. */
   confidence: confidenceSchema.optional(),
   submitted: z.number(),
   tasks: z.array(taskSchema),
@@ -222,12 +231,12 @@ const campaignSummarySchema = z.object({
   tasks: z.number().int(),
   accepted: z.number().int(),
   provisional: z.number().int().default(0),
-  /** Results that the checker rejected, counted for tasks that have no accepted result. */
+  /** The number of results that the checker rejected, among tasks that have no accepted result. */
   refused: z.number().int().default(0),
   undecided: z.number().int(),
-  /** Of the `undecided` tasks: those that ended with a failure. Missing when 0. */
+  /** How many of the `undecided` tasks ended with a failure. Omitted if 0. */
   failed: z.number().int().optional(),
-  /** The failure of the first task that has one, final or not. */
+  /** The failure of the first task that has failed on any volunteer, even if it may still succeed. */
   failure: taskFailureSchema.optional(),
   /** Progress of the most advanced undecided task. */
   progress: taskProgressSchema.optional(),
@@ -252,8 +261,8 @@ export const campaignOverviewSchema = campaignSchema.extend({ tasks: z.array(tas
 export type CampaignOverviewView = z.output<typeof campaignOverviewSchema>
 
 /**
- * One line of a campaign's result stream. A task comes again if its result is corrected or withdrawn. The last line is `over`;
- * a stream that ends without it was interrupted.
+ * One line of a campaign's result stream. A task appears again if its result is corrected or withdrawn. The last line
+ * has the type `over`; a stream that ends without it was interrupted.
  */
 export const resultSchema = z.discriminatedUnion('type', [
   z.object({
@@ -262,9 +271,9 @@ export const resultSchema = z.discriminatedUnion('type', [
     /** The trap that ended the task, or null if it returned normally. */
     trap: z.string().nullable(),
     digest,
-    /** Base64, or null if the output is large and must be fetched by its digest. */
+    /** The output in base64, or null if it is large and must be fetched by its digest. */
     output: z.string().nullable(),
-    /** Decimal. Older agents omit it. */
+    /** The fuel that the task used, as a decimal string. Older agents omit it. */
     fuel: z.string().optional(),
     cpuTimeMs: taskSchema.shape.cpuTimeMs,
     corrected: taskSchema.shape.corrected,
@@ -280,7 +289,7 @@ export const resultSchema = z.discriminatedUnion('type', [
 ])
 export type ResultView = z.output<typeof resultSchema>
 
-/** Campaigns with their inputs and results. An ID may be shortened to a unique prefix of at least four characters. */
+/** Routes for campaigns, inputs and results. A campaign ID may be shortened to a unique prefix of 4+ characters. */
 export const campaignRoutes = {
   putBlock: post('/v1/blocks', {
     summary: 'Stores a block that campaigns refer to by digest',
@@ -301,7 +310,7 @@ export const campaignRoutes = {
     response: z.object({ bytes: z.number().nullable() }),
     client: (send) => async (digest: string) => (await send({ params: { digest } })).bytes,
   }),
-  /** @throws AskeeError `compute/shared` if it is too large, `blocks/full`, or what `shared.read` throws */
+  /** @throws AskeeError `compute/shared` if the data is too large, `blocks/full`, or the error of `shared.read` */
   putShared: post('/v1/shared', {
     summary: 'Stores the shared data of a campaign, streamed as one image',
     body: 'stream',
@@ -362,7 +371,10 @@ export const campaignRoutes = {
     summary: 'One campaign without its outputs',
     response: campaignOverviewSchema,
   }),
-  /** Existing results come first, in task order. @throws AskeeError `client/cut` if the agent stops before the end */
+  /**
+   * Streams the existing results in task order, then new ones.
+   * @throws AskeeError `client/cut` if the agent stops before the end
+   */
   results: get('/v1/campaigns/:id/results', {
     summary: 'Streams each result when its task is decided, until the campaign is over',
     response: 'lines',

@@ -6,9 +6,9 @@ const region = z.enum(['EU', 'US', 'other'])
 const profile = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, 'expected a profile like gdpr')
 
 export const complianceRequestSchema = z.strictObject({
-  /** An empty list selects all profiles. */
+  /** The compliance profiles to check against. An empty list selects all. */
   profiles: z.array(profile).max(16).default([]),
-  /** The region of audit events that do not record one. */
+  /** The region to assume for audit events that do not record one. */
   region: region.default('EU'),
 })
 export type ComplianceRequest = z.input<typeof complianceRequestSchema>
@@ -66,7 +66,7 @@ export const removalsSchema = z.array(
     count: position,
     /** The indexes of the entries whose content was removed, such as `1-4,9`. */
     positions: z.string(),
-    /** How many of those contents are still readable, because the removal was interrupted. */
+    /** How many of the removed entries still have readable content, because the removal was interrupted. */
     left: position,
   }),
 )
@@ -79,7 +79,7 @@ export const subjectRequestSchema = z.strictObject({
 })
 export type SubjectRequest = z.input<typeof subjectRequestSchema>
 
-/** Releases one hold by its number. Other holds on the same subject remain. */
+/** A request to release one legal hold by its number. Other holds on the same subject remain. */
 export const releaseRequestSchema = subjectRequestSchema.extend({ hold: z.int().min(1) })
 export type ReleaseRequest = z.input<typeof releaseRequestSchema>
 
@@ -94,7 +94,7 @@ export type ReceiptView = z.output<typeof receiptSchema>
 export const erasedSchema = z.object({ contents: position, receipt })
 export type ErasedView = z.output<typeof erasedSchema>
 
-/** Retention rules, legal holds and erasure in the audit log. */
+/** Routes for retention rules, legal holds and erasure in the audit log. */
 export const complianceRoutes = {
   /** @throws AskeeError `audit/unknown-profile` */
   auditCompliance: post('/v1/audit/compliance', {

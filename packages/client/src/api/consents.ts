@@ -20,7 +20,6 @@ const reason = z.string().min(1).max(200)
 
 /** Terms that a volunteer writes for a requester. The agent generates the consent text from them. */
 export const termsSchema = z.strictObject({
-  /** Node id of the requester. */
   requester: z.string().max(64),
   purpose: purposeSchema,
   kinds: kindsSchema.min(1),
@@ -41,7 +40,7 @@ export type GrantRequest = z.input<typeof grantSchema>
 export const manifestRequestSchema = termsSchema.omit({ requester: true }).extend({
   name: z.string().min(1).max(100).optional(),
   domain: z.string().max(253).optional(),
-  /** How long the manifest is valid. */
+  /** How long the manifest stays open for granting. */
   validForMs: z.number().int().min(1000),
 })
 export type ManifestRequest = z.input<typeof manifestRequestSchema>
@@ -61,7 +60,7 @@ export type Choices = z.output<typeof choicesSchema>
 export const invitationSchema = z.strictObject({ manifest: z.string().max(6144) })
 export const agreementSchema = z.strictObject({ textDigest: digest })
 export const reasonSchema = z.strictObject({ reason })
-/** A token, or the ID of one of this node's consents. */
+/** A request to verify a token, given directly or as the ID of one of this node's consents. */
 export const verifySchema = z.union([
   z.strictObject({ token: z.string().max(8192) }),
   z.strictObject({ consent: z.string().max(64) }),
@@ -113,7 +112,7 @@ export const consentSchema = z.object({
   renewalsLeft: z.number().int(),
   limits: z.object(eachLimit(() => z.number())),
   monitoring: z.object(eachMonitoring(() => z.boolean())),
-  /** The IDs of its tokens, newest first. Receipts and assignments refer to them. */
+  /** The IDs of the consent's tokens, newest first. Receipts and assignments refer to them. */
   tokens: z.array(z.string()),
   /** SHA-256 of the text that was agreed to; null before the grant. */
   textDigest: digest.nullable(),
@@ -136,7 +135,7 @@ export const historyEntrySchema = z.object({
   consent: z.string(),
   outcome: z.enum(['done', 'refused', 'failed']),
   content: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
-  /** Its entry in the audit log. */
+  /** The event's entry in the audit log. */
   receipt: z.object({ index: z.number().int(), leaf: z.string() }).nullable(),
 })
 export type HistoryEntryView = z.output<typeof historyEntrySchema>
@@ -158,11 +157,11 @@ export type VerdictView = z.output<typeof verdictSchema>
 /** The revoked consents, and how long it took to stop their tasks and erase their data. */
 export const revokedSchema = z.object({
   consents: z.array(consentSchema),
-  /** Tasks that were running or waiting under it. */
+  /** The number of tasks that were running or waiting under the revoked consents. */
   stoppedTasks: z.number().int(),
-  /** Milliseconds from the command to the end of the last process; null when nothing ran. */
+  /** Milliseconds from the revocation until the last task process ended, or null if none was running. */
   killMs: z.number().nullable(),
-  /** Milliseconds from the command to the erasure of the last block. */
+  /** Milliseconds from the revocation until the last block was erased. */
   eraseMs: z.number(),
   erasedBlocks: z.number().int(),
   /** Blocks that were not erased because other consents or this node's campaigns need them. */
@@ -170,7 +169,7 @@ export const revokedSchema = z.object({
 })
 export type RevokedView = z.output<typeof revokedSchema>
 
-/** The consents of this machine's owner. An ID may be shortened to any unique prefix. */
+/** Routes for the consents of this machine's owner. A consent ID may be shortened to a unique prefix. */
 export const consentRoutes = {
   consents: get('/v1/consents', {
     summary: 'Granted consents, or all consents including invitations',
@@ -185,7 +184,7 @@ export const consentRoutes = {
     summary: 'One consent, and its disk usage',
     response: consentInUseSchema,
   }),
-  /** Anybody can verify the token, but only its holder can use it. */
+  /** Returns a consent's token. Anybody can verify it, but only its holder can use it. */
   consentToken: get('/v1/consents/:id/token', {
     summary: 'The newest token of a consent',
     response: z.object({ token: z.string() }),

@@ -24,9 +24,9 @@ export type AnnounceRequest = z.input<typeof announceSchema>
 /** What a domain's administrator must publish: a DNS record, a line in a file, or preferably both. */
 export const announcementSchema = z.object({
   domain: z.string(),
-  /** This node. */
+  /** This node's ID. */
   node: z.string(),
-  /** A TXT record. Its value may have to be split into strings of 255 characters. */
+  /** The DNS TXT record to publish. Its value may have to be split into strings of 255 characters. */
   record: z.object({ name: z.string(), value: z.string() }),
   /** A line for the well-known file on the domain's website. */
   file: z.object({ url: z.string(), line: z.string() }),
@@ -36,11 +36,11 @@ export const announcementSchema = z.object({
 export type AnnouncementView = z.output<typeof announcementSchema>
 
 export const discoveredSchema = z.object({
-  /** The ASCII form, with international labels as `xn--…`. */
+  /** The domain name in ASCII, with international labels as `xn--…`. */
   domain: z.string(),
-  /** The Unicode form of an international name. Names that look alike can be distinguished only by `domain`. */
+  /** The Unicode form of an international domain name. To tell look-alike names apart, use `domain` instead. */
   written: z.string().nullable(),
-  /** Confirmed participants come first. */
+  /** The nodes that the domain lists, confirmed ones first. */
   participants: z.array(
     z.object({
       node: z.string(),
@@ -53,25 +53,28 @@ export const discoveredSchema = z.object({
       invitation: z
         .object({
           link: z.string(),
-          /** Null if only a short code was published. `join` then fetches the terms from the node. */
+          /** A summary of the invitation's terms. Null if only a short link was published; `join` then fetches them. */
           asks: consentSchema.pick({ name: true, purpose: true, kinds: true, expires: true }).nullable(),
         })
         .nullable(),
     }),
   ),
-  /** Rejected entries and warnings. */
+  /** The domain's rejected participation lines, failed lookups, and mismatches between DNS and the website. */
   problems: z.array(z.object({ source: z.enum(['dns', 'wellknown']), code: z.string(), text: z.string() })),
 })
 export type DiscoveredView = z.output<typeof discoveredSchema>
 
-/** Discovery of nodes by domain name. */
+/** Routes for discovering nodes by domain name. */
 export const domainRoutes = {
   announce: post('/v1/domains/announce', {
     summary: 'Signs an announcement that a domain publishes so that others can find this node',
     body: announceSchema,
     response: announcementSchema,
   }),
-  /** Finding no node is not an error. @throws AskeeError `domain/name`, `domain/look-alike` */
+  /**
+   * Finding no node is not an error: the list of participants is then empty.
+   * @throws AskeeError `domain/name`, `domain/look-alike`
+   */
   discover: post('/v1/domains/discover', {
     summary: 'Looks up the nodes of a domain in DNS and on its website',
     body: discoverSchema,
@@ -82,7 +85,7 @@ export const domainRoutes = {
     summary: 'Watched domains',
     response: z.array(watchedDomainSchema),
   }),
-  /** Only a domain that lists a node is watched. New invitations that it confirms are added to the open ones. */
+  /** Watches the domain only if it lists a node. Its new, confirmed invitations are added to the open invitations. */
   watchDomain: post('/v1/domains/watch', {
     summary: 'Watches a domain: looks it up now and once a day',
     body: discoverSchema,

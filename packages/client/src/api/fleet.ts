@@ -4,17 +4,17 @@ import { get, post } from '../route.ts'
 export const fleetCodeSchema = z.strictObject({ code: z.string().min(1).max(1024) })
 
 export const fleetSchema = z.object({
-  /** Null if this machine belongs to no fleet. */
+  /** This machine's fleet, or null if it belongs to none. */
   fleet: z
     .object({
       name: z.string(),
-      /** Host and port of its service. */
+      /** Host and port of the fleet's server. */
       at: z.string(),
-      /** The key that identifies the service. */
+      /** The key that identifies the fleet's server. */
       service: z.string(),
-      /** The current policy, or null until the first arrives. */
+      /** The number and time of the fleet's current policy, or null until the first policy arrives. */
       policy: z.object({ number: z.number(), at: z.number() }).nullable(),
-      /** When the service last responded, or null if it never did. */
+      /** When the fleet's server last responded, or null if it never did. */
       seen: z.number().nullable(),
       /** Messages about parts of the policy that could not be applied, or about why the service is unreachable. */
       problems: z.array(z.string()),
@@ -23,13 +23,16 @@ export const fleetSchema = z.object({
 })
 export type FleetView = z.output<typeof fleetSchema>
 
-/** Membership in an organisation's fleet. */
+/** Routes for this machine's membership in an organization's fleet. */
 export const fleetRoutes = {
   fleet: get('/v1/fleet', {
     summary: 'The fleet that this machine belongs to, and its policy',
     response: fleetSchema,
   }),
-  /** The fleet's operator then sets the rules and accepts invitations for this machine. @throws AskeeError `fleet/*` */
+  /**
+   * After joining, the fleet's operator sets the rules and accepts invitations for this machine.
+   * @throws AskeeError `fleet/*`
+   */
   joinFleet: post('/v1/fleet/join', {
     summary: 'Joins a fleet by its code',
     body: fleetCodeSchema,

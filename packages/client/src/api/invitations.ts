@@ -8,7 +8,7 @@ export const MAX_LINK_LENGTH = 16_384
 
 const HOUR_MS = 3_600_000
 
-/** What a requester asks for. Omitted limits take the defaults of a new invitation. */
+/** A request to create an invitation with these terms. Omitted limits take their defaults. */
 export const inviteSchema = manifestRequestSchema.extend({
   lifetimeMs: manifestRequestSchema.shape.lifetimeMs.default(INVITATION_LIFETIME_MS),
   maxRenewals: manifestRequestSchema.shape.maxRenewals.unwrap().default(3),
@@ -24,13 +24,13 @@ export const ownInvitationSchema = z.object({
   link: z.string(),
   /** The short link for a QR code: digest of the manifest and one address to fetch it from. */
   code: z.string(),
-  /** Where the code's address is reachable from. A volunteer elsewhere needs another address. */
+  /** How widely the address in `code` is reachable. A volunteer outside that range needs another address. */
   reach: z.enum(['internet', 'network', 'machine']),
   /** The deadline for accepting the invitation. */
   expires: z.number(),
   purpose: z.string(),
   kinds: consentSchema.shape.kinds,
-  /** The limits that it asks for. Older agents omit them. */
+  /** The limits that the invitation asks for. Older agents omit them. */
   limits: consentSchema.shape.limits.optional(),
   name: z.string().nullable(),
   domain: z.string().nullable(),
@@ -38,7 +38,7 @@ export const ownInvitationSchema = z.object({
 })
 export type OwnInvitationView = z.output<typeof ownInvitationSchema>
 
-/** A link or a code, as it was pasted, scanned or opened. */
+/** A request to open an invitation, given as a pasted link or a scanned QR code's text. */
 export const joinSchema = z.strictObject({ link: z.string().min(1).max(MAX_LINK_LENGTH) })
 
 /** An opened invitation: a consent in phase `invited`, never a granted one. */
@@ -48,20 +48,20 @@ export const joinedSchema = consentSchema.extend({
 })
 export type JoinedView = z.output<typeof joinedSchema>
 
-/** Invitations, which a requester creates and a volunteer opens. */
+/** Routes for invitations, which a requester creates and a volunteer opens. */
 export const invitationRoutes = {
   createInvitation: post('/v1/invitations', {
     summary: 'Creates a signed invitation, as a link and a code',
     body: inviteSchema,
     response: ownInvitationSchema,
   }),
-  /** Newest first. */
+  /** Lists this node's invitations, newest first. */
   invitations: get('/v1/invitations', {
     summary: "This node's invitations that are still valid",
     response: z.array(ownInvitationSchema),
   }),
   /**
-   * Never grants consent. `link` may also be a domain that publishes an invitation.
+   * Opens an invitation without granting consent. `link` may also be a domain that publishes an invitation.
    * @throws AskeeError `invitation/not-askee`, `invitation/damaged`, `invitation/version`, `invitation/forged`,
    * `invitation/expired`, `invitation/unreachable`, `invitation/unknown`, `consent/refused`, `domain/*`
    */

@@ -4,11 +4,11 @@ import { get, post } from '../route.ts'
 
 const UPLOAD_PIECE_BYTES = 4 * 1024 * 1024
 
-/** `inputs`: one task for each file. `shared`: files that every task can read. */
+/** The role of a job's file: the `program`, one of the `inputs` (one task each), or `shared` by all tasks. */
 const role = z.enum(['program', 'inputs', 'shared'])
 export type JobFileRole = z.output<typeof role>
 
-/** A relative path with `/` separators. No name may start with a dot, so it cannot leave its folder. */
+/** Relative path of a job's file, with `/` separators. No segment may start with a dot, to prevent path traversal. */
 const jobFilePath = z
   .string()
   .max(1024)
@@ -17,7 +17,7 @@ const jobFilePath = z
     'expected a relative path without hidden names, backslashes or control characters',
   )
 
-/** The arguments of the program, with the placeholders of `askee run`. They are never options of that command. */
+/** The program's arguments. They may contain the placeholders of `askee run`, but are never parsed as its options. */
 const args = z
   .array(
     z
@@ -38,22 +38,22 @@ export type JobSettings = z.output<typeof jobSettingsSchema>
 const jobSummarySchema = z.object({
   id: z.string(),
   created: z.number(),
-  /** `running` while `askee run` sends tasks and collects their results. */
+  /** The job's state. It is `running` while `askee run` sends its tasks and collects their results. */
   state: z.enum(['draft', 'running', 'ended']),
-  /** The file name of the program, and the settings of the last start. Both are null in a draft. */
+  /** The file name of the job's program, or null in a draft. */
   program: z.string().nullable(),
   settings: jobSettingsSchema.nullable(),
-  /** The campaigns that it has sent, oldest first. */
+  /** IDs of the campaigns that the job has submitted, oldest first. */
   campaigns: z.array(z.string()),
   tasks: z.number().int(),
-  /** Tasks whose output is stored, and how many of those failed. */
+  /** The number of tasks whose output is stored, including failed tasks. */
   collected: z.number().int(),
   failed: z.number().int(),
 })
 export type JobSummaryView = z.output<typeof jobSummarySchema>
 
 const jobSchema = jobSummarySchema.extend({
-  /** The result name of each task by campaign and index. A task that was sent again is listed only in its last campaign. */
+  /** Each task's result name, by campaign ID and task index. A resubmitted task is listed only in its last campaign. */
   names: z.record(z.string(), z.record(z.string(), z.string())),
   /** The last messages of `askee run`. */
   log: z.string(),
@@ -62,9 +62,9 @@ export type JobView = z.output<typeof jobSchema>
 
 const trialSchema = z.object({
   succeeded: z.boolean(),
-  /** The start of the standard output. */
+  /** The first part of the program's standard output. */
   output: z.string(),
-  /** The end of the error output, with the messages of `askee run`. */
+  /** The last part of the program's standard error, with the messages of `askee run`. */
   log: z.string(),
   /** The first files that the program created. */
   files: z.array(z.string()),
@@ -72,8 +72,8 @@ const trialSchema = z.object({
 export type TrialView = z.output<typeof trialSchema>
 
 /**
- * Jobs: `askee run` on uploaded files, for clients such as the window that must not name paths of this machine.
- * A job's files can change until it has sent a campaign.
+ * Routes for jobs, which run `askee run` on uploaded files, for clients that may not name paths on this machine, such
+ * as the dashboard. A job's files can be changed until it has submitted a campaign.
  */
 export const jobRoutes = {
   createJob: post('/v1/jobs', {

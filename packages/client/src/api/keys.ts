@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 
 const chainUse = z.enum(['sealing', 'sealing-inner', 'audit', 'status'])
-/** The uses whose keys rotate. */
+/** The purposes for which a node has rotating keys. */
 export const KEY_CHAIN_USES = chainUse.options
 export type KeyChainUse = z.output<typeof chainUse>
 
@@ -39,7 +39,7 @@ export type CertificateRequest = z.input<typeof certificateRequestSchema>
 
 export const deviceKeySchema = z.object({
   provider: z.string(),
-  /** A description of what the provider protects against. */
+  /** A description of the threats that the device key's provider protects against. */
   protects: z.string(),
 })
 
@@ -49,9 +49,8 @@ export const storeOwnerRootSchema = z.strictObject({ certificate: document, adop
 export const identityRevocationSchema = z.strictObject({ document })
 
 export const ownerRootSchema = z.object({
-  /** The ID of the owner root. */
   root: z.string(),
-  /** Milliseconds since 1970. */
+  /** When the owner root certified this node, in milliseconds since 1970. */
   certifiedAt: z.number(),
 })
 export type OwnerRootView = z.output<typeof ownerRootSchema>
@@ -71,12 +70,12 @@ export const keysSchema = z.object({
   deviceKey: deviceKeySchema,
   keys: z.array(
     z.object({
-      /** `signing` is the node's identity, which never rotates. */
+      /** The key's purpose. The `signing` key is the node's identity, which never rotates. */
       use: z.string(),
       kid: z.string(),
       state: z.enum(['pre-active', 'active', 'grace', 'retired', 'compromised', 'destroyed']),
       sequence: z.number(),
-      /** Milliseconds since 1970; null for the identity. */
+      /** When the key becomes valid, in milliseconds since 1970. Null for the identity key. */
       notBefore: z.number().nullable(),
       expires: z.number().nullable(),
     }),
@@ -86,7 +85,7 @@ export type KeysView = z.output<typeof keysSchema>
 
 export const peerKeysSchema = z.object({
   node: z.string(),
-  /** For each use, the current key or the error code that explains its absence. */
+  /** For each key purpose, the peer's current key, or an error code that explains why there is none. */
   keys: z.array(
     z.object({
       use: chainUse,
@@ -100,13 +99,13 @@ export const peerKeysSchema = z.object({
 })
 export type PeerKeysView = z.output<typeof peerKeysSchema>
 
-/** This node's keys. No route transmits a plaintext secret, except a backup's passphrase. */
+/** Routes for this node's keys. No route transmits a plaintext secret, except a backup's passphrase. */
 export const keyRoutes = {
   keys: get('/v1/keys', {
     summary: "This node's keys",
     response: keysSchema,
   }),
-  /** `known` reads the cache; `ask` first fetches the keys from the peer. */
+  /** With `how=known`, reads the cached keys; with `how=ask`, first fetches them from the peer. */
   peerKeys: get('/v1/keys/peers/:node', {
     summary: 'The keys of another node',
     query: z.object({ how: z.enum(['known', 'ask']).optional() }),
@@ -117,7 +116,7 @@ export const keyRoutes = {
     summary: 'Whether paranoid mode is on, which allows only critical conversations',
     response: paranoidSchema,
   }),
-  /** Entering the mode revokes all rotating keys. */
+  /** Entering paranoid mode revokes all rotating keys. */
   paranoid: post('/v1/keys/paranoid', {
     summary: 'Enters or leaves paranoid mode',
     body: paranoidRequestSchema,
@@ -128,7 +127,7 @@ export const keyRoutes = {
     body: rotateKeysSchema,
     response: keysSchema,
   }),
-  /** Revokes and replaces the keys, and announces it. */
+  /** Revokes and replaces the keys, and announces the revocation to peers. */
   keyEmergency: post('/v1/keys/emergency', {
     summary: 'Voids keys at once',
     body: keyEmergencySchema,

@@ -19,23 +19,23 @@ export const statusSchema = z.object({
   /** The key that encrypts all other secrets on disk. */
   deviceKey: deviceKeySchema,
   addresses: z.array(z.string()),
-  /** Why the agent does not listen on some of its configured addresses, each with a next step. Missing in older agents. */
+  /** A message for each configured address on which the agent cannot listen, with a remedy. Older agents omit it. */
   listenProblems: z.array(z.string()).optional(),
   peers: z.array(z.string()),
-  /** The bootstrap peers and those of invitations. Older agents omit it. */
+  /** The connection state of the bootstrap peers, including those from invitations. Older agents omit it. */
   firstPeers: z
     .array(
       z.object({
         address: z.string(),
         state: z.enum(['connected', 'connecting', 'failed']),
-        /** If it failed: a stable name for the cause, such as `timeout` or `proxy-refused`. */
+        /** For a failed connection, a stable name for the cause, such as `timeout` or `proxy-refused`. */
         cause: z.string().optional(),
         error: z.string().optional(),
         remedy: z.string().optional(),
       }),
     )
     .optional(),
-  /** This node's requests and their responses since the agent started, and their size. Older agents omit it. */
+  /** Count and total size of this node's requests and their responses since start-up. Older agents omit it. */
   exchanged: z.object({ messages: z.number().int(), bytes: z.number().int() }).optional(),
   executor: z.object({
     name: z.string(),
@@ -79,7 +79,6 @@ export const statusSchema = z.object({
     .optional(),
   /** Messages about unusual uses of the user's keys in the last week. Older agents omit it. */
   keyAlarms: z.array(z.string()).optional(),
-  /** A summary of the owner's consents. */
   consents: z.object({
     /** The consents that allow work now, newest first. */
     live: z.array(
@@ -93,7 +92,7 @@ export const statusSchema = z.object({
         /** Current resource usage and limits. Older agents omit it. */
         use: z
           .object({
-            /** `processor` (in percent of one CPU) and `memoryBytes` are those of the task that uses the most. */
+            /** CPU usage and limit of the consent's busiest task, in percent of one CPU. Memory is also per task. */
             processor: usageSchema,
             memoryBytes: usageSchema,
             storageBytes: usageSchema,
@@ -104,21 +103,20 @@ export const statusSchema = z.object({
       }),
     ),
     suspended: z.number().int(),
-    /** Unanswered invitations. */
+    /** The number of unanswered invitations. */
     open: z.number().int(),
-    /** Revoked, expired or refused. */
+    /** The number of revoked, expired or refused consents. */
     over: z.number().int(),
   }),
   /** The campaigns that this node submitted. */
   campaigns: z.object({ running: campaignListSchema, over: z.number().int() }),
-  /** The audit log's witnesses and alarms. */
   audit: auditHealthSchema,
 })
 export type StatusView = z.output<typeof statusSchema>
 
 /**
- * One event of the event stream. `campaign` is empty for `state`, `audit-alarm`, `audit-evidence` and `gap`. Pass `id`
- * to `events` to resume after this event.
+ * One event of the event stream. `campaign` is empty for the types `state`, `audit-alarm`, `audit-evidence` and `gap`.
+ * To resume the stream after this event, pass its `id` to `events`.
  */
 export const eventSchema = z.looseObject({
   type: z.string(),
@@ -127,17 +125,20 @@ export const eventSchema = z.looseObject({
 })
 export type EventView = z.output<typeof eventSchema>
 
-/** `isSeen`: other users may see the login URL, for example in the process list, so only this user's browsers may use it. */
+/**
+ * A request for a login URL. Set `isSeen` if other users could see the URL, for example in the process list; it then
+ * works only in this user's browsers.
+ */
 export const windowSchema = z.strictObject({ isSeen: z.boolean().default(false) })
 
-/** The agent as a whole: status, events, metrics, peers and lifecycle. */
+/** Routes for the agent as a whole: status, events, metrics, peers and life cycle. */
 export const nodeRoutes = {
   status: get('/v1/status', {
     summary: 'What this node is and does',
     response: statusSchema,
     client: (send) => (signal?: AbortSignal) => send({ signal }),
   }),
-  /** Ends when the signal aborts or the agent stops. Starts with a `gap` event if too many were missed since `after`. */
+  /** Streams until the signal aborts or the agent stops. A first event `gap` means that events were missed. */
   events: get('/v1/events', {
     summary: 'Streams events from now on, or after the event that `after` or Last-Event-ID names',
     query: z.object({ after: z.string().optional().catch(undefined) }),
@@ -163,7 +164,7 @@ export const nodeRoutes = {
     response: z.object({ node: z.string() }),
     client: (send) => (address: string) => send({ body: { address } }),
   }),
-  /** The URL is valid for one minute. */
+  /** The returned login URL is valid for one minute. */
   openWindow: post('/v1/windows', {
     summary: 'Creates a one-time login URL for a browser',
     body: windowSchema,

@@ -6,11 +6,11 @@ const trait = z.number().min(0).max(1)
 export const personalitySchema = z.object({
   /** The ID of the personality's signing key. It does not change when the personality moves to another node. */
   id: z.string(),
-  /** The SHA-256 digest of its traits and quirks, as announced to peers. */
+  /** The SHA-256 digest of the personality's traits and quirks, as announced to peers. */
   hash: z.string(),
-  /** Milliseconds since 1970, or null after a restore until a peer reports the date. */
+  /** The personality's creation time in ms since 1970. Null after a restore, until a peer reports the date. */
   birth: z.number().nullable(),
-  /** The continent, if the user set one. */
+  /** The node's continent, if the user set one. */
   place: z.string().nullable(),
   traits: z.object({
     precision: trait,
@@ -19,15 +19,15 @@ export const personalitySchema = z.object({
     formality: trait,
     creativity: trait,
   }),
-  /** Clients display unknown quirks unchanged. */
+  /** The personality's habits by name. Clients display unknown ones unchanged. */
   quirks: z.record(z.string(), z.string()),
   /** What former partners reported after this agent lost its state, or null if nothing was lost. */
   recovery: z
     .object({
       since: z.number(),
       /**
-       * `new`: partners remember fewer than ten interactions. `restored`: the interactions are proven. `hybrid`: only
-       * some are.
+       * The result of the recovery. `new`: partners remember fewer than ten interactions. `restored`: the interactions
+       * are proven. `hybrid`: only some are proven.
        */
       outcome: z.enum(['new', 'restored', 'hybrid']),
       observations: z.number().int(),
@@ -35,9 +35,9 @@ export const personalitySchema = z.object({
     })
     .nullable(),
   fragments: z.object({
-    /** `on` and `off` are the user's choice. `with-consent` exchanges fragments while a consent is live. */
+    /** When fragments are exchanged with peers: always, never, or by default only while a consent is live. */
     setting: z.enum(['on', 'off', 'with-consent']),
-    /** Whether fragments are exchanged now. */
+    /** Whether fragments are currently exchanged with peers. */
     active: z.boolean(),
     /** This agent's fragments that peers store. */
     own: z.array(
@@ -57,11 +57,11 @@ export type PersonalityView = z.output<typeof personalitySchema>
 
 const partnerSchema = z.object({
   node: z.string(),
-  /** Null if the partner announced no personality. */
+  /** The ID of the partner's personality, or null if it announced none. */
   personality: z.string().nullable(),
   since: z.number(),
   seen: z.number(),
-  /** 0 to 1. */
+  /** This agent's familiarity with the partner, from 0 to 1. */
   comfort: z.number(),
   trust: z.number(),
   /** The number of interactions of each kind. Clients display unknown kinds unchanged. */
@@ -70,7 +70,7 @@ const partnerSchema = z.object({
 export type PartnerView = z.output<typeof partnerSchema>
 export const partnerListSchema = z.array(partnerSchema)
 
-/** A partner with its history, oldest first. */
+/** A partner with its interaction history, oldest first. */
 export const partnerHistorySchema = partnerSchema.extend({
   history: z.array(z.object({ at: z.number(), interaction: z.string(), count: z.number().int() })),
 })
@@ -97,18 +97,18 @@ export const announcedPersonalitySchema = personalitySchema
   .pick({ id: true, hash: true, birth: true })
   .extend({
     node: z.string(),
-    /** The history that the node reports with this agent, or null if it has none, is unreachable or declines. */
+    /** The node's account of its history with this agent, or null if it has none, is unreachable or declines. */
     remembers: z.object({ since: z.number(), interactions: z.number().int() }).nullable(),
-    /** The behavior that the node discloses because it works for this agent. */
+    /** The interaction count and `patience` trait that the node discloses if it works for this agent, or null. */
     behavior: z.object({ interactions: z.number().int(), patience: z.number() }).nullable(),
   })
 export type AnnouncedPersonalityView = z.output<typeof announcedPersonalitySchema>
 
-/** `with-consent` restores the default. */
+/** A request to switch the exchange of fragments on or off. `with-consent` restores the default. */
 export const fragmentExchangeSchema = z.strictObject({ setting: z.enum(['on', 'off', 'with-consent']) })
 export type FragmentExchangeRequest = z.input<typeof fragmentExchangeSchema>
 
-/** This agent's personality and its partners. */
+/** Routes for this agent's personality and its partners. */
 export const personalityRoutes = {
   personality: get('/v1/personality', {
     summary: 'Who this agent is, and who keeps fragments of it',

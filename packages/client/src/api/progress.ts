@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { get } from '../route.ts'
 
-/** In seconds. Each divides the next, so that narrow buckets add up to wider ones. */
+/** Possible bucket widths in seconds. Each divides the next, so that narrow buckets can be merged into wider ones. */
 const BUCKET_WIDTHS = [1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400, 604_800]
 const MAX_BUCKETS = 40
 
-/** Results over time. Each bucket starts at a multiple of `bucketMs`; empty ones are omitted. */
+/** Result counts over time as `[start, count]` buckets, aligned to `bucketMs`. Empty buckets are omitted. */
 export const throughputSchema = z.object({
   bucketMs: z.number(),
   buckets: z.array(z.tuple([z.number(), z.number()])),
@@ -13,8 +13,8 @@ export const throughputSchema = z.object({
 export type ThroughputView = z.output<typeof throughputSchema>
 
 /**
- * Adds up series of results, in the narrowest buckets of which about forty cover them all.
- * @param covering further times that the forty buckets must cover
+ * Sums several throughput series, using the narrowest bucket width that spans them in about forty buckets.
+ * @param covering additional timestamps that the span must include
  */
 export function mergeThroughput(
   series: readonly ThroughputView[],
@@ -36,11 +36,11 @@ export function mergeThroughput(
 
 const campaignProgressSchema = z.object({
   throughput: throughputSchema,
-  /** Accepted tasks whose program trapped or exited with an error. The first few of each cause have the end of their error output. */
+  /** Accepted tasks whose program trapped or exited with an error. The first few per cause include stderr's tail. */
   errors: z.array(
     z.object({ index: z.number().int(), exitCode: z.number().nullable(), stderr: z.string().optional() }),
   ),
-  /** False if some outputs have not been read yet. The next request continues. */
+  /** False if some outputs have not been scanned for errors yet. The next request continues the scan. */
   isComplete: z.boolean(),
 })
 export type CampaignProgressView = z.output<typeof campaignProgressSchema>
@@ -48,17 +48,17 @@ export type CampaignProgressView = z.output<typeof campaignProgressSchema>
 const runningProgressSchema = z.object({
   lease: z.string(),
   campaign: z.string(),
-  /** The task's CPU time on this machine, and its limit here. The limit is missing until the task has run for a second. */
+  /** The task's CPU time on this machine. Its limit, `limitMs`, is omitted until the task has run for a second. */
   cpuTimeMs: z.number(),
   limitMs: z.number().optional(),
-  /** The task's work so far, as a multiple of the median of the campaign's finished tasks. Null without such tasks. */
+  /** The task's work so far relative to the median of the campaign's finished tasks, or null if none has finished. */
   estimate: z.number().nullable(),
-  /** The campaign's progress, as its requester reports it. Null if the requester is unreachable or too old. */
+  /** The campaign's progress as reported by its requester, or null if that is unreachable or an older version. */
   status: z.object({ tasks: z.number().int(), decided: z.number().int() }).nullable(),
 })
 export type RunningProgressView = z.output<typeof runningProgressSchema>
 
-/** How far campaigns and running tasks are. */
+/** Routes for the progress of campaigns and running tasks. */
 export const progressRoutes = {
   campaignProgress: get('/v1/campaigns/:id/progress', {
     summary: "A campaign's results over time, and the error output of its failed tasks",

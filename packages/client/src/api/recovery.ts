@@ -12,7 +12,7 @@ export const backupTargetSchema = z.strictObject({
 
 export const backupHostingSchema = z.strictObject({
   node: z.string().max(64),
-  /** The quota in bytes. 0 deletes the hosted backups. */
+  /** Disk space granted to the node's backups, in bytes. 0 deletes them. */
   maxBytes: z.number().int().min(0),
 })
 
@@ -29,13 +29,12 @@ export const recoverySchema = z.object({
       last: z
         .object({
           at: z.number(),
-          /** Total size of the backup. */
           bytes: z.number(),
-          /** Bytes that were uploaded for it. */
+          /** Bytes that were uploaded for this backup. */
           sent: z.number(),
         })
         .nullable(),
-      /** Why the last attempt failed, or null if it succeeded. */
+      /** Why the last backup attempt failed, or null if it succeeded. */
       problem: z.string().nullable(),
       /** The last restore drill, or null if there was none yet. */
       drill: z.object({ at: z.number(), problem: z.string().nullable() }).nullable(),
@@ -48,7 +47,7 @@ export const recoverySchema = z.object({
     .object({
       /** The backup targets that hold the lease records. */
       places: z.array(z.string()),
-      /** How long this machine may fail to reach a majority of them before it stops all activity. */
+      /** How long this machine may fail to reach a majority of the backup targets before it stops all activity. */
       leaseMs: z.number(),
       /** The standby's last heartbeat, or null if there was none yet. */
       seen: z.object({ name: z.string(), at: z.number() }).nullable(),
@@ -59,16 +58,16 @@ export const recoverySchema = z.object({
 })
 export type RecoveryView = z.output<typeof recoverySchema>
 
-/** The recovery key in its paper format. */
+/** The recovery key in the text form that the user writes down. */
 export const recoveryKeySchema = z.object({ key: z.string() })
 
-/** This node's backups and standby, and the backups that it hosts for others. */
+/** Routes for this node's backups and standby, and for the backups that it hosts for others. */
 export const recoveryRoutes = {
   recovery: get('/v1/recovery', {
     summary: 'Where backups are kept, and how new they are',
     response: recoverySchema,
   }),
-  /** The key gives access to all of this node's data. */
+  /** The returned recovery key gives access to all of this node's data. */
   recoveryKey: post('/v1/recovery/key', {
     summary: 'The recovery key that opens the backups, to write down',
     response: recoveryKeySchema,
@@ -81,19 +80,19 @@ export const recoveryRoutes = {
     response: recoverySchema,
     client: (send) => (place: string) => send({ body: { place } }),
   }),
-  /** Leaves the target's existing backups. @throws AskeeError `recovery/unknown-place` */
+  /** The backups that are already on the target are not deleted. @throws AskeeError `recovery/unknown-place` */
   forgetBackupPlace: post('/v1/recovery/places/forget', {
     summary: 'Stops backing up to a place',
     body: backupTargetSchema,
     response: recoverySchema,
     client: (send) => (place: string) => send({ body: { place } }),
   }),
-  /** Resolves when every target has been attempted. */
+  /** Resolves when a backup to every target has been attempted. */
   backUp: post('/v1/recovery/backup', {
     summary: 'Backs up to every place now',
     response: recoverySchema,
   }),
-  /** Restores from every target into a temporary copy. */
+  /** Restores the backup from every target into a temporary copy. */
   drill: post('/v1/recovery/drill', {
     summary: 'Tests whether the node can be restored',
     response: recoverySchema,

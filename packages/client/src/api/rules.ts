@@ -13,16 +13,16 @@ export const rulesViewSchema = z.object({
   rules: rulesSchema,
   /** The same rules as the text of a rules file. */
   text: z.string(),
-  /** `default`: the user has set no rules. */
+  /** Who set the rules: `person` for the user, or `default` if the user has set none. */
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
   contradictions: z.array(z.union([z.enum(CONTRADICTIONS), z.string()])),
-  /** Milliseconds that were recorded in the last seven days, and in which these rules would have allowed work. */
+  /** Milliseconds of the last seven days for which signals were `recorded`, and in which these rules `allowed` work. */
   lastWeek: z.object({ allowed: z.number(), recorded: z.number() }),
 })
 export type RulesView = z.output<typeof rulesViewSchema>
 
-/** The next 24 hours, predicted from the same hours last week, or from the schedule alone if nothing was recorded. */
+/** A forecast of work in the next 24 hours, from the same hours last week or, without records, from the schedule. */
 export const forecastSchema = z.object({
   basis: z.enum(['last-week', 'hours']),
   stretches: z.array(z.object({ from: z.number(), to: z.number(), reasons: z.array(z.string()) })),
@@ -36,13 +36,13 @@ export const signalsSchema = z.object({
   at,
   /** The time of the user's last input, or `nobody` if no user is logged in at a screen. */
   input: z.union([at, z.literal('nobody')]).nullable(),
-  /** Usage by other programs: percent of all CPUs, Mbit/s, and percent of memory. Null means unknown. */
+  /** Percent of all CPUs that other programs use, or null if unknown. `network` is in Mbit/s, `memory` in percent. */
   processor: measure,
   network: measure,
   memory: measure,
   /** The remaining charge in percent, or `mains` if the machine is plugged in or has no battery. */
   battery: z.union([z.number(), z.literal('mains')]).nullable(),
-  /** Degrees Celsius. */
+  /** The machine's temperature in degrees Celsius. */
   temperature: measure,
   metered: z.boolean().nullable(),
   /** Each idle detector and its last reading; `absent` if this machine lacks it. Empty if idle detection is off. */
@@ -52,7 +52,7 @@ export const signalsSchema = z.object({
 })
 export type SignalsView = z.output<typeof signalsSchema>
 
-/** The user's rules for when and how hard this machine may work, and the signals that they test. */
+/** Routes for the user's rules on when and how hard this machine may work, and for the signals that the rules test. */
 export const rulesRoutes = {
   rules: get('/v1/rules', {
     summary: 'When and how hard this machine may work',

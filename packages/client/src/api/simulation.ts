@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { post } from '../route.ts'
 import { eventData } from '../transport.ts'
 
-/** The limit for the window, because each node is a process of 100 MB. The command line allows more. */
+/** Maximum nodes in a simulation started from the dashboard; each is a 100 MB process. The command line allows more. */
 export const MAX_SIMULATED_NODES = 16
 
-/** Cannot start with a hyphen, so it is never taken for a command-line option. */
+/** A name that cannot start with a hyphen, so that it is never mistaken for a command-line option. */
 const name = z.string().regex(/^[a-z][a-z0-9-]{0,39}$/)
 
 export const simulationRequestSchema = z
@@ -32,7 +32,7 @@ const workloadVerdict = z.object({
 
 /** An event of a simulation. `report` is the last one. */
 export const simulationEventSchema = z.discriminatedUnion('type', [
-  /** All participating nodes. It is sent again when more join. */
+  /** Lists all participating nodes. This event is sent again when more nodes join. */
   z.object({ type: z.literal('workers'), nodes: z.array(z.string()) }),
   z.object({ type: z.literal('campaign'), campaign: z.string(), workload: z.string(), tasks: z.number() }),
   z.object({
@@ -55,7 +55,7 @@ export const simulationEventSchema = z.discriminatedUnion('type', [
 ])
 export type SimulationEventView = z.output<typeof simulationEventSchema>
 
-/** A local simulation: real agents on this machine, some of which cheat. */
+/** Routes for a local simulation: real agents on this machine, some of which cheat. */
 export const simulationRoutes = {
   /** Runs until the simulation ends or the signal aborts. The last event is the report. */
   simulate: post('/v1/simulations', {

@@ -7,7 +7,7 @@ export type ZoneView = z.output<typeof zone>
 const trustedNodeSchema = z.object({
   node: z.string(),
   zone,
-  /** When the node entered its zone. `until` is when it gets work again, or null if it gets work now. */
+  /** When the node entered its current zone. `until` is when it gets work again, or null if it gets work now. */
   since: z.number(),
   until: z.number().nullable(),
   /** A conservative estimate of the node's reliability, from 0 to 1. */
@@ -21,7 +21,10 @@ const trustedNodeSchema = z.object({
     absent: z.number().int(),
     declined: z.number().int(),
   }),
-  /** The median report of observers whose own results were correct here. Missing if they are too few, and in version 0.1. */
+  /**
+   * The median of the trust reports about this node from observers that computed correctly here. Omitted if there are
+   * too few, and by version 0.1.
+   */
   heard: z.object({ observers: z.number().int(), right: z.number(), wrong: z.number() }).optional(),
   /** Whether there is a fraud proof that anybody can verify. */
   proven: z.boolean().optional(),
@@ -34,11 +37,11 @@ const changeSchema = z.object({
   at: z.number(),
   zone,
   /**
-   * `first-seen`, `right-results`, `time`, `wrong-result`, `broken-commitment`, `unlike-itself`, `accepted` or
-   * `pardoned`. Clients display unknown codes unchanged.
+   * Why the zone changed: `first-seen`, `right-results`, `time`, `wrong-result`, `broken-commitment`, `unlike-itself`,
+   * `accepted` or `pardoned`. Clients display unknown codes unchanged.
    */
   cause: z.string(),
-  /** For a fault: the task, its campaign's purpose, and how many other nodes agreed on a different result. */
+  /** The task on which the node misbehaved, if any. `against` counts the nodes that agreed on a different result. */
   task: z.string().nullable(),
   purpose: z.string().nullable(),
   against: z.number().int().nullable(),
@@ -46,10 +49,10 @@ const changeSchema = z.object({
 export type TrustChangeView = z.output<typeof changeSchema>
 
 const rankSchema = z.object({
-  /** The node ranks before `before` of `others` volunteers when tasks are assigned. */
+  /** How many of the other volunteers (`others` in total) rank below this node when tasks are assigned. */
   before: z.number().int(),
   others: z.number().int(),
-  /** `reliable`, `unreliable`, `reputable`, `unproven`, `quick` or `slow`. Clients ignore unknown codes. */
+  /** Reasons for the rank, an open set: `reliable`, `unreliable`, `reputable`, `unproven`, `quick`, `slow`. */
   reasons: z.array(z.string()),
   /** Consecutive unanswered requests. While there are any, the node gets one task at a time. */
   failures: z.number().int(),
@@ -58,14 +61,14 @@ const rankSchema = z.object({
 export const trustHistorySchema = trustedNodeSchema.extend({
   /** Zone changes, oldest first. */
   changes: z.array(changeSchema),
-  /** Its rank for assignments, or null if it has not volunteered since the agent started. Older agents omit it. */
+  /** The node's rank for assignments, or null if it has not volunteered since start-up. Older agents omit it. */
   asked: rankSchema.nullish(),
 })
 export type TrustHistoryView = z.output<typeof trustHistorySchema>
 
-/** The trust records of volunteers that computed for this node. `node` is an ID or a unique part of one. */
+/** Routes for the trust records of volunteers that computed for this node. `node` is an ID or a unique part of one. */
 export const trustRoutes = {
-  /** Most recently seen first. */
+  /** Lists the volunteers, most recently seen first. */
   trust: get('/v1/trust', {
     summary: 'What this node’s campaigns saw of each volunteer, and its zone',
     response: trustListSchema,

@@ -6,15 +6,14 @@ export const updateCheckSchema = z.strictObject({ look: z.enum(['daily', 'never'
 
 /** The result of the last check for updates. */
 export const updateViewSchema = z.object({
-  /** Null if this build has no root key to verify releases with. */
+  /** How often the agent checks for updates, or null if this build has no root key to verify releases with. */
   look: updateCheckSchema.shape.look.nullable(),
   /** The newest version, if it is newer than the running one. */
   newest: z
     .object({
       version: z.string(),
-      /** The release notes. */
       notes: z.string(),
-      /** Whether the agent can install it. Otherwise `askee update` prints the command to run. */
+      /** Whether the agent can install this version itself. Otherwise `askee update` prints the command to run. */
       installs: z.boolean(),
     })
     .nullable(),
@@ -24,7 +23,7 @@ export const updateViewSchema = z.object({
 })
 export type UpdateView = z.output<typeof updateViewSchema>
 
-/** Checking for and installing new versions. */
+/** Routes to check for and install new versions. */
 export const updateRoutes = {
   updates: get('/v1/updates', {
     summary: 'Whether there is a newer version of Askee',

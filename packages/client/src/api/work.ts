@@ -4,16 +4,16 @@ import { get, post } from '../route.ts'
 const at = z.number()
 const measure = z.union([z.number(), z.string()]).nullable()
 
-/** One reason for the work state. Clients choose the text by `code`, and display unknown codes unchanged. */
+/** A reason why the machine is or is not working. Clients choose the text by `code` and show unknown codes as is. */
 export const stateReasonSchema = z.object({
-  /** For instance `consent/none`, `person/paused`, `person/finishing`, `safety/log-held`, `work/none`. */
+  /** The reason's code, such as `consent/none`, `person/paused`, `safety/log-held` or `work/none`. */
   code: z.string(),
   /** The origin of the reason, in order of precedence: an earlier source overrides a later one. */
   source: z.enum(['consent', 'stop', 'person', 'safety', 'rules', 'work']),
   since: at,
   /** When the reason ends automatically, or null if it does not or the time is unknown. */
   until: at.nullable(),
-  /** The measured value and its threshold, if the reason has them. */
+  /** The measured value that was compared with `threshold`, or null if the reason has none. */
   measured: measure,
   threshold: measure,
   /**
@@ -24,17 +24,16 @@ export const stateReasonSchema = z.object({
 })
 export type StateReasonView = z.output<typeof stateReasonSchema>
 
-/** A running task. */
 export const runningTaskSchema = z.object({
   lease: z.string(),
   campaign: z.string(),
-  /** The requester's node ID. `name` is its own claim and is not verified. */
+  /** The requester's node ID. `name` is the name that the requester claims, which is not verified. */
   requester: z.string(),
   name: z.string().nullable(),
   purpose: z.string(),
   kind: z.string(),
   since: at,
-  /** The task's time limit, and when it will be reached (null until the task runs). Older agents omit both. */
+  /** The task's time limit. `ends` is when it will be reached, or null until the task runs. Older agents omit both. */
   limitMs: z.number().optional(),
   ends: at.nullable().optional(),
   /** The consent's ID for `/v1/consents/:id`. */
@@ -43,7 +42,7 @@ export const runningTaskSchema = z.object({
 export type RunningTaskView = z.output<typeof runningTaskSchema>
 
 export const stateSchema = z.object({
-  /** `unused`: no consent is live, so nobody may use this machine. */
+  /** What the machine is doing. `unused` means that no consent is live, so nobody may use it. */
   state: z.enum(['working', 'waiting', 'paused', 'finishing', 'unused']),
   since: at,
   /** When a pause ends automatically, or null if it does not. */
@@ -56,10 +55,10 @@ export const stateSchema = z.object({
 })
 export type StateView = z.output<typeof stateSchema>
 
-/** The longest timed pause. For a longer one, pause until resumed. */
+/** Maximum duration of a timed pause. To pause for longer, pause until resumed. */
 export const MAX_PAUSE_MS = 31 * 24 * 3_600_000
 
-/** `tomorrow`: until 06:00 local time on the next day. `resumed`: until the user resumes. */
+/** A request to pause for a duration, until 06:00 local time `tomorrow`, or until the user has `resumed` work. */
 export const pauseSchema = z.union([
   z.strictObject({ forMs: z.number().int().min(1000).max(MAX_PAUSE_MS) }),
   z.strictObject({ until: z.enum(['tomorrow', 'resumed']) }),
@@ -67,22 +66,22 @@ export const pauseSchema = z.union([
 export type PauseRequest = z.input<typeof pauseSchema>
 
 /**
- * The machine's activity in a quarter of an hour. In uncounted time, the agent was not running, the machine slept, or
- * no consent was live.
+ * The machine's activity in a 15-minute interval. Time is not counted while the agent is stopped, the machine sleeps or
+ * no consent is live.
  */
 const quarterSchema = z.object({
   /** The start of the interval. */
   at: z.number(),
-  /** Milliseconds in which tasks ran, in which the user had paused work, and in which a consent was live but no task ran. */
+  /** Milliseconds in which tasks ran. `paused` counts the user's pauses, and `waited` other time without a task. */
   worked: z.number(),
   paused: z.number(),
   waited: z.number(),
-  /** `waited`, broken down by the code of the decisive reason. Older agents omit it. */
+  /** The `waited` time, broken down by the code of the main reason for waiting. Older agents omit it. */
   reasons: z.record(z.string(), z.number()).optional(),
 })
 export type QuarterHourView = z.output<typeof quarterSchema>
 
-/** The last 24 hours, oldest first. Intervals without counted time are omitted. */
+/** The machine's activity in the last 24 hours, oldest first. Intervals without counted time are omitted. */
 export const activitySchema = z.object({ quarters: z.array(quarterSchema) })
 export type ActivityView = z.output<typeof activitySchema>
 
@@ -96,7 +95,7 @@ export const runAnywaySchema = z.strictObject({
 })
 export type RunAnywayRequest = z.input<typeof runAnywaySchema>
 
-/** Whether this machine works now, and the user's overrides. */
+/** Routes for whether this machine works now, and for the user's overrides. */
 export const workRoutes = {
   state: get('/v1/state', {
     summary: 'Whether this machine works now, for whom, and why not',
@@ -112,7 +111,7 @@ export const workRoutes = {
     body: pauseSchema,
     response: stateSchema,
   }),
-  /** Also ends `runAnyway`. */
+  /** Resuming also ends a `runAnyway` override. */
   resumeWork: post('/v1/resume', {
     summary: 'Resumes work after a pause or a finish request',
     response: stateSchema,
@@ -121,7 +120,7 @@ export const workRoutes = {
     summary: 'Finishes running tasks and accepts no new ones',
     response: stateSchema,
   }),
-  /** Consents and safety limits still apply. */
+  /** Overrides only the rules: consents and safety limits still apply. */
   runAnyway: post('/v1/run-anyway', {
     summary: 'Works for a time whatever the rules say',
     body: runAnywaySchema,

@@ -10,7 +10,7 @@ import { closedBecause, isTold } from './machine.ts'
 const GIGABYTE = 1e9
 const MEGABIT = 1e6
 
-/** The gate over the consents of this machine. */
+/** Implements `ConsentGate` with the consents that this machine's owner granted. */
 export class ConsentsGate implements ConsentGate {
   readonly #consents: Consents
   readonly #clock: Clock
@@ -28,7 +28,7 @@ export class ConsentsGate implements ConsentGate {
         this.#check(consent, question)
         return { claims: held.claims, token: held.token, conduct: isTold(consent.state) ? 'told' : 'kept' }
       } catch {
-        // The next one may cover it.
+        // Another consent may cover the work.
       }
     }
     return undefined
@@ -59,7 +59,7 @@ export class ConsentsGate implements ConsentGate {
     }
   }
 
-  /** The newest token's terms apply, also to work that cites an older token. */
+  /** Checks work against the terms of the consent's newest token, even if the work cites an older token. */
   #check(consent: Consent, question: WorkRequest): ConsentPermissions {
     const { held, state } = consent
     const closed = closedBecause(state, this.#clock.now())

@@ -39,7 +39,7 @@ export class Consents {
   readonly #byToken = new Map<string, Consent>()
   readonly #byRequester = new Map<NodeId, Set<Consent>>()
 
-  /** Loads and verifies the stored consents. A revocation in the history overrides the consent's own row. */
+  /** Loads and verifies the stored consents. A consent that the history records as revoked is loaded as revoked. */
   static load(
     records: ConsentRecords,
     history: ConsentHistory,
@@ -127,7 +127,7 @@ export class Consents {
   }
 }
 
-/** Ids of a state's tokens, newest first. */
+/** Returns the ids of a consent's tokens, newest first. */
 export function tokensOf(state: ConsentState): readonly string[] {
   return 'given' in state && state.given !== null ? state.given.tokens : []
 }
@@ -137,7 +137,7 @@ export function isLive({ held, state }: Consent, now: Timestamp): boolean {
   return held !== null && isOpen(state, now)
 }
 
-/** The public, read-only view of a consent. */
+/** Returns the public, read-only view of a consent. */
 export function entryOf(consent: Consent, now: Timestamp): ConsentEntry {
   const { state, held, manifest, text, id, changed } = consent
   const given = 'given' in state ? state.given : null

@@ -1,12 +1,11 @@
 /**
- * Scripts grant with `--accept-terms HASH`, and their hashes must stay valid when the text is reworded. So each earlier wording
- * can be restored from today's. Any change of wording in text.ts needs a row here.
- *
- * Each pattern is tied to the start or the end of a line, where no requester's words can stand.
+ * Replacements that turn a consent text into an earlier wording, so that hashes in scripts (`--accept-terms HASH`) stay
+ * valid. Any change of wording in text.ts needs a row here. Each pattern is anchored to the start or end of a line,
+ * where text from a requester cannot appear.
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
-/** From today's wording to the one before it, which did not mention processor time, saved tasks or shared files. */
+/** Converts the current wording to the previous one, which did not mention CPU time, saved tasks or shared files. */
 const TO_PREVIOUS: Rewording = [
   [/^(Each task: .*) of processor time (and .*)\n +\(the engine .*\n +\(it is saved .*$/m, '$1 $2'],
   [/^(Storage: .*) results, saved tasks and/m, '$1 results and'],
@@ -14,7 +13,7 @@ const TO_PREVIOUS: Rewording = [
   [/^(What leaves: +results) and saved states/m, '$1'],
 ]
 
-/** From the previous wording to the first one. */
+/** Converts the previous wording of the consent text to the original one. */
 const TO_FIRST: Rewording = [
   [
     /^(Only the JavaScript engine keeps it from your files: agree only if you trust) the requester/m,
@@ -67,12 +66,12 @@ const TO_FIRST: Rewording = [
   [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
 ]
 
-/** A consent's text in the wording before today's. */
+/** Converts a consent text to its previous wording. */
 export function previousText(text: string): string {
   return reword(text, TO_PREVIOUS)
 }
 
-/** A consent's text in its first wording. The part after the empty line is the whole text of version 0.1. */
+/** Converts a consent text to its original wording. The part after the empty line is the whole text of version 0.1. */
 export function earlierText(text: string): string {
   return reword(previousText(text), TO_FIRST)
 }

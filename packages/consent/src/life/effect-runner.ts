@@ -19,23 +19,23 @@ export interface EffectRunnerParts {
   readonly consents: Consents
   readonly status: StatusSigner
   readonly uses: UseCounter
-  /** Notified as soon as a consent closes, before anything is written. */
+  /** Listeners that are notified as soon as a consent stops allowing work, before anything is written. */
   readonly ends: Listeners<EndedConsents>
-  /** Notified of revocations, so that they can be published. */
+  /** Listeners that publish this node's revocations. */
   readonly revocationListeners: Listeners<OwnRevocation>
 }
 
 /** Runs the state machine's effects in order: close the gate and kill work, persist, open the gate, notify. */
 export class EffectRunner {
   readonly #parts: EffectRunnerParts
-  /** Retry callbacks for closed consents whose new state could not be written. */
+  /** Retry callbacks for ended or suspended consents whose new state could not be written. */
   readonly #unwritten = new Map<Consent, () => void>()
 
   constructor(parts: EffectRunnerParts) {
     this.#parts = parts
   }
 
-  /** @throws AskeeError if the state machine rejects the action; the attempt is recorded in the history */
+  /** Throws an AskeeError, and records the attempt in the history, if the state machine would reject the action. */
   assertPossible(consent: Consent, action: ConsentAction): void {
     const rejected = step(consent.state, action).effects.find((effect) => effect.type === 'reject')
     if (rejected === undefined) return
@@ -45,7 +45,10 @@ export class EffectRunner {
     throw refuse(rejected.code, rejected.text)
   }
 
-  /** @throws AskeeError if the state machine rejects the action; `consent/not-written` if it took effect but could not be stored */
+  /**
+   * Applies an action to a consent and runs its effects.
+   * @throws AskeeError if the action is rejected; `consent/not-written` if it took effect but could not be stored
+   */
   act(
     consent: Consent,
     action: ConsentAction,
@@ -109,7 +112,7 @@ export class EffectRunner {
   }
 
   /**
-   * Retries the failed write of a closed consent.
+   * Retries the failed write of an ended or suspended consent.
    * @returns whether a write was pending
    * @throws AskeeError `consent/not-written` if it fails again
    */
@@ -125,7 +128,7 @@ export class EffectRunner {
   }
 }
 
-/** The revocation to publish for a consent; null if its token is damaged. */
+/** Returns the revocation to publish for a consent, or null if its token is damaged. */
 export function revocationOf({ held, state }: Consent): OwnRevocation | null {
   if (held === null) return null
   const { claims, certificate } = held

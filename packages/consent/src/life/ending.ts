@@ -25,7 +25,7 @@ export interface EndingParts {
   readonly runner: EffectRunner
 }
 
-/** Suspension, revocation and expiry of consents. */
+/** Suspends, revokes and expires consents. */
 export class Ending {
   readonly #parts: EndingParts
   /** Consents suspended by a `suspendAfterRestore` call that has not succeeded yet. */
@@ -73,7 +73,7 @@ export class Ending {
     return given.map((consent) => entryOf(consent, clock.now()))
   }
 
-  /** @returns the suspended consents, including those of an earlier call that failed */
+  /** Suspends all live consents after a restore. Returns them, including those suspended by an earlier, failed call. */
   suspendAfterRestore(reason: string): readonly ConsentEntry[] {
     const { consents, clock, runner, epoch, records } = this.#parts
     // First expire consents, which a corrected clock could otherwise reopen, and retry pending writes.
@@ -124,7 +124,7 @@ export class Ending {
     ])
   }
 
-  /** The last revoke-all, while tokens that it covers may still be unexpired; otherwise null. */
+  /** Returns the last revocation of all consents, or null if there is none or all its tokens have expired. */
   revokedAll(): OwnRevocation | null {
     const { epoch, clock } = this.#parts
     if (epoch.told === null) return null

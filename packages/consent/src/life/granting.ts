@@ -22,7 +22,7 @@ import {
 
 /** Maximum number of open invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
-/** How long terms that the owner wrote can be granted. */
+/** How long terms that the owner proposed remain open for granting. */
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
 
 export interface GrantingParts {
@@ -38,15 +38,15 @@ export interface GrantingParts {
   readonly runner: EffectRunner
 }
 
-/** Signed documents hold whole seconds, and terms are compared with those of a signed document. */
+/** Rounds the lifetime down to whole seconds, so that terms can be compared with those of a signed document. */
 function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
   return { ...terms, lifetime: Math.floor(terms.lifetime / 1000) * 1000 }
 }
 
-/** Invitations, reviews, grants and renewals. */
+/** Opens invitations, and reviews, grants and renews consents. */
 export class Granting {
   readonly #parts: GrantingParts
-  /** The text of each consent's last review, for recognizing the digest of the previous wording. */
+  /** The text shown at each consent's last review, needed to accept the digest of its previous wording. */
   readonly #shownTexts = new WeakMap<Consent, string>()
 
   constructor(parts: GrantingParts) {
@@ -194,7 +194,7 @@ export class Granting {
       )
   }
 
-  /** A refusal is permanent, so that the same manifest cannot be presented until the user gives in. */
+  /** Throws if the user has refused this manifest, so that a requester cannot repeat it until the user gives in. */
   #assertNotRefused(digest: string): void {
     for (const { id, state, digest: own } of this.#parts.consents.all()) {
       if (own !== digest || state.phase !== 'refused' || state.crowded === true) continue

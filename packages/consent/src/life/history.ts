@@ -22,22 +22,22 @@ export interface HistoryEntry {
   readonly consent: string
   readonly outcome: AuditEvent['outcome']
   readonly content: AuditEvent['content']
-  /** Its position in the audit log; null until it is appended there. */
+  /** The event's position in the audit log, or null until it is appended there. */
   readonly receipt: AuditReceipt | null
 }
 
 /** Append-only history of consent events. Each row is also forwarded to the audit log. */
 export interface ConsentHistory {
-  /** The row is durable on return, or when the enclosing transaction commits. */
+  /** Appends an event. It is durable on return, or when the enclosing transaction commits. */
   write(
     act: HistoryEventType,
     consent: string,
     outcome?: AuditEvent['outcome'],
     content?: AuditEvent['content'],
   ): void
-  /** The entries of one consent or of all, oldest first. */
+  /** Returns the entries of one consent, or of all consents, oldest first. */
   entries(consent?: string): readonly HistoryEntry[]
-  /** Resolves when every row has its receipt, or when the audit log fails. */
+  /** Resolves when every entry has been forwarded to the audit log, or when the audit log fails. */
   settled(): Promise<void>
 }
 
@@ -48,7 +48,7 @@ const acts = channel('askee:consent')
 const BATCH = 100
 
 /**
- * Opens the history, and forwards any rows that a crash kept from the audit log.
+ * Opens the history, and forwards any rows that did not reach the audit log before a crash.
  * @param components.database migrated with `CONSENT_MIGRATIONS`
  */
 export function openHistory(components: {
@@ -69,7 +69,7 @@ export function openHistory(components: {
   const receive = database.prepare('INSERT INTO receipts (sequence, log_index, leaf) VALUES (?, ?, ?)')
   let sending: Promise<void> | null = null
   let isBehind = false
-  /** Highest sequence number known to have a receipt, so that older rows are not scanned again. */
+  /** Highest sequence number known to be in the audit log, so that older rows are not scanned again. */
   let sent = 0
 
   const send = async (): Promise<void> => {
@@ -124,8 +124,8 @@ export function openHistory(components: {
 }
 
 /**
- * Appends an event. If the log rejects it, appends a placeholder that names the row, so that it neither blocks later rows nor is lost
- * silently.
+ * Appends an event to the audit log. A rejected event is replaced by a placeholder with its row number, so that it
+ * neither blocks later rows nor is lost silently.
  */
 async function written(audit: AuditSink, event: AuditEvent, sequence: number): Promise<AuditReceipt> {
   try {
@@ -163,7 +163,7 @@ function entryOf({ log_index: index, leaf, content, act, outcome, ...row }: Row)
   }
 }
 
-/** A damaged row must not make the other rows unreadable. */
+/** Parses a row's content. Invalid JSON yields `{ damaged: true }`, so that the other rows stay readable. */
 function contentOf(text: string): HistoryEntry['content'] {
   try {
     return JSON.parse(text)

@@ -10,15 +10,16 @@ export interface ErasureResult {
 
 /** Inventory of the blocks stored under each consent, so that they can be erased when it ends (CON-5). */
 export interface ConsentInventory {
-  /** Records a block. Call it before storing the block: a crash may then leave a record without data, but never the reverse. */
+  /** Records a block under a token. Call it before storing the block, so that a crash leaves no unrecorded data. */
   note(token: string, digest: Digest): void
   /** The tokens under which the block is recorded. */
   holdersOf(digest: Digest): readonly string[]
   /**
-   * Erases the blocks that only these tokens use, continuing past failures. The next call erases whatever a crash left.
+   * Erases the blocks that only these tokens use, continuing past failures. After a crash, the next call finishes the
+   * job.
    * @param forget erases data derived from a block, such as compiled code
-   * @throws AskeeError `consent/not-written` with `ErasureResult` as details if the blocks are gone but the inventory could not be
-   * updated, which the next call repairs; otherwise the first error of a block that could not be erased
+   * @throws AskeeError `consent/not-written` with `ErasureResult` as details if the blocks are gone but the inventory
+   * could not be updated, which the next call repairs; otherwise the first error of a block that could not be erased
    */
   erase(
     tokens: readonly string[],
@@ -27,11 +28,10 @@ export interface ConsentInventory {
   ): Promise<ErasureResult>
   /** Tokens that have recorded blocks. */
   tokens(): readonly string[]
-  /** All recorded blocks. */
   digests(): readonly Digest[]
   /**
-   * False after a database restore: blocks stored since the backup are unrecorded and would never be erased. Call `complete` after
-   * erasing them.
+   * Whether the inventory lists all blocks. It is false after a database restore, because blocks stored since the
+   * backup are unrecorded. Erase those, then call `complete`.
    */
   areComplete(): boolean
   complete(): void
@@ -43,10 +43,10 @@ export interface ConsentInventory {
   drop(tokens: readonly string[], digest: Digest): void
 }
 
-/** Size of the cache of written records. Writing an evicted record again is harmless. */
+/** Size of the cache that avoids inserting a record twice. Inserting an evicted record again is harmless. */
 const CACHE_SIZE = 65_536
 
-/** @param database migrated with `CONSENT_MIGRATIONS` */
+/** Creates the block inventory on a database that was migrated with `CONSENT_MIGRATIONS`. */
 export function createConsentInventory(database: Database): ConsentInventory {
   const insert = database.prepare('INSERT OR IGNORE INTO holdings (token, digest) VALUES (?, ?)')
   const remove = database.prepare('DELETE FROM holdings WHERE token = ? AND digest = ?')

@@ -21,14 +21,13 @@ export const UNKNOWN: ConsentState = { phase: 'unknown' }
 type Of<Type extends ConsentAction['type']> = ConsentAction & { type: Type }
 
 /**
- * The life of one consent:
+ * Applies an action to a consent's state machine:
  *
  *     unknown → invited → reviewed → granted ⇄ suspended
  *                  ↓          ↓         ↓ ↘        ↓
  *               refused    refused   renewed …   revoked | expired
  *
- * Revoked, expired and refused are final: what comes after is another consent. Pure; an action that is not possible
- * changes nothing and says why.
+ * Revoked, expired and refused are final. The function is pure; an invalid action yields only a `reject` effect.
  */
 export function step(state: ConsentState, action: ConsentAction): ConsentStep {
   switch (action.type) {
@@ -80,7 +79,7 @@ export function isTold(state: ConsentState): boolean {
   return untold !== undefined && textDigest !== untold
 }
 
-/** The error code for work under this consent; null if work is allowed. */
+/** Returns the error code that explains why this consent allows no work, or null if it allows work. */
 export function closedBecause(state: ConsentState, now: Timestamp): ClosingCode | 'consent/unknown' | null {
   if (isOpen(state, now)) return null
   if (state.phase === 'revoked' || state.phase === 'suspended') return `consent/${state.phase}`
@@ -173,7 +172,7 @@ function expire(state: ConsentState, { now }: Of<'Expire'>): ConsentStep {
   return ended({ phase: 'expired', given: state.given, at: now }, state.given, 'consent/expired')
 }
 
-/** Whether it was granted, and is neither revoked nor expired. */
+/** Whether the consent was granted and has been neither revoked nor marked as expired. It may be suspended. */
 export function isGiven(
   state: ConsentState,
 ): state is ConsentState & { phase: 'granted' | 'renewed' | 'suspended' } {
@@ -191,7 +190,7 @@ const CONSEQUENCES: Readonly<Record<ClosingCode, (tokens: readonly string[]) => 
   'consent/expired': (tokens) => [{ type: 'erase', tokens }, record('expired')],
 }
 
-/** The gate closes and work is killed before any other effect (CON-5). */
+/** Builds the step that ends or suspends a consent. Closing the gate and killing work are its first effects (CON-5). */
 function ended(state: ConsentState, { tokens }: GrantedTerms, code: ClosingCode): ConsentStep {
   return {
     state,

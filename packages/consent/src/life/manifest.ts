@@ -8,9 +8,7 @@ import { digestOfText } from '../token/grant.ts'
 import { openJws, signJws } from '../token/jws.ts'
 import { permissionsOf, permissionsPayload, permissionsShape } from '../token/terms-payload.ts'
 
-/** `typ` of a manifest. */
 const MANIFEST_TYPE = 'consent-manifest+jwt'
-/** Longest accepted manifest. */
 const MAX_MANIFEST_BYTES = 6144
 
 /** A requester's signed request for consent. It allows nothing until the user reviews and grants it. */
@@ -19,13 +17,13 @@ export interface ConsentManifest {
   /** The signer: the requester, or the volunteer who wrote the terms. */
   readonly author: NodeId
   readonly requester: NodeId
-  /** What the requester calls itself; not verified by this document. */
+  /** The name that the requester claims. The signature does not verify it. */
   readonly name: string | null
-  /** The domain that the requester says is its own; not verified by this document. */
+  /** The domain that the requester claims. The signature does not verify it. */
   readonly domain: string | null
   readonly terms: ConsentTerms
   readonly issuedAt: Timestamp
-  /** Deadline for the grant. */
+  /** Deadline for granting consent to this manifest. */
   readonly until: Timestamp
 }
 
@@ -51,7 +49,6 @@ const payloadSchema = z.strictObject({
   max_renewals: z.number().int().min(0).max(MAX_RENEWALS),
 })
 
-/** The content of a manifest to sign. */
 export interface ManifestDraft {
   readonly id: string
   readonly now: Timestamp
@@ -63,7 +60,7 @@ export interface ManifestDraft {
 }
 
 /**
- * Signs a manifest.
+ * Signs a consent manifest and returns it as a compact JWS.
  * @throws AskeeError `consent/malformed` when a field is out of range
  */
 export function signConsentManifest(author: Identity, draft: ManifestDraft): string {

@@ -6,13 +6,13 @@ import { MAX_LIFETIME_MS } from '../terms.ts'
 import type { ConsentRecords } from './records.ts'
 
 /**
- * A restored database does not know how often the epoch was raised since its backup. An epoch derived from the time exceeds all earlier
- * ones, provided that revoke-all averages less than once in this interval.
+ * Milliseconds per epoch when the epoch is derived from the clock after a restore. The derived epoch exceeds all
+ * earlier ones, provided that the owner revoked all consents less than once per interval on average.
  */
 const EPOCH_MS: Milliseconds = 4000
 /**
- * Half of the largest epoch that a certificate can hold, which leaves headroom after a wrong clock. It is reached in 2106; from then on
- * a jump may not exceed every earlier epoch.
+ * Cap on an epoch derived from the clock: half of what a certificate can hold, which leaves headroom after a wrong
+ * clock. The cap is reached in 2106; after that, a derived epoch may not exceed all earlier ones.
  */
 const MAX_JUMP = 2 ** 30
 
@@ -37,7 +37,7 @@ export class OwnEpoch {
     this.#records = records
   }
 
-  /** The certificate of the last increase; null if there was none. */
+  /** The revocation certificate of the last epoch increase, or null if there was none. */
   get told(): string | null {
     return this.#unwritten?.certificate ?? this.#records.epoch().told
   }
@@ -55,8 +55,8 @@ export class OwnEpoch {
   }
 
   /**
-   * Raises the epoch at once. `settle` stores it.
-   * @param record runs in the same transaction
+   * Raises the epoch in memory; `settle` stores it.
+   * @param record callback that runs in the transaction that stores it
    */
   raise(record: (epoch: number) => void): EpochRevocation {
     if (this.#unwritten === null) {
@@ -80,8 +80,8 @@ export class OwnEpoch {
   }
 
   /**
-   * After a database restore, moves new grants above every earlier epoch without revoking anything.
-   * @param record runs in the same transaction
+   * After a database restore, skips ahead of every earlier epoch for new grants, without revoking anything.
+   * @param record callback that runs in the same transaction
    * @throws if the write fails
    */
   jump(record: () => void): void {
@@ -95,14 +95,14 @@ export class OwnEpoch {
   }
 
   /**
-   * Adopts a higher epoch that this owner raised but this database lacks. `settle` stores it.
-   * @param record runs in the same transaction
+   * Adopts a higher epoch that the owner raised but this database lacks; `settle` stores it.
+   * @param record callback that runs in the transaction that stores it
    */
   learn(epoch: number, certificate: string, record: (epoch: number) => void): void {
     if (epoch > this.current) this.#unwritten = { epoch, certificate, record }
   }
 
-  /** Whether the certificate outlives every token that it would revoke. An old one may expire first. */
+  /** Whether a pre-signed certificate stays valid for longer than any token that it would revoke. */
   #lasts(certificate: string): boolean {
     return verifyCertificate(certificate).until >= this.#components.clock.now() + MAX_LIFETIME_MS
   }

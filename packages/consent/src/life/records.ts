@@ -3,7 +3,6 @@ import type { Database } from '@askee/store'
 import type { SignedConsent } from '../token/grant.ts'
 import type { ConsentState } from './state.ts'
 
-/** The stored form of a consent. */
 export interface ConsentRow {
   readonly id: string
   readonly state: ConsentState
@@ -21,9 +20,9 @@ export interface TokenRow {
 
 export interface EpochRow {
   readonly epoch: number
-  /** Signed in advance for the next increase. */
+  /** The revocation certificate that was signed in advance for the next epoch increase. */
   readonly certificate: string | null
-  /** The certificate of the last increase. */
+  /** The revocation certificate of the last epoch increase. */
   readonly told: string | null
 }
 
@@ -35,13 +34,13 @@ export interface ConsentRecords {
   saveToken(consent: string, signed: SignedConsent): void
   epoch(): EpochRow
   saveEpoch(row: EpochRow): void
-  /** Records that this database was restored from a backup; see `ConsentHoldings.areComplete`. */
+  /** Records that this database was restored from a backup; see `ConsentInventory.areComplete`. */
   saveRestored(): void
   /** Runs `body` in one transaction. */
   atomically(body: () => void): void
 }
 
-/** @param database migrated with `CONSENT_MIGRATIONS` */
+/** Prepares the registry's queries on a database that was migrated with `CONSENT_MIGRATIONS`. */
 export function createConsentRecords(database: Database): ConsentRecords {
   const upsert = database.prepare(
     `INSERT INTO lives (id, state, manifest, status_index, changed) VALUES (?, ?, ?, ?, ?)

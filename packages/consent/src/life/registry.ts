@@ -11,7 +11,7 @@ import type { ConsentPhase } from './state.ts'
 import type { CpuEnforcement, DomainConfirmation } from './text.ts'
 
 export interface RegistryComponents {
-  /** Migrated with `CONSENT_MIGRATIONS`. */
+  /** A database that was migrated with `CONSENT_MIGRATIONS`. */
   readonly database: Database
   readonly clock: Clock
   readonly random: Random
@@ -27,41 +27,41 @@ export interface ConsentRegistryInit {
   readonly subject: NodeId
 }
 
-/** A consent in any phase. */
+/** A read-only view of a consent, in any phase from invitation to expiry. */
 export interface ConsentEntry {
-  /** The id of its first token, which users see. Renewals keep it. */
+  /** The consent's id, which users see. It is the id of the first token, and does not change on renewal. */
   readonly id: string
   readonly phase: ConsentPhase
-  /** Whether it allows work now. */
+  /** Whether the consent allows work now. */
   readonly live: boolean
   readonly manifest: ConsentManifest
   /** The signed manifest. */
   readonly signed: string
   /** The granted terms; before the grant, the reviewed or requested ones. */
   readonly terms: ConsentTerms
-  /** Claims of the newest token, and the token; null before the grant. */
+  /** The claims of the newest token, or null before the grant. */
   readonly claims: ConsentClaims | null
   readonly token: string | null
-  /** Ids of all its tokens, newest first. */
+  /** Ids of all the consent's tokens, newest first. */
   readonly tokens: readonly string[]
-  /** Its revocation certificate; null before the grant. */
+  /** The consent's pre-signed revocation certificate, or null before the grant. */
   readonly certificate: string | null
   readonly changed: Timestamp
 }
 
 export interface ConsentReview {
   readonly id: string
-  /** The exact text to show, and its SHA-256. */
+  /** The exact consent text to show to the user. */
   readonly text: string
   readonly textDigest: string
   readonly terms: ConsentTerms
-  /** What would change against the live consent for the same requester, if there is one. */
+  /** Differences from the requester's live consent, or null if it has none. */
   readonly differences: readonly TermDifference[] | null
 }
 
 /** A revocation made on this node, as it is published to the mesh. */
 export interface OwnRevocation {
-  /** The consent's requester; null for a revoke-all. */
+  /** The consent's requester, or null if all consents were revoked at once. */
   readonly requester: NodeId | null
   readonly tokens: readonly string[]
   readonly certificate: string
@@ -82,8 +82,8 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
   propose(requester: NodeId, terms: ConsentTerms): ConsentEntry
   /**
    * Returns the consent text for an invitation, narrowed by the choices. Only reviewed terms can be granted.
-   * @param processor whether this machine enforces the CPU share; default: it does not
-   * @param domain whether the manifest's domain is confirmed as the requester's; default: it is not
+   * @param processor whether this machine enforces the CPU share; default: not enforced
+   * @param domain whether the manifest's domain is confirmed as the requester's; default: unconfirmed
    */
   review(
     id: string,
@@ -92,7 +92,7 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
     processor?: CpuEnforcement,
     domain?: DomainConfirmation,
   ): ConsentReview
-  /** @param shown SHA-256 of the text that the person agreed to */
+  /** Grants the reviewed terms. @param shown SHA-256 of the text that the user agreed to */
   grant(id: string, shown: string): ConsentEntry
   /** Refuses an invitation permanently: the same manifest cannot be opened again. */
   refuse(id: string, reason: string): ConsentEntry
@@ -101,24 +101,26 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
   suspend(id: string, reason: string): ConsentEntry
   resume(id: string): ConsentEntry
   /**
-   * On return the gate is closed, listeners were told to kill running work, and the revocation is stored.
+   * Revokes a consent. On return the gate is closed, listeners were notified to kill its work, and the change is
+   * stored.
    * @throws AskeeError `consent/not-written` if only the write failed; `sweep` retries it
    */
   revoke(id: string, reason: string): ConsentEntry
-  /** Revokes all consents, and raises the epoch to revoke the owner's tokens that are unknown here too. */
+  /** Revokes all consents and raises the epoch, which also revokes tokens that this database does not know. */
   revokeAll(reason: string): readonly ConsentEntry[]
   /**
-   * Call this after restoring the database from a backup. It suspends all live consents, which may have been revoked since, and moves
-   * new grants above every epoch published since. All changes are stored on return.
+   * Call this after restoring the database from a backup. It suspends all live consents, because they may have been
+   * revoked since, and gives new grants an epoch above any published one. All changes are stored on return.
    * @returns the suspended consents
-   * @throws AskeeError `consent/not-written` if a write failed; everything is suspended, and another call completes the work
+   * @throws AskeeError `consent/not-written` if a write failed; everything is suspended, and another call completes the
+   * work
    */
   suspendAfterRestore(reason: string): readonly ConsentEntry[]
   /** @deprecated Use `suspendAfterRestore`. */
   putBack(reason: string): readonly ConsentEntry[]
   /**
-   * Applies a revocation certificate received from the mesh. One from this owner revokes consents that a restored database shows as
-   * granted; others are ignored.
+   * Applies a revocation certificate from the mesh, in case a restored database still shows its consents as granted.
+   * Certificates of other owners are ignored.
    * @throws AskeeError with a ConsentErrorCode; `consent/not-written` if it took effect but could not be stored
    */
   learn(certificate: string): void
@@ -132,14 +134,14 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
   list(): readonly ConsentEntry[]
   /** Whether this requester holds a live consent. Cheap enough to call for every peer and message. */
   hasLiveConsent(requester: NodeId): boolean
-  /** @param id the id, or a unique prefix of it */
+  /** Returns the consent with this id or unique id prefix. */
   show(id: string): ConsentEntry
   readonly history: ConsentHistory
-  /** Subscribes to revocations. Each is emitted after the attempt to store it, even if that failed. */
+  /** Subscribes to revocations. Each is emitted after the attempt to store it, even if the write failed. */
   onRevoked(listener: (revocation: OwnRevocation) => void): () => void
   /** Revocations whose tokens have not expired yet, and which must therefore still be published. */
   revocations(): readonly OwnRevocation[]
-  /** The signed status list of this node's consents. @param key the node's status key; without it the owner signs */
+  /** Returns the signed status list of this node's consents. @param key the signing key; default: the owner's */
   statusList(key?: Identity): string
   readonly statusUri: string
 }

@@ -5,7 +5,7 @@ import type { ConsentTerms } from '../terms.ts'
 export interface RequestedTerms {
   readonly manifest: string
   readonly terms: ConsentTerms
-  /** Deadline for the grant. */
+  /** Deadline for granting these terms. */
   readonly until: Timestamp
 }
 
@@ -13,11 +13,10 @@ export interface RequestedTerms {
 export interface ReviewedTerms {
   readonly terms: ConsentTerms
   readonly textDigest: string
-  /** Digest of the same text without the line that allows reliability reports; absent if it was reviewed before that line existed. */
+  /** Digest of the consent text without the line that allows reliability reports. Absent in older reviews. */
   readonly untold?: string
 }
 
-/** The granted terms and their tokens. */
 export interface GrantedTerms extends ReviewedTerms {
   readonly manifest: string
   /** Ids of the tokens, newest first: each renewal adds one. */
@@ -35,20 +34,19 @@ export type ConsentState =
   | { readonly phase: 'renewed'; readonly given: GrantedTerms }
   | { readonly phase: 'suspended'; readonly given: GrantedTerms; readonly before: 'granted' | 'renewed' }
   | { readonly phase: 'revoked'; readonly given: GrantedTerms; readonly at: Timestamp }
-  /** `given` is null for an invitation that was never answered. */
+  /** The consent or invitation has expired. `given` is null for an invitation that was never answered. */
   | { readonly phase: 'expired'; readonly given: GrantedTerms | null; readonly at: Timestamp }
-  /** Refused permanently by the user or, with `crowded`, evicted because too many were open; it can then be opened again. */
+  /** The user refused permanently or, with `crowded`, the invitation was evicted and can be reopened. */
   | { readonly phase: 'refused'; readonly at: Timestamp; readonly crowded?: true }
 
 export type ConsentPhase = ConsentState['phase']
 
 /** Inputs of the state machine, named after the actions of the TLA+ specification. */
 export type ConsentAction =
-  /** An invitation is opened. */
   | { readonly type: 'Invite'; readonly now: Timestamp; readonly asked: RequestedTerms }
-  /** A person is shown the terms, perhaps narrowed. */
+  /** The user is shown the terms, possibly narrowed. */
   | { readonly type: 'Review'; readonly now: Timestamp; readonly shown: ReviewedTerms }
-  /** The person agrees to the text with this digest; `token` is the token's id. */
+  /** The user agrees to the consent text with digest `textDigest`. `token` is the id of the new token. */
   | {
       readonly type: 'Grant'
       readonly now: Timestamp
@@ -83,7 +81,7 @@ export type ConsentEffect =
   | { readonly type: 'erase'; readonly tokens: readonly string[] }
   /** Publish the revocation of these tokens. */
   | { readonly type: 'tell'; readonly tokens: readonly string[] }
-  /** Update the status list. */
+  /** Set the consent's entry in the status list. */
   | { readonly type: 'mark'; readonly status: 'valid' | 'invalid' | 'suspended' }
   /** Append an event to the history. */
   | { readonly type: 'record'; readonly act: ConsentEventType }

@@ -6,14 +6,13 @@ import { signStatusList } from '../revocation/status-list.ts'
 import { STATUS_ENTRIES } from '../token/claims.ts'
 import type { Consent } from './consents.ts'
 
-/** Validity period of a signed list. */
 const LIST_LIFETIME_MS = 24 * 3_600_000
 /** A list is signed again after this time, because consents for personal data need recent evidence. */
 const RESIGN_MS = 60_000
 /** The owner's delegation to a status key is renewed after this time. */
 const REDELEGATE_MS = 24 * 3_600_000
 
-/** `at` is monotonic, so that setting the clock back does not keep a stale list in the cache. */
+/** A signed status list with its monotonic signing time, so that setting the clock back does not keep it cached. */
 interface CachedList {
   readonly text: string
   readonly at: Milliseconds
@@ -36,7 +35,7 @@ export class StatusSigner {
   }
 
   /**
-   * Picks a free index at random, because sequential indexes would reveal the number of consents.
+   * Picks a free status list index at random, because sequential indexes would reveal the number of consents.
    * @throws AskeeError `consent/full`
    */
   freeIndex(consents: readonly Consent[]): number {
@@ -53,7 +52,7 @@ export class StatusSigner {
     this.#lists.clear()
   }
 
-  /** @param key the node's status key, which signs in the owner's name; without it the owner signs */
+  /** Returns the signed status list. @param key the delegated status key that signs; default: the owner's key */
   signed(consents: readonly Consent[], key?: Identity): string {
     const list = this.#list(consents, key ?? this.#components.volunteer)
     return key === undefined ? list : `${this.#granted(key.id)}~${list}`

@@ -45,7 +45,7 @@ export type DomainConfirmation = 'confirmed' | 'unconfirmed'
 type Requester = Pick<ConsentManifest, 'requester' | 'author' | 'name' | 'domain'>
 type Containment = keyof typeof CONTAINMENT_WORDS
 
-/** Nothing is reported about a volunteer who agreed to a text without this line. */
+/** The line that allows reliability reports. Volunteers who agreed to a text without it are never reported on. */
 const CONDUCT_LINE = 'The requester may tell others how reliably this computer works.'
 
 /**
@@ -67,14 +67,14 @@ export function consentText(
   return `${summary(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor)}`
 }
 
-/** Digest of the same terms in the wording that did not allow reliability reports. */
+/** Returns the digest of a consent text in the older wording that did not allow reliability reports. */
 export function digestWithoutReports(text: string): string {
   return textDigest(earlierText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
 /**
- * Maps an accepted hash, of this text or of the same terms in an earlier wording, to the digest to grant with. The oldest wordings did
- * not mention reliability reports, so their hashes do not allow them.
+ * Returns the digest to grant with, given the hash that the user accepted for this text or an earlier wording of it.
+ * The oldest wordings did not mention reliability reports, so accepting one of them does not allow reports.
  * @returns undefined if `accepted` belongs to other terms
  */
 export function agreedDigest(text: string, accepted: string): string | undefined {
@@ -99,7 +99,7 @@ function summary(
   priority: DomainConfirmation,
 ): string {
   const { cpuPercentMax, ramMbMax, storageGbMax } = limitsOf(terms.permissions)
-  // A quotation mark in it could end the quotation.
+  // A quotation mark in the requester's text could end the quotation.
   const quoted = (text: string): string => `"${oneLine(text).replaceAll('"', "'")}"`
   const who =
     author === requester && name !== null
@@ -155,7 +155,7 @@ function details(
   ].join('\n')
 }
 
-/** SHA-256 of a consent text in hexadecimal, as a token holds it. */
+/** Returns the hexadecimal SHA-256 of a consent text, as stored in a token. */
 export function textDigest(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }

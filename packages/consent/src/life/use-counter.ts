@@ -1,4 +1,4 @@
-/** Unwritten task count of one consent and campaign. */
+/** The number of tasks of one campaign that ran under a consent and are not yet written to the history. */
 interface UseCount {
   readonly consent: string
   readonly campaign: string
@@ -6,7 +6,7 @@ interface UseCount {
   tasks: number
 }
 
-/** Number of campaigns tracked. An evicted campaign is written as a first use again. */
+/** Maximum campaigns tracked. After eviction, a campaign's next use is written at once, like a first use. */
 const MAX_CAMPAIGNS = 4096
 
 /**
@@ -36,7 +36,7 @@ export class UseCounter {
     this.#counted.delete(oldest)
   }
 
-  /** Writes the pending counts of one consent or of all. */
+  /** Writes the pending counts of one consent, or of all consents. */
   flush(consent?: string): void {
     for (const counted of this.#counted.values()) {
       if (consent === undefined || counted.consent === consent) this.#flush(counted)

@@ -24,7 +24,7 @@ import { StatusSigner } from './status-signer.ts'
 import type { CpuEnforcement, DomainConfirmation } from './text.ts'
 import { UseCounter } from './use-counter.ts'
 
-/** The registry's implementation: it combines granting, ending and the gate over one set of consents. */
+/** Implements `ConsentRegistry` by delegating to the classes that grant, end and check consents. */
 class VolunteerRegistry implements ConsentRegistry {
   readonly history: ConsentHistory
   readonly statusUri: string

@@ -6,22 +6,22 @@ import { idSchema, nodeIdSchema, secondsSchema } from '../signed-fields.ts'
 import { MAX_RENEWALS } from '../terms.ts'
 import { openJws, signJws } from '../token/jws.ts'
 
-/** `typ` of a revocation certificate. */
+/** The JWS `typ` header of a revocation certificate. */
 export const CERTIFICATE_TYPE = 'consent-revocation+jwt'
-/** Enough for a renewal chain of 32 tokens and the envelope. */
+/** Maximum size of a certificate, enough to list a renewal chain of 32 tokens. */
 export const MAX_CERTIFICATE_BYTES = 4096
 
 /**
- * Revokes tokens of its issuer: one renewal chain, or all below an epoch. It holds no reason, requester or time of revocation, because
- * it is signed at the grant and is public.
+ * A signed statement that revokes its issuer's tokens: one renewal chain, or all tokens below an epoch. It is public
+ * and signed in advance, so it contains no reason, requester or time of revocation.
  */
 export interface RevocationCertificate {
   readonly id: string
   readonly issuer: NodeId
   readonly issuedAt: Timestamp
-  /** When all tokens that it covers have expired. */
+  /** The time by which every token that the certificate covers has expired. */
   readonly until: Timestamp
-  /** Token ids; null if `minEpoch` selects the tokens. */
+  /** Ids of the revoked tokens, or null if `minEpoch` selects them. */
   readonly consents: readonly string[] | null
   readonly minEpoch: number | null
 }
@@ -50,7 +50,7 @@ const payloadSchema = z
     'expected tokens or an epoch, one of them',
   )
 
-/** Signs a certificate for some tokens, or for all below an epoch. */
+/** Signs a revocation certificate for the listed tokens, or for all tokens below an epoch. */
 export function signCertificate(
   issuer: Identity,
   what: { id: string; now: Timestamp; until: Timestamp } & (
@@ -69,7 +69,10 @@ export function signCertificate(
   return signJws(issuer, CERTIFICATE_TYPE, payload)
 }
 
-/** The claimed issuer, without checking the signature. @throws AskeeError with a ConsentErrorCode */
+/**
+ * Returns a certificate's claimed issuer, without checking the signature.
+ * @throws AskeeError with a ConsentErrorCode
+ */
 export function issuerOf(text: string): string {
   return openJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES).issuer
 }

@@ -37,7 +37,6 @@ export interface ExchangeComponents {
   readonly timers: Timers
   readonly logger: Logger
   readonly registry: ConsentRegistry
-  /** The key that signs status lists. */
   readonly statusKey: () => Promise<Identity>
   readonly book: RevocationStore
 }
@@ -51,11 +50,11 @@ export interface ExchangeInit {
   readonly requestTimeout?: Milliseconds
 }
 
-/** Delay before publishing, which leaves the CPU to killing the tasks. It equals the time allowed for a kill (CON-5). */
+/** Delay before publishing a revocation, so that its tasks are killed first. It equals the kill deadline (CON-5). */
 const PUBLISH_DELAY_MS: Milliseconds = 100
-/** When to look up our own revocations after startup: once early, and once more in case peers were found late. */
+/** Delays after start-up at which this node looks up its own revocations; twice, in case peers are found late. */
 const OWN_LOOKUP_DELAYS_MS: readonly Milliseconds[] = [15_000, 300_000]
-/** Maximum number of consents whose revocation is looked up. Expired and revoked ones are skipped. */
+/** Maximum number of this node's own consents that are checked for a revocation in the DHT. */
 const MAX_OWN_LOOKUPS = 64
 const LOOKED_UP_PHASES: readonly ConsentPhase[] = ['granted', 'renewed', 'suspended']
 /** Responses that confirm that a node has stored the revocation. */
@@ -164,7 +163,7 @@ class MeshExchange implements RevocationExchange {
     }
   }
 
-  /** Stores a received certificate. A restored database learns its owner's later revocations this way. */
+  /** Stores a received certificate and passes it to the registry, which may have lost it in a database restore. */
   #receive(text: string): Verdict {
     const { book, registry, logger } = this.#components
     const verdict = book.take(text)
@@ -296,7 +295,7 @@ class MeshExchange implements RevocationExchange {
     }
   }
 
-  /** Separate from recording the certificate, because the list needs a new signature and the owner's key may be lost. */
+  /** Publishes the status list in the DHT. Unlike a certificate, it needs the owner's key, which may be lost. */
   async #recordList(): Promise<void> {
     await this.#records.putList(this.#components.registry.statusList(), this.#abort.signal)
   }

@@ -1,17 +1,17 @@
 import { BoundedMap, type Milliseconds, type NodeId } from '@askee/core'
 import type { ConsentClaims } from '../token/claims.ts'
 
-/** Maximum queued lookups for each node. A dropped token is looked up when it is presented again. */
+/** Maximum queued lookups per node. A token whose lookup is dropped is looked up when it is presented again. */
 const MAX_QUEUED_PER_NODE = 64
-/** Maximum length of each of the two queues. */
+/** Maximum length of each queue: that for known tokens, and that for new ones. */
 const MAX_QUEUED = 4096
 /** Permits reserved for known tokens, so that new tokens cannot starve them. */
 const RESERVED_PERMITS = 2
-/** Nodes and tokens per node whose lookup time is tracked. An evicted token is looked up again. */
+/** Maximum nodes whose tokens' lookup times are tracked. After eviction, a token is simply looked up again. */
 const NODES = 4096
 const TOKENS_OF_NODE = 64
 
-/** `known` means that the token was looked up before. */
+/** The priority of a token's lookup: `known` if the token was looked up before, otherwise `new`. */
 export type Priority = 'known' | 'new'
 
 /** A round-robin queue by node, so that a node with many requests delays only itself. */
@@ -41,7 +41,7 @@ class Queue {
   }
 }
 
-/** A semaphore that serves known tokens first, and nodes in round-robin order. */
+/** A semaphore for lookups. It serves previously seen tokens first, and nodes in round-robin order. */
 export class FairSemaphore {
   readonly #max: number
   readonly #known = new Queue()
@@ -52,7 +52,7 @@ export class FairSemaphore {
     this.#max = most
   }
 
-  /** Resolves with a permit, which `release` returns. Undefined if the queue is full. */
+  /** Resolves when the caller has a permit, which it must `release`. Returns undefined if the queue is full. */
   acquire(node: NodeId, priority: Priority): Promise<void> | undefined {
     const queue = priority === 'known' ? this.#known : this.#new
     let begin = (): void => {}

@@ -15,7 +15,7 @@ export const MAX_EVIDENCE_AGE_MS: Readonly<Record<Risk, Milliseconds>> = {
   plain: 24 * 3_600_000,
 }
 
-/** The risk that the data of a consent carries. */
+/** Classifies a consent by whether it covers personal data. */
 export function riskOf(data: readonly DataCategory[]): Risk {
   return data.includes('personal') ? 'personal' : 'plain'
 }

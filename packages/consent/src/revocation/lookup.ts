@@ -11,11 +11,11 @@ export interface RevocationSource {
   find(token: string, subject: NodeId): Promise<readonly string[]>
 }
 
-/** Looks tokens up in the DHT, because gossip misses nodes that were offline (CON-5). */
+/** Looks up revocations of tokens in the DHT, because gossip misses nodes that were offline (CON-5). */
 export interface RevocationLookup {
   /**
-   * Looks a token up, at most once per period, and adds any revocation to the store, which notifies its listeners. Never throws.
-   * Resolves when the lookup ends, or at once if there was a recent one.
+   * Looks up a token's revocation, at most once per `LOOKUP_PERIOD_MS`, and adds it to the store if there is one. Never
+   * throws. Resolves when the lookup ends, or at once if the token was looked up recently.
    */
   look(consent: VerifiedConsent): Promise<void>
 }
@@ -27,7 +27,7 @@ export interface LookupComponents {
   readonly logger: Logger
 }
 
-/** Minimum time between lookups of one token. A node that missed a revocation learns of it at the first use after this time. */
+/** Minimum time between lookups of one token, and so the longest that a token in use can hide a missed revocation. */
 export const LOOKUP_PERIOD_MS: Milliseconds = 5 * 60_000
 /** Maximum concurrent lookups. Each makes two DHT queries. */
 const MAX_CONCURRENT_LOOKUPS = 8

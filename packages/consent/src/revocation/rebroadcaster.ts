@@ -20,8 +20,8 @@ interface Broadcast {
 }
 
 /**
- * Gossips each revocation at once, then again with exponential backoff for nodes behind a network partition. New revocations go first
- * and each round sends one repeat, so repeats never exhaust this node's rate limit on the topic.
+ * Gossips each revocation at once, then repeats it with exponential backoff for nodes behind a network partition. New
+ * revocations go first and only one repeat is sent per round, so repeats never exhaust the topic's rate limit.
  */
 export class Rebroadcaster {
   readonly #components: {
@@ -35,7 +35,7 @@ export class Rebroadcaster {
   #end: (() => void) | null = null
   #isBusy = false
 
-  /** @param first initial backoff, and the polling interval */
+  /** @param first the initial backoff, which is also the interval between rounds */
   constructor(
     components: {
       readonly mesh: Mesh
@@ -79,7 +79,7 @@ export class Rebroadcaster {
     return [...this.#broadcasts.values()].find(({ rounds }) => rounds === 0)
   }
 
-  /** Returns the most overdue entry, and drops those that have had all their rounds. */
+  /** Returns the most overdue broadcast, and drops those that were sent `ROUNDS` times. */
   #due(): Broadcast | undefined {
     const at = this.#components.clock.monotonic()
     for (const { certificate, rounds } of [...this.#broadcasts.values()]) {
@@ -92,7 +92,7 @@ export class Rebroadcaster {
     return [...this.#broadcasts.values()].filter(({ due }) => at >= due).sort((a, b) => a.due - b.due)[0]
   }
 
-  /** Returns false if there are no peers or the rate limit is reached; the next round retries. */
+  /** Gossips a certificate. Returns false without peers or over the rate limit; the next round then retries. */
   async #publish(broadcast: Broadcast): Promise<boolean> {
     const { mesh, clock, logger } = this.#components
     try {

@@ -13,7 +13,7 @@ import { REVOCATION_RECORDS, STATUS_RECORDS, textOf } from './topic.ts'
 
 /** Nodes that must store a record before it counts as published. */
 const QUORUM = 1
-/** Record name of a revoke-all. Other records are named by token id. */
+/** Name of the DHT record that revokes all of an owner's tokens. Other records are named by token id. */
 export const REVOKE_ALL_RECORD = 'all'
 /** A status list record is valid for a day, and is republished before it expires. */
 const LIST_RECORD_MS: Milliseconds = 24 * 3_600_000
@@ -21,7 +21,7 @@ const RERECORD_LIST_MS: Milliseconds = LIST_RECORD_MS / 2
 
 interface RecordedList {
   readonly text: string
-  /** Monotonic, so that setting the clock back does not delay republishing past the expiry. */
+  /** When the list was published. It is monotonic, so that setting the clock back does not delay republishing. */
   readonly at: Milliseconds
 }
 
@@ -42,7 +42,7 @@ export class RevocationRecords {
   }
 
   /**
-   * Returns the unverified certificates stored for a token and for its node's revoke-all.
+   * Returns the unverified certificates in the DHT that revoke this token, or all tokens of its node.
    * @throws the mesh's error if a read failed and nothing was found
    */
   async find(token: string, subject: NodeId, signal: AbortSignal): Promise<readonly string[]> {
@@ -66,9 +66,9 @@ export class RevocationRecords {
   }
 
   /**
-   * Publishes a certificate under each token of its renewal chain, because a verifier knows only one of them; without tokens, as the
-   * revoke-all record.
-   * @throws the first error, after all were tried
+   * Publishes a certificate under each token id of its renewal chain, because a verifier knows only one of them. If
+   * there are no tokens, it is published as `REVOKE_ALL_RECORD`.
+   * @throws the first error, after all puts were tried
    */
   async put(
     certificate: string,
@@ -110,7 +110,7 @@ export class RevocationRecords {
   }
 }
 
-/** Returns a check for whether a stored record has a higher epoch than this certificate. An unreadable record does not. */
+/** Returns a predicate: whether a stored record is readable and has a higher epoch than this certificate. */
 function hasHigherEpochThan(certificate: string): (stored: SignedRecord) => boolean {
   return ({ value }) => {
     try {

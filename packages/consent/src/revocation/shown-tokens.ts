@@ -4,7 +4,7 @@ import type { RevokedToken } from '../gate.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 
-/** Capacity limits. A token takes about 400 bytes. */
+/** Capacity limits for the tokens presented to this node. Each token takes about 400 bytes. */
 export interface ShownLimits {
   /** Maximum number of nodes tracked. */
   readonly nodes: number
@@ -19,14 +19,14 @@ const TOUCH_MS: Milliseconds = 3_600_000
 
 export type TokenLink = Pick<ConsentClaims, 'issuer' | 'id' | 'epoch'>
 
-/** A token and its ancestors, nearest first. */
+/** Returns a token and its ancestors, nearest first. */
 export function linksOf(consent: VerifiedConsent): readonly TokenLink[] {
   return [consent, ...consent.ancestors]
 }
 
 /**
- * The verified tokens that were presented to this node, and whose revocation therefore matters. Each node has its own quota and can
- * evict only its own tokens. A new node never evicts one that was active within a day.
+ * Stores the verified tokens that peers presented to this node, so that their revocations can be reported. Each peer
+ * has its own quota and can evict only its own tokens. A new peer never evicts a peer that was active within a day.
  */
 export class ShownTokens {
   readonly #clock: Clock
@@ -97,12 +97,12 @@ export class ShownTokens {
     else if (Math.abs(now - known.last) >= TOUCH_MS) this.#touch.run(now, known.number)
   }
 
-  /** The unrevoked tokens whose chain includes this one. */
+  /** Returns the unrevoked tokens that are, or derive from, the given token. */
   dependingOn(issuer: NodeId, token: string): readonly ShownToken[] {
     return this.#ofToken.all(issuer, token) as ShownToken[]
   }
 
-  /** The unrevoked tokens whose chain includes a token of this issuer below the epoch. */
+  /** Returns the unrevoked tokens that are, or derive from, a token of this issuer below the epoch. */
   belowEpoch(issuer: NodeId, epoch: number): readonly ShownToken[] {
     return this.#belowEpoch.all(issuer, epoch) as ShownToken[]
   }

@@ -6,8 +6,8 @@ import { nodeIdSchema, secondsSchema } from '../signed-fields.ts'
 import { openJws, signJws } from '../token/jws.ts'
 
 /**
- * The owner's delegation of status list signing to another key, like a CA's to its OCSP responder. The owner's key, which can grant
- * consents, then need not sign on request.
+ * The JWS `typ` of a delegation, by which the owner lets another key sign status lists, as a CA does for its OCSP
+ * responder. The owner's key, which can grant consents, then never signs at a peer's request.
  */
 
 const GRANT_TYPE = 'statuskey+jwt'
@@ -25,7 +25,7 @@ const grantSchema = z.strictObject({
   key: nodeIdSchema,
 })
 
-/** Lets `key` sign the list at `uri` for a week. */
+/** Signs a delegation that lets `key` sign the status list at `uri` for a week. */
 export function signStatusKey(owner: Identity, key: string, uri: string, now: Timestamp): string {
   const iat = Math.floor(now / 1000)
   const exp = Math.ceil((now + GRANT_LIFETIME_MS) / 1000)
@@ -33,7 +33,7 @@ export function signStatusKey(owner: Identity, key: string, uri: string, now: Ti
 }
 
 /**
- * @returns the id of the key that may sign
+ * Verifies a delegation and returns the id of the key that may sign status lists.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyStatusKey(

@@ -12,13 +12,13 @@ import { MAX_GRANT_BYTES, verifyStatusKey } from './status-key.ts'
 /** Tolerated clock skew, the same as for tokens. */
 const MAX_AHEAD_MS = 5 * 60_000
 const LIST_TYPE = 'statuslist+jwt'
-/** Fits into one record of the mesh. 4,096 entries of which 1,000 are revoked take about 1 KiB. */
+/** Maximum size of a status list, to fit in one DHT record. 4,096 entries with 1,000 revoked take about 1 KiB. */
 export const MAX_LIST_BYTES = 6144
 /** Maximum size of a list with its key delegation. */
 export const MAX_GRANTED_LIST_BYTES = MAX_GRANT_BYTES + 1 + MAX_LIST_BYTES
 /** Maximum inflated size, against decompression bombs: 4 million entries of two bits. */
 const MAX_INFLATED_BYTES = 1024 * 1024
-/** Valid, invalid and suspended need two bits. */
+/** Bits per entry, enough for the statuses valid, invalid and suspended. */
 const BITS = 2
 
 export type TokenStatus = 'valid' | 'invalid' | 'suspended' | 'unknown'
@@ -28,7 +28,7 @@ export interface StatusList {
   readonly uri: string
   readonly issuedAt: Timestamp
   readonly expires: Timestamp
-  /** @throws AskeeError `consent/malformed` beyond the end of the list */
+  /** Returns the status of the token at `index`. @throws AskeeError `consent/malformed` if it is out of range */
   at(index: number): TokenStatus
 }
 
@@ -47,7 +47,7 @@ const payloadSchema = z.strictObject({
   }),
 })
 
-/** Signs the list of `issuer` at `uri`. Entries that are not named are valid. */
+/** Signs the issuer's status list. Entries without a given status are valid. */
 export function signStatusList(
   issuer: Identity,
   list: {

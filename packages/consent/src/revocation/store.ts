@@ -10,7 +10,7 @@ import { linksOf, type ShownToken, ShownTokens, type TokenLink } from './shown-t
 export interface RevocationStore extends RevocationEvents {
   /**
    * Verifies and stores a revocation certificate from any source.
-   * @returns `known` if it adds nothing, `over` if it has expired
+   * @returns `new` if it was stored, `known` if it adds nothing, or `over` if it has expired
    * @throws AskeeError with a ConsentErrorCode if it is invalid
    */
   take(text: string): 'new' | 'known' | 'over'
@@ -20,17 +20,17 @@ export interface RevocationStore extends RevocationEvents {
 
 /** Capacity limits. Tokens presented to this node have their own quota, so unknown peers cannot evict them. */
 export interface RevocationStoreInit {
-  /** Revoked tokens that were never presented here, about 250 bytes each; the oldest are evicted. Default 50,000. */
+  /** Maximum stored revocations of tokens never presented here (250 bytes each, oldest evicted). Default 50,000. */
   readonly tokensOfStrangers?: number
-  /** Epochs of issuers with no token presented here, about 150 bytes each; the oldest are evicted. Default 20,000. */
+  /** Maximum stored epochs of issuers with no token here (150 bytes each, oldest evicted). Default 20,000. */
   readonly epochsOfStrangers?: number
-  /** Nodes whose presented tokens are tracked. Default 4,096. */
+  /** Maximum nodes whose presented tokens are tracked. Default 4,096. */
   readonly nodes?: number
-  /** Presented tokens tracked for each node. Default 64. */
+  /** Maximum presented tokens tracked per node. Default 64. */
   readonly tokensOfNode?: number
 }
 
-/** @param components.database migrated with `CONSENT_MIGRATIONS`; it holds all state, and every lookup uses an index */
+/** Creates the store on a database that was migrated with `CONSENT_MIGRATIONS`. Every lookup uses an index. */
 export function createRevocationStore(
   { database, clock }: { readonly database: Database; readonly clock: Clock },
   init: RevocationStoreInit = {},
@@ -120,5 +120,5 @@ export function createRevocationStore(
   }
 }
 
-/** How far the epochs of unknown issuers may exceed their limit before they are trimmed. */
+/** How far the number of stored epochs of unknown issuers may exceed its limit before the oldest are deleted. */
 const SLACK = 256

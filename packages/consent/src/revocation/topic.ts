@@ -5,13 +5,12 @@ import { MAX_GRANTED_LIST_BYTES, MAX_LIST_BYTES } from './status-list.ts'
 /** Gossip topic for revocation certificates. */
 export const REVOCATION_TOPIC: TopicName = '/askee/topic/revocations/1'
 
-/** Delivers a certificate to one node, which acknowledges it. */
+/** Protocol that delivers a revocation certificate to one node, which acknowledges it. */
 export const REVOCATION_PROTOCOL: ProtocolName = '/askee/consent/revocation/1'
-/** Returns a node's status list, signed by its owner. */
+/** Protocol that returns a node's status list, signed by its owner. */
 export const STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/1'
-/** Returns the list signed by the node's status key. Nodes of version 0.1.0 do not support it. */
+/** Protocol that returns a node's status list, signed by its delegated status key. Version 0.1.0 lacks it. */
 export const STATUS_KEY_PROTOCOL: ProtocolName = '/askee/consent/status/2'
-/** The request protocols of this package. */
 export const CONSENT_PROTOCOLS: readonly ProtocolName[] = [
   REVOCATION_PROTOCOL,
   STATUS_PROTOCOL,
@@ -41,13 +40,13 @@ export const STATUS_KEY_LIMITS: ProtocolLimits = {
   maxResponseBytes: MAX_GRANTED_LIST_BYTES,
 }
 
-/** Namespaces of signed records on the mesh. */
+/** Namespace of the DHT records that hold revocation certificates. */
 export const REVOCATION_RECORDS = 'consent-revocation'
 export const STATUS_RECORDS = 'consent-status'
 
 /**
- * The revocation topic and its rules, to pass to the mesh at creation. An invalid certificate is rejected and penalizes its author; an
- * expired or future one is ignored. A known one is still forwarded, because repeats are meant for nodes behind a partition.
+ * Returns the revocation topic with its rules, to pass to the mesh at creation. An invalid certificate is rejected and
+ * penalized; an expired or future-dated one is ignored. A duplicate is still forwarded, for nodes behind a partition.
  */
 export function consentTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([

@@ -10,7 +10,7 @@ import type { RevocationStore } from './store.ts'
 
 /** Source of status lists: the token's subject node, or the DHT. */
 export interface StatusSource {
-  /** The newest signed list at `uri`; undefined if it is not found. */
+  /** Returns the newest signed status list at `uri`, or undefined if it is not found. */
   fetch(uri: string, subject: NodeId): Promise<string | undefined>
 }
 
@@ -18,7 +18,7 @@ export interface VerifierComponents {
   readonly clock: Clock
   readonly revocations?: RevocationStore
   readonly statuses?: StatusSource
-  /** Runs in the background. A revocation that it finds notifies the store's listeners at once, and fails the next verification. */
+  /** Looks up revocations in the background. One that is found notifies listeners and fails later verifications. */
   readonly lookup?: RevocationLookup
   /** Subscribes to key revocations. Lists signed by a revoked status key no longer count as evidence. */
   readonly onVoid?: (listener: (node: NodeId, use: string) => void) => void
@@ -27,14 +27,14 @@ export interface VerifierComponents {
 
 /** Size of the LRU cache of status lists. */
 const MAX_CACHED_LISTS = 4096
-/** Maximum concurrent fetches. Each is a request, with a DHT query as fallback. */
+/** Maximum concurrent status list fetches. Each is a request, with a DHT query as fallback. */
 const MAX_FETCHES = 16
 /** Minimum time between two fetches of one list. */
 const FETCH_PAUSE_MS = 10_000
 
 /**
- * Creates a verifier for presented tokens. It checks a token offline, then against known revocations, then against its status list if
- * the evidence is getting old.
+ * Creates a verifier for presented tokens. It checks a token offline, then against known revocations, then against its
+ * status list if the token was not recently known to be valid.
  */
 export function createTokenVerifier(components: VerifierComponents): TokenVerifier {
   const lists = new Lists(components)
@@ -54,7 +54,7 @@ export function createTokenVerifier(components: VerifierComponents): TokenVerifi
 
 interface CachedList {
   readonly list: StatusList | undefined
-  /** Monotonic, so that setting the clock back does not delay the next fetch. */
+  /** Time of the last fetch. It is monotonic, so that setting the clock back does not delay the next one. */
   readonly asked: Milliseconds
 }
 
@@ -72,7 +72,7 @@ class Lists {
     })
   }
 
-  /** Keeps the revocations in a node's cached lists, but discards their freshness and allows a new fetch. */
+  /** Marks a node's cached lists as stale, so that they are fetched again. The revocations in them still apply. */
   #invalidate(node: NodeId): void {
     for (const [key, { list }] of this.#cache) {
       if (list === undefined || key.split(' ')[1] !== node) continue
@@ -109,7 +109,7 @@ class Lists {
     }
   }
 
-  /** Returns the newer of the cached and the fetched list. */
+  /** Fetches a status list and returns it, or the cached list if that is newer. */
   async #fetch(key: string, statuses: StatusSource, claims: ConsentClaims): Promise<StatusList | undefined> {
     const { clock, logger } = this.#components
     const { list: uri } = claims.status

@@ -5,21 +5,21 @@ import { digestSchema, idSchema, nodeIdSchema, secondsSchema } from '../signed-f
 import { type ConsentPermissions, type ConsentTerms, type DataCategory, MAX_RENEWALS } from '../terms.ts'
 import { permissionsOf, permissionsPayload, permissionsShape } from './terms-payload.ts'
 
-/** `typ` of a token's header, so that no other signed document passes as a consent. */
+/** The JWS `typ` header of a token, so that no other signed document passes as a consent. */
 export const TOKEN_TYPE = 'consent+jwt'
-/** Version 1 is refused: it has no holder, status list or revocation certificate, so it could be revoked only on its own machine. */
+/** Token format version. Version 1 is refused, because its tokens could be revoked only on their own machine. */
 export const TOKEN_VERSION = 2
-/** Longest accepted token, its parents included. */
+/** Maximum size of a token, including its embedded parents. */
 export const MAX_TOKEN_BYTES = 8192
-/** Tokens in a chain, the root included. */
+/** Maximum number of tokens in an attenuation chain, including the root. */
 export const MAX_CHAIN = 3
-/** Entries of one status list. */
+/** Number of entries in a status list. */
 export const STATUS_ENTRIES = 4096
 
 export interface ConsentClaims {
-  /** 128 random bits in hexadecimal; cited by every assignment and receipt. */
+  /** The token's id: 128 random bits in hexadecimal. Every assignment and receipt cites it. */
   readonly id: string
-  /** The volunteer's key, or for a child the holder of its parent. */
+  /** The signer: the volunteer, or for a derived token the holder of its parent. */
   readonly issuer: NodeId
   /** The node that will do the work. */
   readonly subject: NodeId
@@ -31,22 +31,22 @@ export interface ConsentClaims {
   readonly permissions: ConsentPermissions
   readonly purposes: readonly string[]
   readonly data: readonly DataCategory[]
-  /** SHA-256 of the text that the person was shown, hexadecimal. */
+  /** Hexadecimal SHA-256 of the consent text that the user was shown. */
   readonly textDigest: string
   /** SHA-256 of the manifest that was reviewed, hexadecimal. */
   readonly manifest: string
-  /** The token that this one renews. */
+  /** Id of the token that this one renews, or null for the first grant. */
   readonly renewOf: string | null
-  /** Renewals left. */
+  /** How many more times the consent may be renewed. */
   readonly maxRenewals: number
-  /** The key that may present the token and sign its children. */
+  /** The key that may present the token and derive narrower tokens from it. */
   readonly holder: NodeId
-  /** A token below its issuer's minimum epoch is revoked. */
+  /** The issuer's epoch at signing. The token is revoked once the issuer's minimum epoch exceeds it. */
   readonly epoch: number
   readonly status: { readonly list: string; readonly index: number }
-  /** SHA-256 of the revocation certificate that was signed with it, hexadecimal. */
+  /** Hexadecimal SHA-256 of the revocation certificate that was signed together with the token. */
   readonly revocation: string
-  /** Compact tokens that this one narrows: none, or its parent. */
+  /** The token from which this one was derived, as a compact JWS. Empty for a root token. */
   readonly parents: readonly string[]
 }
 
@@ -88,7 +88,7 @@ const payloadSchema = z.strictObject({
 
 export type ConsentPayload = z.output<typeof payloadSchema>
 
-/** The token's payload for these claims. */
+/** Converts claims to a token's JWT payload. */
 export function toPayload(claims: ConsentClaims): ConsentPayload {
   return {
     ver: TOKEN_VERSION,
@@ -153,7 +153,7 @@ function parsed(value: unknown): ConsentPayload {
   }
 }
 
-/** A token's terms. `lifetime` is its validity period. */
+/** Extracts the consent terms from a token's claims. `lifetime` is the token's validity period. */
 export function termsOf(claims: ConsentClaims): ConsentTerms {
   const { permissions, purposes, data, maxRenewals, notBefore, expires } = claims
   return { permissions, purposes, data, maxRenewals, lifetime: expires - notBefore }

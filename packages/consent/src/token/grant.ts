@@ -11,7 +11,7 @@ import { verifiedChain } from './verify.ts'
 
 /** What the volunteer agreed to, and with whom. */
 export interface ConsentGrant {
-  /** 128 fresh random bits in hexadecimal. */
+  /** The token's id: 128 fresh random bits in hexadecimal. */
   readonly id: string
   readonly now: Timestamp
   readonly subject: NodeId
@@ -30,13 +30,13 @@ export interface ConsentGrant {
 export interface SignedConsent {
   readonly token: string
   readonly claims: ConsentClaims
-  /** Signed at the same moment, so that the consent can be revoked even when the key is lost. */
+  /** The revocation certificate, signed in advance so that the consent can be revoked even if the key is lost. */
   readonly certificate: string
 }
 
 /**
- * Signs a consent with the volunteer's key, and its revocation certificate.
- * @throws AskeeError `consent/malformed` when a field is out of range, `consent/limits` when it would live too long
+ * Signs a consent token and its revocation certificate with the volunteer's key.
+ * @throws AskeeError `consent/malformed` if a field is out of range, `consent/limits` if the lifetime is too long
  */
 export function grantConsent(volunteer: Identity, grant: ConsentGrant): SignedConsent {
   return sign(volunteer, grant, null, [grant.id])
@@ -64,9 +64,9 @@ export function renewConsent(
 }
 
 /**
- * Signs a narrower child of a token that `holder` holds, for the same node and requester.
- * @param until when it ends at the latest; never after its parent
- * @throws AskeeError `consent/chain` when the token is not the holder's, `consent/depth`, `consent/malformed`
+ * Derives a narrower token from one that `holder` holds, for the same node and requester.
+ * @param until the latest expiry; it is capped at the parent's
+ * @throws AskeeError `consent/chain` if `holder` does not hold the token, `consent/depth`, `consent/malformed`
  */
 export function attenuateConsent(
   holder: Identity,

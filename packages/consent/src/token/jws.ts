@@ -10,7 +10,7 @@ import { refuse } from '../errors.ts'
 
 /** A parsed JWS, whose signature is not checked until `verify` is called. */
 export interface OpenedJws {
-  /** `iss`, the key that must have signed. */
+  /** The `iss` claim, which names the key that must have signed the document. */
   readonly issuer: string
   readonly payload: unknown
   /**
@@ -23,7 +23,7 @@ export interface OpenedJws {
 const SEGMENT = /^[A-Za-z0-9_-]+$/
 const HEADER_KEYS = ['alg', 'typ', 'kid']
 
-/** Signs `payload` as a document of `type`; its `iss` is the signer. */
+/** Signs `payload` as a compact JWS with the `typ` header `type`. The payload's `iss` must be the signer's id. */
 export function signJws(identity: Identity, type: string, payload: { readonly iss: string }): string {
   const header = { alg: 'EdDSA', typ: type, kid: identity.id }
   const input = `${base64url(JSON.stringify(header))}.${base64url(JSON.stringify(payload))}`

@@ -17,7 +17,7 @@ import {
   purposeSchema,
 } from '../terms.ts'
 
-/** The encoding of terms in tokens and manifests, with the claim names and order of `LIMITS` and `MONITORING`. */
+/** A section of a token or manifest payload that contains limits. */
 
 type Part = (typeof LIMITS)[LimitName]['part']
 type Claims<P extends Part, T> = {
@@ -55,7 +55,7 @@ type PermissionsPayload = z.output<typeof permissionsSchema>
 
 type Agreed = Pick<ConsentTerms, 'permissions' | 'purposes' | 'data'>
 
-/** The fields of a payload for these terms. */
+/** Encodes permissions, purposes and data categories as the fields of a token or manifest payload. */
 export function permissionsPayload({ permissions, purposes, data }: Agreed): PermissionsPayload {
   const limits = limitsOf(permissions)
   return {
@@ -67,7 +67,7 @@ export function permissionsPayload({ permissions, purposes, data }: Agreed): Per
   }
 }
 
-/** The terms of a payload's fields. */
+/** Decodes permissions, purposes and data categories from the fields of a token or manifest payload. */
 export function permissionsOf({ resources, tasks, monitoring, purpose, data }: PermissionsPayload): Agreed {
   const said = { ...resources, ...tasks } as Record<string, unknown>
   const limits = Object.fromEntries(LIMIT_NAMES.map((name) => [name, said[LIMITS[name].claim]]))

@@ -18,7 +18,7 @@ export interface ExpectedConsent {
 
 /** A token whose signatures and attenuation chain have been verified. */
 export interface VerifiedConsent extends ConsentClaims {
-  /** The tokens that it narrows, nearest first; the last is the volunteer's own. */
+  /** The tokens from which this one derives, nearest first. The last is the volunteer's grant. */
   readonly ancestors: readonly ConsentClaims[]
   /** The volunteer who signed the root token. */
   readonly grantor: NodeId
@@ -72,7 +72,10 @@ export function verifiedChain(token: string): readonly ConsentClaims[] {
   return chain
 }
 
-/** @throws AskeeError `consent/chain` | `consent/widened` */
+/**
+ * Asserts that `child` was signed by its parent's holder and allows no more than the parent.
+ * @throws AskeeError `consent/chain` | `consent/widened`
+ */
 export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): void {
   if (child.issuer !== parent.holder) {
     throw refuse(
@@ -97,7 +100,7 @@ export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): v
   assertWithin({ ...termsOf(child), lifetime: 0 }, { ...termsOf(parent), lifetime: 0 })
 }
 
-/** @throws AskeeError `consent/expired` | `consent/not-yet-valid` */
+/** Asserts that the token is valid at `now`. @throws AskeeError `consent/expired` | `consent/not-yet-valid` */
 export function checkTime(claims: ConsentClaims, now: Timestamp): void {
   if (now >= claims.expires) {
     throw refuse('consent/expired', `the consent ended at ${new Date(claims.expires).toISOString()}`)

@@ -6,7 +6,7 @@ export function digestOf(bytes: Uint8Array): Digest {
   return hash('sha256', bytes, 'hex') as Digest
 }
 
-/** SHA-256 over a domain string, a zero byte, and the parts, each preceded by its length (u32, big endian). */
+/** Domain-separated SHA-256 of the domain, a zero byte, and each part prefixed by its length (big-endian u32). */
 export function domainHash(domain: string, ...parts: readonly Uint8Array[]): Digest {
   // Hash one buffer: an extra call to the hash costs more than copying the parts.
   let length = Buffer.byteLength(domain) + 1

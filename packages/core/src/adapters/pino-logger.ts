@@ -38,7 +38,6 @@ function writeOrDrop(fd: number, line: string): void {
   }
 }
 
-/** A logger that writes nothing. */
 export const silentLogger: Logger = {
   debug() {},
   info() {},

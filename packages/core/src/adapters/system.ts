@@ -10,7 +10,7 @@ export const systemClock: Clock = {
   monotonic: () => performance.now(),
 }
 
-/** The operating system's entropy. */
+/** Cryptographically secure randomness from the operating system. */
 export const systemRandom: Random = {
   bytes: (length) => new Uint8Array(randomBytes(length)),
   below: (bound) => randomInt(bound),
@@ -49,7 +49,7 @@ function repeatTogether(seconds: number, callback: () => void): () => void {
   }
 }
 
-/** The event loop's timers. The first call of `every` may come up to a second early. */
+/** Timers on the Node event loop. `every` may run its callback for the first time up to a second early. */
 export const systemTimers: Timers = {
   after(delay, callback) {
     const handle = setTimeout(callback, delay)

@@ -13,9 +13,9 @@ export interface AuditEvent {
 }
 
 export interface AuditReceipt {
-  /** Position in the log, from 0. */
+  /** The event's index in the audit log, from 0. */
   readonly index: number
-  /** The leaf's hash (RFC 6962), hexadecimal. */
+  /** The entry's Merkle leaf hash (RFC 6962), in hexadecimal. */
   readonly leaf: string
 }
 

@@ -38,7 +38,7 @@ export interface BlockStore {
   remove(digest: Digest): Promise<'removed' | 'pinned' | 'absent'>
   /**
    * Deletes every block that is neither pinned nor listed by `kept`.
-   * @param kept called when the operation runs, after all earlier puts
+   * @param kept returns the blocks to keep; it is called after all earlier puts have completed
    * @returns the number of deleted blocks
    * @throws the first deletion error, after all other blocks have been tried
    */

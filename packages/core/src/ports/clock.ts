@@ -1,6 +1,5 @@
 import type { Milliseconds, Timestamp } from '../ids.ts'
 
-/** A source of the current time. */
 export interface Clock {
   /** Wall-clock time. It may jump when the user or a time server sets the clock. */
   now(): Timestamp

@@ -1,4 +1,4 @@
-/** Structured log. Fields never hold secrets, tokens, task data or personal data. */
+/** A structured logger. Fields must never contain secrets, tokens, task data or personal data. */
 export interface Logger {
   debug(fields: object, message: string): void
   info(fields: object, message: string): void

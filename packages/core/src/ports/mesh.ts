@@ -58,14 +58,13 @@ export interface RequestOptions {
 /** Default burst size per author, in seconds of the average rate. */
 const AUTHOR_BURST_SECONDS = 10
 
-/** Returns a topic's token bucket parameters per author, or undefined if it has no rate limit. */
+/** Returns a topic's rate limit per author as token bucket parameters, or undefined if it has none. */
 export function authorRateLimit(rules: TopicRules): { perSecond: number; burst: number } | undefined {
   const { authorRatePerSecond: perSecond, authorBurst } = rules
   if (perSecond === undefined) return undefined
   return { perSecond, burst: authorBurst ?? Math.max(1, AUTHOR_BURST_SECONDS * perSecond) }
 }
 
-/** Options for fetching a block. */
 export interface BlockOptions {
   /** Nodes to fetch from, tried in order. */
   readonly providers?: readonly NodeId[]
@@ -90,7 +89,7 @@ export interface BlockOptions {
 export type GossipVerdict = 'accept' | 'ignore' | 'reject'
 
 export interface GossipMessage {
-  /** Author, proven by signature. */
+  /** The message's author, authenticated by its signature. */
   readonly from: NodeId
   readonly body: Uint8Array
 }
@@ -121,13 +120,13 @@ export interface TopicRules {
  */
 export interface SignedRecord {
   readonly namespace: string
-  /** Name within the owner's part of the namespace. */
+  /** The record's name, unique per owner within the namespace. */
   readonly name: string
   readonly owner: NodeId
   readonly value: Uint8Array
   /** Version number. A lower one never replaces a higher one. */
   readonly sequence: number
-  /** Not served or accepted after this time (ms since 1970). */
+  /** Expiry time in ms since 1970, after which the record is neither served nor accepted. */
   readonly expires: number
 }
 
@@ -155,7 +154,7 @@ export interface Mesh extends Startable {
   /** Connects to an address and remembers the peer. */
   dial(address: string, signal?: AbortSignal): Promise<NodeId>
 
-  /** @throws AskeeError with a MeshErrorCode */
+  /** Sends a request to a peer and returns its response. @throws AskeeError with a MeshErrorCode */
   request(to: NodeId, protocol: ProtocolName, body: Uint8Array, options?: RequestOptions): Promise<Uint8Array>
   /** Registers a protocol handler. The returned function removes it. */
   handle(protocol: ProtocolName, limits: ProtocolLimits, handler: RequestHandler): () => void
@@ -178,9 +177,9 @@ export interface Mesh extends Startable {
     record: Omit<SignedRecord, 'owner'>,
     options: { quorum: number; signal?: AbortSignal },
   ): Promise<{ acknowledged: number }>
-  /** The newest valid record that reachable nodes hold, or undefined. */
+  /** Returns the newest valid record that reachable nodes store, or undefined. */
   getRecord(key: RecordKey, options?: { signal?: AbortSignal }): Promise<SignedRecord | undefined>
-  /** Up to `count` nodes closest to `key` by XOR distance of SHA-256, nearest first, without this node. */
+  /** Returns up to `count` other nodes closest to `key`, by XOR distance of SHA-256 hashes, nearest first. */
   closestPeers(key: Uint8Array, count: number, options?: { signal?: AbortSignal }): Promise<NodeId[]>
   /** Like `closestPeers`, but uses only the local routing table. A large network may have closer nodes. */
   closestKnown(key: Uint8Array, count: number): NodeId[]

@@ -1,8 +1,7 @@
-/** A source of randomness. */
 export interface Random {
-  /** `length` bytes, unpredictable in production, reproducible in tests. */
+  /** Returns `length` random bytes: unpredictable in production, reproducible in tests. */
   bytes(length: number): Uint8Array
-  /** A uniform integer in [0, bound); `bound` in [1, 2^32]. */
+  /** Returns a uniformly random integer in [0, bound). `bound` must be in [1, 2^32]. */
   below(bound: number): number
 }
 

@@ -1,6 +1,5 @@
 import type { Milliseconds } from '../ids.ts'
 
-/** Schedules callbacks and delays. */
 export interface Timers {
   /** Calls `callback` once after `delay`; the returned function cancels it. */
   after(delay: Milliseconds, callback: () => void): () => void

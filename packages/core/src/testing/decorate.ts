@@ -1,6 +1,6 @@
 /**
- * Returns a proxy of `part` with some methods replaced, for injecting faults and delays. All other members go to `part`
- * itself, so private fields keep working.
+ * Returns a proxy of `part` with some methods replaced, for injecting faults and delays. Other members are forwarded to
+ * the original, so its private fields keep working.
  */
 export function decorate<T extends object>(part: T, replaced: Partial<T>): T {
   return new Proxy(part, {

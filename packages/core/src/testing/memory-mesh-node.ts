@@ -23,15 +23,15 @@ import { byDistance } from './memory-distance.ts'
 import { MemoryAuthorLimiter, MemoryRequests, validateMessage } from './memory-mesh-requests.ts'
 import type { MemoryTransport } from './memory-transport.ts'
 
-/** Nodes that hold a record (the bucket size k of Kademlia). */
+/** Number of nodes that store a record (Kademlia's k). */
 const REPLICATION = 20
-/** Space that the signature and its envelope take in the real encoding. */
+/** Bytes that the signature and its envelope add to a record in the libp2p mesh. */
 const SIGNATURE_BYTES = 160
-/** Chunk size of the libp2p mesh. */
+/** Size of a block chunk, as in the libp2p mesh. */
 const CHUNK_BYTES = 1024 * 1024
 const DEFAULT_BLOCK_BYTES = 64 * 1024 * 1024
 
-/** The same key constraints as in the libp2p mesh. */
+/** Valid record namespaces, as in the libp2p mesh. */
 const NAMESPACE = /^[a-z0-9-]{1,32}$/
 const NAME = /^[!-~]{1,128}$/
 
@@ -39,7 +39,7 @@ type PeerListener = (peer: NodeId, state: 'connected' | 'disconnected') => void
 
 export interface MemoryMeshNodeInit {
   readonly topics: ReadonlyMap<TopicName, TopicRules>
-  /** Default: a new in-memory store. */
+  /** The node's block store. Default: a new in-memory store. */
   readonly blocks?: BlockStore
   /** Authorizes a peer to fetch a block. A refused peer gets `mesh/not-found`. Default: allow all. */
   readonly mayFetch?: (peer: NodeId, digest: Digest) => boolean
@@ -55,7 +55,7 @@ export interface MemoryNetworkView extends MemoryTransport {
   changed(): void
 }
 
-/** One node of a MemoryMeshNetwork; make it with `network.node`. */
+/** One node of a `MemoryMeshNetwork`. Create it with `network.node`. */
 export class MemoryMeshNode implements Mesh {
   readonly self: NodeId
   started = false

@@ -8,10 +8,10 @@ import { MemoryMeshNode, type MemoryMeshNodeInit, type MemoryNetworkView } from 
 import type { MemoryMessageKind } from './memory-transport.ts'
 
 export interface MemoryMeshInit {
-  /** Default: the machine's timers. Pass VirtualTime for reproducible time. */
+  /** Timers for delays and timeouts. Default: the system's. Pass `VirtualTime` for reproducible runs. */
   readonly timers?: Timers
   readonly clock?: Clock
-  /** One-way delay of a message. Default none: the next microtask. */
+  /** One-way delay of a message. By default, messages arrive in the next microtask. */
   readonly latency?: (from: NodeId, to: NodeId) => Milliseconds
 }
 

@@ -9,6 +9,6 @@ export type MemoryMessageKind = 'request' | 'response' | 'gossip' | 'record'
 export interface MemoryTransport {
   readonly timers: Timers
   readonly clock: Clock
-  /** Runs `arrive` at the receiver later, unless the message is lost. */
+  /** Simulates sending a message: calls `arrive` after the latency, unless the message is dropped. */
   send(from: NodeId, to: NodeId, kind: MemoryMessageKind, arrive: () => void): void
 }

@@ -83,7 +83,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     expect((await rejectionOf(a.dial('no address'))).code).toBe('mesh/unreachable')
   })
 
-  it('NET-5 forwards a handler’s error code and hides unexpected errors', async () => {
+  it('NET-5 forwards a handler’s error code but hides unexpected errors', async () => {
     const [a, b] = pair()
     const coded = b.handle(ECHO, GENEROUS_LIMITS, async () => {
       throw new AskeeError('consent/missing', 'no token')
@@ -119,7 +119,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     stop()
   })
 
-  it('NET-5 rate-limits a peer’s requests and accepts them again later', async () => {
+  it('NET-5 refuses a peer’s requests only while it is over the rate limit', async () => {
     const [a, b] = pair()
     const limits = { ...GENEROUS_LIMITS, ratePerSecond: 20, burst: 5 }
     const stop = b.handle(ECHO, limits, async ({ body }) => body)
@@ -147,7 +147,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     stop()
   })
 
-  it('NET-5 times out a request and aborts the handler’s signal', async () => {
+  it('NET-5 aborts the handler’s signal when a request times out', async () => {
     const [a, b] = pair()
     const aborted = Promise.withResolvers<void>()
     const stop = b.handle(ECHO, GENEROUS_LIMITS, async ({ signal }) => {
@@ -162,7 +162,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     stop()
   })
 
-  it('NET-5 cancels a request and aborts the handler’s signal when the caller aborts', async () => {
+  it('NET-5 aborts the handler’s signal when the caller cancels a request', async () => {
     const [a, b] = pair()
     const started = Promise.withResolvers<void>()
     const aborted = Promise.withResolvers<void>()
@@ -278,7 +278,7 @@ function lifecycleTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork)
   const { it, expect } = test
   const { nodes } = nodesFor(test, makeNetwork, 3)
 
-  it('NET-1 can be dialled at the address that it reports', async () => {
+  it('NET-1 a node can be dialled at the address that it reports', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     expect(b.addresses().length).toBeGreaterThan(0)
     for (const address of b.addresses()) expect(address.endsWith(`/p2p/${b.self}`)).toBe(true)
@@ -286,7 +286,7 @@ function lifecycleTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork)
     expect(a.peers()).toContain(b.self)
   })
 
-  it('NET-4 reports a lost peer, fails its pending requests and keeps serving other peers', async () => {
+  it('NET-4 reports a lost peer and fails only the requests to that peer', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
     const events: string[] = []
     const stop = a.onPeer((peer, state) => events.push(`${peer} ${state}`))

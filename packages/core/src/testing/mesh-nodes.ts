@@ -13,9 +13,8 @@ export type TestFunctions = Pick<
 export interface MeshTestNetwork {
   /** Starts new nodes that are fully connected and present in each other's routing tables. */
   start(count: number, topics: ReadonlyMap<TopicName, TopicRules>): Promise<Mesh[]>
-  /** A valid id that no node has. */
+  /** Returns a valid node id that no node in the network has. */
   strangerId(): NodeId
-  /** Stops every node that was started. */
   stop(): Promise<void>
 }
 
@@ -31,10 +30,7 @@ export async function rejectionOf(
   return { code: 'resolved', details: {} }
 }
 
-/**
- * Polls until `check` neither throws nor returns false. It throws the last failure after a minute, which allows for a
- * busy machine.
- */
+/** Polls until `check` neither throws nor returns false. After a minute it throws the last failure. */
 export async function eventually(check: () => unknown): Promise<void> {
   const giveUp = systemClock.monotonic() + 60_000
   for (;;) {
@@ -48,7 +44,7 @@ export async function eventually(check: () => unknown): Promise<void> {
   }
 }
 
-/** Nodes for one group of tests, started before it and stopped after it. */
+/** Registers hooks that start nodes before a group of tests and stop them afterwards. */
 export function nodesFor(
   { beforeAll, afterAll }: TestFunctions,
   makeNetwork: () => MeshTestNetwork,

@@ -46,7 +46,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
     expect((await read(b, a, 'version'))?.value).toEqual(utf8('six'))
   })
 
-  it('NET-2 fails a put that misses its quorum and reports the acknowledgement count', async () => {
+  it('NET-2 fails a put that misses its quorum, with the number of acknowledgements', async () => {
     const [a] = nodes as [Mesh]
     expect(await rejectionOf(a.putRecord(draft('quorum', 1), { quorum: 50 }))).toEqual({
       code: 'mesh/no-quorum',
@@ -110,7 +110,7 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     }
   })
 
-  it('CMP-9 fetches only from the given providers and stores the block unless `keep` is false', async () => {
+  it('CMP-9 stores a block fetched from the given providers unless `keep` is false', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
     const digest = await a.putBlock(block(5000, 5))
     expect((await rejectionOf(c.getBlock(digest))).code).toBe('mesh/not-found')
@@ -121,7 +121,7 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     expect(digestOf(await b.getBlock(digest, { providers: [c.self] }))).toBe(digest)
   })
 
-  it('CON-2 stores nothing of a block that `admit` rejects', async () => {
+  it('CON-2 does not store a block that the `admit` callback rejects', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
     const bytes = block(2_500_000, 9)
     const digest = await a.putBlock(bytes)
@@ -139,7 +139,7 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     expect(asked).toEqual([bytes.byteLength, bytes.byteLength, bytes.byteLength])
   })
 
-  it('CON-2 calls `pace` for downloaded bytes but not for a local block', async () => {
+  it('CON-2 throttles a downloaded block with `pace`, but not a local one', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     const bytes = block(1_500_000, 11)
     const digest = await a.putBlock(bytes)
@@ -187,7 +187,7 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     }
   })
 
-  it('NET-2 fails when no provider has a block or it exceeds `maxBytes`', async () => {
+  it('NET-2 fails to fetch a block that no provider has or that exceeds `maxBytes`', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     expect((await rejectionOf(b.getBlock('ab'.repeat(32) as Digest, { providers: [a.self] }))).code).toBe(
       'mesh/not-found',

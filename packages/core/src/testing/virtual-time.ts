@@ -64,7 +64,7 @@ export class VirtualTime implements Clock, Timers {
   }
 }
 
-/** Reproducible entropy (SplitMix32); never for keys. */
+/** Creates a reproducible random source (SplitMix32). Never use it for keys. */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0
   const next = (): number => {

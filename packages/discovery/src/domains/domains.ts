@@ -8,7 +8,7 @@ import { readWebsite } from './website.ts'
 
 /** Total timeout for the DNS and website lookups. */
 const DEADLINE_MS = 10_000
-/** How long a confirmation is cached. A domain may change its list at any time. */
+/** How long a domain's confirmation of a node is cached. The domain may change its list of nodes at any time. */
 const CONFIRMED_FOR_MS = 86_400_000
 const MAX_CONFIRMED = 1024
 
@@ -81,7 +81,7 @@ export function createDomains({ clock, timers }: DomainsComponents): Domains {
   }
 }
 
-/** Picks the only invitation. Confirmed participants take precedence over unconfirmed ones. */
+/** Returns a domain's only invitation, preferring confirmed participants. Throws if there is none or more than one. */
 function oneInvitation({ domain, participants, problems }: DomainFindings): {
   link: string
   peers: readonly string[]

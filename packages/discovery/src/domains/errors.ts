@@ -1,16 +1,15 @@
 import { AskeeError } from '@askee/core'
 
-/** Stable codes for why a domain, or a line that it publishes, is rejected or flagged. */
+/** Stable error codes for a domain, or for a participation line that it publishes. */
 export type DomainErrorCode =
   /** Not a valid internet domain name. */
   | 'domain/name'
   /** A label mixes several scripts, as in a homograph attack. */
   | 'domain/look-alike'
-  /** The domain publishes nothing for Askee. */
+  /** The domain publishes no participation line or invitation. */
   | 'domain/absent'
   /** The domain publishes more than one invitation, so the user must choose. */
   | 'domain/several'
-  /** The domain has opted out of lookups. */
   | 'domain/opted-out'
   /** The limit on watched domains is reached. */
   | 'domain/too-many'
@@ -23,12 +22,12 @@ export type DomainErrorCode =
   | 'domain/certificate'
   | 'domain/redirected'
   | 'domain/malformed'
-  /** The line has an unsupported format version. */
+  /** The participation line has an unsupported format version. */
   | 'domain/version'
-  /** The signature does not match the public key in the line. */
+  /** The participation line's signature does not match its public key. */
   | 'domain/forged'
   | 'domain/stale'
-  /** The line was signed for another domain. */
+  /** The participation line was signed for another domain. */
   | 'domain/other-domain'
   /** DNS and the website list different nodes. */
   | 'domain/mismatch'

@@ -6,7 +6,7 @@ import { isParticipation, type Participation, readParticipation } from './partic
 export const DOMAIN_SOURCES = ['dns', 'wellknown'] as const
 export type DomainSource = (typeof DOMAIN_SOURCES)[number]
 
-/** The lines that a source returned, or the error of the lookup. */
+/** The participation lines that DNS or the website returned, or the lookup's error. */
 export type SourceResult = readonly string[] | AskeeError
 
 /** A node that a domain lists. */
@@ -24,16 +24,16 @@ export interface DomainProblem {
 
 export interface DomainFindings {
   readonly domain: string
-  /** Confirmed participants first, then the most recently signed. */
+  /** The listed nodes: confirmed ones first, then the most recently signed. */
   readonly participants: readonly Participant[]
   /** Rejected lines, failed lookups and mismatches between the sources. */
   readonly problems: readonly DomainProblem[]
 }
 
-/** The line by which a domain opts out of lookups. */
+/** Matches the line by which a domain opts out of lookups. */
 const OPTED_OUT = /^v=\d+;consent=none(;|$)/
 
-/** Verifies the lines from both sources and merges them into participants and problems. */
+/** Verifies the participation lines from DNS and the website, and merges them into participants and problems. */
 export function mergeSources(
   domain: string,
   answers: Readonly<Record<DomainSource, SourceResult>>,

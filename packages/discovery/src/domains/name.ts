@@ -1,13 +1,10 @@
 import { domainToASCII, domainToUnicode } from 'node:url'
 import { refuse } from './errors.ts'
 
-/** At least two labels, the last with a letter, which excludes IP addresses and local host names. */
+/** Matches a domain name of two or more labels with a letter in the last, so no IP address or local name. */
 const NAME = /^(?=.{4,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[^.]*[a-z])[a-z0-9-]{2,63}$/
 
-/**
- * Scripts with confusable letters. Chinese, Japanese and Korean are left out, because their names commonly include
- * Latin letters.
- */
+/** Scripts with mutually confusable letters. CJK is omitted, because such names often include Latin letters. */
 const ALPHABETS = ['Latin', 'Greek', 'Cyrillic', 'Armenian', 'Cherokee', 'Coptic', 'Georgian', 'Hebrew']
 const alphabets = ALPHABETS.map((name) => new RegExp(`\\p{Script=${name}}`, 'u'))
 const OTHER = new RegExp(

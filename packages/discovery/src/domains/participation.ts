@@ -13,9 +13,9 @@ import { refuse } from './errors.ts'
  */
 
 const SIGNED = utf8('askee/participation/1\0')
-/** Maximum length of a line, enough for an invitation with its manifest and four addresses. */
+/** Maximum length of a participation line, enough for an invitation with its manifest and four addresses. */
 export const MAX_LINE_LENGTH = 12_288
-/** A line that was not re-signed for this long is treated as abandoned. */
+/** A participation line that was not re-signed for this long is treated as abandoned. */
 const MAX_AGE_MS = 366 * 86_400_000
 /** Tolerated clock skew for timestamps in the future. */
 const MAX_AHEAD_MS = 3_600_000
@@ -27,9 +27,9 @@ export type Capability = (typeof CAPABILITIES)[number]
 /** A verified participation line. */
 export interface Participation {
   readonly domain: string
-  /** The signer. A node ID contains the public key. */
+  /** The node that signed the line. Its ID contains the public key. */
   readonly node: NodeId
-  /** The capabilities that this version knows; others are ignored. */
+  /** The node's roles. Those unknown to this version are ignored. */
   readonly capabilities: readonly Capability[]
   readonly announced: Timestamp
   /** Addresses of bootstrap peers and relays. */
@@ -49,7 +49,7 @@ const fieldsSchema = z.object({
     .max(MAX_PEERS),
   join: z.string().optional(),
 })
-/** The signature must be the last field, because anything after it would be unsigned. */
+/** Splits a line into its signed text and its signature, which must come last so that nothing is unsigned. */
 const LINE = /^(.*);sig=([\w-]{86})$/
 
 /** The contents of a participation line before signing. */

@@ -32,7 +32,7 @@ export type WatchedDomain = z.output<typeof watchedSchema>
 export const watchedDomainsSchema = z.array(watchedSchema).max(MAX_WATCHED)
 
 /**
- * Schedules the next poll of a domain: in a day, or after an empty result with exponential backoff from one hour.
+ * Schedules a domain's next poll: after a day, or with exponential backoff from one hour if it listed no node.
  * @param jitter 0 to 1, so that agents do not all poll at once
  * @returns null to stop watching, because the domain opted out or stayed empty too long
  */
@@ -55,7 +55,7 @@ export interface DomainWatchComponents {
   readonly random: Random
   readonly logger: Logger
   readonly memory: { read(): WatchedDomain[] | undefined; write(all: WatchedDomain[]): void }
-  /** Receives a confirmed invitation with its bootstrap peers, and returns whether it is new. This grants no consent. */
+  /** Receives each confirmed invitation with its bootstrap peers, and returns whether it is new. Grants nothing. */
   readonly offer: (manifest: string, peers: readonly string[]) => boolean
 }
 

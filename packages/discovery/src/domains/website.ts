@@ -6,7 +6,7 @@ import { connectTls, isPrivateHost, proxyFromEnvironment } from '@askee/network'
 import { refuse } from './errors.ts'
 
 export const WELL_KNOWN_PATH = '/.well-known/askee-participation'
-/** Enough for dozens of nodes. */
+/** Maximum size of the well-known file, enough for dozens of nodes. */
 const MAX_FILE_BYTES = 64 * 1024
 
 /**

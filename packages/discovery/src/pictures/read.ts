@@ -32,7 +32,7 @@ const UNSUPPORTED_FORMATS: readonly [beginning: RegExp, name: string][] = [
 ]
 
 /**
- * The text of the QR code in a picture (PNG or JPEG), or the link in a text file or SVG.
+ * Returns the text of the QR code in a PNG or JPEG image, or the link in a text or SVG file.
  * @throws AskeeError `invitation/too-large`, `invitation/not-a-picture`, `invitation/no-code`
  */
 export function readPicture(bytes: Uint8Array): string {
@@ -75,10 +75,7 @@ function pngPixels(bytes: Uint8Array): Pixels {
   }
 }
 
-/**
- * Guards against two gaps in pngjs: it takes the size from the last header, and inflates interlaced images without a
- * limit.
- */
+/** Rejects PNG decompression bombs that pngjs would miss: a second header, or oversized interlaced data. */
 function assertBoundedPng(bytes: Uint8Array): void {
   const png = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const pixels: Uint8Array[] = []
@@ -107,7 +104,7 @@ function jpegPixels(bytes: Uint8Array): Pixels {
   }
 }
 
-/** Counts the scans up to the end-of-image marker. Phones append whole videos after it. */
+/** Counts a JPEG's scans. It stops at the end-of-image marker, because phones append whole videos after it. */
 function scansOf(jpeg: Uint8Array): number {
   let scans = 0
   for (let at = 2; at + 3 < jpeg.length; ) {

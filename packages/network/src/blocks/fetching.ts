@@ -65,7 +65,6 @@ export class Blocks {
     this.#components = components
   }
 
-  /** Stores a block locally. */
   async put(bytes: Uint8Array): Promise<Digest> {
     if (bytes.byteLength > LARGEST_BLOCK_BYTES) {
       throw new AskeeError(
@@ -76,7 +75,7 @@ export class Blocks {
     return this.#components.blocks.put(bytes)
   }
 
-  /** See Mesh.getBlock. */
+  /** Implements `Mesh.getBlock`: returns the local block, or fetches it from a provider. */
   async get(digest: Digest, options: BlockOptions = {}): Promise<Uint8Array> {
     const maxBytes = Math.min(options.maxBytes ?? DEFAULT_MAX_BLOCK_BYTES, LARGEST_BLOCK_BYTES)
     const stored = options.skipLocal ? undefined : await this.#components.blocks.get(digest)
@@ -185,8 +184,8 @@ export class Blocks {
 
   /**
    * Requests a chunk, retrying with exponential backoff while the provider rate-limits it. After the first refusal,
-   * chunks are requested one at a time, each with the full retry period: concurrent requests would share a slow link
-   * until all timed out. A provider that does not respond at all gets the shorter chunk timeout.
+   * chunks are requested one at a time, because concurrent requests would all time out on a slow link. Each chunk gets
+   * the full retry period, unless the provider does not respond within the chunk timeout.
    */
   async #requestChunk(
     from: NodeId,

@@ -7,7 +7,7 @@ interface Queue {
 }
 
 /**
- * Lowers the peer's concurrency to one until its queue is empty, and resolves when the caller is the only one running.
+ * Limits a peer to one request at a time until its queue is empty. Resolves when only the caller's request is running.
  * @returns whether the caller had to wait for others
  * @throws the signal's reason
  */
@@ -22,7 +22,10 @@ export class PeerSemaphore {
     this.#concurrency = concurrency
   }
 
-  /** @throws what `work` throws, or the signal's reason if it aborts while waiting for a slot */
+  /**
+   * Runs `work` once the peer has a free slot.
+   * @throws the error of `work`, or the signal's reason if it aborts during the wait
+   */
   async run<T>(
     peer: NodeId,
     signal: AbortSignal | undefined,

@@ -16,7 +16,7 @@ import { BLOCK_CHUNK_BYTES, MAX_CONCURRENT_CHUNKS } from '../defaults.ts'
  * `mesh/not-found`, so the requester cannot distinguish them. A requester over its byte limit gets `mesh/rate-limited`.
  */
 export const BLOCK_PROTOCOL: ProtocolName = '/askee/block/1'
-/** The request rate is limited only against floods. The real cost is bytes, which serving.ts limits. */
+/** Limits of the block protocol. The request rate only stops floods; serving.ts limits the bytes sent. */
 export const BLOCK_LIMITS: ProtocolLimits = {
   maxRequestBytes: 36,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 4,
@@ -25,14 +25,14 @@ export const BLOCK_LIMITS: ProtocolLimits = {
   concurrency: 2 * MAX_CONCURRENT_CHUNKS,
 }
 
-/** The same, but the chunk in a response is a Zstandard frame, which can be slightly larger than its content. */
+/** Like `BLOCK_PROTOCOL`, but each chunk is a Zstandard frame, which can be slightly larger than its content. */
 export const COMPRESSED_BLOCK_PROTOCOL: ProtocolName = '/askee/block/2'
 export const COMPRESSED_BLOCK_LIMITS: ProtocolLimits = {
   ...BLOCK_LIMITS,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 8192,
 }
 
-/** Output buffers this large save round trips through the thread pool. */
+/** Zstandard options. Large output buffers save round trips through Node's thread pool. */
 const ZSTD_OPTIONS = { chunkSize: 256 * 1024 }
 
 export function compressChunk(chunk: Uint8Array): Promise<Uint8Array> {
@@ -56,7 +56,7 @@ export function encodeBlockRequest(digest: Digest, offset: number): Uint8Array {
   return body
 }
 
-/** @throws AskeeError `blocks/malformed` */
+/** Parses a request for a chunk of a block. @throws AskeeError `blocks/malformed` */
 export function decodeBlockRequest(body: Uint8Array): { digest: Digest; offset: number } {
   if (body.byteLength !== 36) {
     throw new AskeeError('blocks/malformed', `expected 36 bytes, received ${body.byteLength}`)

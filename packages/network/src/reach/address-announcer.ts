@@ -29,7 +29,7 @@ export class AddressAnnouncer {
     this.#components = components
   }
 
-  /** Starts storing announced addresses. Returns a function that stops it. */
+  /** Starts storing the addresses that other nodes announce. Returns a function that unsubscribes. */
   listen(): () => void {
     return this.#components.gossip.subscribe(
       ADDRESSES_TOPIC,

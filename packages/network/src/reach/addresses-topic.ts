@@ -4,9 +4,9 @@ import { z } from 'zod'
 /** Topic on which publishers announce their addresses. Agents of the first release do not subscribe to it. */
 export const ADDRESSES_TOPIC: TopicName = '/askee/topic/addresses/1'
 
-/** Enough for two relays and the node itself, each over IPv4 and IPv6, plus spares. */
+/** Maximum addresses per announcement: enough for the node and two relays, each over IPv4 and IPv6, plus two more. */
 export const MAX_ADDRESSES = 8
-/** An address over a relay has about 150 characters. */
+/** Maximum length of an announced address. A relayed address has about 150 characters. */
 const MAX_ADDRESS_LENGTH = 256
 export const MAX_ADDRESSES_BYTES = 2560
 

@@ -14,7 +14,7 @@ export const preferRelaysInUse: ChooseRelays = (known, count) =>
     .map(({ node }) => node)
 
 const RELAY = /^.*\/p2p\/([^/]+)\/p2p-circuit/
-/** Matches the end of an address whose last hop is a relay. */
+/** Matches the `/p2p-circuit` suffix of a relayed address. */
 export const OVER_RELAY = /\/p2p-circuit(\/p2p\/[^/]+)?$/
 
 /** Returns the id of the peer that an address leads to. */
@@ -39,10 +39,7 @@ export function lacksRelayHost(address: Multiaddr): boolean {
   return address.toString().startsWith('/webrtc/')
 }
 
-/**
- * Returns the relay's peer id in a relayed address. If there are two, the first only did the signaling, so the last is
- * returned.
- */
+/** Returns the peer id of the last relay in a relayed address. An earlier relay only did the WebRTC signaling. */
 export function relayIn(address: Multiaddr): string | undefined {
   return RELAY.exec(address.toString())?.[1]
 }
@@ -89,8 +86,7 @@ export function dialOrder(choose: ChooseRelays = preferRelaysInUse): (a: Address
 function rank(address: Multiaddr): number {
   const text = address.toString()
   if (text.includes('/webrtc')) return 4
-  // Try every relay's first address before any second one: a stalling relay uses a third of the dial timeout per
-  // address.
+  // Try every relay's first address before any second one: each stalled address costs a third of the dial timeout.
   // A secure WebSocket comes first: a firewall drops other ports silently, and that would use up the timeout.
   if (isNamedWebSocket(address)) return isRelayed(address) ? 2.5 : -1
   if (isRelayed(address)) return text.startsWith('/ip6/') ? 3.5 : 3

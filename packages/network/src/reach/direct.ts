@@ -8,7 +8,7 @@ import { isDirect, OVER_RELAY } from './addresses.ts'
 /** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
 
-/** Age at which both ends can be assumed to use a direct connection. */
+/** Age after which both peers are assumed to have switched to a new direct connection. */
 const SETTLED_MS = 10_000
 
 /** Initial delay before retrying a direct connection. It doubles on each retry. */
@@ -32,14 +32,14 @@ export interface DirectConnectionsComponents {
 export class DirectConnections {
   readonly #components: DirectConnectionsComponents
 
-  /** For each outbound relayed connection: the monotonic time of the next upgrade attempt, and the backoff after it. */
+  /** For each outbound relayed connection: the monotonic time to next try a direct one, and the current backoff. */
   readonly #tries = new WeakMap<Connection, { after: number; wait: number }>()
 
   constructor(components: DirectConnectionsComponents) {
     this.#components = components
   }
 
-  /** Handles a completed identify exchange on a connection. */
+  /** Starts the upgrade to a direct connection, if possible, once libp2p's identify exchange has completed. */
   async identified(connection: Connection, protocols: readonly string[]): Promise<void> {
     const { libp2p, onDirect } = this.#components
     const peer = connection.remotePeer

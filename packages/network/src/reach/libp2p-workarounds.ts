@@ -17,10 +17,7 @@ interface Components {
   readonly connectionManager: { openConnection(target: never, options?: object): Promise<unknown> }
 }
 
-/**
- * The DHT opens a stream to ping each peer before it adds the peer to its table. An open connection proves the same, and there
- * usually is one.
- */
+/** Wraps the DHT service so that it does not ping a connected peer before adding it to the routing table. */
 export function withoutPings<T extends Components, S>(service: (components: T) => S): (components: T) => S {
   return (components) => {
     const ping = (peer: never, options?: object) => components.connectionManager.openConnection(peer, options)
@@ -47,8 +44,8 @@ interface RelayComponents {
 }
 
 /**
- * A relay reservation over a WebRTC connection yields an address without a host. libp2p cannot store it, and the error would end
- * the process.
+ * Wraps the relay transport to drop addresses without a host, which result from a reservation over WebRTC. libp2p
+ * cannot store them, and its error would crash the process.
  */
 export function withoutHostlessAddresses<T extends RelayComponents, S>(
   service: (components: T) => S,
@@ -65,10 +62,7 @@ export function withoutHostlessAddresses<T extends RelayComponents, S>(
   })
 }
 
-/**
- * AutoNAT dials a peer and hangs up to see whether the peer is reachable. Without `force` it would get the existing connection
- * and close it.
- */
+/** Wraps AutoNAT so that each probe dials a new connection, instead of reusing and then closing an existing one. */
 export function withForcedDials<T extends Components, S>(
   service: (components: T) => S,
 ): (components: T) => S {
@@ -86,7 +80,7 @@ interface ConnectedComponents {
   readonly connectionManager: { getConnections(peer?: PeerId): Connection[] }
 }
 
-/** Circuit relay uses the first connection to a peer, and can fail if that one is relayed itself. This lists direct ones first. */
+/** Wraps circuit relay to list a peer's direct connections first, because it can fail if the first is relayed. */
 export function withDirectFirst<T extends ConnectedComponents, S>(
   service: (components: T) => S,
 ): (components: T) => S {
@@ -105,8 +99,8 @@ interface WebRTCComponents {
 }
 
 /**
- * When the dialer gives up, @libp2p/webrtc on the other side mistakes the end of the signaling for success. The resulting direct
- * connection carries nothing and would be preferred to the relay. This refuses it.
+ * Wraps the WebRTC transport to reject an inbound connection whose dialer has given up. @libp2p/webrtc mistakes the end
+ * of signaling for success, and the dead connection would be preferred to the relay.
  */
 export function rejectingFailedWebRTC<T extends WebRTCComponents, S>(
   service: (components: T) => S,

@@ -35,9 +35,7 @@ export class RelayFailover {
   readonly #activity = new WeakMap<Connection, number>()
   /** Connections that stalled and have not answered a ping since. */
   readonly #stalled = new WeakSet<Connection>()
-  /**
-   * Connections that have ever stalled. A relay that answers every ping late must not become the first choice again.
-   */
+  /** Connections that have ever stalled. They rank lower, so that a consistently slow relay is not chosen again. */
   readonly #suspected = new WeakSet<Connection>()
   /** The failover check in progress for each connection, shared by all waiting requests. */
   readonly #searches = new WeakMap<Connection, Promise<boolean>>()
@@ -106,7 +104,7 @@ export class RelayFailover {
     }
   }
 
-  /** Probes the connection and, if it has stalled, returns whether another one could be opened. */
+  /** Pings the connection. Returns true if it has stalled and another connection to the peer could be opened. */
   async #search(connection: Connection): Promise<boolean> {
     const { ping, timers } = this.#components
     const before = this.#activity.get(connection)
@@ -119,10 +117,7 @@ export class RelayFailover {
     return this.#openOther(connection)
   }
 
-  /**
-   * Marks all connections to the peer over this relay as stalled until they answer a ping. Peers that dialled each
-   * other have two.
-   */
+  /** Marks every connection to the peer over this relay (two if both dialled) as stalled until it answers a ping. */
   #suspect(connection: Connection): void {
     const { libp2p, ping } = this.#components
     const relay = relayOf(connection)?.node
@@ -134,7 +129,7 @@ export class RelayFailover {
     }
   }
 
-  /** Connects to the peer over the relay that is most independent of the current one. */
+  /** Connects to the peer over another relay, preferably in a different network. Returns whether that succeeded. */
   async #openOther(connection: Connection): Promise<boolean> {
     const { libp2p, choose, timers, logger, onSwitch } = this.#components
     const peer = connection.remotePeer

@@ -111,8 +111,7 @@ export class RelayReservations {
 
   async #listenAt(relay: string): Promise<void> {
     const { listen, listeners } = this.#components
-    // Omit the relay's address: it is already connected, and after an inbound connection it may have no usable
-    // address.
+    // Omit the relay's address: it is already connected, and an inbound connection may have no usable one.
     const at = multiaddr(`/p2p/${relay}/p2p-circuit`)
     const existing = this.#listeners.get(relay)
     if (existing !== undefined) return existing.listen(at)

@@ -13,7 +13,7 @@ import { DHT_NAMESPACE } from '../defaults.ts'
 
 const DOMAIN = 'askee/record/1'
 const NAMESPACE = /^[a-z0-9-]{1,32}$/
-/** Visible ASCII: a DHT key is compared byte by byte by every implementation. */
+/** Valid record names. Only visible ASCII is allowed, because DHT keys are compared byte by byte. */
 const NAME = /^[!-~]{1,128}$/
 
 const bodySchema = z.strictObject({
@@ -45,7 +45,10 @@ export function dhtKey(key: RecordKey): Uint8Array {
   return utf8(`/${DHT_NAMESPACE}/${key.namespace}/${key.owner}/${key.name}`)
 }
 
-/** @throws AskeeError `mesh/invalid-record` when it does not fit the schema or is too large */
+/**
+ * Signs and encodes a record.
+ * @throws AskeeError `mesh/invalid-record` if it does not match the schema or is too large
+ */
 export function encodeRecord(identity: Identity, draft: Omit<SignedRecord, 'owner'>): StoredRecord {
   const parsed = bodySchema.safeParse(draft)
   if (!parsed.success) {
@@ -103,7 +106,7 @@ export function supersedes(a: StoredRecord, b: StoredRecord): boolean {
   return difference === 0 ? Buffer.compare(a.bytes, b.bytes) > 0 : difference > 0
 }
 
-/** The record that supersedes all others. */
+/** Returns the record that supersedes all the others. */
 export function newest(records: readonly StoredRecord[]): StoredRecord | undefined {
   let best: StoredRecord | undefined
   for (const record of records) if (best === undefined || supersedes(record, best)) best = record

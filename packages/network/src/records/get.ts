@@ -4,8 +4,8 @@ import { newest, type StoredRecord } from './codec.ts'
 import { validRecord } from './validator.ts'
 
 /**
- * Returns the newest valid record among all responses. It does not rely on kad-dht's selection, because one peer that
- * holds an old record and refuses the correction makes `get()` throw before it yields.
+ * Returns the newest valid record among all DHT responses. kad-dht's own selection is not used, because it throws if
+ * any peer holds an old record and refuses to update it.
  */
 export async function findNewestRecord(
   dht: KadDHT,

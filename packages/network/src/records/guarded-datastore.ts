@@ -19,9 +19,9 @@ export function recordDatastoreKey(dhtKey: Uint8Array): Key {
 const PROVIDER_PREFIX = '/dht/provider/'
 
 /**
- * The in-memory datastore behind libp2p, with the checks that kad-dht omits. A put is compared with the existing record
- * (js-libp2p#3377: PUT_VALUE never runs the selector). Only our namespace is stored, and records and peers are capped.
- * Provider records are refused, because block ownership is private to the nodes that compute together.
+ * libp2p's in-memory datastore, with the checks that kad-dht omits. An older record cannot replace a newer one
+ * (js-libp2p#3377), only Askee's namespace is accepted, and records and peers are capped. Provider records are refused,
+ * because they would reveal who has a block.
  */
 export class GuardedDatastore extends BaseDatastore {
   readonly #clock: Clock
@@ -36,14 +36,16 @@ export class GuardedDatastore extends BaseDatastore {
     this.#quota = new RecordQuota(self)
   }
 
-  /** @throws AskeeError `mesh/stale-record` | `mesh/invalid-record` | `mesh/full` | `mesh/refused` */
+  /**
+   * Stores a value if it passes the record and capacity checks.
+   * @throws AskeeError `mesh/stale-record` | `mesh/invalid-record` | `mesh/full` | `mesh/refused`
+   */
   override put(key: Key, value: Uint8Array): Key {
     const name = key.toString()
     if (name.startsWith(RECORD_PREFIX)) this.#admitRecord(key, name, value)
     if (name.startsWith(PROVIDER_PREFIX)) throw new AskeeError('mesh/refused', 'blocks are not announced')
     if (name.startsWith(PEERS_PREFIX)) {
-      // Other nodes can inflate an entry with fake addresses. The peer's own addresses replace them once it is
-      // reached.
+      // Other nodes can inflate an entry with fake addresses. Reaching the peer replaces them with its own.
       if (value.byteLength > MAX_PEER_ENTRY_BYTES)
         throw new AskeeError('mesh/refused', 'the entry for a peer is too large')
       const weakest = this.#known.add(name)

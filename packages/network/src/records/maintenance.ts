@@ -53,7 +53,7 @@ export class RecordMaintenance {
     this.#own.set(toHex(key), { key, bytes, due: this.#nextDue() })
   }
 
-  /** Restores own records from the previous run. They are served immediately and republished in the first round. */
+  /** Restores this node's records from the previous run. They are served at once and republished in the first round. */
   restore(records: readonly (readonly [key: Uint8Array, bytes: Uint8Array])[]): void {
     const { datastore, clock } = this.#components
     for (const [key, bytes] of records) {

@@ -2,8 +2,7 @@ import { bytesEqual } from '@askee/core'
 import type { KadDHT } from '@libp2p/kad-dht'
 
 /**
- * Stores a record at the closest nodes and returns how many confirmed, excluding this node. kad-dht's put succeeds
- * silently even if none do.
+ * Stores a record at the closest nodes and returns how many other nodes confirmed it, which kad-dht does not report.
  * @throws AskeeError `mesh/stale-record` if this node stores a newer version
  */
 export async function storeRecord(

@@ -9,8 +9,8 @@ interface Slot {
 }
 
 /**
- * Enforces the total and per-owner record limits by evicting the record farthest from this node. An owner that crafts
- * keys near this node therefore evicts its own records.
+ * Enforces the total and per-owner record limits by evicting the record whose key is farthest from this node. An owner
+ * that floods this node with nearby keys hits its own limit, and so evicts only its own records.
  */
 export class RecordQuota {
   readonly #self: NodeId
@@ -54,7 +54,7 @@ export class RecordQuota {
     else this.#counts.delete(stored.owner)
   }
 
-  /** The entry farthest from this node, of `owner` if given, when it is farther than `distance`. */
+  /** Returns the entry farthest from this node (among `owner`'s, if given) if it is farther than `distance`. */
   #farther(distance: Uint8Array, owner: NodeId | undefined): string | undefined {
     let farthest: string | undefined
     let maxDistance = distance

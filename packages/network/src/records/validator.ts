@@ -3,7 +3,7 @@ import type { KadDHTInit } from '@libp2p/kad-dht'
 import { DHT_NAMESPACE } from '../defaults.ts'
 import { decodeRecord, newest, type StoredRecord } from './codec.ts'
 
-/** The validator and the selector of our namespace; kad-dht needs both. */
+/** Returns kad-dht's validator and selector for Askee's records. */
 export function recordValidation(clock: Clock): Required<Pick<KadDHTInit, 'validators' | 'selectors'>> {
   return {
     validators: {
@@ -21,7 +21,7 @@ export function recordValidation(clock: Clock): Required<Pick<KadDHTInit, 'valid
   }
 }
 
-/** The record, or undefined when it is not valid. */
+/** Decodes and verifies a record. Returns undefined if it is invalid. */
 export function validRecord(key: Uint8Array, value: Uint8Array, clock: Clock): StoredRecord | undefined {
   try {
     return decodeRecord(key, value, clock.now())

@@ -59,7 +59,7 @@ export class RequestChannel implements FrameSink {
       this.#fail(new AskeeError('mesh/unreachable', `${to} broke the protocol`, {}, { cause: failure }))
       stream.abort(failure)
     }
-    // A half-sent answer would hold up every later one of this stream.
+    // A partial response would block all later responses on this stream.
     const frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformed(what)))
     stream.addEventListener('message', (event) => {
       try {
@@ -88,7 +88,7 @@ export class RequestChannel implements FrameSink {
     if (this.#pending.size === 0) this.close(new AskeeError('mesh/unreachable', 'this stream was replaced'))
   }
 
-  /** Ends the stream; waiting requests fail with `reason`. */
+  /** Closes the stream and fails pending requests with `reason`. */
   close(reason: AskeeError): void {
     this.#fail(reason)
     void this.#stream.close().catch(() => undefined)

@@ -2,7 +2,7 @@ import type { Timers } from '@askee/core'
 import { FRAME_TIMEOUT_MS, SLOWEST_BYTES_PER_SECOND } from '../defaults.ts'
 import type { FrameReader } from './frames.ts'
 
-/** Detects a partial frame that does not complete, with which a sender could tie up a slot and memory. */
+/** Times out a partially received frame, so that a sender cannot tie up a request slot and memory. */
 export class FrameTimeout {
   readonly #reader: FrameReader
   readonly #timers: Timers
@@ -17,7 +17,7 @@ export class FrameTimeout {
     this.#stalled = stalled
   }
 
-  /** Updates the timer. Call it after every push. It also restarts a stopped timer. */
+  /** Starts, restarts or cancels the timer to match the reader's state. Call it after every `FrameReader.push`. */
   update(): void {
     const { unfinished } = this.#reader
     const { frame, bytes } = this.#watched ?? {}

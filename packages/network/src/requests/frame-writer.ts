@@ -3,8 +3,8 @@ import type { Stream } from '@libp2p/interface'
 import { FRAME_TIMEOUT_MS, SLOWEST_BYTES_PER_SECOND, WRITE_BACKLOG_BYTES } from '../defaults.ts'
 
 /**
- * Bytes written to the stream per call. Larger bodies are split so that back-pressure takes effect. With its yamux header and
- * its authentication tag, a piece fills exactly one Noise message.
+ * Maximum bytes per stream write, so that back-pressure applies to large bodies. With the yamux header and the
+ * authentication tag, this fills exactly one Noise message.
  */
 const PIECE_BYTES = 65_535 - 12 - 16
 /** Timeout for writing one piece. A peer that never reads would otherwise pin our queued data in memory. */
@@ -51,7 +51,7 @@ export class FrameWriter {
     return this.#queued > WRITE_BACKLOG_BYTES
   }
 
-  /** Resolves when the writer is no longer full, or broken. */
+  /** Resolves when the backlog has capacity again, or the stream has failed. */
   waitForCapacity(): Promise<void> {
     if (!this.full) return Promise.resolve()
     this.#capacity ??= Promise.withResolvers()
@@ -75,7 +75,7 @@ export class FrameWriter {
     }
   }
 
-  /** Takes the next write: small parts are concatenated, and a large part is passed on without copying. */
+  /** Dequeues the data for the next write. Small parts are concatenated; a large part is passed on without copying. */
   #next(): Uint8Array {
     const large = this.#batch.findIndex(({ byteLength }) => byteLength >= PIECE_BYTES)
     const parts = this.#batch.splice(0, large < 0 ? this.#batch.length : Math.max(1, large))

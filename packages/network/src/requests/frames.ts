@@ -2,34 +2,30 @@ import { AskeeError, fromUtf8, isErrorCode, utf8 } from '@askee/core'
 import { MAX_FRAME_BYTES } from '../defaults.ts'
 
 /**
- * Frames of a request stream, big endian:
+ * The frame kinds of a request stream. Frames have this layout, with big-endian integers:
  *
  *     u32 length of the rest | u8 kind | u32 id | payload
- *     1 request   u32 deadline in ms | u32 largest answer | u8 n | n bytes protocol name | body
+ *     1 request   u32 deadline in ms | u32 maximum response size | u8 n | n bytes protocol name | body
  *     2 answer    body
  *     3 refusal   u8 origin (0 mesh, 1 handler) | u8 n | n bytes code
- *     4 cancel    nothing
+ *     4 cancel    (no payload)
  */
 export const FRAME_KINDS = { request: 1, answer: 2, refusal: 3, cancel: 4 } as const
 
 export const FRAME_HEADER_BYTES = 9
 const REQUEST_HEADER_BYTES = 9
-/** Bytes of a frame to buffer before the sink inspects it. It covers the largest header. */
+/** Bytes of a frame that are buffered before `FrameSink.open` is called, enough for the largest header. */
 const PEEK_BYTES = FRAME_HEADER_BYTES + REQUEST_HEADER_BYTES + 255
 /** Initial size of a payload buffer. It grows with the bytes received, not with the length that the header claims. */
 const FIRST_BUFFER_BYTES = 64 * 1024
-/**
- * Buffer growth factor. Each growth copies, while unwritten pages take no memory. A block chunk with its header needs
- * two buffers.
- */
+/** Growth factor of a payload buffer. It is large because growing copies, while unwritten pages take no memory. */
 const GROWTH = 32
 const MAX_CODE_BYTES = 64
 
-/** The first part of a frame, enough to decide whether to read on. */
+/** A frame's header and first payload bytes, enough to decide whether to buffer or skip the rest. */
 export interface FrameHead {
   readonly kind: number
   readonly id: number
-  /** Bytes of the whole payload. */
   readonly payloadBytes: number
   /** The payload's first bytes. */
   readonly peek: Uint8Array
@@ -39,7 +35,6 @@ export interface RequestHead {
   readonly timeout: number
   readonly maxResponseBytes: number
   readonly protocol: string
-  /** Where the body begins in the payload. */
   readonly bodyOffset: number
 }
 
@@ -65,7 +60,10 @@ export function encodeRequestHead(protocol: string, timeout: number, maxResponse
   return out
 }
 
-/** @throws AskeeError `mesh/malformed` */
+/**
+ * Parses the timeout, response size limit and protocol at the start of a request payload.
+ * @throws AskeeError `mesh/malformed`
+ */
 export function decodeRequestHead(peek: Uint8Array): RequestHead {
   if (peek.byteLength < REQUEST_HEADER_BYTES) throw malformed('a request shorter than its header')
   const view = new DataView(peek.buffer, peek.byteOffset, peek.byteLength)
@@ -90,7 +88,7 @@ export function encodeRefusal(origin: 'mesh' | 'handler', code: string): Uint8Ar
   return out
 }
 
-/** @throws AskeeError `mesh/malformed` */
+/** Parses the origin and error code of a refusal frame. @throws AskeeError `mesh/malformed` */
 export function decodeRefusal(payload: Uint8Array): { origin: 'mesh' | 'handler'; code: string } {
   const length = payload[1]
   if (length === undefined || length > MAX_CODE_BYTES || payload.byteLength < 2 + length) {
@@ -142,7 +140,10 @@ export class FrameReader {
     return this.#peeked > 0 ? { frame: this.#ended, bytes: PEEK_BYTES } : undefined
   }
 
-  /** @throws AskeeError `mesh/malformed`, and what the sink throws; the stream is of no use afterwards */
+  /**
+   * Parses the next chunk of the stream. After an error the reader is unusable.
+   * @throws AskeeError `mesh/malformed`, or the sink's error
+   */
   push(chunk: Uint8Array): void {
     let at = 0
     while (at < chunk.byteLength) {

@@ -39,7 +39,7 @@ export class InboundRequests implements FrameSink {
   /** Releases the quota held by the request being received. */
   #release: () => void = () => {}
 
-  /** @param quota shared by all streams; by default this stream gets its own */
+  /** @param quota the byte quota shared by all streams; by default this stream gets its own */
   constructor(
     from: NodeId,
     stream: Stream,

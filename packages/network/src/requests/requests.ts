@@ -112,7 +112,7 @@ export class Requests {
     }
   }
 
-  /** Opens the small-request stream in advance, so that the first request takes one round trip instead of three. */
+  /** Opens the request stream in advance, so that the first request takes one round trip instead of three. */
   prepare(to: NodeId): void {
     void this.#channel(to, REQUEST_PROTOCOL)
   }

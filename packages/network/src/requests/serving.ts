@@ -35,7 +35,7 @@ export class RequestDispatcher {
     this.#offences = offences
   }
 
-  /** @throws AskeeError `mesh/refused` when the protocol is handled already */
+  /** Registers a protocol's handler. @throws AskeeError `mesh/refused` if the protocol already has one */
   handle(protocol: ProtocolName, limits: ProtocolLimits, handler: RequestHandler): () => void {
     if (this.#handlers.has(protocol)) throw new AskeeError('mesh/refused', `${protocol} is already handled`)
     const entry: Handled = { limits, handler, limiter: new ProtocolLimiter(limits, this.#clock) }

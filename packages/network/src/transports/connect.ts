@@ -10,14 +10,14 @@ import { isLocalHost, isPrivateHost } from '../special-addresses.ts'
 import { ConnectError } from './connect-error.ts'
 import { type ProxySettings, parseProxyUrl, usesProxy } from './proxy-settings.ts'
 
-/** How long the local resolver may take before the proxy gets the name. Behind a proxy it often does not answer. */
+/** Timeout of the local DNS lookup, after which the proxy resolves the name. Behind a proxy, local DNS often hangs. */
 const LOCAL_LOOKUP_MS = 500
 const HTTPS_PORT = 443
 
 export interface ConnectOptions {
   readonly host: string
   readonly port: number
-  /** Restricts a name to IPv4 or IPv6. */
+  /** Restricts DNS resolution to IPv4 or IPv6. */
   readonly family?: 4 | 6 | undefined
   /** Whether a name may resolve to a private address. It must be false for a name that a remote party chose. */
   readonly allowPrivate: boolean
@@ -25,7 +25,7 @@ export interface ConnectOptions {
   readonly signal: AbortSignal
 }
 
-/** Opens a TCP connection, through the proxy if one applies. The signal has no effect once it is open. */
+/** Opens a TCP connection, through the proxy if one applies. Aborting the signal does not close an open connection. */
 export async function connectTcp(options: ConnectOptions): Promise<Socket> {
   const { host, port, family, allowPrivate, proxy, signal } = options
   if (proxy !== undefined && usesProxy(proxy, host, port)) {
@@ -54,7 +54,7 @@ export async function connectTls(options: ConnectOptions, servername = options.h
 
 let secureContext: tls.SecureContext | undefined
 
-/** Node's certificate authorities and the system's, where an institution that inspects TLS installs its own. */
+/** Returns a TLS context that trusts Node's CAs and the system's, which may include that of a TLS-inspecting proxy. */
 function trustedAuthorities(): tls.SecureContext {
   secureContext ??= tls.createSecureContext({
     ca: [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])],
@@ -82,7 +82,7 @@ function resolveLocally(host: string): Promise<string[]> {
   })
 }
 
-/** Returns only public addresses. It runs as part of the connection, so DNS rebinding cannot bypass it. */
+/** A DNS lookup that returns only public addresses. It runs at connect time, so DNS rebinding cannot bypass it. */
 const lookupPublic: LookupFunction = (host, options, done) => {
   dns.lookup(host, { ...options, all: true }, (error, found: LookupAddress[] | undefined) => {
     const usable = found?.filter(({ address }) => !isPrivateHost(address)) ?? []

@@ -1,7 +1,7 @@
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { ConnectOptions } from './connect.ts'
 
-/** Decides how an address is dialled: through which proxy, and whether its name may lead to a private network. */
+/** Returns the proxy to use for an address, and whether its DNS name may resolve to a private address. */
 export type DialPolicy = (address: Multiaddr) => Pick<ConnectOptions, 'proxy' | 'allowPrivate'>
 
 const FAMILIES: Readonly<Record<string, 4 | 6>> = { dns4: 4, dns6: 6 }

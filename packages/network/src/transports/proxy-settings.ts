@@ -20,14 +20,12 @@ export function proxyFromEnvironment(
 /** Parses the proxy's URL. A bare `host:port` means HTTP. Returns undefined for other schemes, such as SOCKS. */
 export function parseProxyUrl({ url }: ProxySettings): URL | undefined {
   const [, scheme = 'http://', login = '', host] = /^(\w+:\/\/)?(.*@)?(.*)$/s.exec(url) ?? []
-  // These characters would end the URL's authority, and a part of the login would be dialled and reported as the host.
+  // These characters would end the URL's authority, so part of the credentials would be taken for the host.
   const parsed = URL.parse(scheme + login.replace(/[/\\?#]/g, encodeURIComponent) + host)
   return parsed?.protocol === 'http:' || parsed?.protocol === 'https:' ? parsed : undefined
 }
 
-/**
- * Sends this process's `fetch` requests for https addresses through the proxy of the environment, if that is an HTTP proxy.
- */
+/** Routes this process's HTTPS `fetch` requests through the HTTP proxy set in the environment, if any. */
 export function applyProxyToFetch(): void {
   const proxy = proxyFromEnvironment()
   const url = proxy && parseProxyUrl(proxy)
@@ -36,14 +34,14 @@ export function applyProxyToFetch(): void {
   http.setGlobalProxyFromEnv({ https_proxy: url.href, no_proxy: noProxy })
 }
 
-/** Whether a connection uses the proxy. Those to this machine, the local network and hosts in `NO_PROXY` do not. */
+/** Whether to connect to a host through the proxy. This machine, the local network and `NO_PROXY` hosts bypass it. */
 export function usesProxy({ noProxy }: ProxySettings, host: string, port: number): boolean {
   const name = host.toLowerCase().replace(/\.$/, '')
   const entries = noProxy.toLowerCase().split(/[\s,]+/)
   return !isLocalHost(name) && !entries.some((entry) => matches(entry, name, port))
 }
 
-/** An entry is `*`, a domain with its subdomains, an IP address or a CIDR range. A host may end in `:port`. */
+/** Whether a `NO_PROXY` entry matches: `*`, a domain or its subdomain, an IP (each with optional port) or a CIDR. */
 function matches(entry: string, host: string, port: number): boolean {
   if (entry === '*') return true
   const [, bracketed, plain, onlyPort] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(entry) ?? []

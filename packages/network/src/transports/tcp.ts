@@ -7,7 +7,7 @@ import { connectTcp } from './connect.ts'
 import { connectOptionsFor, type DialPolicy } from './dial-options.ts'
 import { usesProxy } from './proxy-settings.ts'
 
-/** How long the proxy is tried alone. It must leave most of an address's dial timeout to the direct attempt. */
+/** Head start of the proxy before a direct connection is also tried. It must be well below the dial timeout. */
 const PROXY_HEAD_START_MS = 1000
 
 type Connect = (signal: AbortSignal) => Promise<Socket>
@@ -18,8 +18,8 @@ interface Connecting {
 }
 
 /**
- * libp2p's TCP transport with proxy support. Most proxies tunnel only to port 443, and a laptop may have left its proxy's
- * network. So if the proxy fails or is silent, the address is dialled directly, as it is without a proxy.
+ * Creates libp2p's TCP transport with proxy support. If the proxy fails or is silent, the address is dialled directly,
+ * because most proxies tunnel only to port 443 and a laptop may have left its proxy's network.
  */
 export function tcpTransport(policy: DialPolicy): (components: TCPComponents) => Transport {
   return (components) => {

@@ -13,9 +13,9 @@ import { connectOptionsFor, type DialPolicy } from './dial-options.ts'
 
 /** Maximum size of a WebSocket message. Noise frames have at most 64 KiB; the library's default is 100 MiB. */
 const MAX_MESSAGE_BYTES = 1024 * 1024
-/** An inbound socket that receives nothing for a whole interval is closed. Live connections are pinged far more often. */
+/** An inbound socket that receives nothing for this long is closed. Live connections are pinged far more often. */
 const IDLE_INTERVAL_MS = 120_000
-/** Time for TLS and the HTTP upgrade. Node's own limits do not apply, because libp2p's HTTP server never listens itself. */
+/** Timeout of the TLS handshake and HTTP upgrade. Node's own timeouts do not apply to libp2p's HTTP server. */
 export const HANDSHAKE_TIMEOUT_MS = 15_000
 const ABNORMAL_CLOSURE = 1006
 const LOOPBACK = /^(127\.|::1$)/
@@ -31,8 +31,8 @@ interface ListenerInternals {
 }
 
 /**
- * libp2p's WebSocket transport. It dials over our own sockets, because Node's WebSocket can neither choose a proxy for
- * each address nor restrict name resolution, and it hides the cause of a failure.
+ * Creates libp2p's WebSocket transport over Askee's own sockets. Node's WebSocket client cannot choose a proxy per
+ * address or restrict name resolution, and it hides the cause of a failure.
  */
 export function webSocketTransport(
   policy: DialPolicy,
@@ -75,8 +75,8 @@ async function dial(address: Multiaddr, policy: DialPolicy, signal: AbortSignal)
 }
 
 /**
- * Works around two faults of @libp2p/websockets. It has no error listener, so a malformed frame would end the process.
- * And it aborts a connection by closing it with a reserved code, which throws and leaves the socket open.
+ * Works around two bugs in @libp2p/websockets: a malformed frame crashes the process for lack of an error listener, and
+ * aborting uses a reserved close code, which throws and leaves the socket open.
  */
 function prepare(websocket: WebSocket): void {
   websocket.on('error', () => websocket.terminate())
@@ -87,7 +87,7 @@ function prepare(websocket: WebSocket): void {
 /** Adds the limits that a public listener needs. */
 function harden(listener: Listener & ListenerInternals): Listener {
   listener.wsServer.options.maxPayload = MAX_MESSAGE_BYTES
-  /** Sockets that are not WebSockets yet. TLS wraps a socket, so they are found by their addresses. */
+  /** Sockets that have not completed the WebSocket upgrade, keyed by address because TLS wraps the socket object. */
   const pending = new Map<string, Socket>()
   const keyOf = (socket: Socket): string =>
     `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`
@@ -127,8 +127,8 @@ function closeWhenIdle(socket: Socket): void {
 }
 
 /**
- * The client's IP address. A reverse proxy on this machine appends it to X-Forwarded-For. Without that, all its clients
- * would share one connection rate limit.
+ * Returns the client's IP address, from X-Forwarded-For if a local reverse proxy connected. Otherwise all clients of
+ * that proxy would share one connection rate limit.
  */
 function clientAddress({ socket, headers }: IncomingMessage): string | undefined {
   const forwarded = String(headers['x-forwarded-for']).split(',').at(-1)?.trim() ?? ''

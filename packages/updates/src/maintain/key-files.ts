@@ -24,7 +24,7 @@ const COUNTS: Readonly<Record<RoleName, number>> = { root: 3, targets: 3, snapsh
 const fileSchema = z.strictObject({
   role: z.enum(['root', 'targets', 'snapshot', 'timestamp']),
   publicKey: z.hex().length(64),
-  /** The seed, encrypted with the key holder's passphrase. */
+  /** The key's seed, encrypted with its holder's passphrase. */
   locked: z.base64(),
 })
 
@@ -54,7 +54,7 @@ export async function makeKeys(folder: string, passphrase: string, random: Rando
 }
 
 export interface KeyRing {
-  /** The public keys of all files, including those that have another passphrase. */
+  /** The public keys of all key files, including those that the passphrase did not unlock. */
   readonly publicKeys: readonly { readonly role: RoleName; readonly publicKey: Uint8Array }[]
   readonly keys: readonly RoleKey[]
 }
@@ -73,9 +73,10 @@ export async function openKeys(folder: string, passphrase: string, random: Rando
 }
 
 /**
- * Re-encrypts the keys that `passphrase` opens under `next`, each file atomically. After a crash, repeat the call.
+ * Changes the passphrase to `next` for every key that `passphrase` unlocks. Each file is replaced atomically; after a
+ * crash, repeat the call.
  * @returns the paths of the changed files
- * @throws AskeeError `keys/wrong-passphrase` if it opens none of them
+ * @throws AskeeError `keys/wrong-passphrase` if it unlocks no key
  */
 export async function changeKeysPassphrase(
   folder: string,
@@ -104,7 +105,7 @@ function readKeyFiles(folder: string): KeyFile[] {
     .map((path) => ({ path, ...parse(JSON.parse(readFileSync(path, 'utf8')), fileSchema) }))
 }
 
-/** Skips files of other maintainers, which have other passphrases. */
+/** Unlocks the key files that the passphrase opens, and skips those of other maintainers. */
 async function unlockAll(
   folder: string,
   files: readonly KeyFile[],

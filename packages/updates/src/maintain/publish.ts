@@ -9,7 +9,7 @@ import { isFileName, LOCATION_FIELD, releaseSchema } from '../releases.ts'
 import { type RoleKey, signWith, tufKey } from './role-key.ts'
 
 const DAY_MS = 86_400_000
-/** Validity of each role's metadata in days. A client detects a freeze attack after the shortest period. */
+/** Validity of each role's metadata in days. The shortest period bounds how long a freeze attack goes undetected. */
 const DAYS: Readonly<Record<RoleName, number>> = { root: 365, targets: 365, snapshot: 30, timestamp: 30 }
 /** Signature thresholds. The root and targets keys are held by several people. */
 const THRESHOLDS: Readonly<Record<RoleName, number>> = { root: 2, targets: 2, snapshot: 1, timestamp: 1 }
@@ -178,7 +178,7 @@ function metaOf(folder: string, role: RoleName, version: number) {
   return { version, length: bytes.length, hashes: { sha256 } }
 }
 
-/** The newest published file of a role whose files are numbered. */
+/** Returns the highest-numbered published metadata of a role. */
 function latest<R extends 'root' | 'targets' | 'snapshot'>(folder: string, role: R) {
   const metadata = join(folder, 'metadata')
   const versions = (existsSync(metadata) ? readdirSync(metadata) : []).flatMap((name) => {
