@@ -1,4 +1,4 @@
-import type { Clock } from '@askee/core'
+import { BoundedMap, type Clock } from '@askee/core'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { REDIAL_MAX_MS } from './defaults.ts'
 import { type DialFailure, explainDialFailure, type FirstPeer } from './dial-failures.ts'
@@ -24,7 +24,7 @@ export class FirstPeers {
   /** The latest dial attempt for each bootstrap address. */
   readonly #bootstrap: Map<string, Attempt>
   /** The latest attempt for each explicitly dialled peer, by peer id, because an invitation lists several addresses. */
-  readonly #dialled = new Map<string, Attempt>()
+  readonly #dialled = new BoundedMap<string, Attempt>(MAX_DIALLED)
 
   constructor(bootstrap: readonly Multiaddr[], clock: Clock) {
     this.#clock = clock
@@ -71,9 +71,7 @@ export class FirstPeers {
       !previous.address.equals(address) &&
       (mayBePrivate(address) || !mayBePrivate(previous.address))
     if (isLessUseful) return
-    this.#dialled.delete(peer)
     this.#dialled.set(peer, attempt)
-    if (this.#dialled.size > MAX_DIALLED) this.#dialled.delete(this.#dialled.keys().next().value as string)
   }
 
   #isRecent({ at }: Attempt): boolean {

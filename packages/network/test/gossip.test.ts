@@ -6,7 +6,7 @@ import { splitIntoBatches } from '../src/gossip-interop.ts'
 import { messageId } from '../src/gossip-service.ts'
 import type { Libp2pMesh } from '../src/init.ts'
 import { decayFor, GRAYLIST_SCORE, scoring, topicScore } from '../src/scoring.ts'
-import { connectTo, hostileNode, waitForSubscriber } from './hostile.ts'
+import { connectTo, hostileNode, waitForDelivery, waitForSubscriber } from './hostile.ts'
 import { loopbackNode } from './nodes.ts'
 
 const TOPIC: TopicName = '/askee/topic/test/1'
@@ -55,7 +55,7 @@ describe('gossip against hostile peers', () => {
     await eventually(() => node.scoreOf(id) < GRAYLIST_SCORE)
     received.length = 0
     await hostile.services.pubsub.publish(TOPIC, utf8('valid again'))
-    await new Promise((resolve) => setTimeout(resolve, 400))
+    await waitForDelivery(hostile, node.self)
     expect(received).toEqual([])
   })
 
@@ -87,7 +87,7 @@ describe('gossip against hostile peers', () => {
     for (let i = 0; i < 40; i++) await loud.services.pubsub.publish(TOPIC, utf8(`loud ${i}`))
     await quiet.services.pubsub.publish(TOPIC, utf8('quiet'))
     await eventually(() => received.includes('quiet') && received.length >= 6)
-    await new Promise((resolve) => setTimeout(resolve, 200))
+    await waitForDelivery(loud, node.self)
     expect(received.filter((text) => text.startsWith('loud'))).toHaveLength(5)
     expect(judged).toBe(6)
     expect(node.scoreOf(loud.peerId.toString() as NodeId)).toBeGreaterThanOrEqual(0)

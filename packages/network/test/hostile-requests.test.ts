@@ -8,7 +8,7 @@ import type { Libp2pMesh } from '../src/index.ts'
 import { ProtocolLimiter } from '../src/limits.ts'
 import { Offences } from '../src/offences.ts'
 import { encodeRequestHead, FRAME_KINDS, frameHead } from '../src/requests/frames.ts'
-import { connectTo, type HostileNode, hostileNode, rawStream } from './hostile.ts'
+import { connectTo, type HostileNode, hostileNode, rawStream, waitForDelivery } from './hostile.ts'
 import { loopbackNode, realComponents } from './nodes.ts'
 
 const ECHO: ProtocolName = '/askee/test/echo/1'
@@ -114,15 +114,15 @@ describe('requests against hostile peers', () => {
     })
     const stream = await rawStream(attacker, victim.self)
     stream.pause()
-    // 400 answers would be 20 MB; the victim holds back after 2 MiB and what the stream itself buffers.
+    // 400 responses would be 20 MB. The victim stops reading once 2 MiB are queued beyond the stream's own buffer.
     const send = (from: number, to: number): void => {
       for (let i = from; i < to; i++) stream.send(request(i, utf8('x'), 1, 60_000))
     }
     // Requests that arrive together are all handled, so the rest follow once there is a backlog.
     send(0, 100)
-    await eventually(() => answered > 40)
+    await waitForDelivery(attacker, victim.self)
     send(100, 400)
-    await new Promise((resolve) => setTimeout(resolve, 200))
+    await waitForDelivery(attacker, victim.self)
     expect(victim.isBlocked(id)).toBe(false)
     expect(answered).toBeLessThan(200)
     // Serving resumes as soon as the peer reads.

@@ -118,6 +118,11 @@ export async function rawStream(hostile: HostileNode, to: NodeId): Promise<Strea
   return hostile.dialProtocol(peerIdFromString(to), '/askee/request/1')
 }
 
+/** Resolves once the peer has received everything sent to it so far, by negotiating a stream on the same connection. */
+export async function waitForDelivery(hostile: HostileNode, to: NodeId): Promise<void> {
+  await (await rawStream(hostile, to)).close()
+}
+
 /** Makes the node respond to every PUT_VALUE without echoing the record. */
 export function confirmNothing(hostile: HostileNode): void {
   const internals = hostile.services.dht as unknown as { rpc: { handlers: Record<string, object> } }

@@ -150,7 +150,7 @@ describe('reconnecting to peers', () => {
     await placeholder.stop()
     const address = `/ip4/127.0.0.1/tcp/${port}/p2p/${identity.id}`
     const node = await started({ bootstrap: [address], keepingPeriod: 100 })
-    await new Promise((resolve) => setTimeout(resolve, 300))
+    await eventually(() => node.firstPeers?.()[0]?.state === 'failed')
     expect(node.peers()).toEqual([])
     await started({ listen: [`/ip4/127.0.0.1/tcp/${port}`] }, { identity })
     await eventually(() => node.peers().includes(identity.id))
@@ -161,18 +161,17 @@ describe('reconnecting to peers', () => {
     const placeholder = await started()
     const port = (placeholder.addresses()[0] as string).split('/')[4]
     await placeholder.stop()
-    let [slept, ran] = [0, 0]
+    let slept = 0
     // The monotonic clock stops during sleep, so the backoff would never expire by itself.
-    const clock: Clock = { now: () => systemClock.now() + slept, monotonic: () => ran }
+    const clock: Clock = { now: () => systemClock.now() + slept, monotonic: () => 0 }
     const address = `/ip4/127.0.0.1/tcp/${port}/p2p/${identity.id}`
     const node = await started({ bootstrap: [address], keepingPeriod: 50 }, { clock })
-    for (let step = 0; step < 40; step++) {
-      ran += 5_000
-      await new Promise((resolve) => setTimeout(resolve, 50))
-    }
+    await eventually(() => node.firstPeers?.()[0]?.state === 'failed')
     await started({ listen: [`/ip4/127.0.0.1/tcp/${port}`] }, { identity })
-    slept = 3_600_000
-    await eventually(() => node.peers().includes(identity.id))
+    await eventually(() => {
+      slept += 3_600_000
+      return node.peers().includes(identity.id)
+    })
   })
 
   it('NET-4 aborts a pending dial when it stops', async () => {
