@@ -16,7 +16,7 @@ import {
 } from '../src/index.ts'
 
 /** Verifications per second of CPU time, as medians of interleaved rounds. */
-export interface TokenFigures {
+export interface TokenVerificationRates {
   readonly token: number
   readonly attenuated: number
   /** Rate of verifying only the signature. */
@@ -30,7 +30,7 @@ const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
 const STATUS = { list: 'askee://bench', index: 1 }
 
 /** Measures token verification rates. @param tokens number of tokens verified in each round */
-export async function measureTokens(tokens = 500): Promise<TokenFigures> {
+export async function measureTokens(tokens = 500): Promise<TokenVerificationRates> {
   const [volunteer, node, requester] = [0, 1, 2].map(() => createIdentity(systemRandom)) as [
     ReturnType<typeof createIdentity>,
     ReturnType<typeof createIdentity>,
@@ -68,7 +68,7 @@ export async function measureTokens(tokens = 500): Promise<TokenFigures> {
   const expected = { subject: node.id, audience: requester.id }
   const rawOnce = bareVerification(token, volunteer.publicKey)
 
-  const taken: TokenFigures[] = []
+  const taken: TokenVerificationRates[] = []
   // The first round warms up and does not count.
   for (let round = 0; round <= ROUNDS; round++) {
     const figures = {
@@ -79,7 +79,7 @@ export async function measureTokens(tokens = 500): Promise<TokenFigures> {
     if (round > 0) taken.push(figures)
   }
   database.close()
-  const median = (name: keyof TokenFigures): number =>
+  const median = (name: keyof TokenVerificationRates): number =>
     taken.map((one) => one[name]).sort((a, b) => a - b)[taken.length >> 1] as number
   return { token: median('token'), attenuated: median('attenuated'), raw: median('raw') }
 }

@@ -61,7 +61,7 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
  * Applies the user's choices to terms without capping them, so the result may be wider. The caller must check that.
  * @throws AskeeError `consent/limits` if no kind or no purpose was chosen
  */
-export function chosenTerms(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
+export function applyChoices(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
   const { tasks, monitoring } = held.permissions
   const limits = limitsOf(held.permissions)
   const kinds = [...new Set(chosen.kinds ?? tasks.kinds)]
@@ -126,7 +126,7 @@ export function differences(before: ConsentTerms, after: ConsentTerms): readonly
 }
 
 /** Asserts that `child` allows no more than `parent`. @throws AskeeError `consent/widened`, naming the wider terms */
-export function assertWithin(child: ConsentTerms, parent: ConsentTerms): void {
+export function assertTermsWithin(child: ConsentTerms, parent: ConsentTerms): void {
   const wider = differences(parent, child).filter(({ effect }) => effect === 'wider')
   if (wider.length === 0) return
   const { field, before, after } = wider[0] as TermDifference

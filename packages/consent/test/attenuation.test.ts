@@ -10,7 +10,7 @@ import {
 import { verifyCertificate } from '../src/revocation/certificate.ts'
 import { type ConsentClaims, termsOf, toPayload } from '../src/token/claims.ts'
 import { renewConsent } from '../src/token/grant.ts'
-import { permissionsPayload } from '../src/token/terms-payload.ts'
+import { encodePermissions } from '../src/token/terms-payload.ts'
 import {
   anyTerms,
   codeOf,
@@ -218,7 +218,7 @@ describe('attenuation', () => {
         const own = attenuateConsent(node, parent.token, draft)
         // Make half of them narrower, or almost every child would be refused.
         const said = narrow ? within(terms, child) : child
-        const payload = { ...permissionsPayload(said), max_renewals: said.maxRenewals }
+        const payload = { ...encodePermissions(said), max_renewals: said.maxRenewals }
         const isWider = wider({ ...termsOf(parent.claims), lifetime: 0 }, { ...said, lifetime: 0 }).length > 0
         const code = codeOf(() => verifyConsent(forged(payload, node, own), expected, NOW))
         expect(code).toBe(isWider ? 'consent/widened' : undefined)

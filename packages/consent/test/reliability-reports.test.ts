@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { textDigest, type WorkRequest } from '../src/index.ts'
-import { earlierText } from '../src/life/earlier-text.ts'
+import { toOriginalWording } from '../src/life/earlier-text.ts'
 import { isTold } from '../src/life/machine.ts'
-import { digestWithoutReports } from '../src/life/text.ts'
+import { digestWithoutReliabilityReports } from '../src/life/text.ts'
 import { TEST_TERMS, testRegistry } from '../src/testing/index.ts'
 import { codeOf, node, requester } from './support.ts'
 
@@ -17,7 +17,7 @@ const question: WorkRequest = {
 
 describe('reliability reports', () => {
   it('CON-1 CON-3 are allowed only if the owner agreed to a text that mentions them', () => {
-    const conducts = [textDigest, digestWithoutReports].map((digestOf) => {
+    const conducts = [textDigest, digestWithoutReliabilityReports].map((digestOf) => {
       const { registry } = testRegistry(node.id)
       const { id } = registry.propose(requester.id, TEST_TERMS)
       const { text } = registry.review(id, {}, 'contained')
@@ -35,7 +35,7 @@ describe('reliability reports', () => {
     const { registry } = testRegistry(node.id)
     const { id } = registry.propose(requester.id, TEST_TERMS)
     const { text, textDigest: shown } = registry.review(id, {}, 'contained')
-    const details = textDigest(earlierText(text).split('\n\n')[1] as string)
+    const details = textDigest(toOriginalWording(text).split('\n\n')[1] as string)
     expect(codeOf(() => registry.grant(id, details))).toBe('consent/text')
     const given = { terms: TEST_TERMS, textDigest: shown, manifest: shown, tokens: [id], expires: 1 }
     expect(isTold({ phase: 'granted', given })).toBe(false)

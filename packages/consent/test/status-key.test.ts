@@ -10,7 +10,7 @@ import {
   createRevocationStore,
   createTokenVerifier,
 } from '../src/index.ts'
-import { signStatusKey } from '../src/revocation/status-key.ts'
+import { signStatusKeyDelegation } from '../src/revocation/status-key.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
 import { STATUS_LIMITS, STATUS_PROTOCOL } from '../src/revocation/topic.ts'
 import { testRegistry } from '../src/testing/index.ts'
@@ -49,16 +49,20 @@ describe('the status key', () => {
     const list = listBy(statusKey, uri)
     const read = (grant: string, of = list, now = NOW) =>
       codeOf(() => verifyStatusList(`${grant}~${of}`, parties, now).at(0))
-    const grant = signStatusKey(volunteer, statusKey.id, uri, NOW)
+    const grant = signStatusKeyDelegation(volunteer, statusKey.id, uri, NOW)
     expect(read(grant)).toBeUndefined()
     expect(
       codeOf(() => verifyStatusList(list, parties, NOW)),
       'without the word of the owner',
     ).toBe('consent/issuer')
     expect(read(grant, listBy(stranger, uri))).toBe('consent/issuer')
-    expect(read(signStatusKey(stranger, statusKey.id, uri, NOW))).toBe('consent/issuer')
-    expect(read(signStatusKey(volunteer, statusKey.id, 'askee://other', NOW))).toBe('consent/subject')
-    expect(read(signStatusKey(volunteer, statusKey.id, uri, NOW + HOUR))).toBe('consent/not-yet-valid')
+    expect(read(signStatusKeyDelegation(stranger, statusKey.id, uri, NOW))).toBe('consent/issuer')
+    expect(read(signStatusKeyDelegation(volunteer, statusKey.id, 'askee://other', NOW))).toBe(
+      'consent/subject',
+    )
+    expect(read(signStatusKeyDelegation(volunteer, statusKey.id, uri, NOW + HOUR))).toBe(
+      'consent/not-yet-valid',
+    )
     const later = NOW + 8 * 24 * HOUR
     expect(read(grant, listBy(statusKey, uri, later), later)).toBe('consent/expired')
     const [head, body] = grant.split('.')

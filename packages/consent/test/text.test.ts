@@ -2,7 +2,7 @@ import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, differences } from '../src/index.ts'
-import { earlierText } from '../src/life/earlier-text.ts'
+import { toOriginalWording } from '../src/life/earlier-text.ts'
 import { agreedDigest, consentText, textDigest } from '../src/life/text.ts'
 import { LIMIT_NAMES, limitsOf, permissionsWith } from '../src/terms.ts'
 import { anyTerms, requester, TERMS } from './support.ts'
@@ -169,6 +169,6 @@ describe('the consent text', () => {
   })
 
   it('CON-2 converts every line to its earlier wording, whatever name the requester uses', () => {
-    expect(textDigest(variants().map(earlierText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
+    expect(textDigest(variants().map(toOriginalWording).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
   })
 })

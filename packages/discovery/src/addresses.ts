@@ -7,14 +7,14 @@ export type Reach = 'internet' | 'network' | 'machine'
 const ORDER: readonly Reach[] = ['internet', 'network', 'machine']
 const LOOPBACK = /^\/(ip4\/127\.|ip6\/::1\/)/
 
-export function reachOf(address: string): Reach {
+export function getAddressScope(address: string): Reach {
   if (!mayBePrivate(multiaddr(address))) return 'internet'
   return LOOPBACK.test(address) ? 'machine' : 'network'
 }
 
 /** Sorts addresses by widest reachability, then by length. Secure WebSockets come first, as they pass firewalls. */
-export function sortByReach(addresses: readonly string[]): string[] {
+export function sortByAddressScope(addresses: readonly string[]): string[] {
   const rank = (address: string): number =>
-    isNamedWebSocket(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(reachOf(address))
+    isNamedWebSocket(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(getAddressScope(address))
   return addresses.toSorted((a, b) => rank(a) - rank(b) || a.length - b.length)
 }

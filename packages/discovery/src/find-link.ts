@@ -1,4 +1,4 @@
-import { MAX_CODE_LENGTH, MAX_LINK_LENGTH, readLink } from './link.ts'
+import { MAX_LINK_LENGTH, MAX_SHORT_LINK_LENGTH, readLink } from './link.ts'
 
 const PREFIX = 'askee://join/'
 /** Characters that mail and chat programs insert into a long link: white space, reply markers and invisible breaks. */
@@ -50,9 +50,9 @@ function wholeBody(text: string): string | undefined {
 
 /** Joins the most fragments that still parse as a short link, because prose after the link also looks like base32. */
 function shortBody(fragments: readonly string[]): string | undefined {
-  for (let count = Math.min(fragments.length, MAX_CODE_LENGTH); count > 0; count--) {
+  for (let count = Math.min(fragments.length, MAX_SHORT_LINK_LENGTH); count > 0; count--) {
     const body = /^1\/[a-z2-7]+/i.exec(fragments.slice(0, count).join(''))?.[0]
-    if (body !== undefined && body.length <= MAX_CODE_LENGTH && isLink(PREFIX + body)) return body
+    if (body !== undefined && body.length <= MAX_SHORT_LINK_LENGTH && isLink(PREFIX + body)) return body
   }
   return undefined
 }

@@ -17,11 +17,11 @@ import {
   utf8,
 } from '@askee/core'
 import { z } from 'zod'
-import { type Reach, reachOf, sortByReach } from './addresses.ts'
+import { getAddressScope, type Reach, sortByAddressScope } from './addresses.ts'
 import { refuse } from './errors.ts'
 import { findLink } from './find-link.ts'
-import { DIGEST_BYTES, fullLink, MAX_PEERS, readLink, shortLink } from './link.ts'
-import { downloadPage, findPage } from './page.ts'
+import { buildFullLink, buildShortLink, DIGEST_BYTES, MAX_PEERS, readLink } from './link.ts'
+import { downloadPage, findInvitationPageUrl } from './page.ts'
 
 /** Protocol that returns an invitation's manifest, given a prefix of the manifest's digest. */
 const INVITATION_PROTOCOL: ProtocolName = '/askee/discovery/invitation/1'
@@ -161,7 +161,7 @@ class NodeInvitations implements Invitations {
   }
 
   async open(text: string, signal?: AbortSignal): Promise<Opened> {
-    const page = findPage(text)
+    const page = findInvitationPageUrl(text)
     // Some scanners and messengers percent-encode the fragment. Its digest must still be checked.
     const found = findLink(
       text.replace(/#askee%3A[\w/%]*/i, (code) => code.replace(/%3A/i, ':').replace(/%2F/gi, '/')),
@@ -279,12 +279,12 @@ class NodeInvitations implements Invitations {
   }
 
   #withLinks(one: InvitationsState['own'][number]): OwnInvitation {
-    const addresses = sortByReach(this.#components.mesh.addresses())
+    const addresses = sortByAddressScope(this.#components.mesh.addresses())
     const digest = sha256(utf8(one.manifest))
     for (const address of addresses) {
-      const code = shortLink(digest, address)
+      const code = buildShortLink(digest, address)
       if (code === undefined) continue
-      return { ...one, link: fullLink(one.manifest, addresses), code, reach: reachOf(address) }
+      return { ...one, link: buildFullLink(one.manifest, addresses), code, reach: getAddressScope(address) }
     }
     throw refuse(
       'invitation/no-address',

@@ -20,7 +20,7 @@ export const DIGEST_BYTES = 16
 /** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
 const USUAL_CODE_LENGTH = 200
 /** Maximum length of a short link through a relay on port 443, whose DNS name is long but passes firewalls. */
-export const MAX_CODE_LENGTH = 320
+export const MAX_SHORT_LINK_LENGTH = 320
 /** Maximum length of the text that `readLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
 /** Maximum number of bootstrap peers that are written to or read from a link. */
@@ -34,7 +34,7 @@ export type InvitationLink =
  * Builds a link that contains the manifest.
  * @param peers multiaddrs that end with a peer ID
  */
-export function fullLink(manifest: string, peers: readonly string[]): string {
+export function buildFullLink(manifest: string, peers: readonly string[]): string {
   const query = peers
     .slice(0, MAX_PEERS)
     .map((peer) => `peer=${encodeURIComponent(peer).replaceAll('%2F', '/')}`)
@@ -46,10 +46,10 @@ export function fullLink(manifest: string, peers: readonly string[]): string {
  * @param digest SHA-256 of the manifest
  * @returns undefined if the address is too long
  */
-export function shortLink(digest: Uint8Array, peer: string): string | undefined {
+export function buildShortLink(digest: Uint8Array, peer: string): string | undefined {
   const bytes = concat(digest.subarray(0, DIGEST_BYTES), multiaddr(peer).bytes)
   const link = `ASKEE://JOIN/${VERSION}/${base32upper.baseEncode(bytes)}`
-  return link.length > (isNamedWebSocket(peer) ? MAX_CODE_LENGTH : USUAL_CODE_LENGTH) ? undefined : link
+  return link.length > (isNamedWebSocket(peer) ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH) ? undefined : link
 }
 
 /**

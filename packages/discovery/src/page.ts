@@ -10,7 +10,7 @@ const MAX_REDIRECTS = 3
 const PAGE_ADDRESS = /https:\/\/[^\s#<>"]{1,2048}(?=#askee)/i
 
 /** Returns the address of the invitation page in a text that contains `https://…#askee…`. */
-export function findPage(text: string): string | undefined {
+export function findInvitationPageUrl(text: string): string | undefined {
   return PAGE_ADDRESS.exec(text)?.[0]
 }
 

@@ -1,7 +1,7 @@
 import { AskeeError, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
-import { mergeSources, participationLines } from '../src/domains/findings.ts'
+import { extractParticipationLines, mergeSources } from '../src/domains/findings.ts'
 import { isDomainLike, readDomain, unicodeDomain } from '../src/domains/name.ts'
 import { readParticipation, signParticipation } from '../src/domains/participation.ts'
 import { codeOf } from './support.ts'
@@ -161,8 +161,8 @@ describe('merging DNS and website results', () => {
   })
 
   it('DIS-2 treats a non-empty well-known file without participation lines as malformed', () => {
-    expect(participationLines(`# our computers\r\n${mine}\r\n\r\n${theirs}\n`)).toEqual([mine, theirs])
-    expect(participationLines('\n')).toEqual([])
-    expect(codeOf(() => participationLines('<!doctype html>')).code).toBe('domain/malformed')
+    expect(extractParticipationLines(`# our computers\r\n${mine}\r\n\r\n${theirs}\n`)).toEqual([mine, theirs])
+    expect(extractParticipationLines('\n')).toEqual([])
+    expect(codeOf(() => extractParticipationLines('<!doctype html>')).code).toBe('domain/malformed')
   })
 })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { findLink } from '../src/find-link.ts'
-import { fullLink, shortLink } from '../src/link.ts'
+import { buildFullLink, buildShortLink } from '../src/link.ts'
 import { readPicture } from '../src/pictures/index.ts'
 
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
@@ -17,8 +17,10 @@ const manifests = fc
   .tuple(bytes(15), bytes(50, 400), bytes(64))
   .map((parts) => parts.map((part) => Buffer.from(part).toString('base64url')).join('.'))
 const links = fc.oneof(
-  fc.tuple(manifests, fc.subarray(PEERS)).map(([manifest, peers]) => fullLink(manifest, peers)),
-  fc.tuple(bytes(32), fc.constantFrom(...PEERS)).map(([digest, peer]) => shortLink(digest, peer) as string),
+  fc.tuple(manifests, fc.subarray(PEERS)).map(([manifest, peers]) => buildFullLink(manifest, peers)),
+  fc
+    .tuple(bytes(32), fc.constantFrom(...PEERS))
+    .map(([digest, peer]) => buildShortLink(digest, peer) as string),
 )
 const mails = fc
   .record({
@@ -68,7 +70,7 @@ describe('findLink', () => {
   })
 
   it('DIS-4 undoes HTML escaping and quoted-printable encoding', () => {
-    const link = fullLink(`a.b.${'c'.repeat(86)}`, PEERS)
+    const link = buildFullLink(`a.b.${'c'.repeat(86)}`, PEERS)
     expect(findLink(`<a href="${link.replaceAll('&', '&amp;')}">join</a>`)).toBe(link)
     expect(findLink(link.replaceAll('=', '=3D').replace(/.{75}/g, '$&=\r\n'))).toBe(link)
   })

@@ -1,8 +1,8 @@
 import { digestBytes, digestOf, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { reachOf, sortByReach } from '../src/addresses.ts'
-import { fullLink, readLink, shortLink } from '../src/link.ts'
+import { getAddressScope, sortByAddressScope } from '../src/addresses.ts'
+import { buildFullLink, buildShortLink, readLink } from '../src/link.ts'
 import { codeOf } from './support.ts'
 
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
@@ -14,7 +14,7 @@ const DIGEST = digestBytes(digestOf(utf8(MANIFEST)))
 describe('invitation links', () => {
   it('DIS-4 round-trips the manifest and bootstrap peers, ignoring white space', () => {
     const dns = `/dns4/node.example/tcp/443/tls/ws/p2p/${ID}`
-    const link = fullLink(MANIFEST, [PEER, dns])
+    const link = buildFullLink(MANIFEST, [PEER, dns])
     expect(link).toBe(`askee://join/1/${MANIFEST}?peer=${PEER}&peer=${dns}`)
     const opened = { form: 'whole', manifest: MANIFEST, peers: [PEER, dns] }
     expect(readLink(link)).toEqual(opened)
@@ -24,18 +24,18 @@ describe('invitation links', () => {
 
   it('DIS-4 round-trips a short link of under 200 bytes, even with a relay address or in lowercase', () => {
     for (const peer of [PEER, `/ip4/9.9.9.9/tcp/4001/p2p/${RELAY}/p2p-circuit/p2p/${ID}`]) {
-      const code = shortLink(DIGEST, peer) as string
+      const code = buildShortLink(DIGEST, peer) as string
       expect(code).toMatch(/^[A-Z0-9:/]{100,200}$/)
       expect(readLink(code)).toEqual({ form: 'short', digest: DIGEST.subarray(0, 16), peer })
       expect(readLink(code.toLowerCase())).toEqual(readLink(code))
     }
     expect(
-      shortLink(DIGEST, `/dns4/${'a'.repeat(60)}.${'b'.repeat(60)}.example/tcp/1/p2p/${ID}`),
+      buildShortLink(DIGEST, `/dns4/${'a'.repeat(60)}.${'b'.repeat(60)}.example/tcp/1/p2p/${ID}`),
     ).toBeUndefined()
   })
 
   it('DIS-4 gives each kind of invalid link its own error code', () => {
-    const code = shortLink(DIGEST, PEER) as string
+    const code = buildShortLink(DIGEST, PEER) as string
     const wrong: readonly [string, string][] = [
       ['https://example.org/join', 'invitation/not-askee'],
       ['WIFI:S:home;T:WPA;P:secret;;', 'invitation/not-askee'],
@@ -75,7 +75,12 @@ describe('invitation links', () => {
       (ip) => `/ip4/${ip}/tcp/1/p2p/${ID}`,
     )
     const all = [local, home, `/ip6/2606:4700::1/tcp/1/p2p/${ID}`, short] as string[]
-    expect(sortByReach(all)).toEqual([short, all[2], home, local])
-    expect(sortByReach(all).map(reachOf)).toEqual(['internet', 'internet', 'network', 'machine'])
+    expect(sortByAddressScope(all)).toEqual([short, all[2], home, local])
+    expect(sortByAddressScope(all).map(getAddressScope)).toEqual([
+      'internet',
+      'internet',
+      'network',
+      'machine',
+    ])
   })
 })

@@ -4,12 +4,12 @@ import { concat, utf8 } from '@askee/core'
 import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import { describe, expect, it } from 'vitest'
-import { shortLink } from '../src/link.ts'
+import { buildShortLink } from '../src/link.ts'
 import { codePng, codeSvg, codeText, MAX_PICTURE_BYTES, readPicture } from '../src/pictures/index.ts'
 import { codeOf } from './support.ts'
 
 const PEER = '/ip4/192.0.2.1/tcp/41234/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
-const LINK = shortLink(new Uint8Array(32).fill(7), PEER) as string
+const LINK = buildShortLink(new Uint8Array(32).fill(7), PEER) as string
 
 /** Simulates a phone photograph: the code is scaled down, slightly rotated and noisy, on a gray background. */
 function photograph(link: string): Uint8Array {

@@ -16,7 +16,7 @@ import { createLibp2pMesh, type Libp2pMesh } from '@askee/network'
 const ECHO: ProtocolName = '/askee/bench/echo/1'
 const BODY_BYTES = 200
 
-export interface RequestsResult {
+export interface RequestBenchmarkResult {
   /** Number of server processes. The client runs in an additional process. */
   readonly processes: number
   /** Throughput at each concurrency level, summed over all peers. */
@@ -60,7 +60,7 @@ function node(): Libp2pMesh {
 }
 
 /** Measures requests per second between this process and `processes` servers over TCP loopback. */
-export async function benchRequests(processes = 7, requests = 10_000): Promise<RequestsResult> {
+export async function benchRequests(processes = 7, requests = 10_000): Promise<RequestBenchmarkResult> {
   const before = performance.now()
   const asker = node()
   await asker.start()
@@ -86,7 +86,7 @@ export async function benchRequests(processes = 7, requests = 10_000): Promise<R
       await ask(i)
       trips.push(performance.now() - from)
     }
-    const perSecond: RequestsResult['perSecond'][number][] = []
+    const perSecond: RequestBenchmarkResult['perSecond'][number][] = []
     for (const concurrency of [1, 8, 64]) {
       let next = 0
       const cpu = process.cpuUsage()

@@ -4,7 +4,7 @@ import type { PeerId } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
 import { DHT_TIMEOUT_MS, REPLICATION } from './defaults.ts'
-import { findNode, routingTableOf } from './dht-discovery.ts'
+import { findNode, getRoutingTable } from './dht-discovery.ts'
 
 export interface LookupComponents {
   readonly dht: KadDHT
@@ -64,7 +64,7 @@ export async function closestPeers(
 }
 
 function inTable(dht: KadDHT, key: Uint8Array, count: number): PeerId[] {
-  return routingTableOf(dht).closestPeers(sha256(key), { count })
+  return getRoutingTable(dht).closestPeers(sha256(key), { count })
 }
 
 interface Candidate {

@@ -1,7 +1,7 @@
 import { errorText, type Logger, type Timers } from '@askee/core'
 import type { AbortOptions, Connection, Libp2p } from '@libp2p/interface'
 import { withDeadline } from './deadline.ts'
-import { CONNECTION_PING_MS, CONNECTION_PING_TIMEOUT_MS } from './defaults.ts'
+import { CONNECTION_PING_INTERVAL_MS, CONNECTION_PING_TIMEOUT_MS } from './defaults.ts'
 
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
 
@@ -22,7 +22,7 @@ interface Muxer {
  * @returns a function that stops the monitor
  */
 export function monitorConnections(components: ConnectionMonitorComponents): () => void {
-  return components.timers.every(CONNECTION_PING_MS, () => {
+  return components.timers.every(CONNECTION_PING_INTERVAL_MS, () => {
     for (const connection of components.libp2p.getConnections()) void probeConnection(connection, components)
   })
 }

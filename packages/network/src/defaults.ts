@@ -14,7 +14,7 @@ export const DHT_NAMESPACE = 'askee'
 /** Protocol id of the stream that multiplexes small requests. */
 export const REQUEST_PROTOCOL = '/askee/request/1'
 /** Protocol id of the stream for large bodies, which is separate so that they do not delay small requests. */
-export const BULK_PROTOCOL = '/askee/request-bulk/1'
+export const BULK_REQUEST_PROTOCOL = '/askee/request-bulk/1'
 /** Askee's own mDNS service name, so that other libp2p programs on the local network are not dialled. */
 export const MDNS_SERVICE = '_askee._udp.local'
 
@@ -23,7 +23,7 @@ export const MAX_CONNECTIONS = 80
 /** Maximum concurrent dials. More would flood a home router's connection table. */
 export const MAX_PARALLEL_DIALS = 20
 /** Maximum concurrent inbound handshakes. Each costs about 2 ms of CPU. */
-export const MAX_PENDING_INBOUND = 32
+export const MAX_INBOUND_HANDSHAKES = 32
 /** Maximum new connections per second from one address. Allow-listed addresses are exempt. */
 export const INBOUND_CONNECTIONS_PER_SECOND = 5
 /** The node keeps dialling while it has fewer peers than this: gossipsub's mesh degree (D = 6) plus two spares. */
@@ -38,7 +38,7 @@ export const PEER_STORE_WRITE_DELAY_MS = 2 * SECOND_MS
 export const PEER_STORE_FIRST_WRITE_DELAY_MS = 300
 
 /** Default listen addresses: a free port on all interfaces. The chosen port is reused after a restart. */
-export const DEFAULT_LISTEN = ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'] as const
+export const DEFAULT_LISTEN_ADDRESSES = ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'] as const
 /** Maximum size of the peer store file, for both writing and reading. */
 export const MAX_PEER_STORE_BYTES = 64 * MIB
 /** Space in the peer store file for this node's own records. If they exceed it, only the newest are saved. */
@@ -49,21 +49,21 @@ export const MAX_PEER_ENTRY_BYTES = 16 * KIB
 /** Interval at which the peer manager redials missing peers. */
 export const REDIAL_INTERVAL_MS = 5 * SECOND_MS
 /** Initial backoff after a failed dial. It doubles on each failure. */
-export const REDIAL_BASE_MS = 2 * SECOND_MS
+export const INITIAL_REDIAL_BACKOFF_MS = 2 * SECOND_MS
 /** Maximum dial backoff. A peer that was offline overnight is found again within this time. */
-export const REDIAL_MAX_MS = 10 * MINUTE_MS
+export const MAX_REDIAL_BACKOFF_MS = 10 * MINUTE_MS
 /** Maximum peers dialled in one redial round. */
 export const REDIALS_PER_ROUND = 5
 /** Timeout of a dial, including name resolution and the handshake. */
 export const DIAL_TIMEOUT_MS = 10 * SECOND_MS
 /** If a timer fires this late, the machine is assumed to have been asleep. */
-export const SLEEP_GAP_MS = 20 * SECOND_MS
+export const SLEEP_DETECTION_THRESHOLD_MS = 20 * SECOND_MS
 /** After the machine wakes from sleep, a connection that does not answer a ping within this time is considered dead. */
 export const WAKE_PING_TIMEOUT_MS = 5 * SECOND_MS
 /** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
-export const CONNECTION_PING_MS = 20 * SECOND_MS
+export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND_MS
 /** Interval of yamux's keep-alive pings. It is so long that in practice only the first is sent. */
-export const MUXER_PING_MS = DAY_MS
+export const MUXER_PING_INTERVAL_MS = DAY_MS
 /** Timeout of a connection's ping, long enough to tolerate a stall on a busy machine. */
 export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND_MS
 
@@ -71,7 +71,7 @@ export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND_MS
  * Interval of DHT self-queries, long enough to all but disable them. With kad-dht's default (1 s, then 5 min), 294
  * dials grew into 2,014 connections.
  */
-export const SELF_QUERY_MS = HOUR_MS
+export const DHT_SELF_QUERY_INTERVAL_MS = HOUR_MS
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
 export const REPLICATION = 20
 /** Timeout of a whole DHT operation. */
@@ -84,7 +84,7 @@ export const MAX_STORED_RECORDS = 4096
 export const MAX_RECORDS_PER_OWNER = 64
 /** Rate limit for DHT messages per peer. A lookup queries a peer two or three times. */
 export const DHT_REQUESTS_PER_SECOND = 50
-export const DHT_BURST = 500
+export const DHT_REQUEST_BURST = 500
 /**
  * Rate limit for DHT puts per peer. Each put costs up to three signature checks of 0.1 ms. The burst allows for a node
  * that republishes all its records at start-up.
@@ -93,13 +93,13 @@ export const DHT_PUTS_PER_SECOND = 5
 export const DHT_PUT_BURST = 2 * MAX_RECORDS_PER_OWNER
 /** A record is dropped if its owner has not republished it within this time. kad-dht only checks this on read. */
 export const RECORD_TTL_MS = 48 * HOUR_MS
-/** Minimum age at which a record is republished. The age is random up to `REPUBLISH_MAX_MS`, to spread the load. */
-export const REPUBLISH_MIN_MS = 12 * HOUR_MS
-export const REPUBLISH_MAX_MS = 22 * HOUR_MS
+/** Minimum age at which a record is republished. The age is random up to `MAX_REPUBLISH_INTERVAL_MS`, to spread the load. */
+export const MIN_REPUBLISH_INTERVAL_MS = 12 * HOUR_MS
+export const MAX_REPUBLISH_INTERVAL_MS = 22 * HOUR_MS
 /** Interval at which expired records are removed and due records are republished. */
 export const RECORD_MAINTENANCE_INTERVAL_MS = HOUR_MS
 /** Delay before the first record maintenance, so that peers have been found by then. */
-export const FIRST_RECORD_MAINTENANCE_MS = 2 * MINUTE_MS
+export const RECORD_MAINTENANCE_INITIAL_DELAY_MS = 2 * MINUTE_MS
 
 /** Default request timeout, from the call to the response. */
 export const REQUEST_TIMEOUT_MS = 10 * SECOND_MS
@@ -112,7 +112,7 @@ export const MAX_FRAME_BYTES = 64 * MIB + KIB
 /** Larger bodies use the bulk stream. At 100 Mbit/s, a body of 64 KiB delays other requests by 5 ms. */
 export const BULK_THRESHOLD_BYTES = 64 * KIB
 /** A stream stops reading requests while more than this many response bytes are unsent. */
-export const WRITE_BACKLOG_BYTES = 2 * MIB
+export const MAX_WRITE_BACKLOG_BYTES = 2 * MIB
 /** Maximum concurrent requests handled per stream, across all protocols. */
 export const MAX_CONCURRENT_REQUESTS = 1024
 /** Maximum bytes of one peer's requests being received or handled. A single larger request is still admitted. */
@@ -120,30 +120,30 @@ export const MAX_PEER_INBOUND_BYTES = 16 * MIB
 /** Maximum bytes of all peers' requests being received or handled, sized for a laptop. */
 export const MAX_INBOUND_BYTES = 256 * MIB
 /** Request bytes that each peer may use even at `MAX_INBOUND_BYTES`, so that a few peers cannot starve the rest. */
-export const GUARANTEED_INBOUND_BYTES = 2 * MIB
+export const GUARANTEED_PEER_INBOUND_BYTES = 2 * MIB
 /** A partial frame must complete within this time, plus its transfer time on the slowest supported link. */
 export const FRAME_TIMEOUT_MS = 20 * SECOND_MS
 /** Bandwidth of the slowest supported link: 128 kbit/s. */
-export const SLOWEST_BYTES_PER_SECOND = 16 * KIB
+export const MIN_LINK_BYTES_PER_SECOND = 16 * KIB
 /** Maximum request streams per connection: one for small bodies, one for bulk, and a replacement for each. */
 export const MAX_REQUEST_STREAMS = 4
 
 /** Penalty points at which a peer is disconnected and blocked. */
-export const OFFENCE_LIMIT = 100
+export const PENALTY_BAN_THRESHOLD = 100
 /** Penalty points forgiven per second: the cost of 20 rate-limited requests, or a sixth of a malformed frame. */
-export const OFFENCE_DECAY_PER_SECOND = 5
+export const PENALTY_DECAY_PER_SECOND = 5
 /** Penalty for a malformed frame. Four in quick succession block the peer. */
-export const OFFENCE_MALFORMED = 30
+export const PENALTY_MALFORMED_FRAME = 30
 /** Penalty for an oversized response, or for a block that does not match its digest. */
-export const OFFENCE_BAD_RESPONSE = 30
+export const PENALTY_BAD_RESPONSE = 30
 /** Penalty for a request over the rate limit. A burst of about 400, or a sustained 100 per second, blocks the peer. */
-export const OFFENCE_OVER_RATE = 0.25
+export const PENALTY_OVER_RATE_LIMIT = 0.25
 /** Penalty for a chunk request over the byte limit. With Askee's 200 ms retry delay, it never accumulates. */
-export const OFFENCE_OVER_BYTES = 0.05
+export const PENALTY_OVER_BYTE_LIMIT = 0.05
 /**
  * Penalty for an oversized request or an unsupported protocol. It is low because older versions send a few of these.
  */
-export const OFFENCE_REFUSED = 2
+export const PENALTY_REFUSED_REQUEST = 2
 export const PEER_BAN_MS = 10 * MINUTE_MS
 /** Maximum number of blocked peers tracked. */
 export const MAX_BLOCKED_PEERS = 4096
@@ -161,7 +161,7 @@ export const BLOCK_CHUNK_BYTES = MIB
 /** Default limit on the size of a fetched block. */
 export const DEFAULT_MAX_BLOCK_BYTES = 64 * MIB
 /** Hard limit on the size of a block, equal to the largest allowed task output. */
-export const LARGEST_BLOCK_BYTES = 1024 * MIB
+export const HARD_MAX_BLOCK_BYTES = 1024 * MIB
 /** Concurrent chunk requests per block. */
 export const BLOCK_PIPELINE_DEPTH = 4
 /** Concurrent chunk requests per peer, across all blocks. */
@@ -171,8 +171,8 @@ export const BLOCK_CHUNK_TIMEOUT_MS = 30 * SECOND_MS
 /** How long one chunk is retried while the provider keeps rate-limiting it. */
 export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE_MS
 /** Initial backoff after a rate-limited chunk request. It doubles on each retry. */
-export const BLOCK_RETRY_MS = 200
-export const BLOCK_RETRY_MAX_MS = 4 * SECOND_MS
+export const INITIAL_BLOCK_BACKOFF_MS = 200
+export const MAX_BLOCK_BACKOFF_MS = 4 * SECOND_MS
 /** Maximum average rate of block data served to one peer. It only stops floods; consents limit the bandwidth. */
 export const BLOCK_BYTES_PER_SECOND = 256 * MIB
 /** Burst size for block data served to one peer. */

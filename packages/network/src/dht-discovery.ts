@@ -93,7 +93,7 @@ interface DhtTable {
 }
 
 /** Returns kad-dht's routing table, which is not part of its public interface. */
-export function routingTableOf(dht: KadDHT): DhtTable {
+export function getRoutingTable(dht: KadDHT): DhtTable {
   return (dht as unknown as { routingTable: DhtTable }).routingTable
 }
 

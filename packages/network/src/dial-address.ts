@@ -1,13 +1,13 @@
 import { AskeeError, type NodeId, type Timers } from '@askee/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import type { FirstPeers } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
 import { DIAL_TIMEOUT_MS } from './defaults.ts'
 import { explainDialFailure } from './dial-failures.ts'
-import type { FirstPeers } from './first-peers.ts'
 import type { TrustedAddresses } from './gater.ts'
 import type { PeerManager } from './peer-manager.ts'
-import { isRelayed, peerIn } from './reach/addresses.ts'
+import { getTargetPeerId, isRelayed } from './reach/addresses.ts'
 
 interface DialComponents {
   readonly libp2p: Libp2p
@@ -32,11 +32,11 @@ export async function dialAddress(
   try {
     target = multiaddr(address)
     trusted.addAddress(target)
-    const peer = peerIn(target)
+    const peer = getTargetPeerId(target)
     // libp2p would give both hops a single dial timeout, and try the relay's other addresses first.
     if (isRelayed(target) && !libp2p.getPeers().some((connected) => connected.toString() === peer)) {
       const relay = target.decapsulate('/p2p-circuit')
-      if (libp2p.peerId.toString() !== peerIn(relay)) await dial(relay)
+      if (libp2p.peerId.toString() !== getTargetPeerId(relay)) await dial(relay)
     }
     const { remotePeer } = await dial(target)
     await peerManager.pin(remotePeer)

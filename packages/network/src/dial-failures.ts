@@ -1,8 +1,8 @@
-import { ConnectError, type DialCause } from './transports/connect-error.ts'
+import { ConnectError, type DialFailureCause } from './transports/connect-error.ts'
 
 /** A failed dial, explained for the user. */
 export interface DialFailure {
-  readonly cause: DialCause
+  readonly cause: DialFailureCause
   /** What happened, as a clause without a final period. */
   readonly error: string
   /** What the user can do, in full sentences. */
@@ -11,7 +11,7 @@ export interface DialFailure {
 
 const PORT_443 = 'ask for the address of a relay on port 443'
 
-const REMEDIES: Readonly<Record<DialCause, string>> = {
+const REMEDIES: Readonly<Record<DialFailureCause, string>> = {
   'name-not-found':
     'Check the spelling and your connection. If this network requires a proxy, start the agent with HTTPS_PROXY set.',
   'no-route':
@@ -40,7 +40,7 @@ const REMEDIES: Readonly<Record<DialCause, string>> = {
 }
 
 /** Patterns for the code, name and message of errors from Node and libp2p. The first match wins. */
-const PATTERNS: readonly (readonly [RegExp, DialCause, string])[] = [
+const PATTERNS: readonly (readonly [RegExp, DialFailureCause, string])[] = [
   [/ENOTFOUND|EAI_AGAIN|ENODATA/, 'name-not-found', 'the name was not found'],
   [/ENETUNREACH|EHOSTUNREACH|EADDRNOTAVAIL|EACCES|EPERM/, 'no-route', 'there is no route to this address'],
   [/ECONNREFUSED/, 'refused', 'the connection was refused'],
@@ -80,12 +80,12 @@ export function explainDialFailure(thrown: unknown): DialFailure {
   return failure(cause, /^[A-Z_]+$/.test(code) && cause !== 'timeout' ? `${text} (${code})` : text)
 }
 
-function failure(cause: DialCause, error: string): DialFailure {
+function failure(cause: DialFailureCause, error: string): DialFailure {
   return { cause, error, remedy: REMEDIES[cause] }
 }
 
 /** The connection state of a bootstrap peer, or of a peer that the user dialled, such as through an invitation. */
-export type FirstPeer = { readonly address: string } & (
+export type BootstrapPeerStatus = { readonly address: string } & (
   | { readonly state: 'connected' | 'connecting' }
   | ({ readonly state: 'failed' } & DialFailure)
 )

@@ -1,7 +1,7 @@
 import { AskeeError, errorText } from '@askee/core'
 
 /** Converts a failed dial or stream into a mesh error. */
-export function dialError(to: string, error: unknown): AskeeError {
+export function toDialError(to: string, error: unknown): AskeeError {
   if (error instanceof AskeeError) return error
   if (error instanceof Error && error.name === 'UnsupportedProtocolError') {
     return new AskeeError(
@@ -22,7 +22,7 @@ export function dialError(to: string, error: unknown): AskeeError {
 const MESH_REFUSALS = ['mesh/unsupported-protocol', 'mesh/too-large', 'mesh/rate-limited']
 
 /** Converts a refusal frame into an error. Mesh codes pass through; a handler's code is wrapped in `mesh/refused`. */
-export function refusedError(
+export function refusalToError(
   to: string,
   protocol: string,
   origin: 'mesh' | 'handler',

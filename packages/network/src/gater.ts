@@ -1,8 +1,8 @@
 import type { NodeId } from '@askee/core'
 import type { ConnectionGater, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import type { Offences } from './offences.ts'
-import { peerIn } from './reach/addresses.ts'
+import type { Offences } from './peer-penalties.ts'
+import { getTargetPeerId } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
 /** Maximum trusted addresses and peers. A hostile host on the local network could announce any number. */
@@ -48,7 +48,7 @@ export function connectionGater(
     network === 'public' && mayBePrivate(address) && !trusted.allows(address, peer)
   return {
     denyDialPeer: blocked,
-    denyDialMultiaddr: (address) => unwanted(address, peerIn(address)),
+    denyDialMultiaddr: (address) => unwanted(address, getTargetPeerId(address)),
     denyInboundEncryptedConnection: blocked,
     denyInboundRelayReservation: blocked,
     denyInboundRelayedConnection: (_relay, remote) => blocked(remote),

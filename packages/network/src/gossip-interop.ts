@@ -29,7 +29,7 @@ interface GossipSubInternals {
  * Other implementations advertise messages by the default ids. Otherwise gossipsub would request such a message
  * repeatedly, and lower an honest peer's score for not delivering it.
  */
-export class DefaultMessageIds {
+export class DefaultMessageIdTracker {
   #internals: GossipSubInternals | undefined
 
   attach(pubsub: GossipSub, internals: GossipSubInternals): void {
@@ -67,7 +67,10 @@ function defaultIds(from: Uint8Array, seqno: Uint8Array): string[] {
  * accepts 1 MiB per RPC, older Askee nodes one maximum-size message, and both ignore a peer that sends more.
  * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
  */
-export function withInterop<T extends GossipSub>(pubsub: T, messageIds: DefaultMessageIds): T {
+export function patchGossipForInterop<T extends GossipSub>(
+  pubsub: T,
+  messageIds: DefaultMessageIdTracker,
+): T {
   const internals = pubsub as unknown as GossipSubInternals
   const send = internals.sendRpc?.bind(pubsub)
   if (send === undefined || internals.gossipTracer === undefined || internals.seenCache === undefined) {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { TopicName, TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
-import { DefaultMessageIds, withInterop } from './gossip-interop.ts'
+import { DefaultMessageIdTracker, patchGossipForInterop } from './gossip-interop.ts'
 import { scoring } from './scoring.ts'
 
 const MESSAGE_ID_BYTES = 20
@@ -11,7 +11,7 @@ const IWANT_TIMEOUT_MS = 30_000
 
 /** Creates the gossipsub service, overriding its unsafe defaults. */
 export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): ReturnType<typeof gossipsub> {
-  const messageIds = new DefaultMessageIds()
+  const messageIds = new DefaultMessageIdTracker()
   const create = gossipsub({
     globalSignaturePolicy: StrictSign,
     // Without it every duplicate is verified before it is recognized: 2.5 times the CPU.
@@ -31,7 +31,7 @@ export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): Retur
     gossipsubIWantFollowupMs: IWANT_TIMEOUT_MS,
     ...scoring(topics),
   })
-  return (components) => withInterop(create(components), messageIds)
+  return (components) => patchGossipForInterop(create(components), messageIds)
 }
 
 type Bytes = Uint8Array | undefined | null

@@ -12,7 +12,7 @@ import {
 } from '@askee/core'
 import type { GossipSub, GossipsubMessage, Message, TopicValidatorResult } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_BYTES } from './defaults.ts'
-import { TokenBuckets } from './limits.ts'
+import { PeerRateLimiter } from './limits.ts'
 
 /** gossipsub internals that are not part of its public interface. */
 type GossipSubInternals = GossipSub & {
@@ -26,7 +26,7 @@ export class Gossip {
   readonly #logger: Logger
   readonly #self: NodeId
   readonly #listeners = new Map<TopicName, Set<(message: GossipMessage) => void>>()
-  readonly #authors = new Map<TopicName, TokenBuckets>()
+  readonly #authors = new Map<TopicName, PeerRateLimiter>()
   #pubsub: GossipSubInternals | undefined
 
   constructor(self: NodeId, topics: ReadonlyMap<TopicName, TopicRules>, clock: Clock, logger: Logger) {
@@ -36,7 +36,7 @@ export class Gossip {
     for (const [topic, rules] of topics) {
       const { maxBytes } = rules
       const bucket = authorRateLimit(rules)
-      if (bucket !== undefined) this.#authors.set(topic, new TokenBuckets(bucket, clock))
+      if (bucket !== undefined) this.#authors.set(topic, new PeerRateLimiter(bucket, clock))
       if (maxBytes > MAX_GOSSIP_BYTES) {
         throw new AskeeError(
           'mesh/too-large',

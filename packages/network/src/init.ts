@@ -13,7 +13,7 @@ import type {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { BlockThrottle } from './blocks/serving.ts'
-import type { FirstPeer } from './dial-failures.ts'
+import type { BootstrapPeerStatus } from './dial-failures.ts'
 import type { ListenFailure } from './listen-failures.ts'
 import type { MeshStorage } from './sealed-file.ts'
 import type { ProxySettings } from './transports/proxy-settings.ts'
@@ -30,7 +30,7 @@ export interface Libp2pMeshComponents {
 export type Switch = 'on' | 'off'
 
 /** A candidate relay, as passed to `chooseRelays`. */
-export interface RelayPath {
+export interface RelayCandidate {
   readonly node: NodeId
   /** Round-trip time to the relay, or null if it has not been measured. */
   readonly latency: Milliseconds | null
@@ -85,9 +85,9 @@ export interface Libp2pMeshInit {
    * @param taken relays already in use for this purpose; the selected ones should not share their network
    */
   readonly chooseRelays?: (
-    known: readonly RelayPath[],
+    known: readonly RelayCandidate[],
     count: number,
-    taken?: readonly RelayPath[],
+    taken?: readonly RelayCandidate[],
   ) => readonly NodeId[]
   /** Port mapping by UPnP. Default: on in public networks, off in local ones. */
   readonly upnp?: Switch
@@ -126,7 +126,7 @@ export interface Libp2pMesh extends Mesh {
    */
   listenFailures?(): readonly ListenFailure[]
   /** Returns the connection state of each bootstrap or explicitly dialled peer, with the cause of any failure. */
-  firstPeers?(): readonly FirstPeer[]
+  firstPeers?(): readonly BootstrapPeerStatus[]
 }
 
 /** Totals of a node's outgoing requests and their responses since it started. Incoming requests are not counted. */

@@ -21,35 +21,35 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Datastore } from 'interface-datastore'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
 import {
-  DEFAULT_LISTEN,
+  DEFAULT_LISTEN_ADDRESSES,
   DHT_MESSAGE_TIMEOUT_MS,
   DHT_PROTOCOL,
+  DHT_SELF_QUERY_INTERVAL_MS,
   DIAL_TIMEOUT_MS,
   INBOUND_CONNECTIONS_PER_SECOND,
   MAX_CONNECTIONS,
+  MAX_INBOUND_HANDSHAKES,
   MAX_PARALLEL_DIALS,
-  MAX_PENDING_INBOUND,
   MAX_RELAY_RESERVATIONS,
   MDNS_SERVICE,
-  MUXER_PING_MS,
+  MUXER_PING_INTERVAL_MS,
   PEER_RETENTION_MS,
   RELAY_DATA_LIMIT_BYTES,
   RELAY_DURATION_LIMIT_MS,
   REPLICATION,
-  SELF_QUERY_MS,
 } from './defaults.ts'
 import { fastNoise } from './fast-noise.ts'
 import { gossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
-import { dialOrder, isRelayed, lacksRelayHost } from './reach/addresses.ts'
+import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import {
-  withDirectFirst,
+  withDirectConnectionsFirst,
   withForcedDials,
+  withoutDhtPings,
   withoutHostlessAddresses,
-  withoutPings,
 } from './reach/libp2p-workarounds.ts'
-import { recordValidation } from './records/validator.ts'
+import { createRecordValidators } from './records/validator.ts'
 import { isNamedWebSocket, mayBePrivate } from './special-addresses.ts'
 import type { DialPolicy } from './transports/dial-options.ts'
 import { tcpTransport } from './transports/tcp.ts'
@@ -103,7 +103,7 @@ export function usesRelays({ relayClient, network }: Libp2pMeshInit): boolean {
 }
 
 /** Builds the libp2p options: enabled transports and services, and their limits. */
-export async function nodeOptions(
+export async function buildLibp2pOptions(
   components: NodeComponents,
   init: Libp2pMeshInit,
 ): Promise<Libp2pOptions<AskeeServices>> {
@@ -131,7 +131,7 @@ export async function nodeOptions(
     logger: quietLogger(),
     nodeInfo: { name: 'askee', version: '1' },
     addresses: {
-      listen: [...(init.listen ?? DEFAULT_LISTEN), ...(direct === undefined ? [] : ['/webrtc'])],
+      listen: [...(init.listen ?? DEFAULT_LISTEN_ADDRESSES), ...(direct === undefined ? [] : ['/webrtc'])],
       announceFilter: (addresses) =>
         addresses.filter((address) =>
           isRelayed(address)
@@ -145,7 +145,7 @@ export async function nodeOptions(
       reportingBindErrors(webSocketTransport(dialPolicy, init.tls), onListenError),
       ...(relayClient || on(init.relayServer, false)
         ? [
-            withDirectFirst(
+            withDirectConnectionsFirst(
               withoutHostlessAddresses(circuitRelayTransport({ discoveryFilter: NO_DISCOVERY })),
             ),
           ]
@@ -154,7 +154,7 @@ export async function nodeOptions(
     ],
     connectionEncrypters: [fastNoise],
     // yamux needs one ping of its own to size its window. After that, `monitorConnections` sends the pings.
-    streamMuxers: [yamux({ keepAliveInterval: MUXER_PING_MS })],
+    streamMuxers: [yamux({ keepAliveInterval: MUXER_PING_INTERVAL_MS })],
     peerDiscovery: on(init.mdns, true) ? [multicast(components.onMulticast, init.mdnsPort)] : [],
     peerStore: { maxAddressAge: PEER_RETENTION_MS, maxPeerAge: PEER_RETENTION_MS },
     // connection-monitor.ts does this more cheaply.
@@ -162,11 +162,11 @@ export async function nodeOptions(
     connectionManager: {
       maxConnections: init.maxConnections ?? MAX_CONNECTIONS,
       maxParallelDials: MAX_PARALLEL_DIALS,
-      maxIncomingPendingConnections: MAX_PENDING_INBOUND,
+      maxIncomingPendingConnections: MAX_INBOUND_HANDSHAKES,
       inboundConnectionThreshold: INBOUND_CONNECTIONS_PER_SECOND,
       dialTimeout: DIAL_TIMEOUT_MS,
       allow: [...(init.allowInbound ?? [])],
-      addressSorter: dialOrder(init.chooseRelays),
+      addressSorter: createDialComparator(init.chooseRelays),
       // A relay often has two addresses. If it stalls both dials, there is still time to try the other relay.
       addressDialTimeout: Math.floor(DIAL_TIMEOUT_MS / 3),
       // `PeerManager` reconnects. libp2p's own logic gives up after its retries and drops the keep-alive tag.
@@ -190,24 +190,24 @@ export async function nodeOptions(
         },
       }),
       pubsub: gossipService(components.topics),
-      dht: withoutPings(
+      dht: withoutDhtPings(
         kadDHT({
           protocol: DHT_PROTOCOL,
           kBucketSize: REPLICATION,
-          querySelfInterval: SELF_QUERY_MS,
-          initialQuerySelfInterval: SELF_QUERY_MS,
+          querySelfInterval: DHT_SELF_QUERY_INTERVAL_MS,
+          initialQuerySelfInterval: DHT_SELF_QUERY_INTERVAL_MS,
           allowQueryWithZeroPeers: true,
           peerInfoMapper: open ? removePrivateAddressesMapper : passthroughMapper,
           networkDialTimeout: { minTimeout: DHT_MESSAGE_TIMEOUT_MS, maxTimeout: DHT_MESSAGE_TIMEOUT_MS },
           ...(dht === 'automatic' ? {} : { clientMode: dht === 'client' }),
-          ...recordValidation(components.clock),
+          ...createRecordValidators(components.clock),
         }),
       ),
       ...(on(init.autonat, open) ? { autonat: withForcedDials(autoNAT()) } : {}),
       ...(upnp === undefined ? {} : { upnp }),
       ...(on(init.relayServer, false)
         ? {
-            relay: withDirectFirst(
+            relay: withDirectConnectionsFirst(
               circuitRelayServer({
                 reservations: {
                   maxReservations: MAX_RELAY_RESERVATIONS,
@@ -224,7 +224,7 @@ export async function nodeOptions(
 
 /** Creates a libp2p node without starting it. */
 export async function createNode(components: NodeComponents, init: Libp2pMeshInit): Promise<AskeeNode> {
-  return createLibp2p({ ...(await nodeOptions(components, init)), start: false })
+  return createLibp2p({ ...(await buildLibp2pOptions(components, init)), start: false })
 }
 
 /** Wraps a transport to report failed binds, which libp2p discards when it is configured to tolerate them. */

@@ -10,19 +10,19 @@ import {
 /** Maximum peers tracked per limiter. An evicted peer starts again with a full bucket. */
 const MAX_TRACKED_PEERS = 4096
 
-export interface BucketSize {
+export interface TokenBucketOptions {
   readonly perSecond: number
   /** Bucket capacity, which is also the initial number of tokens. */
   readonly burst: number
 }
 
 /** Rate-limits peers with one token bucket each. */
-export class TokenBuckets {
-  readonly #size: BucketSize
+export class PeerRateLimiter {
+  readonly #size: TokenBucketOptions
   readonly #clock: Clock
   readonly #buckets = new BoundedMap<NodeId, TakeTokens>(MAX_TRACKED_PEERS)
 
-  constructor(size: BucketSize, clock: Clock) {
+  constructor(size: TokenBucketOptions, clock: Clock) {
     this.#size = size
     this.#clock = clock
   }

@@ -10,14 +10,14 @@ export interface ListenFailure {
 }
 
 /** Matches a TCP or WebSocket multiaddr and captures its family, host and port. */
-export const TCP_ADDRESS = /^\/(ip4|ip6)\/([^/]+)\/tcp\/(\d+)(?:\/ws|\/wss|\/tls\/ws)?$/
+export const TCP_ADDRESS_PATTERN = /^\/(ip4|ip6)\/([^/]+)\/tcp\/(\d+)(?:\/ws|\/wss|\/tls\/ws)?$/
 
 function failure(address: string, cause: ListenFailure['cause'], reason: string): ListenFailure {
   return { address, cause, message: `cannot listen at ${address}: ${reason}.` }
 }
 
 /** Explains a failed bind. Returns undefined for the default address `::` on a machine without IPv6. */
-export function bindFailure(address: string, error: unknown): ListenFailure | undefined {
+export function explainBindFailure(address: string, error: unknown): ListenFailure | undefined {
   const [, , host = '', , port = ''] = address.split('/')
   const { code } = error as NodeJS.ErrnoException
   switch (code) {
@@ -47,7 +47,7 @@ export function bindFailure(address: string, error: unknown): ListenFailure | un
 }
 
 /** Builds the listen failure for an address that no enabled transport supports. */
-export function unsupportedAddress(address: string): ListenFailure {
+export function unsupportedAddressFailure(address: string): ListenFailure {
   return failure(
     address,
     'unsupported',
@@ -71,9 +71,9 @@ export function probePort(port: number, host: string): Promise<Error | undefined
 export async function assertFixedPortsFree(listen: readonly string[]): Promise<void> {
   const failures: ListenFailure[] = []
   for (const address of listen) {
-    const [, , host = '', port = '0'] = TCP_ADDRESS.exec(address) ?? []
+    const [, , host = '', port = '0'] = TCP_ADDRESS_PATTERN.exec(address) ?? []
     const error = port === '0' ? undefined : await probePort(Number(port), host)
-    const failed = error && bindFailure(address, error)
+    const failed = error && explainBindFailure(address, error)
     if (failed !== undefined) failures.push(failed)
   }
   const [first] = failures

@@ -1,6 +1,6 @@
 import { decode, encode, errorText, type Logger, type Random } from '@askee/core'
 import { z } from 'zod'
-import { probePort, TCP_ADDRESS } from './listen-failures.ts'
+import { probePort, TCP_ADDRESS_PATTERN } from './listen-failures.ts'
 import { type MeshStorage, SealedFile } from './sealed-file.ts'
 
 const port = z.number().int().min(1).max(65_535)
@@ -30,7 +30,7 @@ export class ListeningPorts {
   async restore(listen: readonly string[]): Promise<string[]> {
     const saved = await this.#read()
     // Ports that this node's other addresses are about to bind only appear to be free.
-    const taken = listen.map((address) => Number(TCP_ADDRESS.exec(address)?.[3] ?? 0))
+    const taken = listen.map((address) => Number(TCP_ADDRESS_PATTERN.exec(address)?.[3] ?? 0))
     const addresses: string[] = []
     for (const address of listen) {
       const [, family, host = ''] = ANY_PORT.exec(address) ?? []
@@ -47,7 +47,7 @@ export class ListeningPorts {
   async save(listening: readonly string[]): Promise<void> {
     const ports: Ports = {}
     for (const address of listening) {
-      const [, family, , number] = TCP_ADDRESS.exec(address) ?? []
+      const [, family, , number] = TCP_ADDRESS_PATTERN.exec(address) ?? []
       if (family !== undefined && !/wss?$/.test(address)) ports[family as Family] ??= Number(number)
     }
     try {

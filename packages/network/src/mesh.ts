@@ -12,11 +12,11 @@ import {
   type SignedRecord,
   type TopicName,
 } from '@askee/core'
-import type { FirstPeer } from './dial-failures.ts'
+import type { BootstrapPeerStatus } from './dial-failures.ts'
 import { Gossip } from './gossip.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, RequestStats } from './init.ts'
 import type { ListenFailure } from './listen-failures.ts'
-import { Offences } from './offences.ts'
+import { Offences } from './peer-penalties.ts'
 import { ADDRESSES_TOPIC, addressesRules } from './reach/addresses-topic.ts'
 import { RequestDispatcher } from './requests/serving.ts'
 import type { RunningMesh } from './running.ts'
@@ -82,7 +82,7 @@ class MeshOverLibp2p implements Libp2pMesh {
     return this.#running?.listenFailures ?? []
   }
 
-  firstPeers(): readonly FirstPeer[] {
+  firstPeers(): readonly BootstrapPeerStatus[] {
     return this.#running?.firstPeers.list(new Set(this.peers())) ?? []
   }
 

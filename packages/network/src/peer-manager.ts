@@ -10,19 +10,19 @@ import {
 } from '@askee/core'
 import { KEEP_ALIVE, type Libp2p, type PeerId } from '@libp2p/interface'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
+import type { FirstPeers } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
 import {
   DIAL_TIMEOUT_MS,
+  INITIAL_REDIAL_BACKOFF_MS,
+  MAX_REDIAL_BACKOFF_MS,
   MAX_STORED_PEERS,
-  REDIAL_BASE_MS,
-  REDIAL_MAX_MS,
   REDIALS_PER_ROUND,
-  SLEEP_GAP_MS,
+  SLEEP_DETECTION_THRESHOLD_MS,
   WAKE_PING_TIMEOUT_MS,
 } from './defaults.ts'
-import type { FirstPeers } from './first-peers.ts'
-import { type KnownPeers, peerKey, peerOf } from './known-peers.ts'
-import { dialOrder, peerIn } from './reach/addresses.ts'
+import { type KnownPeers, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
+import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
 
 /** Peer store tag of pinned peers, which are never pruned and always redialled. */
 const PINNED_TAG = `${KEEP_ALIVE}-askee`
@@ -105,7 +105,7 @@ export class PeerManager {
     const elapsed = clock.monotonic() - this.#monotonic
     this.#wall += wall
     this.#monotonic += elapsed
-    const slept = Math.max(wall, elapsed) > this.#init.period + SLEEP_GAP_MS
+    const slept = Math.max(wall, elapsed) > this.#init.period + SLEEP_DETECTION_THRESHOLD_MS
     const interfaces = interfaceAddresses()
     const moved = interfaces !== this.#interfaces
     this.#interfaces = interfaces
@@ -152,24 +152,24 @@ export class PeerManager {
     const connected = new Set(connections.map(({ remotePeer }) => remotePeer.toString()))
     const due = (name: string): boolean => (this.#backoffs.get(name)?.notBefore ?? 0) <= clock.monotonic()
     const bootstrap = this.#init.bootstrap.filter((address) => {
-      const peer = peerIn(address)
+      const peer = getTargetPeerId(address)
       return due(address.toString()) && (peer === undefined || !connected.has(peer))
     })
     for (const { direction, remotePeer } of connections) {
       if (direction === 'outbound') known.reached(remotePeer, clock.now())
     }
-    const named = new Set(this.#init.bootstrap.map(peerIn))
+    const named = new Set(this.#init.bootstrap.map(getTargetPeerId))
     const wanted = (peer: PeerId): boolean => {
       const name = peer.toString()
       return !connected.has(name) && !named.has(name) && due(name)
     }
     const { kept, reached, advertised } = known.entries()
-    const lost = kept.map(peerOf).filter(wanted)
+    const lost = kept.map(peerIdFromDatastoreKey).filter(wanted)
     const missing = Math.max(0, this.#init.minimumPeers - connected.size - lost.length)
     // Skip decoding and reading entries when no peers are missing.
     const others = missing === 0 ? [] : [...shuffled(reached, random), ...shuffled(advertised, random)]
     const more = await this.#dialable(
-      others.slice(0, LOOKUPS_PER_ROUND).map(peerOf).filter(wanted),
+      others.slice(0, LOOKUPS_PER_ROUND).map(peerIdFromDatastoreKey).filter(wanted),
       Math.min(missing, REDIALS_PER_ROUND),
     )
     if (missing === 0) this.#discoveryBackoff.failures = 0
@@ -185,7 +185,7 @@ export class PeerManager {
   async #askForPeers(): Promise<void> {
     const { clock, discoverPeers, logger } = this.#components
     if (clock.monotonic() < this.#discoveryBackoff.notBefore) return
-    const wait = Math.min(REDIAL_MAX_MS, this.#init.period * 2 ** this.#discoveryBackoff.failures)
+    const wait = Math.min(MAX_REDIAL_BACKOFF_MS, this.#init.period * 2 ** this.#discoveryBackoff.failures)
     this.#discoveryBackoff.failures++
     this.#discoveryBackoff.notBefore = clock.monotonic() + wait
     try {
@@ -210,10 +210,10 @@ export class PeerManager {
   async #reportedAddress(target: PeerId | Multiaddr): Promise<Multiaddr | undefined> {
     if (isMultiaddr(target)) return target
     const { libp2p, known } = this.#components
-    if (!known.priority(peerKey(target)).kept) return undefined
+    if (!known.priority(peerDatastoreKey(target)).kept) return undefined
     const { addresses } = await libp2p.peerStore.get(target).catch(() => ({ addresses: [] }))
-    const address = addresses.toSorted(dialOrder())[0]?.multiaddr
-    return address === undefined || peerIn(address) === target.toString()
+    const address = addresses.toSorted(createDialComparator())[0]?.multiaddr
+    return address === undefined || getTargetPeerId(address) === target.toString()
       ? address
       : address.encapsulate(`/p2p/${target}`)
   }
@@ -231,7 +231,7 @@ export class PeerManager {
     } catch (error) {
       if (reported !== undefined) firstPeers.failed(reported, error)
       const failures = (this.#backoffs.get(name)?.failures ?? 0) + 1
-      const wait = Math.min(REDIAL_MAX_MS, REDIAL_BASE_MS * 2 ** (failures - 1))
+      const wait = Math.min(MAX_REDIAL_BACKOFF_MS, INITIAL_REDIAL_BACKOFF_MS * 2 ** (failures - 1))
       // Jitter, so that the whole network does not redial at the same moment.
       const notBefore = clock.monotonic() + wait / 2 + random.below(wait / 2 + 1)
       this.#backoffs.set(name, { failures, notBefore })

@@ -7,7 +7,7 @@ import {
   MAX_PEER_STORE_BYTES,
   MAX_STORED_PEERS,
 } from './defaults.ts'
-import { type KnownPeers, PEERS_PREFIX, type PeerPriority } from './known-peers.ts'
+import { type KnownPeers, PEER_DATASTORE_PREFIX, type PeerPriority } from './peer-eviction.ts'
 import { type MeshStorage, SealedFile } from './sealed-file.ts'
 
 const pairs = z.array(z.tuple([z.instanceof(Uint8Array), z.instanceof(Uint8Array)]))
@@ -47,7 +47,7 @@ export class PeerStoreFile {
     if (file === undefined) return []
     for (const [key, value] of file.peers) {
       // Earlier versions persisted oversized entries, which the datastore now rejects.
-      if (key.toString().startsWith(PEERS_PREFIX) && value.byteLength <= MAX_PEER_ENTRY_BYTES)
+      if (key.toString().startsWith(PEER_DATASTORE_PREFIX) && value.byteLength <= MAX_PEER_ENTRY_BYTES)
         await datastore.put(key, value)
     }
     for (const { entry, ...priority } of file.merits) this.#known.restore(entry, priority)
@@ -78,7 +78,7 @@ export class PeerStoreFile {
 
   async #storedPeers(datastore: Datastore): Promise<StoredPeer[]> {
     const all: StoredPeer[] = []
-    for await (const { key, value } of datastore.query({ prefix: PEERS_PREFIX })) {
+    for await (const { key, value } of datastore.query({ prefix: PEER_DATASTORE_PREFIX })) {
       const entry = key.toString()
       all.push({ entry, value, priority: this.#known.priority(entry) })
     }
@@ -106,8 +106,8 @@ class ByteBudget {
   readonly #limit: number
   taken = 0
 
-  constructor(most: number) {
-    this.#limit = most
+  constructor(maxBytes: number) {
+    this.#limit = maxBytes
   }
 
   /** Reserves space for an entry. Returns false and reserves nothing if it does not fit. */

@@ -10,11 +10,12 @@ import {
   COMPRESSED_BLOCK_PROTOCOL,
 } from './blocks/protocol.ts'
 import { BlockServer } from './blocks/serving.ts'
+import { FirstPeers } from './bootstrap-peer-tracker.ts'
 import { closestKnown, closestPeers } from './closest-peers.ts'
 import { monitorConnections, probeConnection } from './connection-monitor.ts'
 import { withDeadline } from './deadline.ts'
 import {
-  DEFAULT_LISTEN,
+  DEFAULT_LISTEN_ADDRESSES,
   DIAL_TIMEOUT_MS,
   MINIMUM_PEERS,
   PEER_STORE_FIRST_WRITE_DELAY_MS,
@@ -24,27 +25,26 @@ import {
 } from './defaults.ts'
 import { discoverPeers, limitAdvertisedPeers } from './dht-discovery.ts'
 import { dialAddress } from './dial-address.ts'
-import { FirstPeers } from './first-peers.ts'
 import { connectionGater, TrustedAddresses } from './gater.ts'
 import type { Gossip } from './gossip.ts'
 import { createGossipStreamRepair } from './gossip-streams.ts'
 import type { Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
-import { KnownPeers } from './known-peers.ts'
 import { type AskeeNode, createNode, usesRelays } from './libp2p-node.ts'
 import {
   assertFixedPortsFree,
-  bindFailure,
+  explainBindFailure,
   type ListenFailure,
-  unsupportedAddress,
+  unsupportedAddressFailure,
 } from './listen-failures.ts'
 import { ListeningPorts } from './listening-ports.ts'
-import type { Offences } from './offences.ts'
+import { KnownPeers } from './peer-eviction.ts'
 import { PeerManager } from './peer-manager.ts'
+import type { Offences } from './peer-penalties.ts'
 import { PeerStoreFile } from './peer-store-file.ts'
 import { AddressAnnouncer } from './reach/address-announcer.ts'
-import { isDirect, peerIn, preferRelaysInUse, stunServersIn } from './reach/addresses.ts'
-import { DirectConnections } from './reach/direct.ts'
-import { DirectTraffic } from './reach/direct-traffic.ts'
+import { getStunServers, getTargetPeerId, isDirect, preferRelaysInUse } from './reach/addresses.ts'
+import { DirectConnectionUpgrader } from './reach/direct.ts'
+import { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
 import { RelayFailover } from './reach/relay-failover.ts'
 import { RelayReservations } from './reach/relay-reservations.ts'
 import { startStunServer } from './reach/stun.ts'
@@ -75,7 +75,7 @@ export interface RunningMesh {
   readonly records: Records
   readonly blocks: Blocks
   readonly maintenance: RecordMaintenance
-  readonly traffic: Pick<DirectTraffic, 'bytes'>
+  readonly traffic: Pick<WebRTCTrafficCounter, 'bytes'>
   readonly listenFailures: readonly ListenFailure[]
   readonly firstPeers: FirstPeers
   closestKnown(key: Uint8Array, count: number): NodeId[]
@@ -111,14 +111,14 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       init.memory === undefined ? undefined : new PeerStoreFile(init.memory, known, random, logger)
     const ownRecords = (await memory?.load(datastore)) ?? []
     const ports = init.memory === undefined ? undefined : new ListeningPorts(init.memory, random, logger)
-    const listen = init.listen ?? DEFAULT_LISTEN
+    const listen = init.listen ?? DEFAULT_LISTEN_ADDRESSES
     await assertFixedPortsFree(listen)
     const listenFailures: ListenFailure[] = []
     let multicastFound: (peer: PeerInfo) => void = () => {}
     const usesWebRTC = usesRelays(init) && init.network === 'public'
-    const traffic = new DirectTraffic()
+    const traffic = new WebRTCTrafficCounter()
     const webRTC = usesWebRTC
-      ? await webRTCTransport(() => stunServersIn(node.getMultiaddrs()), traffic, logger)
+      ? await webRTCTransport(() => getStunServers(node.getMultiaddrs()), traffic, logger)
       : undefined
     const node = await createNode(
       {
@@ -127,13 +127,13 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         datastore,
         gater: connectionGater(init.network, offences, trusted),
         dialPolicy: (address) => ({
-          proxy: trusted.isNeighbor(peerIn(address)) ? undefined : init.proxy,
-          allowPrivate: init.network === 'local' || trusted.allows(address, peerIn(address)),
+          proxy: trusted.isNeighbor(getTargetPeerId(address)) ? undefined : init.proxy,
+          allowPrivate: init.network === 'local' || trusted.allows(address, getTargetPeerId(address)),
         }),
         topics: init.topics,
         direct: webRTC,
         onListenError: (address, error) => {
-          const failure = bindFailure(address.toString(), error)
+          const failure = explainBindFailure(address.toString(), error)
           if (failure !== undefined) listenFailures.push(failure)
         },
         onMulticast: (peer) => {
@@ -205,7 +205,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       choose,
       logger,
     })
-    const direct = new DirectConnections({
+    const direct = new DirectConnectionUpgrader({
       libp2p: node,
       clock,
       timers,
@@ -250,7 +250,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     await node.start()
     for (const address of listen) {
       if (!node.services.listening.supports(multiaddr(address)))
-        listenFailures.push(unsupportedAddress(address))
+        listenFailures.push(unsupportedAddressFailure(address))
     }
     for (const { address, cause, message } of listenFailures) logger.warn({ address, cause }, message)
     // The operator declared this node reachable, so announce its addresses immediately.

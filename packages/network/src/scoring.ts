@@ -37,7 +37,7 @@ type ScoreParams = NonNullable<GossipsubOpts['scoreParams']>
 type TopicScoreParams = NonNullable<ScoreParams['topics']>[string]
 
 /** Returns the decay factor per interval that reduces a counter to `DECAY_TO_ZERO` within `seconds`. */
-export function decayFor(seconds: number): number {
+export function scoreDecayFactor(seconds: number): number {
   return DECAY_TO_ZERO ** (DECAY_INTERVAL_MS / 1000 / seconds)
 }
 
@@ -45,9 +45,9 @@ export function decayFor(seconds: number): number {
  * Derives a topic's gossipsub score parameters from its expected message rate.
  * @param topics the number of topics that share the maximum score
  */
-export function topicScore(rules: TopicRules, topics: number): TopicScoreParams {
+export function topicScoreParams(rules: TopicRules, topics: number): TopicScoreParams {
   const half = MAX_SCORE / 2 / topics
-  const decay = decayFor(DECAY_SECONDS)
+  const decay = scoreDecayFactor(DECAY_SECONDS)
   // A counter fed at a steady rate settles at rate / (1 − decay).
   const expectedFirst = Math.max(1, rules.expectedRatePerSecond / MESH_DEGREE / (1 - decay))
   return {
@@ -77,7 +77,7 @@ export function scoring(
   return {
     scoreParams: {
       topics: Object.fromEntries(
-        [...topics].map(([topic, rules]) => [topic, topicScore(rules, topics.size)]),
+        [...topics].map(([topic, rules]) => [topic, topicScoreParams(rules, topics.size)]),
       ),
       topicScoreCap: MAX_SCORE,
       appSpecificWeight: 0,
@@ -86,7 +86,7 @@ export function scoring(
       IPColocationFactorWhitelist: new Set(['127.0.0.1', '::1']),
       behaviourPenaltyWeight: -5,
       behaviourPenaltyThreshold: TOLERATED_MISBEHAVIOUR,
-      behaviourPenaltyDecay: decayFor(DECAY_SECONDS),
+      behaviourPenaltyDecay: scoreDecayFactor(DECAY_SECONDS),
       decayInterval: DECAY_INTERVAL_MS,
       decayToZero: DECAY_TO_ZERO,
       retainScore: HOUR_SECONDS * 1000,

@@ -1,13 +1,13 @@
 import type { Mesh } from '@askee/core'
 import { meshAcceptance } from '@askee/core/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { connectedNodes, randomNodeId } from './nodes.ts'
+import { randomNodeId, startConnectedNodes } from './nodes.ts'
 
 meshAcceptance({ describe, it, expect, beforeAll, afterAll }, 'the mesh over libp2p', () => {
   const nodes: Mesh[] = []
   return {
     async start(count, topics) {
-      nodes.push(...(await connectedNodes(count, { topics })))
+      nodes.push(...(await startConnectedNodes(count, { topics })))
       return [...nodes]
     },
     strangerId: randomNodeId,

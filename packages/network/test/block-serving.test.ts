@@ -7,11 +7,11 @@ import {
   BLOCK_BURST_BYTES,
   BLOCK_BYTES_PER_SECOND,
   BLOCK_CHUNK_BYTES,
-  BLOCK_RETRY_MS,
   DEFAULT_MAX_BLOCK_BYTES,
+  INITIAL_BLOCK_BACKOFF_MS,
   MAX_CONCURRENT_CHUNKS,
 } from '../src/defaults.ts'
-import { Offences } from '../src/offences.ts'
+import { Offences } from '../src/peer-penalties.ts'
 
 const peer = 'peer' as NodeId
 const other = 'other' as NodeId
@@ -128,10 +128,10 @@ describe('serving blocks', () => {
         () => false,
       )
     let given = 0
-    for (let passed = 0; passed < 4000; passed += BLOCK_RETRY_MS) {
+    for (let passed = 0; passed < 4000; passed += INITIAL_BLOCK_BACKOFF_MS) {
       // Each concurrent request is refused once before it backs off.
       for (let slot = 0; slot < MAX_CONCURRENT_CHUNKS; slot++) while (await ask(peer)) given++
-      await time.advance(BLOCK_RETRY_MS)
+      await time.advance(INITIAL_BLOCK_BACKOFF_MS)
     }
     expect(given).toBeLessThan((BLOCK_BURST_BYTES + 4 * BLOCK_BYTES_PER_SECOND) / BLOCK_CHUNK_BYTES)
     expect(given).toBeGreaterThan((4 * BLOCK_BYTES_PER_SECOND) / BLOCK_CHUNK_BYTES)

@@ -17,8 +17,8 @@ import {
   encodeBlockAnswer,
 } from '../src/blocks/protocol.ts'
 import { BLOCK_CHUNK_BYTES, BLOCK_CHUNK_TIMEOUT_MS, BLOCK_RETRY_PERIOD_MS } from '../src/defaults.ts'
-import { TokenBuckets } from '../src/limits.ts'
-import { Offences } from '../src/offences.ts'
+import { PeerRateLimiter } from '../src/limits.ts'
+import { Offences } from '../src/peer-penalties.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
@@ -140,7 +140,7 @@ describe('fetching blocks', () => {
     const time = new VirtualTime()
     const large = systemRandom.bytes(6 * BLOCK_CHUNK_BYTES)
     // At 0.05 Mbit/s a chunk takes almost three minutes.
-    const line = new TokenBuckets({ perSecond: 6250, burst: 1.25 * BLOCK_CHUNK_BYTES }, time)
+    const line = new PeerRateLimiter({ perSecond: 6250, burst: 1.25 * BLOCK_CHUNK_BYTES }, time)
     const provider = randomNodeId()
     let asked = 0
     const fetching = new Blocks({

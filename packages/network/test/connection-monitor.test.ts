@@ -4,8 +4,8 @@ import type { Connection } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { afterEach, expect, it } from 'vitest'
 import { monitorConnections } from '../src/connection-monitor.ts'
-import { CONNECTION_PING_MS, CONNECTION_PING_TIMEOUT_MS } from '../src/defaults.ts'
-import { connectTo, hostileNode } from './hostile.ts'
+import { CONNECTION_PING_INTERVAL_MS, CONNECTION_PING_TIMEOUT_MS } from '../src/defaults.ts'
+import { connectTo, startHostileNode } from './hostile.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
@@ -33,7 +33,7 @@ it('NET-4 the connection monitor aborts only the connections that do not answer 
   const alive = [connection(async () => 7, 'muxer'), connection(async () => 7, 'stream')]
   const libp2p = { getConnections: () => [...dead, ...alive] }
   stops.push(monitorConnections({ libp2p, timers: time, logger: silentLogger }))
-  await time.advance(CONNECTION_PING_MS + CONNECTION_PING_TIMEOUT_MS)
+  await time.advance(CONNECTION_PING_INTERVAL_MS + CONNECTION_PING_TIMEOUT_MS)
   expect(dead.map(({ aborted }) => aborted.length)).toEqual([1, 1])
   expect(alive.map(({ aborted }) => aborted.length)).toEqual([0, 0])
   expect(alive[0]?.rtt).toBe(7)
@@ -43,7 +43,7 @@ it('PER-2 a node opens a request stream to a new peer before the first request',
   const node = loopbackNode()
   await node.start()
   stops.push(() => node.stop())
-  const other = await hostileNode()
+  const other = await startHostileNode()
   stops.push(() => other.stop())
   const opened: string[] = []
   await other.handle('/askee/request/1', (_stream, { remotePeer }) => void opened.push(remotePeer.toString()))

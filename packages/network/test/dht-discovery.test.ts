@@ -9,7 +9,7 @@ import { MAX_PEER_ENTRY_BYTES } from '../src/defaults.ts'
 import { discoverPeers, limitAdvertisedPeers } from '../src/dht-discovery.ts'
 import { createNode } from '../src/libp2p-node.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
-import { type HostileNode, hostileNode } from './hostile.ts'
+import { type HostileNode, startHostileNode } from './hostile.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const NODES = 6
@@ -77,7 +77,7 @@ async function startRawNode(self = createIdentity(systemRandom)) {
 
 describe('peers advertised in DHT responses', () => {
   it('NET-5 accepts at most 20 peers with 8 addresses each from one DHT response', async () => {
-    const hostile = await hostileNode()
+    const hostile = await startHostileNode()
     stops.push(() => hostile.stop())
     const names = Array.from({ length: 100 }, randomNodeId)
     advertisePeers(hostile, names, 50)

@@ -1,7 +1,7 @@
 import { type NodeId, type TopicName, type TopicRules, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { connectTo, hostileNode } from './hostile.ts'
+import { connectTo, startHostileNode } from './hostile.ts'
 import { loopbackNode } from './nodes.ts'
 
 const TOPIC: TopicName = '/askee/topic/test/1'
@@ -20,7 +20,7 @@ describe('gossip with other libp2p implementations', () => {
     node.subscribe(TOPIC, ({ body }) => received.add(Buffer.from(body).subarray(0, 4).toString()))
     // The peer advertises its cached messages ten times a second and sends them in one RPC of 1.2 MB.
     const offering = { heartbeatInterval: 100, mcacheGossip: 200, mcacheLength: 200 }
-    const other = await hostileNode(undefined, { ...offering, D: 0, Dlo: 0, Dhi: 0, Dout: 0, Dscore: 0 })
+    const other = await startHostileNode(undefined, { ...offering, D: 0, Dlo: 0, Dhi: 0, Dout: 0, Dscore: 0 })
     stops.push(() => other.stop())
     other.services.pubsub.subscribe(TOPIC)
     const bodies = Array.from({ length: 1000 }, (_, i) => utf8(String(i).padEnd(1200)))

@@ -5,8 +5,8 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { splitIntoBatches } from '../src/gossip-interop.ts'
 import { messageId } from '../src/gossip-service.ts'
 import type { Libp2pMesh } from '../src/init.ts'
-import { decayFor, GRAYLIST_SCORE, scoring, topicScore } from '../src/scoring.ts'
-import { connectTo, hostileNode, waitForDelivery, waitForSubscriber } from './hostile.ts'
+import { GRAYLIST_SCORE, scoreDecayFactor, scoring, topicScoreParams } from '../src/scoring.ts'
+import { connectTo, startHostileNode, waitForDelivery, waitForSubscriber } from './hostile.ts'
 import { loopbackNode } from './nodes.ts'
 
 const TOPIC: TopicName = '/askee/topic/test/1'
@@ -32,7 +32,7 @@ describe('gossip against hostile peers', () => {
     const node = loopbackNode({ topics: new Map([[TOPIC, rules()]]) })
     await node.start()
     stops.push(() => node.stop())
-    const hostile = await hostileNode()
+    const hostile = await startHostileNode()
     stops.push(() => hostile.stop())
     const id = hostile.peerId.toString() as NodeId
     const received: string[] = []
@@ -72,7 +72,7 @@ describe('gossip against hostile peers', () => {
     const node = loopbackNode({ topics: new Map([[TOPIC, strict]]) })
     await node.start()
     stops.push(() => node.stop())
-    const [loud, quiet] = [await hostileNode(), await hostileNode()]
+    const [loud, quiet] = [await startHostileNode(), await startHostileNode()]
     stops.push(
       () => loud.stop(),
       () => quiet.stop(),
@@ -182,7 +182,7 @@ describe('gossip streams', () => {
     const node = loopbackNode({ topics: new Map([[TOPIC, rules()]]), minimumPeers: 0, keepingPeriod: 100 })
     await node.start()
     stops.push(() => node.stop())
-    const other = await hostileNode()
+    const other = await startHostileNode()
     stops.push(() => other.stop())
     const received: string[] = []
     other.services.pubsub.subscribe(TOPIC)
@@ -214,7 +214,7 @@ describe('scoring', () => {
   it('NET-3 graylists even a top-scoring peer for five invalid messages, but not for one', () => {
     const { scoreParams, scoreThresholds } = scoring(topics)
     for (const topic of topics.values()) {
-      const params = topicScore(topic, topics.size)
+      const params = topicScoreParams(topic, topics.size)
       const penalty = (count: number): number =>
         (params.invalidMessageDeliveriesWeight as number) * count ** 2
       expect(penalty(5) + (scoreParams.topicScoreCap as number)).toBeLessThan(
@@ -225,7 +225,7 @@ describe('scoring', () => {
   })
 
   it('NET-3 gives busy and quiet topics the same maximum score', () => {
-    const [busy, quiet] = [...topics.values()].map((topic) => topicScore(topic, topics.size))
+    const [busy, quiet] = [...topics.values()].map((topic) => topicScoreParams(topic, topics.size))
     for (const params of [busy, quiet]) {
       const priority =
         (params!.firstMessageDeliveriesWeight as number) * (params!.firstMessageDeliveriesCap as number) +
@@ -239,7 +239,7 @@ describe('scoring', () => {
   })
 
   it('NET-3 decays a score counter to zero within the configured time', () => {
-    expect(decayFor(600) ** 60).toBeCloseTo(0.01)
+    expect(scoreDecayFactor(600) ** 60).toBeCloseTo(0.01)
   })
 
   it('NET-3 derives the message id from the topic, author, sequence number and data', () => {

@@ -3,12 +3,18 @@ import { concat, type NodeId, type ProtocolLimits, type ProtocolName, utf8 } fro
 import { eventually, VirtualTime } from '@askee/core/testing'
 import type { Stream } from '@libp2p/interface'
 import { afterEach, describe, expect, it } from 'vitest'
-import { OFFENCE_DECAY_PER_SECOND, OFFENCE_LIMIT, PEER_BAN_MS } from '../src/defaults.ts'
+import { PEER_BAN_MS, PENALTY_BAN_THRESHOLD, PENALTY_DECAY_PER_SECOND } from '../src/defaults.ts'
 import type { Libp2pMesh } from '../src/index.ts'
 import { ProtocolLimiter } from '../src/limits.ts'
-import { Offences } from '../src/offences.ts'
+import { Offences } from '../src/peer-penalties.ts'
 import { encodeRequestHead, FRAME_KINDS, frameHead } from '../src/requests/frames.ts'
-import { connectTo, type HostileNode, hostileNode, rawStream, waitForDelivery } from './hostile.ts'
+import {
+  connectTo,
+  type HostileNode,
+  openRawRequestStream,
+  startHostileNode,
+  waitForDelivery,
+} from './hostile.ts'
 import { loopbackNode, realComponents } from './nodes.ts'
 
 const ECHO: ProtocolName = '/askee/test/echo/1'
@@ -28,7 +34,7 @@ async function victimAndAttacker(): Promise<{ victim: Libp2pMesh; attacker: Host
   const victim = loopbackNode()
   await victim.start()
   stops.push(() => victim.stop())
-  const attacker = await hostileNode()
+  const attacker = await startHostileNode()
   stops.push(() => attacker.stop())
   await connectTo(attacker, victim.addresses()[0] as string)
   const id = attacker.peerId.toString() as NodeId
@@ -64,7 +70,7 @@ describe('requests against hostile peers', () => {
     let sent = 0
     for (const bytes of nonsense) {
       try {
-        const stream = await rawStream(attacker, victim.self)
+        const stream = await openRawRequestStream(attacker, victim.self)
         sent++
         const closed = new Promise((resolve) => stream.addEventListener('close', resolve))
         stream.send(bytes)
@@ -89,7 +95,7 @@ describe('requests against hostile peers', () => {
       answered++
       return body
     })
-    const stream = await rawStream(attacker, victim.self)
+    const stream = await openRawRequestStream(attacker, victim.self)
     const began = performance.now()
     try {
       for (let round = 0; round < 20; round++) {
@@ -112,7 +118,7 @@ describe('requests against hostile peers', () => {
       answered++
       return new Uint8Array(50_000)
     })
-    const stream = await rawStream(attacker, victim.self)
+    const stream = await openRawRequestStream(attacker, victim.self)
     stream.pause()
     // 400 responses would be 20 MB. The victim stops reading once 2 MiB are queued beyond the stream's own buffer.
     const send = (from: number, to: number): void => {
@@ -138,7 +144,7 @@ describe('requests against hostile peers', () => {
       largest = Math.max(largest, body.byteLength)
       return body
     })
-    const stream = await rawStream(attacker, victim.self)
+    const stream = await openRawRequestStream(attacker, victim.self)
     const received: number[] = []
     stream.addEventListener('message', ({ data }) => received.push(...data.subarray()))
     stream.send(request(1, new Uint8Array(50_000)))
@@ -207,9 +213,9 @@ describe('per-peer limits', () => {
     const blocked: NodeId[] = []
     const offences = new Offences(time, realComponents().logger)
     offences.onBlock((id) => blocked.push(id))
-    offences.penalize(peer, OFFENCE_LIMIT - 1, 'test')
+    offences.penalize(peer, PENALTY_BAN_THRESHOLD - 1, 'test')
     await time.advance(1000)
-    offences.penalize(peer, OFFENCE_DECAY_PER_SECOND, 'test')
+    offences.penalize(peer, PENALTY_DECAY_PER_SECOND, 'test')
     expect(offences.isBlocked(peer)).toBe(false)
     offences.penalize(peer, 2, 'test')
     expect(offences.isBlocked(peer)).toBe(true)

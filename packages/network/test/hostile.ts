@@ -16,7 +16,7 @@ import type { Key } from 'interface-datastore'
 import { createLibp2p } from 'libp2p'
 
 /** A datastore that refuses all record writes once it is frozen. */
-export class StubbornDatastore extends MemoryDatastore {
+export class FreezableDatastore extends MemoryDatastore {
   frozen = false
   override put(key: Key, value: Uint8Array): Key | Promise<Key> {
     if (this.frozen && key.toString().startsWith('/dht/record/')) throw new Error('no')
@@ -27,7 +27,7 @@ export class StubbornDatastore extends MemoryDatastore {
 export type HostileNode = Libp2p<{ dht: KadDHT; pubsub: GossipSub; ping: Ping }>
 
 /** Creates a raw libp2p node that speaks our protocols without any validation, for tests to control. */
-export async function hostileNode(
+export async function startHostileNode(
   datastore: BaseDatastore = new MemoryDatastore(),
   gossip: Partial<GossipsubOpts> = {},
 ): Promise<HostileNode> {
@@ -70,7 +70,7 @@ export async function waitForSubscriber({ services }: HostileNode, topic: string
 }
 
 /** Encodes a record like `encodeRecord`, but without validation. */
-export function forgedRecord(identity: Identity, fields: object, domain = 'askee/record/1'): Uint8Array {
+export function forgeRecord(identity: Identity, fields: object, domain = 'askee/record/1'): Uint8Array {
   return signDocument(identity, domain, {
     namespace: 'test',
     name: 'r',
@@ -81,12 +81,12 @@ export function forgedRecord(identity: Identity, fields: object, domain = 'askee
   })
 }
 
-export function keyFor(owner: NodeId, name = 'r'): Uint8Array {
+export function testRecordKey(owner: NodeId, name = 'r'): Uint8Array {
   return utf8(`/askee/test/${owner}/${name}`)
 }
 
 /** Sends a raw PUT_VALUE, bypassing kad-dht's checks. Returns whether the receiver confirmed it. */
-export async function putDirectly(
+export async function sendRawPutValue(
   hostile: HostileNode,
   to: NodeId,
   key: Uint8Array,
@@ -114,17 +114,17 @@ export async function putDirectly(
 }
 
 /** Opens a request stream on which a test writes raw bytes. */
-export async function rawStream(hostile: HostileNode, to: NodeId): Promise<Stream> {
+export async function openRawRequestStream(hostile: HostileNode, to: NodeId): Promise<Stream> {
   return hostile.dialProtocol(peerIdFromString(to), '/askee/request/1')
 }
 
 /** Resolves once the peer has received everything sent to it so far, by negotiating a stream on the same connection. */
 export async function waitForDelivery(hostile: HostileNode, to: NodeId): Promise<void> {
-  await (await rawStream(hostile, to)).close()
+  await (await openRawRequestStream(hostile, to)).close()
 }
 
 /** Makes the node respond to every PUT_VALUE without echoing the record. */
-export function confirmNothing(hostile: HostileNode): void {
+export function disablePutConfirmations(hostile: HostileNode): void {
   const internals = hostile.services.dht as unknown as { rpc: { handlers: Record<string, object> } }
   internals.rpc.handlers[MessageType.PUT_VALUE.toString()] = {
     handle: async (_from: unknown, message: object) => ({ ...message, record: undefined }),

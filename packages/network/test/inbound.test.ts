@@ -11,15 +11,15 @@ import type { Stream } from '@libp2p/interface'
 import { describe, expect, it } from 'vitest'
 import {
   FRAME_TIMEOUT_MS,
-  GUARANTEED_INBOUND_BYTES,
+  GUARANTEED_PEER_INBOUND_BYTES,
   MAX_FRAME_BYTES,
   MAX_INBOUND_BYTES,
   MAX_PEER_INBOUND_BYTES,
-  OFFENCE_LIMIT,
-  OFFENCE_MALFORMED,
-  SLOWEST_BYTES_PER_SECOND,
+  MIN_LINK_BYTES_PER_SECOND,
+  PENALTY_BAN_THRESHOLD,
+  PENALTY_MALFORMED_FRAME,
 } from '../src/defaults.ts'
-import { Offences } from '../src/offences.ts'
+import { Offences } from '../src/peer-penalties.ts'
 import { RequestChannel } from '../src/requests/channel.ts'
 import { encodeRequestHead, FRAME_KINDS, frameHead } from '../src/requests/frames.ts'
 import { InboundRequests } from '../src/requests/inbound.ts'
@@ -137,7 +137,9 @@ describe('resource exhaustion by requests', () => {
       frameHead(FRAME_KINDS.cancel, 1, new Uint8Array(0), MAX_FRAME_BYTES - 5),
       new Uint8Array(300),
     )
-    const streams = Array.from({ length: Math.ceil(OFFENCE_LIMIT / OFFENCE_MALFORMED) }, () => stream())
+    const streams = Array.from({ length: Math.ceil(PENALTY_BAN_THRESHOLD / PENALTY_MALFORMED_FRAME) }, () =>
+      stream(),
+    )
     for (const end of streams) end.arrive(cancel)
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1_000_000)
     for (const end of streams) expect(end.aborted).toMatch(/cancel/)
@@ -146,7 +148,7 @@ describe('resource exhaustion by requests', () => {
 
   it('NET-5 aborts a stream whose frame takes longer than it would on the slowest supported link', async () => {
     const { time, stream } = answering()
-    const bytes = 10 * SLOWEST_BYTES_PER_SECOND
+    const bytes = 10 * MIN_LINK_BYTES_PER_SECOND
     const [header, body] = [stream(), stream()]
     header.arrive(upload(1, bytes).subarray(0, 3))
     body.arrive(concat(upload(1, bytes), new Uint8Array(300)))
@@ -203,8 +205,8 @@ describe('resource exhaustion by requests', () => {
     for (let i = 0; i < MAX_INBOUND_BYTES / MAX_PEER_INBOUND_BYTES; i++) {
       expect(quota.take(`p${i}` as NodeId, MAX_PEER_INBOUND_BYTES)).toBeDefined()
     }
-    expect(quota.take('late' as NodeId, GUARANTEED_INBOUND_BYTES + 1)).toBeUndefined()
-    expect(quota.take('late' as NodeId, GUARANTEED_INBOUND_BYTES)).toBeDefined()
+    expect(quota.take('late' as NodeId, GUARANTEED_PEER_INBOUND_BYTES + 1)).toBeUndefined()
+    expect(quota.take('late' as NodeId, GUARANTEED_PEER_INBOUND_BYTES)).toBeDefined()
     expect(quota.take('late' as NodeId, 1)).toBeUndefined()
   })
 })

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import { describe, expect, it } from 'vitest'
-import { bindFailure } from '../src/listen-failures.ts'
+import { explainBindFailure } from '../src/listen-failures.ts'
 import { loopbackNode } from './nodes.ts'
 
 describe('listen addresses', () => {
@@ -53,14 +53,14 @@ describe('listen addresses', () => {
   })
 
   it('NET-1 reports a privileged port as a permission problem', () => {
-    expect(bindFailure('/ip4/0.0.0.0/tcp/80', { code: 'EACCES' })).toMatchObject({
+    expect(explainBindFailure('/ip4/0.0.0.0/tcp/80', { code: 'EACCES' })).toMatchObject({
       cause: 'permission-denied',
       message: expect.stringContaining('may not use port 80'),
     })
   })
 
   it('NET-1 does not report the IPv6 wildcard on a machine without IPv6', () => {
-    expect(bindFailure('/ip6/::/tcp/0', { code: 'EAFNOSUPPORT' })).toBeUndefined()
-    expect(bindFailure('/ip6/::1/tcp/0', { code: 'EAFNOSUPPORT' })?.cause).toBe('address-not-local')
+    expect(explainBindFailure('/ip6/::/tcp/0', { code: 'EAFNOSUPPORT' })).toBeUndefined()
+    expect(explainBindFailure('/ip6/::1/tcp/0', { code: 'EAFNOSUPPORT' })?.cause).toBe('address-not-local')
   })
 })

@@ -33,7 +33,7 @@ export function realComponents(change: Partial<Libp2pMeshComponents> = {}): Libp
 }
 
 /** Returns mesh storage in a directory, encrypted as in the agent. `key` selects the encryption key. */
-export function storageIn(directory: string, key = 7): MeshStorage {
+export function createTestStorage(directory: string, key = 7): MeshStorage {
   return { directory, sealing: fileSealing(systemRandom, new Uint8Array(32).fill(key), 'peers') }
 }
 
@@ -53,7 +53,7 @@ export function loopbackNode(
 }
 
 /** Starts fully connected nodes and waits until each is in the others' DHT routing tables. */
-export async function connectedNodes(
+export async function startConnectedNodes(
   count: number,
   init: Partial<Libp2pMeshInit> = {},
 ): Promise<Libp2pMesh[]> {

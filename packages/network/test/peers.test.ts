@@ -19,19 +19,19 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import { Key } from 'interface-datastore'
 import { afterEach, describe, expect, it } from 'vitest'
+import { FirstPeers } from '../src/bootstrap-peer-tracker.ts'
 import {
   MAX_PEER_ENTRY_BYTES,
   MAX_PEER_STORE_BYTES,
   MAX_STORED_PEERS,
   PEER_STORE_WRITE_DELAY_MS,
 } from '../src/defaults.ts'
-import { FirstPeers } from '../src/first-peers.ts'
 import type { Libp2pMesh } from '../src/init.ts'
-import { KnownPeers, peerKey, peerOf } from '../src/known-peers.ts'
+import { KnownPeers, peerDatastoreKey, peerIdFromDatastoreKey } from '../src/peer-eviction.ts'
 import { PeerManager } from '../src/peer-manager.ts'
 import { PeerStoreFile } from '../src/peer-store-file.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
-import { loopbackNode, randomNodeId, storageIn } from './nodes.ts'
+import { createTestStorage, loopbackNode, randomNodeId } from './nodes.ts'
 
 /** Expected mode of a private file. Windows has no permission bits, and reports every writable file as 0666. */
 const PRIVATE_MODE = process.platform === 'win32' ? 0o666 : 0o600
@@ -62,7 +62,7 @@ async function started(...args: Parameters<typeof loopbackNode>) {
 }
 
 function sealedPorts(content: unknown, key = 7): Uint8Array {
-  return storageIn('', key).sealing.seal('ports.sealed', encode(content))
+  return createTestStorage('', key).sealing.seal('ports.sealed', encode(content))
 }
 
 describe('reconnecting to peers', () => {
@@ -70,7 +70,7 @@ describe('reconnecting to peers', () => {
     const directory = await folder()
     const identity = createIdentity(systemRandom)
     const peer = await started()
-    const first = await started({ memory: storageIn(directory) }, { identity })
+    const first = await started({ memory: createTestStorage(directory) }, { identity })
     await peer.dial(first.addresses()[0] as string)
     await eventually(async () => (await first.closestPeers(utf8('x'), 5)).length === 1)
     const draft = { namespace: 'test', name: 'r', value: utf8('v'), sequence: 3, expires: Date.now() + 1e6 }
@@ -78,7 +78,7 @@ describe('reconnecting to peers', () => {
     await first.stop()
     await eventually(() => peer.peers().length === 0)
     // A new instance that shares only the directory and the identity.
-    const second = await started({ memory: storageIn(directory) }, { identity })
+    const second = await started({ memory: createTestStorage(directory) }, { identity })
     expect(second.self).toBe(first.self)
     await eventually(() => second.peers().includes(peer.self))
     await expect(second.putRecord({ ...draft, sequence: 2 }, { quorum: 1 })).rejects.toMatchObject({
@@ -89,15 +89,15 @@ describe('reconnecting to peers', () => {
   it('NET-4 reuses its previous port after a restart unless that port is taken', async () => {
     const directory = await folder()
     const identity = createIdentity(systemRandom)
-    const first = await started({ memory: storageIn(directory) }, { identity })
+    const first = await started({ memory: createTestStorage(directory) }, { identity })
     const address = first.addresses()[0] as string
     await first.stop()
-    const second = await started({ memory: storageIn(directory) }, { identity })
+    const second = await started({ memory: createTestStorage(directory) }, { identity })
     expect(second.addresses()).toEqual([address])
     await second.stop()
     const port = address.split('/')[4]
     await started({ listen: [`/ip4/127.0.0.1/tcp/${port}`] })
-    const third = await started({ memory: storageIn(directory) }, { identity })
+    const third = await started({ memory: createTestStorage(directory) }, { identity })
     expect(third.addresses()).toHaveLength(1)
     expect(third.addresses()).not.toEqual([address])
   })
@@ -109,7 +109,7 @@ describe('reconnecting to peers', () => {
     await placeholder.stop()
     const listen = [`/ip4/127.0.0.1/tcp/${port}`, '/ip4/127.0.0.1/tcp/0']
     for (let i = 0; i < 2; i++) {
-      const node = await started({ memory: storageIn(directory), listen })
+      const node = await started({ memory: createTestStorage(directory), listen })
       expect(node.addresses()).toHaveLength(2)
       await node.stop()
     }
@@ -124,7 +124,7 @@ describe('reconnecting to peers', () => {
   ])('NET-4 starts when the saved ports file is invalid: %s', async (_what, bytes) => {
     const directory = await folder()
     await writeFile(join(directory, 'ports.sealed'), bytes)
-    expect((await started({ memory: storageIn(directory) })).addresses()).toHaveLength(1)
+    expect((await started({ memory: createTestStorage(directory) })).addresses()).toHaveLength(1)
     expect((await stat(join(directory, 'ports.sealed'))).mode & 0o777).toBe(PRIVATE_MODE)
     expect(new Uint8Array(await readFile(join(directory, 'ports.sealed.broken')))).toEqual(
       Uint8Array.from(bytes),
@@ -222,7 +222,7 @@ describe('the peer store file', () => {
   it('NET-4 persists peers and own records in one file of mode 0600', async () => {
     const directory = await folder()
     const memory = new PeerStoreFile(
-      storageIn(directory),
+      createTestStorage(directory),
       new KnownPeers(randomNodeId()),
       systemRandom,
       silentLogger,
@@ -242,18 +242,18 @@ describe('the peer store file', () => {
   it('NET-4 sets a corrupt peer store file aside and starts without it', async () => {
     const directory = await folder()
     await writeFile(join(directory, 'mesh.sealed'), 'garbage')
-    await started({ memory: storageIn(directory) })
+    await started({ memory: createTestStorage(directory) })
     expect(await readFile(join(directory, 'mesh.sealed.broken'), 'utf8')).toBe('garbage')
   })
 
   it('NET-4 skips oversized peer entries written by an earlier version', async () => {
     const directory = await folder()
-    const [swollen, honest] = [1, 2].map(() => peerKey(peerIdFromString(randomNodeId())))
+    const [swollen, honest] = [1, 2].map(() => peerDatastoreKey(peerIdFromString(randomNodeId())))
     const file = (sizes: readonly (readonly [string | undefined, number])[]) => {
       const peers = sizes.map(([entry, bytes]) => [entry, new Uint8Array(bytes)])
       return encode({ version: 1, peers, merits: [{ entry: swollen, kept: true, reached: 1 }], records: [] })
     }
-    const { sealing } = storageIn(directory)
+    const { sealing } = createTestStorage(directory)
     const path = join(directory, 'mesh.sealed')
     const most = MAX_PEER_ENTRY_BYTES
     await writeFile(
@@ -269,16 +269,16 @@ describe('the peer store file', () => {
     const self = randomNodeId()
     const known = new KnownPeers(self)
     const store = new GuardedDatastore(systemClock, self, known)
-    await new PeerStoreFile(storageIn(directory), known, systemRandom, silentLogger).load(store)
+    await new PeerStoreFile(createTestStorage(directory), known, systemRandom, silentLogger).load(store)
     expect([...store._allKeys()].map(String)).toEqual([honest])
     await writeFile(path, sealing.seal('mesh.sealed', file([[swollen, most + 1]])))
-    expect((await started({ memory: storageIn(directory) })).addresses()).toHaveLength(1)
+    expect((await started({ memory: createTestStorage(directory) })).addresses()).toHaveLength(1)
   })
 
   it('STO-1 stores peers, records and ports with authenticated encryption', async () => {
     const directory = await folder()
     const peer = await started()
-    const first = await started({ memory: storageIn(directory) })
+    const first = await started({ memory: createTestStorage(directory) })
     await peer.dial(first.addresses()[0] as string)
     await eventually(async () => (await first.closestPeers(utf8('x'), 5)).length === 1)
     const record = { namespace: 'test', name: 'r', value: utf8('what I say'), sequence: 3 }
@@ -299,7 +299,7 @@ describe('the peer store file', () => {
     const good = await readFile(join(directory, 'mesh.sealed'))
     const held = async (key?: number) => {
       const memory = new PeerStoreFile(
-        storageIn(directory, key),
+        createTestStorage(directory, key),
         new KnownPeers(first.self),
         systemRandom,
         silentLogger,
@@ -323,7 +323,7 @@ describe('the peer store file', () => {
     const half = `mesh.sealed.${'0'.repeat(12)}`
     for (const name of ['mesh.cbor', 'mesh.cbor.broken', 'ports.json', 'ports.json.0a0b0c', half, 'other'])
       await writeFile(join(directory, name), 'clear')
-    await (await started({ memory: storageIn(directory) })).stop()
+    await (await started({ memory: createTestStorage(directory) })).stop()
     expect((await readdir(directory)).sort()).toEqual(['mesh.sealed', 'other', 'ports.sealed'])
   })
 
@@ -331,7 +331,7 @@ describe('the peer store file', () => {
     const folders: string[] = []
     for (let round = 0; round < 4; round++) {
       const own = await Promise.all([0, 1, 2].map(() => mkdtemp(join(tmpdir(), 'askee-mesh-'))))
-      const nodes = own.map((directory) => loopbackNode({ memory: storageIn(directory) }))
+      const nodes = own.map((directory) => loopbackNode({ memory: createTestStorage(directory) }))
       await Promise.all(nodes.map((node) => node.start()))
       const [, middle] = nodes as [Libp2pMesh, Libp2pMesh, Libp2pMesh]
       for (const node of nodes) if (node !== middle) await middle.dial(node.addresses()[0] as string)
@@ -347,10 +347,10 @@ describe('the peer store file', () => {
     const self = randomNodeId()
     const known = new KnownPeers(self)
     const store = new GuardedDatastore(systemClock, self, known)
-    const entry = () => new Key(peerKey(peerIdFromString(randomNodeId())))
+    const entry = () => new Key(peerDatastoreKey(peerIdFromString(randomNodeId())))
     const [keptPeer, oldPeer, newPeer] = [1, 2, 3].map(() => peerIdFromString(randomNodeId()))
     const honest = [peerIdFromString(self), keptPeer!, oldPeer!, newPeer!].map(
-      (peer) => new Key(peerKey(peer)),
+      (peer) => new Key(peerDatastoreKey(peer)),
     )
     for (const key of honest) store.put(key, utf8('honest'))
     known.pin(keptPeer!)
@@ -363,15 +363,16 @@ describe('the peer store file', () => {
     expect(honest.map((key) => store.has(key))).toEqual([true, true, true, true])
     expect(store.has(flood.at(-1) as Key)).toBe(true)
     const directory = await folder()
-    await new PeerStoreFile(storageIn(directory), known, systemRandom, silentLogger).save(store, [])
+    await new PeerStoreFile(createTestStorage(directory), known, systemRandom, silentLogger).save(store, [])
     const knownAgain = new KnownPeers(self)
     const again = new GuardedDatastore(systemClock, self, knownAgain)
-    await new PeerStoreFile(storageIn(directory), knownAgain, systemRandom, silentLogger).load(again)
+    await new PeerStoreFile(createTestStorage(directory), knownAgain, systemRandom, silentLogger).load(again)
     expect(honest.map((key) => again.has(key))).toEqual([true, true, true, true])
-    expect(knownAgain.entries().kept).toEqual([peerKey(keptPeer!)])
-    expect(knownAgain.entries().reached).toEqual([peerKey(oldPeer!), peerKey(newPeer!)])
+    expect(knownAgain.entries().kept).toEqual([peerDatastoreKey(keptPeer!)])
+    expect(knownAgain.entries().reached).toEqual([peerDatastoreKey(oldPeer!), peerDatastoreKey(newPeer!)])
     // When all peers have been dialled, the least recently dialled one is evicted first.
-    for (const advertised of knownAgain.entries().advertised) knownAgain.reached(peerOf(advertised), 3000)
+    for (const advertised of knownAgain.entries().advertised)
+      knownAgain.reached(peerIdFromDatastoreKey(advertised), 3000)
     again.put(entry(), utf8('one more'))
     expect(honest.map((key) => again.has(key))).toEqual([true, true, false, true])
   })
@@ -402,14 +403,20 @@ describe('the peer store file', () => {
       (_, i) => [utf8(`/askee/r/${i}`), new Uint8Array(8000).fill(i)] as const,
     )
     const directory = await folder()
-    await new PeerStoreFile(storageIn(directory), known, systemRandom, silentLogger).save(store, records)
+    await new PeerStoreFile(createTestStorage(directory), known, systemRandom, silentLogger).save(
+      store,
+      records,
+    )
     const { size } = await stat(join(directory, 'mesh.sealed'))
     expect(size).toBeLessThan(MAX_PEER_STORE_BYTES)
     const again = new MemoryDatastore()
     const knownAgain = new KnownPeers(self)
-    const held = await new PeerStoreFile(storageIn(directory), knownAgain, systemRandom, silentLogger).load(
-      again,
-    )
+    const held = await new PeerStoreFile(
+      createTestStorage(directory),
+      knownAgain,
+      systemRandom,
+      silentLogger,
+    ).load(again)
     expect(held.length).toBeGreaterThan(2500)
     expect(held.at(-1)?.[0]).toEqual(records.at(-1)?.[0])
     expect(honest.map((key) => again.has(key))).toEqual([true, true, true])

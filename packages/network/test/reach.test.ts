@@ -8,8 +8,14 @@ import { MemoryDatastore } from 'datastore-core'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createNode } from '../src/libp2p-node.ts'
-import { type ChooseRelays, dialOrder, networkOf, relayIn, stunServersIn } from '../src/reach/addresses.ts'
-import { publicCandidate, withPublicCandidates } from '../src/reach/candidates.ts'
+import {
+  type ChooseRelays,
+  createDialComparator,
+  getRelayPeerId,
+  getStunServers,
+  networkOf,
+} from '../src/reach/addresses.ts'
+import { removePrivateCandidates, sanitizeIceCandidate } from '../src/reach/candidates.ts'
 import { RelayReservations } from '../src/reach/relay-reservations.ts'
 import { startStunServer, stunBindingResponse } from '../src/reach/stun.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
@@ -24,7 +30,7 @@ const candidate = (host: string, more = '') => `candidate:1 1 UDP 2122 ${host} 5
 describe('ICE candidates', () => {
   it('NET-1 accepts only ICE candidates with a public IP address', () => {
     for (const host of ['8.8.8.8', '2a10:b0::1'])
-      expect(publicCandidate(candidate(host))).toBe(candidate(host))
+      expect(sanitizeIceCandidate(candidate(host))).toBe(candidate(host))
     const home = [
       '192.168.1.2',
       '10.0.0.1',
@@ -44,11 +50,12 @@ describe('ICE candidates', () => {
       '',
       '0x7f.1',
     ]
-    for (const host of [...home, ...hidden]) expect(publicCandidate(candidate(host)), host).toBeUndefined()
+    for (const host of [...home, ...hidden])
+      expect(sanitizeIceCandidate(candidate(host)), host).toBeUndefined()
   })
 
   it('NET-1 strips the private related address from an ICE candidate', () => {
-    const seen = publicCandidate(candidate('8.8.8.8', ' raddr 192.168.1.2 rport 40000'))
+    const seen = sanitizeIceCandidate(candidate('8.8.8.8', ' raddr 192.168.1.2 rport 40000'))
     expect(seen).toBe(candidate('8.8.8.8'))
   })
 
@@ -59,7 +66,7 @@ describe('ICE candidates', () => {
     fc.assert(
       fc.property(spaces, ends, hosts, fc.string(), (space, end, host, other) => {
         const line = `a=${candidate(host)}`.replaceAll(' ', space)
-        expect(withPublicCandidates(`v=0${end}${line}${end}s=${other}`)).not.toContain(host)
+        expect(removePrivateCandidates(`v=0${end}${line}${end}s=${other}`)).not.toContain(host)
       }),
       { seed: 1 },
     )
@@ -135,10 +142,12 @@ describe('addresses of a peer', () => {
       multiaddr: multiaddr(order[i] as string),
       isCertified: false,
     }))
-    expect(shuffled.sort(dialOrder(choose)).map(({ multiaddr }) => multiaddr.toString())).toEqual(order)
-    expect(stunServersIn([relay, `${relay}/webrtc`, order[0] as string].map((at) => multiaddr(at)))).toEqual([
-      '8.8.8.8:4001',
-    ])
+    expect(shuffled.sort(createDialComparator(choose)).map(({ multiaddr }) => multiaddr.toString())).toEqual(
+      order,
+    )
+    expect(getStunServers([relay, `${relay}/webrtc`, order[0] as string].map((at) => multiaddr(at)))).toEqual(
+      ['8.8.8.8:4001'],
+    )
   })
 })
 
@@ -207,7 +216,7 @@ describe('relay outages', () => {
       logger: silentLogger,
     })
     const isListenedAt = (): boolean =>
-      node.getMultiaddrs().some((address) => relayIn(address) === relay.self)
+      node.getMultiaddrs().some((address) => getRelayPeerId(address) === relay.self)
     const dialled = async () => {
       const connection = await node.dial(multiaddr(relay.addresses()[0] as string))
       // Fake libp2p's address for such a connection, because our WebRTC transport rejects loopback candidates.

@@ -13,8 +13,8 @@ import { createLibp2p } from 'libp2p'
 import { afterEach, describe, expect, it } from 'vitest'
 import { connectionGater, TrustedAddresses } from '../src/gater.ts'
 import type { Libp2pMeshInit } from '../src/index.ts'
-import { nodeOptions } from '../src/libp2p-node.ts'
-import { Offences } from '../src/offences.ts'
+import { buildLibp2pOptions } from '../src/libp2p-node.ts'
+import { Offences } from '../src/peer-penalties.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const LIMITS: ProtocolLimits = {
@@ -98,7 +98,7 @@ describe('third-party relays', () => {
 
 describe('enabled libp2p services', () => {
   const services = async (init: Partial<Libp2pMeshInit>) => {
-    const options = await nodeOptions(
+    const options = await buildLibp2pOptions(
       {
         identity: createIdentity(systemRandom),
         clock: systemClock,

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { DHT_PUT_BURST, MAX_RECORDS_PER_OWNER, MAX_STORED_RECORDS } from '../src/defaults.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
 import { RecordQuota } from '../src/records/record-quota.ts'
-import { connectTo, forgedRecord, hostileNode, keyFor, putDirectly } from './hostile.ts'
+import { connectTo, forgeRecord, sendRawPutValue, startHostileNode, testRecordKey } from './hostile.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
@@ -18,7 +18,7 @@ describe('record quota', () => {
   const self = randomNodeId()
   const take = (recordQuota: RecordQuota, owner: NodeId, name: string) => {
     try {
-      return recordQuota.take(`${owner} ${name}`, owner, keyFor(owner, name))
+      return recordQuota.take(`${owner} ${name}`, owner, testRecordKey(owner, name))
     } catch {
       return 'refused'
     }
@@ -59,7 +59,7 @@ describe('DHT message limits', () => {
     const holder = loopbackNode()
     await holder.start()
     stops.push(() => holder.stop())
-    const [flooder, friend] = [await hostileNode(), await hostileNode()]
+    const [flooder, friend] = [await startHostileNode(), await startHostileNode()]
     stops.push(
       () => flooder.stop(),
       () => friend.stop(),
@@ -69,7 +69,9 @@ describe('DHT message limits', () => {
     await eventually(() => holder.peers().length === 2)
     const owner = createIdentity(systemRandom)
     const put = (from: typeof flooder, sequence: number) =>
-      putDirectly(from, holder.self, keyFor(owner.id), forgedRecord(owner, { sequence })).catch(() => false)
+      sendRawPutValue(from, holder.self, testRecordKey(owner.id), forgeRecord(owner, { sequence })).catch(
+        () => false,
+      )
     let accepted = 0
     const id = flooder.peerId.toString() as NodeId
     for (let i = 1; i < 3000 && !holder.isBlocked(id); i += 20) {

@@ -14,22 +14,22 @@ import { createIdentity } from '@askee/keys'
 import { Record as DhtRecord } from '@libp2p/kad-dht'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
-import { REPUBLISH_MAX_MS, REPUBLISH_MIN_MS } from '../src/defaults.ts'
+import { MAX_REPUBLISH_INTERVAL_MS, MIN_REPUBLISH_INTERVAL_MS } from '../src/defaults.ts'
 import { decodeRecord, dhtKey, encodeRecord } from '../src/records/codec.ts'
 import { GuardedDatastore, recordDatastoreKey } from '../src/records/guarded-datastore.ts'
 import { RecordMaintenance } from '../src/records/maintenance.ts'
-import { recordValidation } from '../src/records/validator.ts'
+import { createRecordValidators } from '../src/records/validator.ts'
 import {
-  confirmNothing,
   connectTo,
-  forgedRecord,
+  disablePutConfirmations,
+  FreezableDatastore,
+  forgeRecord,
   type HostileNode,
-  hostileNode,
-  keyFor,
-  putDirectly,
-  StubbornDatastore,
+  sendRawPutValue,
+  startHostileNode,
+  testRecordKey,
 } from './hostile.ts'
-import { connect, connectedNodes, loopbackNode } from './nodes.ts'
+import { connect, loopbackNode, startConnectedNodes } from './nodes.ts'
 
 const HOUR_MS = 3_600_000
 const stops: (() => Promise<void>)[] = []
@@ -38,13 +38,13 @@ afterEach(async () => {
 })
 
 async function start(count: number) {
-  const nodes = await connectedNodes(count)
+  const nodes = await startConnectedNodes(count)
   stops.push(async () => void (await Promise.all(nodes.map((node) => node.stop()))))
   return nodes
 }
 
-async function startHostile(datastore?: StubbornDatastore): Promise<HostileNode> {
-  const hostile = await hostileNode(datastore)
+async function startHostile(datastore?: FreezableDatastore): Promise<HostileNode> {
+  const hostile = await startHostileNode(datastore)
   stops.push(async () => hostile.stop())
   return hostile
 }
@@ -68,13 +68,13 @@ describe('records against hostile peers', () => {
     const hostile = await startHostile()
     await connectTo(hostile, holder.addresses()[0] as string)
     const old = encodeRecord(identity, draft(1)).bytes
-    expect(await putDirectly(hostile, holder.self, keyFor(owner.self), old)).toBe(false)
+    expect(await sendRawPutValue(hostile, holder.self, testRecordKey(owner.self), old)).toBe(false)
     await owner.stop()
     const found = await holder.getRecord({ namespace: 'test', owner: owner.self, name: 'r' })
     expect(found?.sequence).toBe(2)
     // Only the age made the replay fail: a newer record from the same peer is accepted.
     const next = encodeRecord(identity, draft(3)).bytes
-    expect(await putDirectly(hostile, holder.self, keyFor(owner.self), next)).toBe(true)
+    expect(await sendRawPutValue(hostile, holder.self, testRecordKey(owner.self), next)).toBe(true)
   })
 
   it('NET-2 CON-5 replaces a future-dated record even if only some nodes store it', async () => {
@@ -104,22 +104,25 @@ describe('records against hostile peers', () => {
     await connectTo(hostile, holder!.addresses()[0] as string)
     const owner = createIdentity(systemRandom)
     const stranger = createIdentity(systemRandom)
-    const good = forgedRecord(owner, {})
-    const put = (key: Uint8Array, value: Uint8Array) => putDirectly(hostile, holder!.self, key, value)
+    const good = forgeRecord(owner, {})
+    const put = (key: Uint8Array, value: Uint8Array) => sendRawPutValue(hostile, holder!.self, key, value)
     const flipped = Uint8Array.from(good)
     flipped[flipped.length - 1] = (flipped[flipped.length - 1] as number) ^ 1
-    expect(await put(keyFor(owner.id), flipped)).toBe(false)
-    expect(await put(keyFor(owner.id), forgedRecord(stranger, {}))).toBe(false)
-    expect(await put(keyFor(owner.id, 'other'), good)).toBe(false)
-    expect(await put(keyFor(owner.id), forgedRecord(owner, {}, 'askee/receipt/1'))).toBe(false)
-    expect(await put(keyFor(owner.id), forgedRecord(owner, { expires: Date.now() - 1 }))).toBe(false)
+    expect(await put(testRecordKey(owner.id), flipped)).toBe(false)
+    expect(await put(testRecordKey(owner.id), forgeRecord(stranger, {}))).toBe(false)
+    expect(await put(testRecordKey(owner.id, 'other'), good)).toBe(false)
+    expect(await put(testRecordKey(owner.id), forgeRecord(owner, {}, 'askee/receipt/1'))).toBe(false)
+    expect(await put(testRecordKey(owner.id), forgeRecord(owner, { expires: Date.now() - 1 }))).toBe(false)
     expect(
-      await put(keyFor(owner.id), forgedRecord(owner, { value: new Uint8Array(MAX_RECORD_BYTES - 100) })),
+      await put(
+        testRecordKey(owner.id),
+        forgeRecord(owner, { value: new Uint8Array(MAX_RECORD_BYTES - 100) }),
+      ),
     ).toBe(false)
-    expect(await put(keyFor(owner.id), forgedRecord(owner, { extra: 1 }))).toBe(false)
+    expect(await put(testRecordKey(owner.id), forgeRecord(owner, { extra: 1 }))).toBe(false)
     expect(await put(utf8(`/other/test/${owner.id}/r`), good)).toBe(false)
     expect(await put(concat(utf8('/pk/'), utf8(owner.id)), owner.publicKey)).toBe(false)
-    expect(await put(keyFor(owner.id), good)).toBe(true)
+    expect(await put(testRecordKey(owner.id), good)).toBe(true)
   })
 
   it('NET-2 finds the newest record even if a peer holds an old one and refuses to update it', async () => {
@@ -128,14 +131,14 @@ describe('records against hostile peers', () => {
     const others = [loopbackNode(), loopbackNode()]
     await Promise.all([owner, ...others].map((node) => node.start()))
     stops.push(async () => void (await Promise.all([owner, ...others].map((node) => node.stop()))))
-    const datastore = new StubbornDatastore()
+    const datastore = new FreezableDatastore()
     const hostile = await startHostile(datastore)
     await connect([owner, ...others])
     for (const node of [owner, ...others]) await connectTo(hostile, node.addresses()[0] as string)
     for (const node of others) {
       await eventually(async () => (await node.closestPeers(utf8('x'), 9)).length === 3)
     }
-    storeAndFreeze(datastore, keyFor(owner.self), encodeRecord(identity, draft(1)).bytes)
+    storeAndFreeze(datastore, testRecordKey(owner.self), encodeRecord(identity, draft(1)).bytes)
     expect(await owner.putRecord(draft(2), { quorum: 2 })).toEqual({ acknowledged: 2 })
     for (const node of others) {
       const found = await node.getRecord({ namespace: 'test', owner: owner.self, name: 'r' })
@@ -145,10 +148,10 @@ describe('records against hostile peers', () => {
 
   it('NET-2 counts only peers that echo a stored record toward the quorum', async () => {
     const [owner] = await start(1)
-    const refusing = new StubbornDatastore()
+    const refusing = new FreezableDatastore()
     refusing.frozen = true
     const hostiles = [await startHostile(refusing), await startHostile()]
-    confirmNothing(hostiles[1] as HostileNode)
+    disablePutConfirmations(hostiles[1] as HostileNode)
     for (const hostile of hostiles) await connectTo(hostile, owner!.addresses()[0] as string)
     await eventually(async () => (await owner!.closestPeers(utf8('x'), 9)).length === 2)
     await expect(owner!.putRecord(draft(1), { quorum: 1 })).rejects.toMatchObject({
@@ -159,7 +162,7 @@ describe('records against hostile peers', () => {
 })
 
 /** Stores an old record on the hostile node and freezes its datastore. */
-function storeAndFreeze(datastore: StubbornDatastore, key: Uint8Array, value: Uint8Array): void {
+function storeAndFreeze(datastore: FreezableDatastore, key: Uint8Array, value: Uint8Array): void {
   datastore.put(recordDatastoreKey(key), new DhtRecord(key, value, new Date()).serialize())
   datastore.frozen = true
 }
@@ -194,13 +197,13 @@ describe('record encoding', () => {
 
   it('NET-2 selects the newest valid record, whatever the order of the candidates', async () => {
     const time = new VirtualTime(1000)
-    const { selectors } = recordValidation(time)
-    const key = keyFor(identity.id)
+    const { selectors } = createRecordValidators(time)
+    const key = testRecordKey(identity.id)
     const records = [1, 2, 2, 3].map((sequence, i) =>
-      forgedRecord(identity, { sequence, value: utf8(`${i}`), expires: 2000 }),
+      forgeRecord(identity, { sequence, value: utf8(`${i}`), expires: 2000 }),
     )
-    const expired = forgedRecord(identity, { sequence: 9, expires: 999 })
-    const foreign = forgedRecord(createIdentity(systemRandom), { sequence: 9, expires: 2000 })
+    const expired = forgeRecord(identity, { sequence: 9, expires: 999 })
+    const foreign = forgeRecord(createIdentity(systemRandom), { sequence: 9, expires: 2000 })
     await fc.assert(
       fc.asyncProperty(
         fc.shuffledSubarray([...records, expired, foreign], { minLength: 1 }),
@@ -220,15 +223,15 @@ describe('the datastore behind the DHT', () => {
   const time = new VirtualTime()
   const identity = createIdentity(systemRandom)
   const wrap = (value: Uint8Array, name = 'r', owner: NodeId = identity.id) =>
-    new DhtRecord(keyFor(owner, name), value, new Date(time.now())).serialize()
+    new DhtRecord(testRecordKey(owner, name), value, new Date(time.now())).serialize()
   const record = (sequence: number, name = 'r') =>
-    forgedRecord(identity, { sequence, name, expires: time.now() + HOUR_MS })
+    forgeRecord(identity, { sequence, name, expires: time.now() + HOUR_MS })
 
   it('NET-2 keeps the highest sequence number after any order of puts', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 20 }), { minLength: 1, maxLength: 20 }), (sequences) => {
         const store = new GuardedDatastore(time, identity.id)
-        const key = recordDatastoreKey(keyFor(identity.id))
+        const key = recordDatastoreKey(testRecordKey(identity.id))
         for (const sequence of sequences) {
           try {
             store.put(key, wrap(record(sequence)))
@@ -245,8 +248,8 @@ describe('the datastore behind the DHT', () => {
 
   it('NET-2 lets an unexpired record replace an expired one with a higher sequence number', async () => {
     const store = new GuardedDatastore(time, identity.id)
-    const key = recordDatastoreKey(keyFor(identity.id))
-    store.put(key, wrap(forgedRecord(identity, { sequence: 5, expires: time.now() + 10 })))
+    const key = recordDatastoreKey(testRecordKey(identity.id))
+    store.put(key, wrap(forgeRecord(identity, { sequence: 5, expires: time.now() + 10 })))
     await time.advance(20)
     store.put(key, wrap(record(4)))
     expect(bytesEqual(DhtRecord.deserialize(store.get(key)).value, record(4))).toBe(true)
@@ -255,11 +258,11 @@ describe('the datastore behind the DHT', () => {
   it('NET-2 removes records that have expired or were not republished for 48 hours', async () => {
     const store = new GuardedDatastore(time, identity.id)
     const names = ['short', 'forgotten', 'renewed']
-    const keys = names.map((name) => recordDatastoreKey(keyFor(identity.id, name)))
+    const keys = names.map((name) => recordDatastoreKey(testRecordKey(identity.id, name)))
     const put = (i: number, hours: number) =>
       store.put(
         keys[i]!,
-        wrap(forgedRecord(identity, { name: names[i], expires: time.now() + hours * HOUR_MS }), names[i]),
+        wrap(forgeRecord(identity, { name: names[i], expires: time.now() + hours * HOUR_MS }), names[i]),
       )
     put(0, 1)
     put(1, 1000)
@@ -282,16 +285,16 @@ describe('the datastore behind the DHT', () => {
     const maintenance = maintenanceOf(new GuardedDatastore(time, identity.id), async () => {
       puts.push(time.now() - start)
     })
-    const lasting = forgedRecord(identity, { expires: start + 50 * HOUR_MS })
-    maintenance.remember(keyFor(identity.id), lasting)
+    const lasting = forgeRecord(identity, { expires: start + 50 * HOUR_MS })
+    maintenance.remember(testRecordKey(identity.id), lasting)
     maintenance.start()
     await time.advance(100 * HOUR_MS)
     maintenance.stop()
     expect(puts.length).toBeGreaterThanOrEqual(2)
     for (const [i, at] of puts.entries()) {
       const gap = at - (puts[i - 1] ?? 0)
-      expect(gap).toBeGreaterThanOrEqual(REPUBLISH_MIN_MS)
-      expect(gap).toBeLessThanOrEqual(REPUBLISH_MAX_MS + HOUR_MS)
+      expect(gap).toBeGreaterThanOrEqual(MIN_REPUBLISH_INTERVAL_MS)
+      expect(gap).toBeLessThanOrEqual(MAX_REPUBLISH_INTERVAL_MS + HOUR_MS)
     }
     expect(Math.max(...puts)).toBeLessThan(50 * HOUR_MS)
     expect(maintenance.own()).toEqual([])

@@ -6,8 +6,8 @@ import { MemoryDatastore } from 'datastore-core'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Libp2pMeshInit } from '../src/init.ts'
 import { type AskeeNode, createNode, type NodeComponents } from '../src/libp2p-node.ts'
-import { isDirect, relayIn } from '../src/reach/addresses.ts'
-import { DirectTraffic } from '../src/reach/direct-traffic.ts'
+import { getRelayPeerId, isDirect } from '../src/reach/addresses.ts'
+import { WebRTCTrafficCounter } from '../src/reach/direct-traffic.ts'
 import { webRTCTransport } from '../src/reach/webrtc.ts'
 import { randomNodeId } from './nodes.ts'
 
@@ -48,7 +48,7 @@ const over = (relay: AskeeNode, to: AskeeNode, how = '') =>
 const listenAt = (node: AskeeNode, relay: AskeeNode) =>
   eventually(async () => {
     await node.services.listening.listen(multiaddr(`${addressOf(relay)}/p2p-circuit`))
-    return node.getMultiaddrs().some((address) => relayIn(address) === `${relay.peerId}`)
+    return node.getMultiaddrs().some((address) => getRelayPeerId(address) === `${relay.peerId}`)
   })
 /** Dials a node over a relay, with retries because a busy machine can exceed the dial timeout. */
 const dialOver = (relay: AskeeNode, from: AskeeNode, to: AskeeNode) =>
@@ -62,14 +62,14 @@ describe('relayed connections', () => {
     const relayed = [circuit, `${circuit}/p2p/${peer}`, `/webrtc/p2p/${relay}/p2p-circuit/p2p/${peer}`]
     expect([...direct, ...relayed].filter((at) => isDirect({ remoteAddr: multiaddr(at) }))).toEqual(direct)
     const second = randomNodeId()
-    expect(relayIn(multiaddr(`${circuit}/webrtc/p2p/${second}/p2p-circuit/p2p/${peer}`))).toBe(second)
+    expect(getRelayPeerId(multiaddr(`${circuit}/webrtc/p2p/${second}/p2p-circuit/p2p/${peer}`))).toBe(second)
   })
 
   it('NET-1 RTE-3 leaves no dead connection behind after the dialer abandons a WebRTC attempt', async ({
     skip,
   }) => {
     // Private candidates are neither sent nor accepted, and nobody answers STUN: the attempt cannot succeed.
-    const transport = () => webRTCTransport(() => [], new DirectTraffic(), silentLogger)
+    const transport = () => webRTCTransport(() => [], new WebRTCTrafficCounter(), silentLogger)
     const [one, other] = [await transport(), await transport()]
     if (one === undefined) skip('no WebRTC on this system')
     const [relay, dialer, dialed] = [await started(RELAY), await started({}, one), await started({}, other)]

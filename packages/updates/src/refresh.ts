@@ -24,7 +24,7 @@ export interface TrustedMetadata {
 }
 
 /** Returns the stored trust state if its root chain contains the bundled root, or else a new one from that root. */
-export function initialTrust(root: string, known: TrustedMetadata | undefined): TrustedMetadata {
+export function initialTrustedMetadata(root: string, known: TrustedMetadata | undefined): TrustedMetadata {
   const digest = createHash('sha256').update(root).digest('hex')
   // The stored timestamp and snapshot of another chain are used only if the new root's keys signed them.
   return known?.line.includes(digest) === true ? known : { ...known, line: [digest], root }

@@ -6,14 +6,14 @@ import type { TargetFile } from '@tufjs/models'
 import { z } from 'zod'
 import { refuse } from './errors.ts'
 import { parseMetadata } from './metadata.ts'
-import { initialTrust, refresh, type TrustedMetadata } from './refresh.ts'
+import { initialTrustedMetadata, refresh, type TrustedMetadata } from './refresh.ts'
 import { openRepository } from './repository.ts'
 
 /** Maximum size of a release file, four times that of the desktop package. */
 const MAX_FILE_BYTES = 1024 ** 3
 
 /** The custom field in the root metadata that holds the repository's location. */
-export const LOCATION_FIELD = 'x-askee-place'
+export const REPOSITORY_LOCATION_FIELD = 'x-askee-place'
 
 /** The custom metadata of a release file. */
 export const releaseSchema = z.strictObject({
@@ -71,7 +71,7 @@ export function openReleases(
   { clock, timers }: { readonly clock: Pick<Clock, 'now'>; readonly timers: Pick<Timers, 'every'> },
 ): Releases {
   // A newer stored root may have moved the repository.
-  const place = named ?? locationOf(initialTrust(root, loadTrusted(memory)).root)
+  const place = named ?? locationOf(initialTrustedMetadata(root, loadTrusted(memory)).root)
   if (place === undefined) {
     throw refuse(
       'update/unreachable',
@@ -83,7 +83,7 @@ export function openReleases(
   return {
     place,
     async newest() {
-      const known = initialTrust(root, loadTrusted(memory))
+      const known = initialTrustedMetadata(root, loadTrusted(memory))
       const signed = await refresh(repository, known, clock.now(), (trusted) =>
         writeDurably(memory, Buffer.from(JSON.stringify(trusted))),
       )
@@ -109,7 +109,7 @@ export function openReleases(
 }
 
 function locationOf(root: string): string | undefined {
-  const place = parseMetadata('root', root).signed.unrecognizedFields?.[LOCATION_FIELD]
+  const place = parseMetadata('root', root).signed.unrecognizedFields?.[REPOSITORY_LOCATION_FIELD]
   return typeof place === 'string' ? place : undefined
 }
 

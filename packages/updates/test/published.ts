@@ -5,7 +5,7 @@ import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { Metadata, Signature, Targets } from '@tufjs/models'
 import { proposeRelease, proposeRoot, sign } from '../src/maintain/index.ts'
-import { type RoleKey, tufKey } from '../src/maintain/role-key.ts'
+import { type RoleKey, toTufKey } from '../src/maintain/role-key.ts'
 import { parseMetadata } from '../src/metadata.ts'
 import { openReleases, type Releases } from '../src/releases.ts'
 
@@ -86,7 +86,7 @@ export function forgeReleases(published: Published, signers: readonly RoleKey[])
   const { signed } = parseMetadata('targets', published.read(newest))
   const forged = new Metadata(Targets.fromJSON({ ...signed.toJSON(), version: signed.version + 1 }))
   for (const { identity } of signers) {
-    const { keyID } = tufKey(identity.publicKey)
+    const { keyID } = toTufKey(identity.publicKey)
     forged.sign((bytes) => new Signature({ keyID, sig: Buffer.from(identity.sign(bytes)).toString('hex') }))
   }
   published.write(`${forged.signed.version}.targets.json`, JSON.stringify(forged.toJSON()))

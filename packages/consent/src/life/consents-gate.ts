@@ -4,14 +4,14 @@ import type { ConsentGate, ConsentLimits, CoveringConsent, WorkRequest } from '.
 import type { ConsentPermissions } from '../terms.ts'
 import { checkScope } from '../token/scope.ts'
 import { checkTime } from '../token/verify.ts'
-import { type Consent, type Consents, tokensOf } from './consents.ts'
+import { type Consent, type Consents, getTokenIds } from './consents.ts'
 import { closedBecause, isTold } from './machine.ts'
 
 const GIGABYTE = 1e9
 const MEGABIT = 1e6
 
 /** Implements `ConsentGate` with the consents that this machine's owner granted. */
-export class ConsentsGate implements ConsentGate {
+export class LocalConsentGate implements ConsentGate {
   readonly #consents: Consents
   readonly #clock: Clock
 
@@ -53,7 +53,7 @@ export class ConsentsGate implements ConsentGate {
     return {
       consent: consent.id,
       requester: consent.manifest.requester,
-      tokens: tokensOf(consent.state),
+      tokens: getTokenIds(consent.state),
       storageBytes: (resources?.storageGbMax ?? 0) * GIGABYTE,
       bytesPerSecond: ((resources?.bandwidthMbpsMax ?? 0) * MEGABIT) / 8,
     }

@@ -1,7 +1,7 @@
 import { errorText, type Logger, type NodeId, type Timestamp } from '@askee/core'
 import { refuse } from '../errors.ts'
 import type { ConsentClaims } from '../token/claims.ts'
-import { verifiedChain } from '../token/verify.ts'
+import { verifyTokenChain } from '../token/verify.ts'
 import type { ConsentHistory } from './history.ts'
 import { isOpen } from './machine.ts'
 import { type ConsentManifest, verifyConsentManifest } from './manifest.ts'
@@ -59,7 +59,7 @@ export class Consents {
         const { manifest, digest } = verifyConsentManifest(text)
         const consent: Consent = { id, text, manifest, digest, state, statusIndex, changed, held: null }
         consents.add(consent)
-        const newest = tokens.get(tokensOf(state)[0] ?? '')
+        const newest = tokens.get(getTokenIds(state)[0] ?? '')
         if (newest !== undefined) consent.held = verifyStoredToken(newest, parties)
         if (revoked.has(id) && state.phase !== 'revoked' && 'given' in state && state.given !== null) {
           consent.state = { phase: 'revoked', given: state.given, at: changed }
@@ -76,7 +76,7 @@ export class Consents {
 
   add(consent: Consent): void {
     this.#byId.set(consent.id, consent)
-    for (const token of tokensOf(consent.state)) this.#byToken.set(token, consent)
+    for (const token of getTokenIds(consent.state)) this.#byToken.set(token, consent)
     const { requester } = consent.manifest
     this.#byRequester.set(requester, (this.#byRequester.get(requester) ?? new Set<Consent>()).add(consent))
   }
@@ -128,7 +128,7 @@ export class Consents {
 }
 
 /** Returns the ids of a consent's tokens, newest first. */
-export function tokensOf(state: ConsentState): readonly string[] {
+export function getTokenIds(state: ConsentState): readonly string[] {
   return 'given' in state && state.given !== null ? state.given.tokens : []
 }
 
@@ -151,7 +151,7 @@ export function entryOf(consent: Consent, now: Timestamp): ConsentEntry {
     terms: given?.terms ?? shown?.terms ?? manifest.terms,
     claims: held?.claims ?? null,
     token: held?.token ?? null,
-    tokens: tokensOf(state),
+    tokens: getTokenIds(state),
     certificate: held?.certificate ?? null,
     changed,
   }
@@ -161,7 +161,7 @@ function verifyStoredToken(
   { token, certificate }: { token: string; certificate: string },
   parties: { readonly issuer: NodeId; readonly subject: NodeId },
 ): StoredToken {
-  const [claims, ...more] = verifiedChain(token)
+  const [claims, ...more] = verifyTokenChain(token)
   if (claims === undefined || more.length > 0 || claims.issuer !== parties.issuer) {
     throw refuse('consent/issuer', `expected a grant of ${parties.issuer}`)
   }

@@ -67,13 +67,13 @@ const TO_FIRST: Rewording = [
 ]
 
 /** Converts a consent text to its previous wording. */
-export function previousText(text: string): string {
+export function toPreviousWording(text: string): string {
   return reword(text, TO_PREVIOUS)
 }
 
 /** Converts a consent text to its original wording. The part after the empty line is the whole text of version 0.1. */
-export function earlierText(text: string): string {
-  return reword(previousText(text), TO_FIRST)
+export function toOriginalWording(text: string): string {
+  return reword(toPreviousWording(text), TO_FIRST)
 }
 
 function reword(text: string, rewording: Rewording): string {

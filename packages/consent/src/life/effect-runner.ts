@@ -2,7 +2,7 @@ import { type AuditEvent, type Clock, errorText } from '@askee/core'
 import { refuse } from '../errors.ts'
 import type { EndedConsents } from '../gate.ts'
 import type { SignedConsent } from '../token/grant.ts'
-import { type Consent, type Consents, entryOf, tokensOf } from './consents.ts'
+import { type Consent, type Consents, entryOf, getTokenIds } from './consents.ts'
 import type { ConsentHistory } from './history.ts'
 import type { Listeners } from './listeners.ts'
 import { step } from './machine.ts'
@@ -12,7 +12,7 @@ import type { ConsentAction } from './state.ts'
 import type { StatusSigner } from './status-signer.ts'
 import type { UseCounter } from './use-counter.ts'
 
-export interface EffectRunnerParts {
+export interface EffectRunnerComponents {
   readonly clock: Clock
   readonly records: ConsentRecords
   readonly history: ConsentHistory
@@ -27,19 +27,19 @@ export interface EffectRunnerParts {
 
 /** Runs the state machine's effects in order: close the gate and kill work, persist, open the gate, notify. */
 export class EffectRunner {
-  readonly #parts: EffectRunnerParts
+  readonly #components: EffectRunnerComponents
   /** Retry callbacks for ended or suspended consents whose new state could not be written. */
   readonly #unwritten = new Map<Consent, () => void>()
 
-  constructor(parts: EffectRunnerParts) {
-    this.#parts = parts
+  constructor(components: EffectRunnerComponents) {
+    this.#components = components
   }
 
   /** Throws an AskeeError, and records the attempt in the history, if the state machine would reject the action. */
   assertPossible(consent: Consent, action: ConsentAction): void {
     const rejected = step(consent.state, action).effects.find((effect) => effect.type === 'reject')
     if (rejected === undefined) return
-    this.#parts.history.write(action.type === 'Renew' ? 'renewed' : 'granted', consent.id, 'refused', {
+    this.#components.history.write(action.type === 'Renew' ? 'renewed' : 'granted', consent.id, 'refused', {
       code: rejected.code,
     })
     throw refuse(rejected.code, rejected.text)
@@ -54,7 +54,7 @@ export class EffectRunner {
     action: ConsentAction,
     more: { signed?: SignedConsent; content?: AuditEvent['content'] } = {},
   ): ConsentEntry {
-    const { clock, records, history, consents, status, uses, ends, revocationListeners } = this.#parts
+    const { clock, records, history, consents, status, uses, ends, revocationListeners } = this.#components
     const { state, effects } = step(consent.state, action)
     const { signed, content = {} } = more
     for (const effect of effects) {
@@ -89,7 +89,7 @@ export class EffectRunner {
     }
     let isPending = effects.some(({ type }) => type === 'tell')
     const emit = (): void => {
-      const revocation = isPending ? revocationOf(consent) : null
+      const revocation = isPending ? toOwnRevocation(consent) : null
       isPending = false
       if (revocation !== null) revocationListeners.emit(revocation)
     }
@@ -129,10 +129,10 @@ export class EffectRunner {
 }
 
 /** Returns the revocation to publish for a consent, or null if its token is damaged. */
-export function revocationOf({ held, state }: Consent): OwnRevocation | null {
+export function toOwnRevocation({ held, state }: Consent): OwnRevocation | null {
   if (held === null) return null
   const { claims, certificate } = held
-  return { requester: claims.audience, tokens: tokensOf(state), certificate, until: claims.expires }
+  return { requester: claims.audience, tokens: getTokenIds(state), certificate, until: claims.expires }
 }
 
 /** Adds the fields that every history entry has. */

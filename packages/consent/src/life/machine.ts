@@ -1,12 +1,12 @@
 import { errorText, type Timestamp } from '@askee/core'
-import { assertWithin } from '../intersect.ts'
+import { assertTermsWithin } from '../intersect.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
 import type {
-  ClosingCode,
   ConsentAction,
   ConsentEffect,
   ConsentEventType,
   ConsentState,
+  GateClosedErrorCode,
   GrantedTerms,
   RejectionCode,
 } from './state.ts'
@@ -80,7 +80,10 @@ export function isTold(state: ConsentState): boolean {
 }
 
 /** Returns the error code that explains why this consent allows no work, or null if it allows work. */
-export function closedBecause(state: ConsentState, now: Timestamp): ClosingCode | 'consent/unknown' | null {
+export function closedBecause(
+  state: ConsentState,
+  now: Timestamp,
+): GateClosedErrorCode | 'consent/unknown' | null {
   if (isOpen(state, now)) return null
   if (state.phase === 'revoked' || state.phase === 'suspended') return `consent/${state.phase}`
   return isGiven(state) || state.phase === 'expired' ? 'consent/expired' : 'consent/unknown'
@@ -179,7 +182,9 @@ export function isGiven(
   return state.phase === 'granted' || state.phase === 'renewed' || state.phase === 'suspended'
 }
 
-const CONSEQUENCES: Readonly<Record<ClosingCode, (tokens: readonly string[]) => readonly ConsentEffect[]>> = {
+const CONSEQUENCES: Readonly<
+  Record<GateClosedErrorCode, (tokens: readonly string[]) => readonly ConsentEffect[]>
+> = {
   'consent/revoked': (tokens) => [
     { type: 'erase', tokens },
     { type: 'mark', status: 'invalid' },
@@ -191,7 +196,7 @@ const CONSEQUENCES: Readonly<Record<ClosingCode, (tokens: readonly string[]) => 
 }
 
 /** Builds the step that ends or suspends a consent. Closing the gate and killing work are its first effects (CON-5). */
-function ended(state: ConsentState, { tokens }: GrantedTerms, code: ClosingCode): ConsentStep {
+function ended(state: ConsentState, { tokens }: GrantedTerms, code: GateClosedErrorCode): ConsentStep {
   return {
     state,
     effects: [{ type: 'close', tokens, code }, { type: 'kill', tokens, code }, ...CONSEQUENCES[code](tokens)],
@@ -204,7 +209,7 @@ function isLifetime(lifetime: number): boolean {
 
 function beyond(terms: ConsentTerms, limit: ConsentTerms): string | null {
   try {
-    assertWithin(terms, limit)
+    assertTermsWithin(terms, limit)
     return null
   } catch (error) {
     return errorText(error)

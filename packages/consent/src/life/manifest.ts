@@ -2,11 +2,11 @@ import { type AskeeError, type Milliseconds, type NodeId, parse, type Timestamp 
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import { refuse } from '../errors.ts'
-import { idSchema, nodeIdSchema, secondsSchema } from '../signed-fields.ts'
+import { idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS, MAX_RENEWALS } from '../terms.ts'
 import { digestOfText } from '../token/grant.ts'
-import { openJws, signJws } from '../token/jws.ts'
-import { permissionsOf, permissionsPayload, permissionsShape } from '../token/terms-payload.ts'
+import { parseJws, signJws } from '../token/jws.ts'
+import { decodePermissions, encodePermissions, permissionsShape } from '../token/terms-payload.ts'
 
 const MANIFEST_TYPE = 'consent-manifest+jwt'
 const MAX_MANIFEST_BYTES = 6144
@@ -32,8 +32,8 @@ const payloadSchema = z.strictObject({
   jti: idSchema,
   iss: nodeIdSchema,
   aud: nodeIdSchema,
-  iat: secondsSchema,
-  exp: secondsSchema,
+  iat: unixSecondsSchema,
+  exp: unixSecondsSchema,
   name: z.string().min(1).max(100).optional(),
   domain: z
     .string()
@@ -74,7 +74,7 @@ export function signConsentManifest(author: Identity, draft: ManifestDraft): str
     exp: Math.floor((draft.now + draft.validFor) / 1000),
     ...(name === undefined ? {} : { name }),
     ...(domain === undefined ? {} : { domain }),
-    ...permissionsPayload(terms),
+    ...encodePermissions(terms),
     lifetime_s: Math.floor(terms.lifetime / 1000),
     max_renewals: terms.maxRenewals,
   }
@@ -87,7 +87,7 @@ export function signConsentManifest(author: Identity, draft: ManifestDraft): str
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyConsentManifest(text: string): { manifest: ConsentManifest; digest: string } {
-  const opened = openJws(text, MANIFEST_TYPE, MAX_MANIFEST_BYTES)
+  const opened = parseJws(text, MANIFEST_TYPE, MAX_MANIFEST_BYTES)
   const version = (opened.payload as { ver?: unknown }).ver
   if (typeof version === 'number' && version !== 1) {
     throw refuse('consent/version', `expected a manifest of version 1, received ${version}`)
@@ -103,7 +103,7 @@ export function verifyConsentManifest(text: string): { manifest: ConsentManifest
       requester: payload.aud as NodeId,
       name: payload.name ?? null,
       domain: payload.domain ?? null,
-      terms: { ...permissionsOf(payload), lifetime: seconds * 1000, maxRenewals },
+      terms: { ...decodePermissions(payload), lifetime: seconds * 1000, maxRenewals },
       issuedAt: payload.iat * 1000,
       until: payload.exp * 1000,
     },

@@ -23,7 +23,7 @@ export interface EpochRevocation {
 }
 
 /** The owner's epoch. Raising it revokes all of the owner's tokens, including those unknown to this database. */
-export class OwnEpoch {
+export class RevocationEpoch {
   readonly #components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity }
   readonly #records: ConsentRecords
   /** A raised epoch that is not stored yet. */
@@ -62,8 +62,9 @@ export class OwnEpoch {
     if (this.#unwritten === null) {
       const { epoch, certificate } = this.#records.epoch()
       const raised = epoch + 1
-      const kept = certificate !== null && this.#lasts(certificate) ? certificate : this.#certificate(raised)
-      this.#unwritten = { epoch: raised, certificate: kept, record }
+      const usable =
+        certificate !== null && this.#lasts(certificate) ? certificate : this.#certificate(raised)
+      this.#unwritten = { epoch: raised, certificate: usable, record }
     }
     return this.#unwritten
   }

@@ -74,9 +74,9 @@ export type ConsentEffect =
   /** Open the gate for work under the newest token. */
   | { readonly type: 'open' }
   /** Close the gate: nothing more is accepted, started, stored or revealed under these tokens. */
-  | { readonly type: 'close'; readonly tokens: readonly string[]; readonly code: ClosingCode }
+  | { readonly type: 'close'; readonly tokens: readonly string[]; readonly code: GateClosedErrorCode }
   /** Kill the work that runs under these tokens. */
-  | { readonly type: 'kill'; readonly tokens: readonly string[]; readonly code: ClosingCode }
+  | { readonly type: 'kill'; readonly tokens: readonly string[]; readonly code: GateClosedErrorCode }
   /** Erase the data stored under these tokens. */
   | { readonly type: 'erase'; readonly tokens: readonly string[] }
   /** Publish the revocation of these tokens. */
@@ -86,7 +86,7 @@ export type ConsentEffect =
   /** Append an event to the history. */
   | { readonly type: 'record'; readonly act: ConsentEventType }
 
-export type ClosingCode = 'consent/revoked' | 'consent/suspended' | 'consent/expired'
+export type GateClosedErrorCode = 'consent/revoked' | 'consent/suspended' | 'consent/expired'
 export type RejectionCode =
   | 'consent/phase'
   | 'consent/text'

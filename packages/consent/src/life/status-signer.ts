@@ -1,9 +1,9 @@
 import type { Clock, Milliseconds, NodeId, Random, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { refuse } from '../errors.ts'
-import { signStatusKey } from '../revocation/status-key.ts'
+import { signStatusKeyDelegation } from '../revocation/status-key.ts'
 import { signStatusList } from '../revocation/status-list.ts'
-import { STATUS_ENTRIES } from '../token/claims.ts'
+import { STATUS_LIST_ENTRIES } from '../token/claims.ts'
 import type { Consent } from './consents.ts'
 
 const LIST_LIFETIME_MS = 24 * 3_600_000
@@ -40,10 +40,10 @@ export class StatusSigner {
    */
   freeIndex(consents: readonly Consent[]): number {
     const taken = new Set(consents.map(({ statusIndex }) => statusIndex))
-    const free = Array.from({ length: STATUS_ENTRIES }, (_, i) => i).filter((index) => !taken.has(index))
+    const free = Array.from({ length: STATUS_LIST_ENTRIES }, (_, i) => i).filter((index) => !taken.has(index))
     const index = free[this.#components.random.below(Math.max(1, free.length))]
     if (index === undefined) {
-      throw refuse('consent/full', `all ${STATUS_ENTRIES} places of the status list are taken`)
+      throw refuse('consent/full', `all ${STATUS_LIST_ENTRIES} places of the status list are taken`)
     }
     return index
   }
@@ -64,7 +64,7 @@ export class StatusSigner {
     // After a clock correction, the earlier delegation may be expired or not yet valid.
     const age = this.#grant?.key === key ? from - this.#grant.from : -1
     if (this.#grant === null || age < 0 || age >= REDELEGATE_MS) {
-      this.#grant = { key, from, text: signStatusKey(volunteer, key, this.#uri, from) }
+      this.#grant = { key, from, text: signStatusKeyDelegation(volunteer, key, this.#uri, from) }
     }
     return this.#grant.text
   }
@@ -72,8 +72,8 @@ export class StatusSigner {
   #list(consents: readonly Consent[], signer: Identity): string {
     const { clock } = this.#components
     const at = clock.monotonic()
-    const held = this.#lists.get(signer.id)
-    if (held !== undefined && at - held.at < RESIGN_MS) return held.text
+    const cached = this.#lists.get(signer.id)
+    if (cached !== undefined && at - cached.at < RESIGN_MS) return cached.text
     const statuses = new Map<number, 'invalid' | 'suspended'>()
     for (const { statusIndex, state } of consents) {
       if (statusIndex === null) continue
@@ -84,7 +84,7 @@ export class StatusSigner {
       uri: this.#uri,
       now: clock.now(),
       lifetime: LIST_LIFETIME_MS,
-      entries: STATUS_ENTRIES,
+      entries: STATUS_LIST_ENTRIES,
       statuses,
     })
     this.#lists.set(signer.id, { text, at })

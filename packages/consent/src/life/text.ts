@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type ConsentTerms, type DataCategory, limitsOf, type TaskKind } from '../terms.ts'
-import { earlierText, previousText } from './earlier-text.ts'
+import { toOriginalWording, toPreviousWording } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
@@ -68,8 +68,8 @@ export function consentText(
 }
 
 /** Returns the digest of a consent text in the older wording that did not allow reliability reports. */
-export function digestWithoutReports(text: string): string {
-  return textDigest(earlierText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
+export function digestWithoutReliabilityReports(text: string): string {
+  return textDigest(toOriginalWording(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
 /**
@@ -78,11 +78,11 @@ export function digestWithoutReports(text: string): string {
  * @returns undefined if `accepted` belongs to other terms
  */
 export function agreedDigest(text: string, accepted: string): string | undefined {
-  const earlier = earlierText(text)
-  if ([text, previousText(text), earlier].map(textDigest).includes(accepted)) return textDigest(text)
+  const earlier = toOriginalWording(text)
+  if ([text, toPreviousWording(text), earlier].map(textDigest).includes(accepted)) return textDigest(text)
   const released = textDigest(earlier.slice(earlier.indexOf('\n\n') + 2))
-  return accepted === digestWithoutReports(text) || accepted === released
-    ? digestWithoutReports(text)
+  return accepted === digestWithoutReliabilityReports(text) || accepted === released
+    ? digestWithoutReliabilityReports(text)
     : undefined
 }
 

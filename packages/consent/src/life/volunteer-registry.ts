@@ -4,13 +4,12 @@ import type { ConsentLimits, CoveringConsent, EndedConsents, WorkRequest } from 
 import type { ConsentChoices } from '../intersect.ts'
 import type { ConsentPermissions, ConsentTerms } from '../terms.ts'
 import { Consents, entryOf, isLive } from './consents.ts'
-import { ConsentsGate } from './consents-gate.ts'
-import { EffectRunner, revocationOf } from './effect-runner.ts'
-import { Ending } from './ending.ts'
-import { Granting } from './granting.ts'
+import { LocalConsentGate } from './consents-gate.ts'
+import { EffectRunner, toOwnRevocation } from './effect-runner.ts'
+import { Granting } from './granter.ts'
 import { type ConsentHistory, openHistory } from './history.ts'
 import { Listeners } from './listeners.ts'
-import { OwnEpoch } from './own-epoch.ts'
+import { RevocationEpoch } from './own-epoch.ts'
 import { createConsentRecords } from './records.ts'
 import type {
   ConsentEntry,
@@ -20,6 +19,7 @@ import type {
   OwnRevocation,
   RegistryComponents,
 } from './registry.ts'
+import { Ending } from './revoker.ts'
 import { StatusSigner } from './status-signer.ts'
 import type { CpuEnforcement, DomainConfirmation } from './text.ts'
 import { UseCounter } from './use-counter.ts'
@@ -32,7 +32,7 @@ class VolunteerRegistry implements ConsentRegistry {
   readonly #consents: Consents
   readonly #status: StatusSigner
   readonly #uses: UseCounter
-  readonly #gate: ConsentsGate
+  readonly #gate: LocalConsentGate
   readonly #ends: Listeners<EndedConsents>
   readonly #revocationListeners: Listeners<OwnRevocation>
   readonly #granting: Granting
@@ -45,7 +45,7 @@ class VolunteerRegistry implements ConsentRegistry {
     this.history = openHistory(components)
     const records = createConsentRecords(database)
     this.#consents = Consents.load(records, this.history, { issuer: volunteer.id, subject }, logger)
-    this.#gate = new ConsentsGate(this.#consents, clock)
+    this.#gate = new LocalConsentGate(this.#consents, clock)
     this.#ends = new Listeners(logger)
     this.#revocationListeners = new Listeners(logger)
     this.#status = new StatusSigner(components, this.statusUri)
@@ -63,7 +63,7 @@ class VolunteerRegistry implements ConsentRegistry {
       uses: this.#uses,
       ends: this.#ends,
       revocationListeners: this.#revocationListeners,
-      epoch: new OwnEpoch(components, records),
+      epoch: new RevocationEpoch(components, records),
     }
     const runner = new EffectRunner(shared)
     this.#granting = new Granting({ ...shared, runner })
@@ -181,7 +181,7 @@ class VolunteerRegistry implements ConsentRegistry {
     const own = this.#consents.all().flatMap((consent) => {
       const { state } = consent
       if (state.phase !== 'revoked' || this.#clock.now() >= state.given.expires) return []
-      const revocation = revocationOf(consent)
+      const revocation = toOwnRevocation(consent)
       return revocation === null ? [] : [revocation]
     })
     const all = this.#ending.revokedAll()

@@ -2,9 +2,9 @@ import { type AskeeError, type NodeId, parse, type Timestamp } from '@askee/core
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import { refuse } from '../errors.ts'
-import { idSchema, nodeIdSchema, secondsSchema } from '../signed-fields.ts'
+import { idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { MAX_RENEWALS } from '../terms.ts'
-import { openJws, signJws } from '../token/jws.ts'
+import { parseJws, signJws } from '../token/jws.ts'
 
 /** The JWS `typ` header of a revocation certificate. */
 export const CERTIFICATE_TYPE = 'consent-revocation+jwt'
@@ -31,8 +31,8 @@ const payloadSchema = z
     ver: z.literal(1),
     jti: idSchema,
     iss: nodeIdSchema,
-    iat: secondsSchema,
-    exp: secondsSchema,
+    iat: unixSecondsSchema,
+    exp: unixSecondsSchema,
     revokes: z
       .array(idSchema)
       .min(1)
@@ -74,7 +74,7 @@ export function signCertificate(
  * @throws AskeeError with a ConsentErrorCode
  */
 export function issuerOf(text: string): string {
-  return openJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES).issuer
+  return parseJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES).issuer
 }
 
 /**
@@ -82,7 +82,7 @@ export function issuerOf(text: string): string {
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyCertificate(text: string): RevocationCertificate {
-  const opened = openJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES)
+  const opened = parseJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES)
   const version = (opened.payload as { ver?: unknown }).ver
   if (typeof version === 'number' && version !== 1) {
     throw refuse('consent/version', `expected a certificate of version 1, received ${version}`)

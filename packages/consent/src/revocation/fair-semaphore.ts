@@ -48,8 +48,8 @@ export class FairSemaphore {
   readonly #new = new Queue()
   #active = 0
 
-  constructor(most: number) {
-    this.#max = most
+  constructor(max: number) {
+    this.#max = max
   }
 
   /** Resolves when the caller has a permit, which it must `release`. Returns undefined if the queue is full. */
@@ -80,18 +80,18 @@ export class FairSemaphore {
   }
 }
 
-type Shown = Pick<ConsentClaims, 'issuer' | 'id' | 'subject'>
+type TokenKey = Pick<ConsentClaims, 'issuer' | 'id' | 'subject'>
 
 /** The last lookup time of each token. Each node has its own quota and cannot evict another's entries. */
-export class LookupTimes {
+export class LastLookupTimes {
   readonly #byNode = new BoundedMap<NodeId, Map<string, Milliseconds>>(NODES)
 
   /** Monotonic time of the last lookup, if any. */
-  at({ issuer, id, subject }: Shown): Milliseconds | undefined {
+  at({ issuer, id, subject }: TokenKey): Milliseconds | undefined {
     return this.#byNode.get(subject)?.get(`${issuer} ${id}`)
   }
 
-  note({ issuer, id, subject }: Shown, now: Milliseconds): void {
+  note({ issuer, id, subject }: TokenKey, now: Milliseconds): void {
     const own = this.#byNode.get(subject) ?? new BoundedMap<string, Milliseconds>(TOKENS_OF_NODE)
     this.#byNode.set(subject, own)
     // Issuers choose token ids, so an id is unique only for one issuer.

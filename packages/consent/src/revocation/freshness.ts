@@ -16,18 +16,20 @@ export const MAX_EVIDENCE_AGE_MS: Readonly<Record<Risk, Milliseconds>> = {
 }
 
 /** Classifies a consent by whether it covers personal data. */
-export function riskOf(data: readonly DataCategory[]): Risk {
+export function classifyDataSensitivity(data: readonly DataCategory[]): Risk {
   return data.includes('personal') ? 'personal' : 'plain'
 }
 
 /** When the token was last known to be valid: its issue time, or that of a newer status list. */
-export function lastKnownGood(claims: ConsentClaims, list: StatusList | undefined): Timestamp {
+export function lastConfirmedValidAt(claims: ConsentClaims, list: StatusList | undefined): Timestamp {
   return Math.max(claims.issuedAt, list?.issuedAt ?? 0)
 }
 
 /** Whether to fetch a new status list. It is due at half the maximum age, so that one lost response does not block work. */
 export function needsRefresh(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): boolean {
-  return now - lastKnownGood(claims, list) > MAX_EVIDENCE_AGE_MS[riskOf(claims.data)] / 2
+  return (
+    now - lastConfirmedValidAt(claims, list) > MAX_EVIDENCE_AGE_MS[classifyDataSensitivity(claims.data)] / 2
+  )
 }
 
 /**
@@ -39,8 +41,8 @@ export function checkStatus(claims: ConsentClaims, list: StatusList | undefined,
   if (status === 'suspended') throw refuse('consent/suspended', 'the consent is suspended for now')
   // Treat a status from a later version of the format as revoked.
   if (status !== 'valid') throw refuse('consent/revoked', 'the consent was revoked')
-  const risk = riskOf(claims.data)
-  const age = now - lastKnownGood(claims, list)
+  const risk = classifyDataSensitivity(claims.data)
+  const age = now - lastConfirmedValidAt(claims, list)
   if (age > MAX_EVIDENCE_AGE_MS[risk]) {
     throw refuse(
       'consent/stale',

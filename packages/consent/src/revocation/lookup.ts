@@ -2,7 +2,7 @@ import { type Clock, errorText, type Logger, type Milliseconds, type NodeId } fr
 import type { ConsentClaims } from '../token/claims.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 import { verifyCertificate } from './certificate.ts'
-import { FairSemaphore, LookupTimes } from './fair-semaphore.ts'
+import { FairSemaphore, LastLookupTimes } from './fair-semaphore.ts'
 import type { RevocationStore } from './store.ts'
 
 /** Source of revocation certificates that gossip did not deliver, normally the DHT. */
@@ -35,7 +35,7 @@ const MAX_CONCURRENT_LOOKUPS = 8
 type Link = Pick<ConsentClaims, 'id' | 'issuer' | 'subject'>
 
 export function createRevocationLookup({ clock, book, records, logger }: LookupComponents): RevocationLookup {
-  const looked = new LookupTimes()
+  const looked = new LastLookupTimes()
   const semaphore = new FairSemaphore(MAX_CONCURRENT_LOOKUPS)
   const ask = async ({ id, issuer, subject }: Link): Promise<void> => {
     for (const text of await records.find(id, subject)) {

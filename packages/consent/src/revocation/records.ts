@@ -9,7 +9,7 @@ import {
   utf8,
 } from '@askee/core'
 import { verifyCertificate } from './certificate.ts'
-import { REVOCATION_RECORDS, STATUS_RECORDS, textOf } from './topic.ts'
+import { REVOCATION_RECORD_NAMESPACE, STATUS_RECORD_NAMESPACE, textOf } from './topic.ts'
 
 /** Nodes that must store a record before it counts as published. */
 const QUORUM = 1
@@ -56,12 +56,18 @@ export class RevocationRecords {
   }
 
   async read(name: string, owner: NodeId, signal: AbortSignal): Promise<readonly string[]> {
-    const record = await this.#mesh.getRecord({ namespace: REVOCATION_RECORDS, owner, name }, { signal })
+    const record = await this.#mesh.getRecord(
+      { namespace: REVOCATION_RECORD_NAMESPACE, owner, name },
+      { signal },
+    )
     return record === undefined ? [] : [textOf(record.value)]
   }
 
   async readList(owner: NodeId, signal: AbortSignal): Promise<string | undefined> {
-    const record = await this.#mesh.getRecord({ namespace: STATUS_RECORDS, owner, name: 'list' }, { signal })
+    const record = await this.#mesh.getRecord(
+      { namespace: STATUS_RECORD_NAMESPACE, owner, name: 'list' },
+      { signal },
+    )
     return record === undefined ? undefined : textOf(record.value)
   }
 
@@ -81,7 +87,7 @@ export class RevocationRecords {
     // A delayed certificate must not replace one with a higher epoch.
     const more = tokens.length === 0 ? { suffices: hasHigherEpochThan(certificate) } : {}
     for (const name of tokens.length === 0 ? [REVOKE_ALL_RECORD] : tokens) {
-      const draft = { namespace: REVOCATION_RECORDS, name, value, expires }
+      const draft = { namespace: REVOCATION_RECORD_NAMESPACE, name, value, expires }
       await this.#own
         .putNext(draft, { quorum: QUORUM, signal, ...more })
         .catch((error: unknown) => errors.push(error))
@@ -100,7 +106,7 @@ export class RevocationRecords {
     this.#list = { text, at: this.#clock.monotonic() }
     const expires = this.#clock.now() + LIST_RECORD_MS
     try {
-      const draft = { namespace: STATUS_RECORDS, name: 'list', value: utf8(text), expires }
+      const draft = { namespace: STATUS_RECORD_NAMESPACE, name: 'list', value: utf8(text), expires }
       await this.#own.putNext(draft, { quorum: QUORUM, signal })
     } catch (error) {
       // The next round tries again.

@@ -2,8 +2,8 @@ import { type AskeeError, type Milliseconds, parse, type Timestamp } from '@aske
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import { refuse } from '../errors.ts'
-import { nodeIdSchema, secondsSchema } from '../signed-fields.ts'
-import { openJws, signJws } from '../token/jws.ts'
+import { nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
+import { parseJws, signJws } from '../token/jws.ts'
 
 /**
  * The JWS `typ` of a delegation, by which the owner lets another key sign status lists, as a CA does for its OCSP
@@ -11,7 +11,7 @@ import { openJws, signJws } from '../token/jws.ts'
  */
 
 const GRANT_TYPE = 'statuskey+jwt'
-export const MAX_GRANT_BYTES = 1024
+export const MAX_DELEGATION_BYTES = 1024
 const GRANT_LIFETIME_MS: Milliseconds = 7 * 24 * 3_600_000
 /** Tolerated clock skew, the same as for tokens. */
 const MAX_AHEAD_MS = 5 * 60_000
@@ -19,14 +19,14 @@ const MAX_AHEAD_MS = 5 * 60_000
 const grantSchema = z.strictObject({
   iss: nodeIdSchema,
   sub: z.string().min(1).max(128),
-  iat: secondsSchema,
-  exp: secondsSchema,
+  iat: unixSecondsSchema,
+  exp: unixSecondsSchema,
   /** The id of the delegated key, which embeds its public key. */
   key: nodeIdSchema,
 })
 
 /** Signs a delegation that lets `key` sign the status list at `uri` for a week. */
-export function signStatusKey(owner: Identity, key: string, uri: string, now: Timestamp): string {
+export function signStatusKeyDelegation(owner: Identity, key: string, uri: string, now: Timestamp): string {
   const iat = Math.floor(now / 1000)
   const exp = Math.ceil((now + GRANT_LIFETIME_MS) / 1000)
   return signJws(owner, GRANT_TYPE, { iss: owner.id, sub: uri, iat, exp, key } as { iss: string })
@@ -36,12 +36,12 @@ export function signStatusKey(owner: Identity, key: string, uri: string, now: Ti
  * Verifies a delegation and returns the id of the key that may sign status lists.
  * @throws AskeeError with a ConsentErrorCode
  */
-export function verifyStatusKey(
+export function verifyStatusKeyDelegation(
   text: string,
   expected: { readonly uri: string; readonly issuer: string },
   now: Timestamp,
 ): string {
-  const opened = openJws(text, GRANT_TYPE, MAX_GRANT_BYTES)
+  const opened = parseJws(text, GRANT_TYPE, MAX_DELEGATION_BYTES)
   let grant: z.output<typeof grantSchema>
   try {
     grant = parse(opened.payload, grantSchema)

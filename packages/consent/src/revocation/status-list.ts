@@ -3,9 +3,9 @@ import { type AskeeError, type Milliseconds, parse, type Timestamp } from '@aske
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import { refuse } from '../errors.ts'
-import { nodeIdSchema, secondsSchema } from '../signed-fields.ts'
-import { openJws, signJws } from '../token/jws.ts'
-import { MAX_GRANT_BYTES, verifyStatusKey } from './status-key.ts'
+import { nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
+import { parseJws, signJws } from '../token/jws.ts'
+import { MAX_DELEGATION_BYTES, verifyStatusKeyDelegation } from './status-key.ts'
 
 /** Token Status List (IETF draft-ietf-oauth-status-list): one JWT with the status of many tokens. */
 
@@ -15,7 +15,7 @@ const LIST_TYPE = 'statuslist+jwt'
 /** Maximum size of a status list, to fit in one DHT record. 4,096 entries with 1,000 revoked take about 1 KiB. */
 export const MAX_LIST_BYTES = 6144
 /** Maximum size of a list with its key delegation. */
-export const MAX_GRANTED_LIST_BYTES = MAX_GRANT_BYTES + 1 + MAX_LIST_BYTES
+export const MAX_DELEGATED_STATUS_LIST_BYTES = MAX_DELEGATION_BYTES + 1 + MAX_LIST_BYTES
 /** Maximum inflated size, against decompression bombs: 4 million entries of two bits. */
 const MAX_INFLATED_BYTES = 1024 * 1024
 /** Bits per entry, enough for the statuses valid, invalid and suspended. */
@@ -35,8 +35,8 @@ export interface StatusList {
 const payloadSchema = z.strictObject({
   iss: nodeIdSchema,
   sub: z.string().min(1).max(128),
-  iat: secondsSchema,
-  exp: secondsSchema,
+  iat: unixSecondsSchema,
+  exp: unixSecondsSchema,
   ttl: z.number().int().positive(),
   status_list: z.strictObject({
     bits: z.union([z.literal(1), z.literal(2), z.literal(4), z.literal(8)]),
@@ -84,8 +84,8 @@ export function verifyStatusList(
   now: Timestamp,
 ): StatusList {
   const end = text.indexOf('~')
-  const signer = end < 0 ? expected.issuer : verifyStatusKey(text.slice(0, end), expected, now)
-  const opened = openJws(text.slice(end + 1), LIST_TYPE, MAX_LIST_BYTES)
+  const signer = end < 0 ? expected.issuer : verifyStatusKeyDelegation(text.slice(0, end), expected, now)
+  const opened = parseJws(text.slice(end + 1), LIST_TYPE, MAX_LIST_BYTES)
   let payload: z.output<typeof payloadSchema>
   try {
     payload = parse(opened.payload, payloadSchema)

@@ -4,7 +4,12 @@ import { refuse } from '../errors.ts'
 import type { RevocationEvents } from '../gate.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 import { type RevocationCertificate, verifyCertificate } from './certificate.ts'
-import { linksOf, type ShownToken, ShownTokens, type TokenLink } from './shown-tokens.ts'
+import {
+  getTokenChain,
+  type PresentedToken,
+  PresentedTokenStore,
+  type TokenChainLink,
+} from './presented-tokens.ts'
 
 /** Persistent store of the revocations that this node has received. */
 export interface RevocationStore extends RevocationEvents {
@@ -37,7 +42,7 @@ export function createRevocationStore(
 ): RevocationStore {
   const { tokensOfStrangers = 50_000, epochsOfStrangers = 20_000, nodes = 4096, tokensOfNode = 64 } = init
   const listeners = new Set<Parameters<RevocationEvents['onRevoked']>[0]>()
-  const shown = new ShownTokens(database, clock, { nodes, tokensOfNode })
+  const shown = new PresentedTokenStore(database, clock, { nodes, tokensOfNode })
   const find = database.prepare('SELECT 1 FROM revocations WHERE issuer = ? AND token = ?').pluck()
   const insert = database.prepare('INSERT OR IGNORE INTO revocations (issuer, token, until) VALUES (?, ?, ?)')
   const trim = database.prepare(
@@ -48,14 +53,14 @@ export function createRevocationStore(
     `INSERT INTO epochs (issuer, minimum) VALUES (?, ?)
      ON CONFLICT (issuer) DO UPDATE SET minimum = excluded.minimum`,
   )
-  const strangers = `FROM epochs WHERE NOT EXISTS (SELECT 1 FROM shown_links l WHERE l.issuer = epochs.issuer)`
-  const countEpochs = database.prepare(`SELECT count(*) ${strangers}`).pluck()
+  const unknownIssuers = `FROM epochs WHERE NOT EXISTS (SELECT 1 FROM shown_links l WHERE l.issuer = epochs.issuer)`
+  const countEpochs = database.prepare(`SELECT count(*) ${unknownIssuers}`).pluck()
   const trimEpochs = database.prepare(
-    `DELETE FROM epochs WHERE rowid IN (SELECT rowid ${strangers} ORDER BY rowid LIMIT ?)`,
+    `DELETE FROM epochs WHERE rowid IN (SELECT rowid ${unknownIssuers} ORDER BY rowid LIMIT ?)`,
   )
   let epochCount = countEpochs.get() as number
 
-  const isRevoked = ({ issuer, id, epoch }: TokenLink): boolean =>
+  const isRevoked = ({ issuer, id, epoch }: TokenChainLink): boolean =>
     epoch < minimumOf(issuer) || find.get(issuer, id) !== undefined
   const minimumOf = (issuer: NodeId): number => (epochOf.get(issuer) as number | undefined) ?? 0
 
@@ -71,18 +76,21 @@ export function createRevocationStore(
     return true
   }
   const storeTokens = (issuer: NodeId, tokens: readonly string[], until: Timestamp): boolean => {
-    let news = false
-    for (const token of tokens) if (insert.run(issuer, token, until).changes > 0) news = true
+    let isNew = false
+    for (const token of tokens) if (insert.run(issuer, token, until).changes > 0) isNew = true
     // Evict by count, not by expiry: a clock that is ahead would drop revocations that are still needed.
-    if (news) trim.run()
-    return news
+    if (isNew) trim.run()
+    return isNew
   }
   const keep = database.transaction(
-    ({ issuer, consents, minEpoch, until }: RevocationCertificate, dead: readonly ShownToken[]): boolean => {
-      const news =
+    (
+      { issuer, consents, minEpoch, until }: RevocationCertificate,
+      affected: readonly PresentedToken[],
+    ): boolean => {
+      const isNew =
         minEpoch === null ? storeTokens(issuer, consents ?? [], until) : storeEpoch(issuer, minEpoch)
-      shown.revoke(dead)
-      return news || dead.length > 0
+      shown.revoke(affected)
+      return isNew || affected.length > 0
     },
   )
 
@@ -92,20 +100,20 @@ export function createRevocationStore(
       if (clock.now() >= certificate.until) return 'over'
       const { issuer, consents, minEpoch } = certificate
       // Only the issuer's own tokens: ids are public, and anyone can sign a certificate for any id.
-      const dead =
+      const affected =
         minEpoch === null
           ? (consents ?? []).flatMap((token) => shown.dependingOn(issuer, token))
           : shown.belowEpoch(issuer, minEpoch)
       try {
-        return keep(certificate, dead) ? 'new' : 'known'
+        return keep(certificate, affected) ? 'new' : 'known'
       } finally {
         // Notify even if the write failed, so that work under these tokens stops.
-        const tokens = dead.map(({ id, subject }) => ({ id, subject }))
+        const tokens = affected.map(({ id, subject }) => ({ id, subject }))
         if (tokens.length > 0) for (const listener of listeners) listener({ tokens })
       }
     },
     check(consent) {
-      const revoked = shown.isRevoked(consent) || linksOf(consent).some(isRevoked)
+      const revoked = shown.isRevoked(consent) || getTokenChain(consent).some(isRevoked)
       try {
         shown.note(consent, revoked ? 'revoked' : 'good')
       } catch {

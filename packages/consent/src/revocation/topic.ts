@@ -1,6 +1,6 @@
 import type { Clock, ProtocolLimits, ProtocolName, TopicName, TopicRules } from '@askee/core'
 import { MAX_CERTIFICATE_BYTES, verifyCertificate } from './certificate.ts'
-import { MAX_GRANTED_LIST_BYTES, MAX_LIST_BYTES } from './status-list.ts'
+import { MAX_DELEGATED_STATUS_LIST_BYTES, MAX_LIST_BYTES } from './status-list.ts'
 
 /** Gossip topic for revocation certificates. */
 export const REVOCATION_TOPIC: TopicName = '/askee/topic/revocations/1'
@@ -37,12 +37,12 @@ export const STATUS_LIMITS: ProtocolLimits = {
 }
 export const STATUS_KEY_LIMITS: ProtocolLimits = {
   ...STATUS_LIMITS,
-  maxResponseBytes: MAX_GRANTED_LIST_BYTES,
+  maxResponseBytes: MAX_DELEGATED_STATUS_LIST_BYTES,
 }
 
 /** Namespace of the DHT records that hold revocation certificates. */
-export const REVOCATION_RECORDS = 'consent-revocation'
-export const STATUS_RECORDS = 'consent-status'
+export const REVOCATION_RECORD_NAMESPACE = 'consent-revocation'
+export const STATUS_RECORD_NAMESPACE = 'consent-status'
 
 /**
  * Returns the revocation topic with its rules, to pass to the mesh at creation. An invalid certificate is rejected and

@@ -83,14 +83,14 @@ class Lists {
   async of(claims: ConsentClaims): Promise<StatusList | undefined> {
     const { clock, statuses } = this.#components
     const key = `${claims.issuer} ${claims.subject} ${claims.status.list}`
-    const held = this.#cache.get(key)
-    if (statuses === undefined || !needsRefresh(claims, held?.list, clock.now())) return held?.list
-    if (held !== undefined && clock.monotonic() - held.asked < FETCH_PAUSE_MS) return held.list
+    const cached = this.#cache.get(key)
+    if (statuses === undefined || !needsRefresh(claims, cached?.list, clock.now())) return cached?.list
+    if (cached !== undefined && clock.monotonic() - cached.asked < FETCH_PAUSE_MS) return cached.list
     const asking = this.#inFlight.get(key)
     if (asking !== undefined) return asking
     // As with lookups, a node that presents many tokens delays only itself.
-    const permit = this.#semaphore.acquire(claims.subject, held === undefined ? 'new' : 'known')
-    if (permit === undefined) return held?.list
+    const permit = this.#semaphore.acquire(claims.subject, cached === undefined ? 'new' : 'known')
+    if (permit === undefined) return cached?.list
     const asked = permit.then(() => this.#ask(key, statuses, claims))
     this.#inFlight.set(key, asked)
     return asked
@@ -113,17 +113,17 @@ class Lists {
   async #fetch(key: string, statuses: StatusSource, claims: ConsentClaims): Promise<StatusList | undefined> {
     const { clock, logger } = this.#components
     const { list: uri } = claims.status
-    const held = (): StatusList | undefined => this.#cache.get(key)?.list
+    const cached = (): StatusList | undefined => this.#cache.get(key)?.list
     try {
       const text = await statuses.fetch(uri, claims.subject)
-      if (text === undefined) return held()
+      if (text === undefined) return cached()
       const list = verifyStatusList(text, { uri, issuer: claims.issuer }, clock.now())
-      const before = held()
+      const before = cached()
       // A replayed older list must not undo a revocation.
       return before !== undefined && before.issuedAt > list.issuedAt ? before : list
     } catch (error) {
       logger?.debug({ uri, error: errorText(error) }, 'no status list of a consent')
-      return held()
+      return cached()
     }
   }
 }

@@ -1,9 +1,9 @@
 import { type AskeeError, type NodeId, parse, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { refuse } from '../errors.ts'
-import { digestSchema, idSchema, nodeIdSchema, secondsSchema } from '../signed-fields.ts'
+import { digestSchema, idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { type ConsentPermissions, type ConsentTerms, type DataCategory, MAX_RENEWALS } from '../terms.ts'
-import { permissionsOf, permissionsPayload, permissionsShape } from './terms-payload.ts'
+import { decodePermissions, encodePermissions, permissionsShape } from './terms-payload.ts'
 
 /** The JWS `typ` header of a token, so that no other signed document passes as a consent. */
 export const TOKEN_TYPE = 'consent+jwt'
@@ -12,9 +12,9 @@ export const TOKEN_VERSION = 2
 /** Maximum size of a token, including its embedded parents. */
 export const MAX_TOKEN_BYTES = 8192
 /** Maximum number of tokens in an attenuation chain, including the root. */
-export const MAX_CHAIN = 3
+export const MAX_TOKEN_CHAIN_LENGTH = 3
 /** Number of entries in a status list. */
-export const STATUS_ENTRIES = 4096
+export const STATUS_LIST_ENTRIES = 4096
 
 export interface ConsentClaims {
   /** The token's id: 128 random bits in hexadecimal. Every assignment and receipt cites it. */
@@ -57,9 +57,9 @@ const payloadSchema = z.strictObject({
   iss: nodeIdSchema,
   sub: nodeIdSchema,
   aud: nodeIdSchema,
-  iat: secondsSchema,
-  nbf: secondsSchema,
-  exp: secondsSchema,
+  iat: unixSecondsSchema,
+  nbf: unixSecondsSchema,
+  exp: unixSecondsSchema,
   cmd: z.literal('compute'),
   ...permissionsShape,
   policy_hash: digestSchema,
@@ -78,7 +78,7 @@ const payloadSchema = z.strictObject({
         .number()
         .int()
         .min(0)
-        .max(STATUS_ENTRIES - 1),
+        .max(STATUS_LIST_ENTRIES - 1),
       uri: z.string().min(1).max(128),
     }),
   }),
@@ -100,7 +100,7 @@ export function toPayload(claims: ConsentClaims): ConsentPayload {
     nbf: Math.floor(claims.notBefore / 1000),
     exp: Math.floor(claims.expires / 1000),
     cmd: 'compute',
-    ...permissionsPayload(claims),
+    ...encodePermissions(claims),
     policy_hash: claims.textDigest,
     manifest: claims.manifest,
     ...(claims.renewOf === null ? {} : { renew_of: claims.renewOf }),
@@ -132,7 +132,7 @@ export function fromPayload(value: unknown): ConsentClaims {
     issuedAt: payload.iat * 1000,
     notBefore: payload.nbf * 1000,
     expires: payload.exp * 1000,
-    ...permissionsOf(payload),
+    ...decodePermissions(payload),
     textDigest: payload.policy_hash,
     manifest: payload.manifest,
     renewOf: payload.renew_of ?? null,

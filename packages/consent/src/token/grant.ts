@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto'
 import type { NodeId, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { refuse } from '../errors.ts'
-import { assertWithin, type ConsentChoices, intersectTerms } from '../intersect.ts'
+import { assertTermsWithin, type ConsentChoices, intersectTerms } from '../intersect.ts'
 import { signCertificate } from '../revocation/certificate.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
 import { type ConsentClaims, fromPayload, MAX_TOKEN_BYTES, TOKEN_TYPE, termsOf, toPayload } from './claims.ts'
 import { signJws } from './jws.ts'
-import { verifiedChain } from './verify.ts'
+import { verifyTokenChain } from './verify.ts'
 
 /** What the volunteer agreed to, and with whom. */
 export interface ConsentGrant {
@@ -57,7 +57,7 @@ export function renewConsent(
     throw refuse('consent/renewals', 'it was renewed as often as was agreed: a new grant is needed')
   }
   const { id, now, terms } = renewal
-  assertWithin(terms, { ...termsOf(previous), maxRenewals: previous.maxRenewals - 1 })
+  assertTermsWithin(terms, { ...termsOf(previous), maxRenewals: previous.maxRenewals - 1 })
   const { subject, audience, textDigest, manifest, epoch, status, holder } = previous
   const grant = { id, now, subject, audience, terms, textDigest, manifest, epoch, status, holder }
   return sign(volunteer, grant, previous.id, [id, ...line])
@@ -80,7 +80,7 @@ export function attenuateConsent(
     status: ConsentClaims['status']
   },
 ): SignedConsent {
-  const chain = verifiedChain(parent)
+  const chain = verifyTokenChain(parent)
   const own = chain[0] as ConsentClaims
   if (own.holder !== holder.id) {
     throw refuse('consent/chain', `the token was given to ${own.holder}, not to ${holder.id}`)
@@ -110,7 +110,7 @@ export function attenuateConsent(
     parents: [parent],
   }
   const signed = finished(holder, claims, certificate)
-  verifiedChain(signed.token)
+  verifyTokenChain(signed.token)
   return signed
 }
 

@@ -9,7 +9,7 @@ import { refuse } from '../errors.ts'
  */
 
 /** A parsed JWS, whose signature is not checked until `verify` is called. */
-export interface OpenedJws {
+export interface UnverifiedJws {
   /** The `iss` claim, which names the key that must have signed the document. */
   readonly issuer: string
   readonly payload: unknown
@@ -34,7 +34,7 @@ export function signJws(identity: Identity, type: string, payload: { readonly is
  * Parses a JWS. Trust nothing but its version field before calling `verify`.
  * @throws AskeeError `consent/malformed`, `consent/type`, `consent/algorithm` or `consent/header`
  */
-export function openJws(text: string, type: string, maxBytes: number): OpenedJws {
+export function parseJws(text: string, type: string, maxBytes: number): UnverifiedJws {
   if (text.length > maxBytes) {
     throw refuse('consent/malformed', `expected at most ${maxBytes} characters, received ${text.length}`)
   }

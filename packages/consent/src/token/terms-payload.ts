@@ -56,7 +56,7 @@ type PermissionsPayload = z.output<typeof permissionsSchema>
 type Agreed = Pick<ConsentTerms, 'permissions' | 'purposes' | 'data'>
 
 /** Encodes permissions, purposes and data categories as the fields of a token or manifest payload. */
-export function permissionsPayload({ permissions, purposes, data }: Agreed): PermissionsPayload {
+export function encodePermissions({ permissions, purposes, data }: Agreed): PermissionsPayload {
   const limits = limitsOf(permissions)
   return {
     resources: claims('resources', (name) => limits[name]),
@@ -68,9 +68,15 @@ export function permissionsPayload({ permissions, purposes, data }: Agreed): Per
 }
 
 /** Decodes permissions, purposes and data categories from the fields of a token or manifest payload. */
-export function permissionsOf({ resources, tasks, monitoring, purpose, data }: PermissionsPayload): Agreed {
-  const said = { ...resources, ...tasks } as Record<string, unknown>
-  const limits = Object.fromEntries(LIMIT_NAMES.map((name) => [name, said[LIMITS[name].claim]]))
+export function decodePermissions({
+  resources,
+  tasks,
+  monitoring,
+  purpose,
+  data,
+}: PermissionsPayload): Agreed {
+  const claims = { ...resources, ...tasks } as Record<string, unknown>
+  const limits = Object.fromEntries(LIMIT_NAMES.map((name) => [name, claims[LIMITS[name].claim]]))
   const flagged: ConsentPermissions['monitoring'] = eachMonitoring(
     (name) => monitoring[MONITORING[name].claim],
   )

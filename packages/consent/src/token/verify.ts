@@ -1,8 +1,15 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { refuse } from '../errors.ts'
-import { assertWithin } from '../intersect.ts'
-import { type ConsentClaims, fromPayload, MAX_CHAIN, MAX_TOKEN_BYTES, TOKEN_TYPE, termsOf } from './claims.ts'
-import { openJws } from './jws.ts'
+import { assertTermsWithin } from '../intersect.ts'
+import {
+  type ConsentClaims,
+  fromPayload,
+  MAX_TOKEN_BYTES,
+  MAX_TOKEN_CHAIN_LENGTH,
+  TOKEN_TYPE,
+  termsOf,
+} from './claims.ts'
+import { parseJws } from './jws.ts'
 
 /** Tolerated clock skew, the same as for sessions: a token is accepted this long before it becomes valid. */
 export const CLOCK_SKEW_MS = 300_000
@@ -41,7 +48,7 @@ export function verifyConsent(token: string, expected: ExpectedConsent, now: Tim
  * @throws AskeeError with a ConsentErrorCode
  */
 export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
-  const chain = verifiedChain(token)
+  const chain = verifyTokenChain(token)
   const [claims, ...ancestors] = chain as [ConsentClaims, ...ConsentClaims[]]
   if (now !== undefined) for (const link of chain) checkTime(link, now)
   return { ...claims, ancestors, grantor: (chain.at(-1) as ConsentClaims).issuer }
@@ -51,14 +58,14 @@ export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
  * Returns the claims of a token and its parents, nearest first. Checks signatures and attenuation, but not parties or time.
  * @throws AskeeError with a ConsentErrorCode
  */
-export function verifiedChain(token: string): readonly ConsentClaims[] {
+export function verifyTokenChain(token: string): readonly ConsentClaims[] {
   const chain: ConsentClaims[] = []
   let next: string | undefined = token
   while (next !== undefined) {
-    if (chain.length === MAX_CHAIN) {
-      throw refuse('consent/depth', `expected at most ${MAX_CHAIN} tokens one inside the other`)
+    if (chain.length === MAX_TOKEN_CHAIN_LENGTH) {
+      throw refuse('consent/depth', `expected at most ${MAX_TOKEN_CHAIN_LENGTH} tokens one inside the other`)
     }
-    const opened = openJws(next, TOKEN_TYPE, MAX_TOKEN_BYTES)
+    const opened = parseJws(next, TOKEN_TYPE, MAX_TOKEN_BYTES)
     const claims = fromPayload(opened.payload)
     opened.verify()
     if (claims.expires <= claims.notBefore) {
@@ -97,7 +104,7 @@ export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): v
     })
   }
   // The absolute times were compared above, which is stricter than comparing lifetimes.
-  assertWithin({ ...termsOf(child), lifetime: 0 }, { ...termsOf(parent), lifetime: 0 })
+  assertTermsWithin({ ...termsOf(child), lifetime: 0 }, { ...termsOf(parent), lifetime: 0 })
 }
 
 /** Asserts that the token is valid at `now`. @throws AskeeError `consent/expired` | `consent/not-yet-valid` */

@@ -11,21 +11,21 @@ import type { BlockStore } from '../ports/blocks.ts'
 export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore {
   const blocks = new Map<Digest, Uint8Array>()
   const pins = new Map<Digest, number>()
-  let held = 0
+  let storedBytes = 0
 
   const drop = (digest: Digest): void => {
-    held -= blocks.get(digest)?.byteLength ?? 0
+    storedBytes -= blocks.get(digest)?.byteLength ?? 0
     blocks.delete(digest)
   }
   const evict = (needed: number): void => {
     for (const digest of [...blocks.keys()]) {
-      if (held + needed <= maxBytes) return
+      if (storedBytes + needed <= maxBytes) return
       if (!pins.has(digest)) drop(digest)
     }
-    if (held + needed > maxBytes) {
+    if (storedBytes + needed > maxBytes) {
       throw new AskeeError(
         'blocks/full',
-        `expected room for ${needed} bytes within ${maxBytes}, ${held} are held`,
+        `expected room for ${needed} bytes within ${maxBytes}, ${storedBytes} are held`,
       )
     }
   }
@@ -42,7 +42,7 @@ export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore
     if (!blocks.has(digest)) {
       evict(bytes.byteLength)
       blocks.set(digest, Uint8Array.from(bytes))
-      held += bytes.byteLength
+      storedBytes += bytes.byteLength
     }
     return digest
   }
@@ -86,7 +86,7 @@ export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore
         else pins.set(digest, left)
       }
     },
-    size: () => held,
+    size: () => storedBytes,
     diskBytes: (bytes) => bytes,
   }
 }

@@ -323,10 +323,10 @@ export class MemoryMeshNode implements Mesh {
 
   /** Stores the record if it is newer. Returns whether it is now the stored version. */
   #store(key: string, record: SignedRecord): boolean {
-    const held = this.#stored(key)
-    if (held !== undefined && held.sequence > record.sequence) return false
-    if (held !== undefined && held.sequence === record.sequence) {
-      return bytesEqual(encode(held), encode(record))
+    const existing = this.#stored(key)
+    if (existing !== undefined && existing.sequence > record.sequence) return false
+    if (existing !== undefined && existing.sequence === record.sequence) {
+      return bytesEqual(encode(existing), encode(record))
     }
     this.#records.set(key, record)
     return true

@@ -1,8 +1,14 @@
 import { utf8 } from '../bytes.ts'
 import { AskeeError } from '../errors.ts'
 import type { Mesh, ProtocolLimits, ProtocolName, TopicName, TopicRules } from '../ports/mesh.ts'
-import { eventually, type MeshTestNetwork, nodesFor, rejectionOf, type TestFunctions } from './mesh-nodes.ts'
-import { storageTests } from './mesh-storage-acceptance.ts'
+import {
+  captureRejection,
+  eventually,
+  type MeshTestNetwork,
+  setUpSuiteNodes,
+  type TestFunctions,
+} from './mesh-nodes.ts'
+import { defineStorageAcceptanceTests } from './mesh-storage-acceptance.ts'
 
 const ECHO: ProtocolName = '/askee/test/echo/1'
 const TOPIC: TopicName = '/askee/topic/test/1'
@@ -23,13 +29,13 @@ const GENEROUS_LIMITS: ProtocolLimits = {
 export function meshAcceptance(test: TestFunctions, name: string, makeNetwork: () => MeshTestNetwork): void {
   test.describe(`${name}: requests`, () => requestTests(test, makeNetwork))
   test.describe(`${name}: topics`, () => topicTests(test, makeNetwork))
-  storageTests(test, name, makeNetwork)
+  defineStorageAcceptanceTests(test, name, makeNetwork)
   test.describe(`${name}: life cycle`, () => lifecycleTests(test, makeNetwork))
 }
 
 function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
-  const { nodes, network } = nodesFor(test, makeNetwork, 2)
+  const { nodes, network } = setUpSuiteNodes(test, makeNetwork, 2)
   const pair = (): [Mesh, Mesh] => [nodes[0] as Mesh, nodes[1] as Mesh]
 
   it('NET-1 passes the authenticated sender to the handler', async () => {
@@ -62,7 +68,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     const [a] = pair()
     const stop = a.handle(ECHO, { ...GENEROUS_LIMITS, maxRequestBytes: 4 }, async ({ from }) => utf8(from))
     expect(await a.request(a.self, ECHO, utf8('hi'))).toEqual(utf8(a.self))
-    expect(await rejectionOf(a.request(a.self, ECHO, utf8('too long')))).toMatchObject({
+    expect(await captureRejection(a.request(a.self, ECHO, utf8('too long')))).toMatchObject({
       code: 'mesh/too-large',
     })
     stop()
@@ -70,17 +76,21 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
 
   it('NET-5 refuses a protocol that has no handler or whose handler was removed', async () => {
     const [a, b] = pair()
-    expect((await rejectionOf(a.request(b.self, ECHO, utf8('x')))).code).toBe('mesh/unsupported-protocol')
+    expect((await captureRejection(a.request(b.self, ECHO, utf8('x')))).code).toBe(
+      'mesh/unsupported-protocol',
+    )
     b.handle(ECHO, GENEROUS_LIMITS, async ({ body }) => body)()
-    expect((await rejectionOf(a.request(b.self, ECHO, utf8('x')))).code).toBe('mesh/unsupported-protocol')
+    expect((await captureRejection(a.request(b.self, ECHO, utf8('x')))).code).toBe(
+      'mesh/unsupported-protocol',
+    )
   })
 
   it('NET-5 fails with mesh/unreachable for an unknown node or a bad address', async () => {
     const [a] = pair()
     const asked = a.request(network.strangerId(), ECHO, utf8('x'), { timeout: 5000 })
-    expect((await rejectionOf(asked)).code).toBe('mesh/unreachable')
-    expect((await rejectionOf(a.dial('/ip4/127.0.0.1/tcp/1'))).code).toBe('mesh/unreachable')
-    expect((await rejectionOf(a.dial('no address'))).code).toBe('mesh/unreachable')
+    expect((await captureRejection(asked)).code).toBe('mesh/unreachable')
+    expect((await captureRejection(a.dial('/ip4/127.0.0.1/tcp/1'))).code).toBe('mesh/unreachable')
+    expect((await captureRejection(a.dial('no address'))).code).toBe('mesh/unreachable')
   })
 
   it('NET-5 forwards a handler’s error code but hides unexpected errors', async () => {
@@ -88,7 +98,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     const coded = b.handle(ECHO, GENEROUS_LIMITS, async () => {
       throw new AskeeError('consent/missing', 'no token')
     })
-    expect(await rejectionOf(a.request(b.self, ECHO, utf8('x')))).toEqual({
+    expect(await captureRejection(a.request(b.self, ECHO, utf8('x')))).toEqual({
       code: 'mesh/refused',
       details: { code: 'consent/missing' },
     })
@@ -96,7 +106,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     const failing = b.handle(ECHO, GENEROUS_LIMITS, async () => {
       throw new TypeError('secret detail')
     })
-    expect(await rejectionOf(a.request(b.self, ECHO, utf8('x')))).toEqual({
+    expect(await captureRejection(a.request(b.self, ECHO, utf8('x')))).toEqual({
       code: 'mesh/refused',
       details: { code: 'internal' },
     })
@@ -112,10 +122,10 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     )
     const ask = (thousands: number, requestBytes: number, maxResponseBytes: number): Promise<unknown> =>
       a.request(b.self, ECHO, new Uint8Array(requestBytes).fill(thousands), { maxResponseBytes })
-    expect((await rejectionOf(ask(1, 1000, 1000))).code).toBe('resolved')
-    expect((await rejectionOf(ask(1, 1001, 5000))).code).toBe('mesh/too-large')
-    expect((await rejectionOf(ask(3, 10, 5000))).code).toBe('mesh/too-large')
-    expect((await rejectionOf(ask(2, 10, 1999))).code).toBe('mesh/too-large')
+    expect((await captureRejection(ask(1, 1000, 1000))).code).toBe('resolved')
+    expect((await captureRejection(ask(1, 1001, 5000))).code).toBe('mesh/too-large')
+    expect((await captureRejection(ask(3, 10, 5000))).code).toBe('mesh/too-large')
+    expect((await captureRejection(ask(2, 10, 1999))).code).toBe('mesh/too-large')
     stop()
   })
 
@@ -124,7 +134,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     const limits = { ...GENEROUS_LIMITS, ratePerSecond: 20, burst: 5 }
     const stop = b.handle(ECHO, limits, async ({ body }) => body)
     const asked = await Promise.all(
-      Array.from({ length: 15 }, () => rejectionOf(a.request(b.self, ECHO, utf8('x')))),
+      Array.from({ length: 15 }, () => captureRejection(a.request(b.self, ECHO, utf8('x')))),
     )
     const codes = asked.map(({ code }) => code)
     expect(codes.filter((code) => code === 'resolved').length).toBeGreaterThanOrEqual(5)
@@ -140,10 +150,10 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
       await gate.promise
       return body
     })
-    const held = [a.request(b.self, ECHO, utf8('1')), a.request(b.self, ECHO, utf8('2'))]
-    expect((await rejectionOf(a.request(b.self, ECHO, utf8('3')))).code).toBe('mesh/rate-limited')
+    const pending = [a.request(b.self, ECHO, utf8('1')), a.request(b.self, ECHO, utf8('2'))]
+    expect((await captureRejection(a.request(b.self, ECHO, utf8('3')))).code).toBe('mesh/rate-limited')
     gate.resolve()
-    expect(await Promise.all(held)).toEqual([utf8('1'), utf8('2')])
+    expect(await Promise.all(pending)).toEqual([utf8('1'), utf8('2')])
     stop()
   })
 
@@ -155,7 +165,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
       await aborted.promise
       return new Uint8Array(0)
     })
-    expect((await rejectionOf(a.request(b.self, ECHO, utf8('x'), { timeout: 100 }))).code).toBe(
+    expect((await captureRejection(a.request(b.self, ECHO, utf8('x'), { timeout: 100 }))).code).toBe(
       'mesh/timeout',
     )
     await aborted.promise
@@ -176,11 +186,11 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
     const asked = a.request(b.self, ECHO, utf8('x'), { signal: controller.signal })
     await started.promise
     controller.abort(new AskeeError('test/given-up', 'enough'))
-    expect((await rejectionOf(asked)).code).toBe('test/given-up')
+    expect((await captureRejection(asked)).code).toBe('test/given-up')
     await aborted.promise
-    expect((await rejectionOf(a.request(b.self, ECHO, utf8('x'), { signal: controller.signal }))).code).toBe(
-      'test/given-up',
-    )
+    expect(
+      (await captureRejection(a.request(b.self, ECHO, utf8('x'), { signal: controller.signal }))).code,
+    ).toBe('test/given-up')
     stop()
   })
 }
@@ -205,7 +215,7 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
       return 'accept'
     },
   }
-  const { nodes } = nodesFor(
+  const { nodes } = setUpSuiteNodes(
     test,
     makeNetwork,
     3,
@@ -244,15 +254,15 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
   it('NET-3 refuses topics that were not declared', async () => {
     const [a] = nodes as [Mesh]
     const other: TopicName = '/askee/topic/other/1'
-    expect((await rejectionOf(a.publish(other, utf8('x')))).code).toBe('mesh/unknown-topic')
+    expect((await captureRejection(a.publish(other, utf8('x')))).code).toBe('mesh/unknown-topic')
     expect(() => a.subscribe(other, () => {})).toThrow(AskeeError)
   })
 
   it('NET-3 does not publish a message that is rejected, ignored or too large under the topic’s rules', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     const inbox = collect(b)
-    expect((await rejectionOf(a.publish(TOPIC, utf8('! bad')))).code).toBe('mesh/refused')
-    expect((await rejectionOf(a.publish(TOPIC, new Uint8Array(101)))).code).toBe('mesh/too-large')
+    expect((await captureRejection(a.publish(TOPIC, utf8('! bad')))).code).toBe('mesh/refused')
+    expect((await captureRejection(a.publish(TOPIC, new Uint8Array(101)))).code).toBe('mesh/too-large')
     await a.publish(TOPIC, utf8('? whatever'))
     await a.publish(TOPIC, utf8('good'))
     await eventually(() => inbox.list.includes(`${a.self} good`))
@@ -264,19 +274,19 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
 
   it('NET-3 refuses to publish above the author rate limit, before validation', async () => {
     const [a] = nodes as [Mesh]
-    const alone = (await Promise.all([0, 1, 2].map(() => rejectionOf(a.publish(SLOW_TOPIC, utf8('x')))))).map(
-      ({ code }) => code,
-    )
+    const alone = (
+      await Promise.all([0, 1, 2].map(() => captureRejection(a.publish(SLOW_TOPIC, utf8('x')))))
+    ).map(({ code }) => code)
     expect(alone).toEqual(['resolved', 'resolved', 'resolved'])
-    expect((await rejectionOf(a.publish(SLOW_TOPIC, utf8('y')))).code).toBe('mesh/rate-limited')
+    expect((await captureRejection(a.publish(SLOW_TOPIC, utf8('y')))).code).toBe('mesh/rate-limited')
     expect([...validated]).toEqual(['x'])
-    expect((await rejectionOf(a.publish(TOPIC, utf8('z')))).code).toBe('resolved')
+    expect((await captureRejection(a.publish(TOPIC, utf8('z')))).code).toBe('resolved')
   })
 }
 
 function lifecycleTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
-  const { nodes } = nodesFor(test, makeNetwork, 3)
+  const { nodes } = setUpSuiteNodes(test, makeNetwork, 3)
 
   it('NET-1 a node can be dialled at the address that it reports', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
@@ -296,14 +306,14 @@ function lifecycleTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork)
       await new Promise((resolve) => signal.addEventListener('abort', resolve))
       return new Uint8Array(0)
     })
-    const waiting = rejectionOf(a.request(b.self, ECHO, utf8('x')))
+    const waiting = captureRejection(a.request(b.self, ECHO, utf8('x')))
     await asked.promise
     await b.stop()
     expect((await waiting).code).toBe('mesh/unreachable')
     await eventually(() => !a.peers().includes(b.self))
     expect(events).toContain(`${b.self} disconnected`)
-    expect((await rejectionOf(b.request(a.self, ECHO, utf8('x')))).code).toBe('mesh/stopped')
-    expect((await rejectionOf(b.publish(TOPIC, utf8('x')))).code).toBe('mesh/stopped')
+    expect((await captureRejection(b.request(a.self, ECHO, utf8('x')))).code).toBe('mesh/stopped')
+    expect((await captureRejection(b.publish(TOPIC, utf8('x')))).code).toBe('mesh/stopped')
     await b.stop()
     c.handle(ECHO, GENEROUS_LIMITS, async ({ body }) => body)
     expect(await a.request(c.self, ECHO, utf8('still here'))).toEqual(utf8('still here'))

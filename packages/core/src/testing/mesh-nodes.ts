@@ -19,7 +19,7 @@ export interface MeshTestNetwork {
 }
 
 /** Returns the code and details of a promise's rejection, or the code `resolved` if it does not reject. */
-export async function rejectionOf(
+export async function captureRejection(
   promise: Promise<unknown>,
 ): Promise<{ code: string | undefined; details: unknown }> {
   try {
@@ -45,7 +45,7 @@ export async function eventually(check: () => unknown): Promise<void> {
 }
 
 /** Registers hooks that start nodes before a group of tests and stop them afterwards. */
-export function nodesFor(
+export function setUpSuiteNodes(
   { beforeAll, afterAll }: TestFunctions,
   makeNetwork: () => MeshTestNetwork,
   count: number,

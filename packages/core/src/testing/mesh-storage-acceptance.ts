@@ -4,19 +4,23 @@ import { utf8 } from '../bytes.ts'
 import { AskeeError } from '../errors.ts'
 import type { Digest, NodeId } from '../ids.ts'
 import { MAX_RECORD_BYTES, type Mesh } from '../ports/mesh.ts'
-import { type MeshTestNetwork, nodesFor, rejectionOf, type TestFunctions } from './mesh-nodes.ts'
+import { captureRejection, type MeshTestNetwork, setUpSuiteNodes, type TestFunctions } from './mesh-nodes.ts'
 
 const HOUR_MS = 3_600_000
 
 /** Defines the acceptance tests for records and blocks. */
-export function storageTests(test: TestFunctions, name: string, makeNetwork: () => MeshTestNetwork): void {
+export function defineStorageAcceptanceTests(
+  test: TestFunctions,
+  name: string,
+  makeNetwork: () => MeshTestNetwork,
+): void {
   test.describe(`${name}: records and closest peers`, () => recordTests(test, makeNetwork))
   test.describe(`${name}: blocks`, () => blockTests(test, makeNetwork))
 }
 
 function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
-  const { nodes } = nodesFor(test, makeNetwork, 4)
+  const { nodes } = setUpSuiteNodes(test, makeNetwork, 4)
   const draft = (name: string, sequence: number, text = 'value') => ({
     namespace: 'test',
     name,
@@ -40,7 +44,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
     const [a, b] = nodes as [Mesh, Mesh]
     await a.putRecord(draft('version', 5, 'five'), { quorum: 2 })
     await a.putRecord(draft('version', 6, 'six'), { quorum: 2 })
-    expect((await rejectionOf(a.putRecord(draft('version', 5, 'five'), { quorum: 1 }))).code).toBe(
+    expect((await captureRejection(a.putRecord(draft('version', 5, 'five'), { quorum: 1 }))).code).toBe(
       'mesh/stale-record',
     )
     expect((await read(b, a, 'version'))?.value).toEqual(utf8('six'))
@@ -48,7 +52,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
 
   it('NET-2 fails a put that misses its quorum, with the number of acknowledgements', async () => {
     const [a] = nodes as [Mesh]
-    expect(await rejectionOf(a.putRecord(draft('quorum', 1), { quorum: 50 }))).toEqual({
+    expect(await captureRejection(a.putRecord(draft('quorum', 1), { quorum: 50 }))).toEqual({
       code: 'mesh/no-quorum',
       details: { acknowledged: nodes.length - 1 },
     })
@@ -57,7 +61,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
   it('NET-2 refuses records that are too large, expired or malformed', async () => {
     const [a] = nodes as [Mesh]
     const put = async (change: object): Promise<string | undefined> =>
-      (await rejectionOf(a.putRecord({ ...draft('bad', 1), ...change }, { quorum: 0 }))).code
+      (await captureRejection(a.putRecord({ ...draft('bad', 1), ...change }, { quorum: 0 }))).code
     expect(await put({ value: new Uint8Array(MAX_RECORD_BYTES) })).toBe('mesh/invalid-record')
     expect(await put({ expires: systemClock.now() - 1 })).toBe('mesh/invalid-record')
     expect(await put({ sequence: -1 })).toBe('mesh/invalid-record')
@@ -96,7 +100,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
 
 function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
-  const { nodes, network } = nodesFor(test, makeNetwork, 3)
+  const { nodes, network } = setUpSuiteNodes(test, makeNetwork, 3)
   const block = (size: number, fill: number): Uint8Array =>
     Uint8Array.from({ length: size }, (_, i) => i * fill)
 
@@ -113,9 +117,9 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
   it('CMP-9 stores a block fetched from the given providers unless `keep` is false', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
     const digest = await a.putBlock(block(5000, 5))
-    expect((await rejectionOf(c.getBlock(digest))).code).toBe('mesh/not-found')
+    expect((await captureRejection(c.getBlock(digest))).code).toBe('mesh/not-found')
     await c.getBlock(digest, { providers: [a.self], keep: false })
-    expect((await rejectionOf(c.getBlock(digest))).code).toBe('mesh/not-found')
+    expect((await captureRejection(c.getBlock(digest))).code).toBe('mesh/not-found')
     await c.getBlock(digest, { providers: [b.self, a.self] })
     expect(digestOf(await c.getBlock(digest))).toBe(digest)
     expect(digestOf(await b.getBlock(digest, { providers: [c.self] }))).toBe(digest)
@@ -131,11 +135,11 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
       throw new AskeeError('test/full', 'no')
     }
     const providers = [a.self, c.self]
-    expect((await rejectionOf(b.getBlock(digest, { providers, admit: refuse }))).code).toBe('test/full')
-    expect((await rejectionOf(b.getBlock(digest))).code).toBe('mesh/not-found')
+    expect((await captureRejection(b.getBlock(digest, { providers, admit: refuse }))).code).toBe('test/full')
+    expect((await captureRejection(b.getBlock(digest))).code).toBe('mesh/not-found')
     const admit = async (size: number): Promise<void> => void asked.push(size)
     expect(digestOf(await b.getBlock(digest, { providers, admit }))).toBe(digest)
-    expect((await rejectionOf(b.getBlock(digest, { admit: refuse }))).code).toBe('test/full')
+    expect((await captureRejection(b.getBlock(digest, { admit: refuse }))).code).toBe('test/full')
     expect(asked).toEqual([bytes.byteLength, bytes.byteLength, bytes.byteLength])
   })
 
@@ -145,16 +149,16 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     const digest = await a.putBlock(bytes)
     let received = 0
     let open = 0
-    const pace = async (most: number): Promise<(bytes: number) => void> => {
-      expect(most).toBeGreaterThan(0)
+    const pace = async (maxBytes: number): Promise<(bytes: number) => void> => {
+      expect(maxBytes).toBeGreaterThan(0)
       open++
       return (arrived) => {
         open--
         received += arrived
       }
     }
-    const held = b.getBlock('ef'.repeat(32) as Digest, { providers: [a.self], pace })
-    expect((await rejectionOf(held)).code).toBe('mesh/not-found')
+    const pending = b.getBlock('ef'.repeat(32) as Digest, { providers: [a.self], pace })
+    expect((await captureRejection(pending)).code).toBe('mesh/not-found')
     expect([received, open]).toEqual([0, 0])
     await b.getBlock(digest, { providers: [a.self], pace })
     expect(received).toBeGreaterThanOrEqual(bytes.byteLength)
@@ -166,7 +170,7 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
       throw new AskeeError('test/closed', 'no')
     }
     const other = await a.putBlock(block(10, 12))
-    expect((await rejectionOf(b.getBlock(other, { providers: [a.self], pace: closed }))).code).toBe(
+    expect((await captureRejection(b.getBlock(other, { providers: [a.self], pace: closed }))).code).toBe(
       'test/closed',
     )
   })
@@ -183,18 +187,18 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     const [a, b] = nodes as [Mesh, Mesh]
     const nowhere = 'cd'.repeat(32) as Digest
     for (const providers of [[network.strangerId()], [network.strangerId(), a.self]]) {
-      expect((await rejectionOf(b.getBlock(nowhere, { providers }))).code).toBe('mesh/unreachable')
+      expect((await captureRejection(b.getBlock(nowhere, { providers }))).code).toBe('mesh/unreachable')
     }
   })
 
   it('NET-2 fails to fetch a block that no provider has or that exceeds `maxBytes`', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
-    expect((await rejectionOf(b.getBlock('ab'.repeat(32) as Digest, { providers: [a.self] }))).code).toBe(
-      'mesh/not-found',
-    )
+    expect(
+      (await captureRejection(b.getBlock('ab'.repeat(32) as Digest, { providers: [a.self] }))).code,
+    ).toBe('mesh/not-found')
     const digest = await a.putBlock(block(2000, 7))
     const wanted = { providers: [a.self], maxBytes: 1999 }
-    expect((await rejectionOf(b.getBlock(digest, wanted))).code).toBe('mesh/too-large')
-    expect((await rejectionOf(a.getBlock(digest, wanted))).code).toBe('mesh/too-large')
+    expect((await captureRejection(b.getBlock(digest, wanted))).code).toBe('mesh/too-large')
+    expect((await captureRejection(a.getBlock(digest, wanted))).code).toBe('mesh/too-large')
   })
 }

@@ -1,10 +1,15 @@
 import { AskeeError, type Clock, type NodeId, type Timers } from '@askee/core'
 import { refuse } from './errors.ts'
-import { type DomainFindings, mergeSources, participationLines, type SourceResult } from './findings.ts'
+import {
+  type DomainFindings,
+  extractParticipationLines,
+  mergeSources,
+  type SourceResult,
+} from './findings.ts'
 import { readDomain } from './name.ts'
-import { isParticipation } from './participation.ts'
-import { readRecords } from './records.ts'
-import { readWebsite } from './website.ts'
+import { isParticipationLine } from './participation.ts'
+import { lookUpTxtRecords } from './records.ts'
+import { fetchWellKnownFile } from './website.ts'
 
 /** Total timeout for the DNS and website lookups. */
 const DEADLINE_MS = 10_000
@@ -12,7 +17,7 @@ const DEADLINE_MS = 10_000
 const CONFIRMED_FOR_MS = 86_400_000
 const MAX_CONFIRMED = 1024
 
-export interface DomainsComponents {
+export interface DomainDiscoveryComponents {
   readonly clock: Clock
   readonly timers: Timers
 }
@@ -36,7 +41,7 @@ export interface Domains {
   isConfirmed(domain: string, node: NodeId): boolean
 }
 
-export function createDomains({ clock, timers }: DomainsComponents): Domains {
+export function createDomains({ clock, timers }: DomainDiscoveryComponents): Domains {
   const confirmed = new Map<string, number>()
 
   const remember = ({ domain, participants }: DomainFindings): void => {
@@ -59,8 +64,8 @@ export function createDomains({ clock, timers }: DomainsComponents): Domains {
       })
     try {
       const [dns, wellknown] = await Promise.all([
-        answer(readRecords(domain, either).then((texts) => texts.filter(isParticipation))),
-        answer(readWebsite(domain, either).then(participationLines)),
+        answer(lookUpTxtRecords(domain, either).then((texts) => texts.filter(isParticipationLine))),
+        answer(fetchWellKnownFile(domain, either).then(extractParticipationLines)),
       ])
       signal?.throwIfAborted()
       const findings = mergeSources(domain, { dns, wellknown }, clock.now())

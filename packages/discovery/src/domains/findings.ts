@@ -1,6 +1,6 @@
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { type DomainErrorCode, refuse } from './errors.ts'
-import { isParticipation, type Participation, readParticipation } from './participation.ts'
+import { isParticipationLine, type Participation, readParticipation } from './participation.ts'
 
 /** Where a domain publishes its nodes: a DNS TXT record, or a well-known file on its website. */
 export const DOMAIN_SOURCES = ['dns', 'wellknown'] as const
@@ -94,9 +94,9 @@ export function mergeSources(
  * Extracts the participation lines from the well-known file.
  * @throws AskeeError `domain/malformed` if the file is not empty and has none
  */
-export function participationLines(text: string): string[] {
+export function extractParticipationLines(text: string): string[] {
   const lines = text.split(/\r?\n/).map((line) => line.trim())
-  const own = lines.filter(isParticipation)
+  const own = lines.filter(isParticipationLine)
   if (own.length === 0 && lines.some((line) => line !== '')) {
     throw refuse(
       'domain/malformed',

@@ -73,7 +73,7 @@ export function signParticipation(identity: Identity, announcement: Announcement
 }
 
 /** Whether a line looks like a participation line of any version. */
-export function isParticipation(line: string): boolean {
+export function isParticipationLine(line: string): boolean {
   return /^v=\d+;consent=/.test(line)
 }
 

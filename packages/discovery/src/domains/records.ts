@@ -11,7 +11,7 @@ const MAX_RECORDS = 32
  * Returns the TXT records at `_askee.<domain>`, or none if the name does not exist.
  * @throws AskeeError `domain/too-slow`, `domain/too-large`, `domain/unreachable`
  */
-export async function readRecords(domain: string, signal: AbortSignal): Promise<string[]> {
+export async function lookUpTxtRecords(domain: string, signal: AbortSignal): Promise<string[]> {
   const resolver = new Resolver({ timeout: TRY_MS, tries: TRIES })
   const cancel = (): void => resolver.cancel()
   signal.addEventListener('abort', cancel)

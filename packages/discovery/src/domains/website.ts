@@ -15,7 +15,7 @@ const MAX_FILE_BYTES = 64 * 1024
  * @throws AskeeError `domain/private-address`, `domain/certificate`, `domain/redirected`, `domain/too-large`,
  * `domain/unreachable`, or the reason of `signal`
  */
-export async function readWebsite(domain: string, signal: AbortSignal): Promise<string> {
+export async function fetchWellKnownFile(domain: string, signal: AbortSignal): Promise<string> {
   try {
     const response = await get(domain, signal)
     const { statusCode: status = 0, headers } = response

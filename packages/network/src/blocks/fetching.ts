@@ -16,27 +16,27 @@ import {
   BLOCK_CHUNK_BYTES,
   BLOCK_CHUNK_TIMEOUT_MS,
   BLOCK_PIPELINE_DEPTH,
-  BLOCK_RETRY_MAX_MS,
-  BLOCK_RETRY_MS,
   BLOCK_RETRY_PERIOD_MS,
   DEFAULT_MAX_BLOCK_BYTES,
-  LARGEST_BLOCK_BYTES,
+  HARD_MAX_BLOCK_BYTES,
+  INITIAL_BLOCK_BACKOFF_MS,
+  MAX_BLOCK_BACKOFF_MS,
   MAX_CONCURRENT_CHUNKS,
-  OFFENCE_BAD_RESPONSE,
+  PENALTY_BAD_RESPONSE,
 } from '../defaults.ts'
-import type { Offences } from '../offences.ts'
+import type { Offences } from '../peer-penalties.ts'
 import { PeerSemaphore, type RunExclusively } from './peer-semaphore.ts'
 import {
   BLOCK_LIMITS,
   BLOCK_PROTOCOL,
   COMPRESSED_BLOCK_LIMITS,
   COMPRESSED_BLOCK_PROTOCOL,
-  decodeBlockAnswer,
+  decodeBlockResponse,
   decompressChunk,
   encodeBlockRequest,
 } from './protocol.ts'
 
-export interface BlocksComponents {
+export interface BlockFetcherComponents {
   readonly blocks: BlockStore
   readonly offences: Offences
   readonly clock: Clock
@@ -58,18 +58,18 @@ type FetchOptions = BlockOptions & Required<Pick<BlockOptions, 'maxBytes' | 'adm
 
 /** Stores blocks locally and fetches them from providers. */
 export class Blocks {
-  readonly #components: BlocksComponents
+  readonly #components: BlockFetcherComponents
   readonly #semaphore = new PeerSemaphore(MAX_CONCURRENT_CHUNKS)
 
-  constructor(components: BlocksComponents) {
+  constructor(components: BlockFetcherComponents) {
     this.#components = components
   }
 
   async put(bytes: Uint8Array): Promise<Digest> {
-    if (bytes.byteLength > LARGEST_BLOCK_BYTES) {
+    if (bytes.byteLength > HARD_MAX_BLOCK_BYTES) {
       throw new AskeeError(
         'mesh/too-large',
-        `expected at most ${LARGEST_BLOCK_BYTES} bytes, received ${bytes.byteLength}`,
+        `expected at most ${HARD_MAX_BLOCK_BYTES} bytes, received ${bytes.byteLength}`,
       )
     }
     return this.#components.blocks.put(bytes)
@@ -77,7 +77,7 @@ export class Blocks {
 
   /** Implements `Mesh.getBlock`: returns the local block, or fetches it from a provider. */
   async get(digest: Digest, options: BlockOptions = {}): Promise<Uint8Array> {
-    const maxBytes = Math.min(options.maxBytes ?? DEFAULT_MAX_BLOCK_BYTES, LARGEST_BLOCK_BYTES)
+    const maxBytes = Math.min(options.maxBytes ?? DEFAULT_MAX_BLOCK_BYTES, HARD_MAX_BLOCK_BYTES)
     const stored = options.skipLocal ? undefined : await this.#components.blocks.get(digest)
     if (stored !== undefined) {
       if (stored.byteLength > maxBytes) throw tooLarge(digest, maxBytes, stored.byteLength)
@@ -176,7 +176,7 @@ export class Blocks {
       throw error
     }
     onReceived?.(answer.byteLength)
-    const decoded = decodeBlockAnswer(answer)
+    const decoded = decodeBlockResponse(answer)
     const chunk = decoded && compressed ? await decompressChunk(decoded.chunk) : decoded?.chunk
     if (decoded === undefined || chunk === undefined) throw this.#badBlock(from, digest)
     return { total: decoded.total, chunk }
@@ -205,7 +205,7 @@ export class Blocks {
     const protocol = compressed ? COMPRESSED_BLOCK_PROTOCOL : BLOCK_PROTOCOL
     const { maxResponseBytes } = compressed ? COMPRESSED_BLOCK_LIMITS : BLOCK_LIMITS
     let deadline = clock.monotonic() + BLOCK_RETRY_PERIOD_MS
-    for (let wait = BLOCK_RETRY_MS; ; wait = Math.min(2 * wait, BLOCK_RETRY_MAX_MS)) {
+    for (let wait = INITIAL_BLOCK_BACKOFF_MS; ; wait = Math.min(2 * wait, MAX_BLOCK_BACKOFF_MS)) {
       try {
         const timeout = Math.min(BLOCK_CHUNK_TIMEOUT_MS, deadline - clock.monotonic())
         return await request(from, body, { timeout, maxResponseBytes, ...(signal && { signal }) }, protocol)
@@ -219,7 +219,7 @@ export class Blocks {
   }
 
   #badBlock(from: NodeId, digest: Digest): AskeeError {
-    this.#components.offences.penalize(from, OFFENCE_BAD_RESPONSE, 'a block that does not match its digest')
+    this.#components.offences.penalize(from, PENALTY_BAD_RESPONSE, 'a block that does not match its digest')
     return new AskeeError('mesh/not-found', `${from} sent bytes that do not match block ${digest}`)
   }
 }

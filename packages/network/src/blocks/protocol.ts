@@ -75,7 +75,7 @@ export function encodeBlockAnswer(total: number, chunk: Uint8Array): Uint8Array 
 }
 
 /** Returns undefined if the response is too short to be valid. */
-export function decodeBlockAnswer(answer: Uint8Array): { total: number; chunk: Uint8Array } | undefined {
+export function decodeBlockResponse(answer: Uint8Array): { total: number; chunk: Uint8Array } | undefined {
   if (answer.byteLength < 4) return undefined
   return {
     total: new DataView(answer.buffer, answer.byteOffset, 4).getUint32(0),

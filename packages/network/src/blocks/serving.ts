@@ -4,11 +4,11 @@ import {
   BLOCK_BYTES_PER_SECOND,
   BLOCK_CHUNK_BYTES,
   BLOCK_REQUEST_COST_BYTES,
-  OFFENCE_OVER_BYTES,
-  OFFENCE_REFUSED,
+  PENALTY_OVER_BYTE_LIMIT,
+  PENALTY_REFUSED_REQUEST,
 } from '../defaults.ts'
-import { TokenBuckets } from '../limits.ts'
-import type { Offences } from '../offences.ts'
+import { PeerRateLimiter } from '../limits.ts'
+import type { Offences } from '../peer-penalties.ts'
 import { compressChunk, decodeBlockRequest, encodeBlockAnswer } from './protocol.ts'
 
 export interface BlockServerComponents {
@@ -34,11 +34,11 @@ export type BlockThrottle = (
 /** Serves chunks of locally stored blocks, with a byte rate limit per peer. */
 export class BlockServer {
   readonly #components: BlockServerComponents
-  readonly #served: TokenBuckets
+  readonly #served: PeerRateLimiter
 
   constructor(components: BlockServerComponents) {
     this.#components = components
-    this.#served = new TokenBuckets(
+    this.#served = new PeerRateLimiter(
       { perSecond: BLOCK_BYTES_PER_SECOND, burst: BLOCK_BURST_BYTES },
       components.clock,
     )
@@ -61,12 +61,12 @@ export class BlockServer {
     const total = await blocks.sizeOf(digest)
     if (total === undefined) throw notHere()
     if (offset > 0 && offset >= total) {
-      offences.penalize(from, OFFENCE_REFUSED, 'a chunk past the end of its block')
+      offences.penalize(from, PENALTY_REFUSED_REQUEST, 'a chunk past the end of its block')
       throw new AskeeError('blocks/malformed', `expected an offset below ${total}, received ${offset}`)
     }
     const length = Math.min(BLOCK_CHUNK_BYTES, total - offset)
     if (!this.#served.take(from, length + BLOCK_REQUEST_COST_BYTES)) {
-      offences.penalize(from, OFFENCE_OVER_BYTES, 'more bytes of blocks than allowed')
+      offences.penalize(from, PENALTY_OVER_BYTE_LIMIT, 'more bytes of blocks than allowed')
       throw new AskeeError('mesh/rate-limited', 'slow down')
     }
     const read = async (): Promise<Uint8Array> => {

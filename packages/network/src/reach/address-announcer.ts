@@ -4,7 +4,12 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Gossip } from '../gossip.ts'
 import type { AskeeNode } from '../libp2p-node.ts'
 import { mayBePrivate } from '../special-addresses.ts'
-import { ADDRESSES_TOPIC, addressesSchema, MAX_ADDRESSES, MAX_ADDRESSES_BYTES } from './addresses-topic.ts'
+import {
+  ADDRESSES_TOPIC,
+  addressAnnouncementSchema,
+  MAX_ADDRESS_ANNOUNCEMENT_BYTES,
+  MAX_ANNOUNCED_ADDRESSES,
+} from './addresses-topic.ts'
 
 /** Unchanged addresses are announced again after this time, for nodes that joined since. */
 const REPEAT_MS = 10_000
@@ -60,14 +65,14 @@ export class AddressAnnouncer {
       .filter((address) => network === 'local' || !mayBePrivate(address))
       .map(String)
       .filter((address) => !address.includes('/webrtc'))
-      .slice(0, MAX_ADDRESSES)
+      .slice(0, MAX_ANNOUNCED_ADDRESSES)
   }
 
   async #store(from: NodeId, body: Uint8Array): Promise<void> {
     const { libp2p, logger } = this.#components
     if (from === libp2p.peerId.toString()) return
     try {
-      const { addresses } = decode(body, addressesSchema, MAX_ADDRESSES_BYTES)
+      const { addresses } = decode(body, addressAnnouncementSchema, MAX_ADDRESS_ANNOUNCEMENT_BYTES)
       // The connection gater filters them before any dial.
       await libp2p.peerStore.merge(peerIdFromString(from), {
         multiaddrs: addresses.map((at) => multiaddr(at)),

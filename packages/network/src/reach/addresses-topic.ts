@@ -5,23 +5,23 @@ import { z } from 'zod'
 export const ADDRESSES_TOPIC: TopicName = '/askee/topic/addresses/1'
 
 /** Maximum addresses per announcement: enough for the node and two relays, each over IPv4 and IPv6, plus two more. */
-export const MAX_ADDRESSES = 8
+export const MAX_ANNOUNCED_ADDRESSES = 8
 /** Maximum length of an announced address. A relayed address has about 150 characters. */
 const MAX_ADDRESS_LENGTH = 256
-export const MAX_ADDRESSES_BYTES = 2560
+export const MAX_ADDRESS_ANNOUNCEMENT_BYTES = 2560
 
-export const addressesSchema = z.strictObject({
+export const addressAnnouncementSchema = z.strictObject({
   v: z.literal(1),
-  addresses: z.array(z.string().startsWith('/').max(MAX_ADDRESS_LENGTH)).min(1).max(MAX_ADDRESSES),
+  addresses: z.array(z.string().startsWith('/').max(MAX_ADDRESS_LENGTH)).min(1).max(MAX_ANNOUNCED_ADDRESSES),
 })
 
 export const addressesRules: TopicRules = {
-  maxBytes: MAX_ADDRESSES_BYTES,
+  maxBytes: MAX_ADDRESS_ANNOUNCEMENT_BYTES,
   expectedRatePerSecond: 1,
   authorRatePerSecond: 0.2,
   authorBurst: 10,
   validate: ({ body }) => {
-    decode(body, addressesSchema, MAX_ADDRESSES_BYTES)
+    decode(body, addressAnnouncementSchema, MAX_ADDRESS_ANNOUNCEMENT_BYTES)
     return 'accept'
   },
 }

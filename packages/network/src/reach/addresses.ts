@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import type { Address, Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import type { Libp2pMeshInit, RelayPath } from '../init.ts'
+import type { Libp2pMeshInit, RelayCandidate } from '../init.ts'
 import { isNamedWebSocket, mayBePrivate } from '../special-addresses.ts'
 
 export type ChooseRelays = NonNullable<Libp2pMeshInit['chooseRelays']>
@@ -15,10 +15,10 @@ export const preferRelaysInUse: ChooseRelays = (known, count) =>
 
 const RELAY = /^.*\/p2p\/([^/]+)\/p2p-circuit/
 /** Matches the `/p2p-circuit` suffix of a relayed address. */
-export const OVER_RELAY = /\/p2p-circuit(\/p2p\/[^/]+)?$/
+export const CIRCUIT_SUFFIX_PATTERN = /\/p2p-circuit(\/p2p\/[^/]+)?$/
 
 /** Returns the id of the peer that an address leads to. */
-export function peerIn(address: Multiaddr): string | undefined {
+export function getTargetPeerId(address: Multiaddr): string | undefined {
   return address.getComponents().findLast(({ name }) => name === 'p2p')?.value
 }
 
@@ -31,7 +31,7 @@ export function isRelayed(address: Multiaddr): boolean {
  * WebRTC.
  */
 export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
-  return !OVER_RELAY.test(remoteAddr.toString())
+  return !CIRCUIT_SUFFIX_PATTERN.test(remoteAddr.toString())
 }
 
 /** Whether a relayed address lacks the relay's host. libp2p produces these when the relay is connected by WebRTC. */
@@ -40,7 +40,7 @@ export function lacksRelayHost(address: Multiaddr): boolean {
 }
 
 /** Returns the peer id of the last relay in a relayed address. An earlier relay only did the WebRTC signaling. */
-export function relayIn(address: Multiaddr): string | undefined {
+export function getRelayPeerId(address: Multiaddr): string | undefined {
   return RELAY.exec(address.toString())?.[1]
 }
 
@@ -53,7 +53,7 @@ export function networkOf(address: Multiaddr): string {
 /**
  * Returns the IPv4 `host:port` of each relay in these addresses, where it also serves STUN. ICE needs no STUN for IPv6.
  */
-export function stunServersIn(addresses: readonly Multiaddr[]): string[] {
+export function getStunServers(addresses: readonly Multiaddr[]): string[] {
   const servers = addresses.map((address) =>
     /^\/ip4\/([^/]+)\/tcp\/(\d+)\/p2p\/[^/]+\/p2p-circuit/.exec(`${address}`),
   )
@@ -61,8 +61,8 @@ export function stunServersIn(addresses: readonly Multiaddr[]): string[] {
 }
 
 /** Describes the relay of a relayed address as a candidate for selection. */
-export function relayPathIn(address: Multiaddr, isUsed: boolean): RelayPath | undefined {
-  const relay = relayIn(address)
+export function toRelayCandidate(address: Multiaddr, isUsed: boolean): RelayCandidate | undefined {
+  const relay = getRelayPeerId(address)
   if (relay === undefined) return undefined
   return { node: relay as NodeId, latency: null, network: networkOf(address), isUsed }
 }
@@ -72,9 +72,11 @@ export function relayPathIn(address: Multiaddr, isUsed: boolean): RelayPath | un
  * because a relay is usable immediately and carries the first requests during the upgrade. Relays that `choose`
  * excludes come last.
  */
-export function dialOrder(choose: ChooseRelays = preferRelaysInUse): (a: Address, b: Address) => -1 | 0 | 1 {
+export function createDialComparator(
+  choose: ChooseRelays = preferRelaysInUse,
+): (a: Address, b: Address) => -1 | 0 | 1 {
   return ({ multiaddr: a }, { multiaddr: b }) => {
-    const [one, other] = [relayPathIn(a, false), relayPathIn(b, false)]
+    const [one, other] = [toRelayCandidate(a, false), toRelayCandidate(b, false)]
     if (one !== undefined && other !== undefined && one.node !== other.node) {
       const chosen = choose([one, other], 2)
       if (chosen.length === 1) return chosen[0] === one.node ? -1 : 1

@@ -10,19 +10,19 @@ const RELATED = / raddr \S+ rport \d+/
  * private address reveals the home network's layout, and accepting one lets a peer make this node probe it. Host names
  * are rejected too, because they can resolve to anything.
  */
-export function publicCandidate(candidate: string): string | undefined {
+export function sanitizeIceCandidate(candidate: string): string | undefined {
   const host = candidate.trim().split(/\s+/)[ADDRESS_FIELD]
   if (host === undefined || isPrivateHost(host)) return undefined
   return candidate.replace(RELATED, '')
 }
 
 /** Removes all non-public candidates from a session description. */
-export function withPublicCandidates(sdp: string): string {
+export function removePrivateCandidates(sdp: string): string {
   return sdp
     .split(/\r\n|\r|\n/)
     .flatMap((line) => {
       if (!/^\s*a=candidate:/i.test(line)) return [line]
-      return publicCandidate(line) ?? []
+      return sanitizeIceCandidate(line) ?? []
     })
     .join('\r\n')
 }

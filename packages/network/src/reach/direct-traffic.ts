@@ -1,20 +1,20 @@
 /** A WebRTC connection. Its byte counters reset when it closes. */
-export interface CountingConnection {
+export interface ConnectionByteCounters {
   bytesSent(): number
   bytesReceived(): number
 }
 
 /** Counts the bytes sent and received by all WebRTC connections of a node since it started. */
-export class DirectTraffic {
-  readonly #open = new Map<CountingConnection, number>()
+export class WebRTCTrafficCounter {
+  readonly #open = new Map<ConnectionByteCounters, number>()
   #ended = 0
 
-  begin(connection: CountingConnection): void {
+  begin(connection: ConnectionByteCounters): void {
     this.#open.set(connection, 0)
   }
 
   /** Records the connection's final count. Call it before the connection closes. */
-  end(connection: CountingConnection): void {
+  end(connection: ConnectionByteCounters): void {
     this.#ended += this.#count(connection)
     this.#open.delete(connection)
   }
@@ -24,7 +24,7 @@ export class DirectTraffic {
   }
 
   /** Returns the highest count seen, because a connection closed by the peer reports 0. */
-  #count(connection: CountingConnection): number {
+  #count(connection: ConnectionByteCounters): number {
     const before = this.#open.get(connection)
     if (before === undefined) return 0
     const now = Math.max(before, connection.bytesSent() + connection.bytesReceived())

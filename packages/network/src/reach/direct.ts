@@ -3,7 +3,7 @@ import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
-import { isDirect, OVER_RELAY } from './addresses.ts'
+import { CIRCUIT_SUFFIX_PATTERN, isDirect } from './addresses.ts'
 
 /** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
@@ -14,7 +14,7 @@ const SETTLED_MS = 10_000
 /** Initial delay before retrying a direct connection. It doubles on each retry. */
 const RETRY_MS = 30_000
 
-export interface DirectConnectionsComponents {
+export interface DirectConnectionUpgraderComponents {
   readonly libp2p: Libp2p
   readonly clock: Clock
   readonly timers: Timers
@@ -29,13 +29,13 @@ export interface DirectConnectionsComponents {
  * Upgrades each outbound relayed connection to a direct one, and closes the relayed connection once it is idle. If NAT
  * traversal fails, the relay stays in use.
  */
-export class DirectConnections {
-  readonly #components: DirectConnectionsComponents
+export class DirectConnectionUpgrader {
+  readonly #components: DirectConnectionUpgraderComponents
 
   /** For each outbound relayed connection: the monotonic time to next try a direct one, and the current backoff. */
   readonly #tries = new WeakMap<Connection, { after: number; wait: number }>()
 
-  constructor(components: DirectConnectionsComponents) {
+  constructor(components: DirectConnectionUpgraderComponents) {
     this.#components = components
   }
 
@@ -73,7 +73,7 @@ export class DirectConnections {
     )
       return
     this.#tries.set(connection, { after: clock.monotonic() + next.wait, wait: 2 * next.wait })
-    const address = connection.remoteAddr.toString().replace(OVER_RELAY, '')
+    const address = connection.remoteAddr.toString().replace(CIRCUIT_SUFFIX_PATTERN, '')
     try {
       const directAddress = multiaddr(`${address}/p2p-circuit/webrtc/p2p/${peer}`)
       const dialled = await withDeadline(timers, DIRECT_DIAL_TIMEOUT_MS, undefined, (signal) =>

@@ -18,7 +18,9 @@ interface Components {
 }
 
 /** Wraps the DHT service so that it does not ping a connected peer before adding it to the routing table. */
-export function withoutPings<T extends Components, S>(service: (components: T) => S): (components: T) => S {
+export function withoutDhtPings<T extends Components, S>(
+  service: (components: T) => S,
+): (components: T) => S {
   return (components) => {
     const ping = (peer: never, options?: object) => components.connectionManager.openConnection(peer, options)
     return service(withOverrides(components, { ping: { ping } } as never))
@@ -81,7 +83,7 @@ interface ConnectedComponents {
 }
 
 /** Wraps circuit relay to list a peer's direct connections first, because it can fail if the first is relayed. */
-export function withDirectFirst<T extends ConnectedComponents, S>(
+export function withDirectConnectionsFirst<T extends ConnectedComponents, S>(
   service: (components: T) => S,
 ): (components: T) => S {
   return (components) => {
@@ -102,7 +104,7 @@ interface WebRTCComponents {
  * Wraps the WebRTC transport to reject an inbound connection whose dialer has given up. @libp2p/webrtc mistakes the end
  * of signaling for success, and the dead connection would be preferred to the relay.
  */
-export function rejectingFailedWebRTC<T extends WebRTCComponents, S>(
+export function withoutFailedWebRTCConnections<T extends WebRTCComponents, S>(
   service: (components: T) => S,
 ): (components: T) => S {
   return (components) => {

@@ -3,8 +3,8 @@ import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIAL_TIMEOUT_MS, RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS } from '../defaults.ts'
-import type { RelayPath } from '../init.ts'
-import { type ChooseRelays, isDirect, relayPathIn } from './addresses.ts'
+import type { RelayCandidate } from '../init.ts'
+import { type ChooseRelays, isDirect, toRelayCandidate } from './addresses.ts'
 
 /** Maximum interval between checks of a connection with a pending request, in multiples of `RELAY_PROBE_DELAY_MS`. */
 const MAX_PROBE_BACKOFF = 8
@@ -21,7 +21,7 @@ export interface RelayFailoverComponents {
 }
 
 interface Relay {
-  readonly path: RelayPath
+  readonly path: RelayCandidate
   readonly addresses: Multiaddr[]
 }
 
@@ -162,7 +162,7 @@ export class RelayFailover {
     const relays = new Map<NodeId, Relay>()
     for (const { multiaddr: address } of known.addresses) {
       const text = address.toString()
-      const path = relayPathIn(address, false)
+      const path = toRelayCandidate(address, false)
       if (path === undefined || text.includes('/webrtc')) continue
       const relay = relays.get(path.node) ?? { path, addresses: [] }
       relay.addresses.push(text.endsWith(`/p2p/${peer}`) ? address : multiaddr(`${text}/p2p/${peer}`))
@@ -172,10 +172,10 @@ export class RelayFailover {
   }
 }
 
-function pathsOf(relays: ReadonlyMap<NodeId, Relay>): RelayPath[] {
+function pathsOf(relays: ReadonlyMap<NodeId, Relay>): RelayCandidate[] {
   return [...relays.values()].map(({ path }) => path)
 }
 
-function relayOf(connection: Connection): RelayPath | undefined {
-  return isDirect(connection) ? undefined : relayPathIn(connection.remoteAddr, true)
+function relayOf(connection: Connection): RelayCandidate | undefined {
+  return isDirect(connection) ? undefined : toRelayCandidate(connection.remoteAddr, true)
 }

@@ -4,7 +4,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { RELAY_RESERVATION_COUNT } from '../defaults.ts'
 import { mayBePrivate } from '../special-addresses.ts'
-import { type ChooseRelays, isDirect, isRelayed, networkOf, relayIn } from './addresses.ts'
+import { type ChooseRelays, getRelayPeerId, isDirect, isRelayed, networkOf } from './addresses.ts'
 
 /** The circuit relay v2 protocol that relays serve. */
 const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
@@ -101,7 +101,7 @@ export class RelayReservations {
   }
 
   #listensAt(relay: string): boolean {
-    return this.#components.libp2p.getMultiaddrs().some((address) => relayIn(address) === relay)
+    return this.#components.libp2p.getMultiaddrs().some((address) => getRelayPeerId(address) === relay)
   }
 
   async #isRelay({ remotePeer }: Connection): Promise<boolean> {

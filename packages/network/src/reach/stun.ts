@@ -2,7 +2,7 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv4 } from 'node:net'
 import { type Clock, errorText, type Logger, type NodeId } from '@askee/core'
 import { STUN_RATE_LIMIT } from '../defaults.ts'
-import { TokenBuckets } from '../limits.ts'
+import { PeerRateLimiter } from '../limits.ts'
 
 /** STUN constants from RFC 8489. */
 const BINDING_REQUEST = 0x0001
@@ -51,7 +51,7 @@ export async function startStunServer(
   listening: readonly string[],
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<() => Promise<void>> {
-  const bucket = new TokenBuckets(STUN_RATE_LIMIT, clock)
+  const bucket = new PeerRateLimiter(STUN_RATE_LIMIT, clock)
   const sockets = await Promise.all(
     listening.flatMap((at) => {
       const [, family, host = '', port] = /^\/ip([46])\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/|$)/.exec(at) ?? []

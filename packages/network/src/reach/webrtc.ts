@@ -1,9 +1,9 @@
 import { errorText, type Logger } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { PeerConnection as PeerConnectionType } from 'node-datachannel'
-import { publicCandidate, withPublicCandidates } from './candidates.ts'
-import type { DirectTraffic } from './direct-traffic.ts'
-import { rejectingFailedWebRTC } from './libp2p-workarounds.ts'
+import { removePrivateCandidates, sanitizeIceCandidate } from './candidates.ts'
+import type { WebRTCTrafficCounter } from './direct-traffic.ts'
+import { withoutFailedWebRTCConnections } from './libp2p-workarounds.ts'
 
 /**
  * Creates the WebRTC transport for direct connections between nodes behind NAT, signaled over a relay. JavaScript
@@ -14,7 +14,7 @@ import { rejectingFailedWebRTC } from './libp2p-workarounds.ts'
  */
 export async function webRTCTransport(
   stunServers: () => readonly string[],
-  traffic: DirectTraffic,
+  traffic: WebRTCTrafficCounter,
   logger: Logger,
 ) {
   const loaded = await Promise.all([import('@libp2p/webrtc'), import('node-datachannel')]).catch((error) => {
@@ -37,17 +37,17 @@ export async function webRTCTransport(
 
     override onLocalCandidate(listener: (candidate: string, mid: string) => void): void {
       super.onLocalCandidate((candidate, mid) => {
-        const shown = publicCandidate(candidate)
+        const shown = sanitizeIceCandidate(candidate)
         if (shown !== undefined) listener(shown, mid)
       })
     }
 
     override onLocalDescription(listener: Parameters<PeerConnectionType['onLocalDescription']>[0]): void {
-      super.onLocalDescription((sdp, type) => listener(withPublicCandidates(sdp), type))
+      super.onLocalDescription((sdp, type) => listener(removePrivateCandidates(sdp), type))
     }
 
     override addRemoteCandidate(candidate: string, mid: string): void {
-      const taken = publicCandidate(candidate)
+      const taken = sanitizeIceCandidate(candidate)
       if (taken !== undefined) super.addRemoteCandidate(taken, mid)
     }
 
@@ -55,7 +55,7 @@ export async function webRTCTransport(
       sdp: string,
       type: Parameters<PeerConnectionType['setRemoteDescription']>[1],
     ): void {
-      super.setRemoteDescription(withPublicCandidates(sdp), type)
+      super.setRemoteDescription(removePrivateCandidates(sdp), type)
     }
   }
 
@@ -64,5 +64,5 @@ export async function webRTCTransport(
     // Only Node's WebRTC polyfill reads `peerConnection`, so libp2p's types do not include it.
     return { iceServers: [], peerConnection: new PublicPeerConnection('askee', { iceServers }) }
   }
-  return rejectingFailedWebRTC(webRTC({ rtcConfiguration } satisfies WebRTCTransportInit))
+  return withoutFailedWebRTCConnections(webRTC({ rtcConfiguration } satisfies WebRTCTransportInit))
 }

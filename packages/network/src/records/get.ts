@@ -1,7 +1,7 @@
 import type { Clock } from '@askee/core'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { newest, type StoredRecord } from './codec.ts'
-import { validRecord } from './validator.ts'
+import { tryDecodeRecord } from './validator.ts'
 
 /**
  * Returns the newest valid record among all DHT responses. kad-dht's own selection is not used, because it throws if
@@ -15,7 +15,7 @@ export async function findNewestRecord(
 ): Promise<StoredRecord | undefined> {
   const found: StoredRecord[] = []
   const take = (value: Uint8Array): void => {
-    const record = validRecord(key, value, clock)
+    const record = tryDecodeRecord(key, value, clock)
     if (record !== undefined) found.push(record)
   }
   try {

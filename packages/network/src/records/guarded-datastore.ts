@@ -5,10 +5,10 @@ import { BaseDatastore } from 'datastore-core'
 import { Key, type Pair } from 'interface-datastore'
 import { base32 } from 'multiformats/bases/base32'
 import { MAX_PEER_ENTRY_BYTES } from '../defaults.ts'
-import { KnownPeers, PEERS_PREFIX } from '../known-peers.ts'
+import { KnownPeers, PEER_DATASTORE_PREFIX } from '../peer-eviction.ts'
 import { decodeRecord, supersedes } from './codec.ts'
 import { RecordQuota } from './record-quota.ts'
-import { validRecord } from './validator.ts'
+import { tryDecodeRecord } from './validator.ts'
 
 export const RECORD_PREFIX = '/dht/record/'
 /** Returns the datastore key under which kad-dht stores the record of a DHT key. */
@@ -44,7 +44,7 @@ export class GuardedDatastore extends BaseDatastore {
     const name = key.toString()
     if (name.startsWith(RECORD_PREFIX)) this.#admitRecord(key, name, value)
     if (name.startsWith(PROVIDER_PREFIX)) throw new AskeeError('mesh/refused', 'blocks are not announced')
-    if (name.startsWith(PEERS_PREFIX)) {
+    if (name.startsWith(PEER_DATASTORE_PREFIX)) {
       // Other nodes can inflate an entry with fake addresses. Reaching the peer replaces them with its own.
       if (value.byteLength > MAX_PEER_ENTRY_BYTES)
         throw new AskeeError('mesh/refused', 'the entry for a peer is too large')
@@ -84,7 +84,7 @@ export class GuardedDatastore extends BaseDatastore {
     const next = decodeRecord(offered.key, offered.value, this.#clock.now())
     if (this.has(key)) {
       const stored = DhtRecord.deserialize(this.get(key))
-      const current = validRecord(stored.key, stored.value, this.#clock)
+      const current = tryDecodeRecord(stored.key, stored.value, this.#clock)
       if (current !== undefined && supersedes(current, next)) {
         throw new AskeeError(
           'mesh/stale-record',

@@ -1,14 +1,14 @@
 import { type Clock, errorText, type Logger, type Random, type Timers, toHex } from '@askee/core'
 import { Record as DhtRecord } from '@libp2p/kad-dht'
 import {
-  FIRST_RECORD_MAINTENANCE_MS,
+  MAX_REPUBLISH_INTERVAL_MS,
+  MIN_REPUBLISH_INTERVAL_MS,
+  RECORD_MAINTENANCE_INITIAL_DELAY_MS,
   RECORD_MAINTENANCE_INTERVAL_MS,
   RECORD_TTL_MS,
-  REPUBLISH_MAX_MS,
-  REPUBLISH_MIN_MS,
 } from '../defaults.ts'
 import { type GuardedDatastore, RECORD_PREFIX, recordDatastoreKey } from './guarded-datastore.ts'
-import { validRecord } from './validator.ts'
+import { tryDecodeRecord } from './validator.ts'
 
 interface Own {
   readonly key: Uint8Array
@@ -39,7 +39,7 @@ export class RecordMaintenance {
   start(): void {
     const run = (): void => void this.run()
     this.#cancel = [
-      this.#components.timers.after(FIRST_RECORD_MAINTENANCE_MS, run),
+      this.#components.timers.after(RECORD_MAINTENANCE_INITIAL_DELAY_MS, run),
       this.#components.timers.every(RECORD_MAINTENANCE_INTERVAL_MS, run),
     ]
   }
@@ -57,7 +57,7 @@ export class RecordMaintenance {
   restore(records: readonly (readonly [key: Uint8Array, bytes: Uint8Array])[]): void {
     const { datastore, clock } = this.#components
     for (const [key, bytes] of records) {
-      if (validRecord(key, bytes, clock) === undefined) continue
+      if (tryDecodeRecord(key, bytes, clock) === undefined) continue
       this.#own.set(toHex(key), { key, bytes, due: 0 })
       const stored = new DhtRecord(key, bytes, new Date(clock.now()))
       datastore.put(recordDatastoreKey(key), stored.serialize().subarray())
@@ -68,7 +68,7 @@ export class RecordMaintenance {
   own(): [key: Uint8Array, bytes: Uint8Array][] {
     const { clock } = this.#components
     return [...this.#own.values()]
-      .filter(({ key, bytes }) => validRecord(key, bytes, clock) !== undefined)
+      .filter(({ key, bytes }) => tryDecodeRecord(key, bytes, clock) !== undefined)
       .map(({ key, bytes }) => [key, bytes])
   }
 
@@ -90,7 +90,7 @@ export class RecordMaintenance {
     for await (const { key, value } of datastore.query({ prefix: RECORD_PREFIX })) {
       const stored = DhtRecord.deserialize(value)
       const age = clock.now() - (stored.timeReceived?.getTime() ?? 0)
-      if (age <= RECORD_TTL_MS && validRecord(stored.key, stored.value, clock) !== undefined) continue
+      if (age <= RECORD_TTL_MS && tryDecodeRecord(stored.key, stored.value, clock) !== undefined) continue
       datastore.delete(key)
       swept++
     }
@@ -101,7 +101,7 @@ export class RecordMaintenance {
     const { clock, put, logger } = this.#components
     let again = 0
     for (const [name, own] of [...this.#own]) {
-      if (validRecord(own.key, own.bytes, clock) === undefined) {
+      if (tryDecodeRecord(own.key, own.bytes, clock) === undefined) {
         this.#own.delete(name)
       } else if (own.due <= clock.now()) {
         own.due = this.#nextDue()
@@ -116,6 +116,10 @@ export class RecordMaintenance {
 
   #nextDue(): number {
     const { clock, random } = this.#components
-    return clock.now() + REPUBLISH_MIN_MS + random.below(REPUBLISH_MAX_MS - REPUBLISH_MIN_MS)
+    return (
+      clock.now() +
+      MIN_REPUBLISH_INTERVAL_MS +
+      random.below(MAX_REPUBLISH_INTERVAL_MS - MIN_REPUBLISH_INTERVAL_MS)
+    )
   }
 }

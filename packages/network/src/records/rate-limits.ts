@@ -2,14 +2,14 @@ import { AskeeError, type Clock, type NodeId } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import { type KadDHT, MessageType } from '@libp2p/kad-dht'
 import {
-  DHT_BURST,
   DHT_PUT_BURST,
   DHT_PUTS_PER_SECOND,
+  DHT_REQUEST_BURST,
   DHT_REQUESTS_PER_SECOND,
-  OFFENCE_OVER_RATE,
+  PENALTY_OVER_RATE_LIMIT,
 } from '../defaults.ts'
-import { TokenBuckets } from '../limits.ts'
-import type { Offences } from '../offences.ts'
+import { PeerRateLimiter } from '../limits.ts'
+import type { Offences } from '../peer-penalties.ts'
 
 interface Handler {
   handle(peer: PeerId, message: unknown): Promise<unknown>
@@ -26,8 +26,11 @@ export function rateLimitDhtMessages(dht: KadDHT, offences: Offences, clock: Clo
   if (handlers === undefined || Object.values(handlers).some((one) => typeof one?.handle !== 'function')) {
     throw new AskeeError('mesh/internal', 'expected the handlers of kad-dht, received another version')
   }
-  const requests = new TokenBuckets({ perSecond: DHT_REQUESTS_PER_SECOND, burst: DHT_BURST }, clock)
-  const puts = new TokenBuckets({ perSecond: DHT_PUTS_PER_SECOND, burst: DHT_PUT_BURST }, clock)
+  const requests = new PeerRateLimiter(
+    { perSecond: DHT_REQUESTS_PER_SECOND, burst: DHT_REQUEST_BURST },
+    clock,
+  )
+  const puts = new PeerRateLimiter({ perSecond: DHT_PUTS_PER_SECOND, burst: DHT_PUT_BURST }, clock)
   for (const [type, handler] of Object.entries(handlers)) {
     const costly = type === String(MessageType.PUT_VALUE)
     handlers[type] = {
@@ -37,7 +40,7 @@ export function rateLimitDhtMessages(dht: KadDHT, offences: Offences, clock: Clo
         }
         const from = peer.toString() as NodeId
         if (!requests.take(from) || (costly && !puts.take(from))) {
-          offences.penalize(from, OFFENCE_OVER_RATE, 'more DHT messages than allowed')
+          offences.penalize(from, PENALTY_OVER_RATE_LIMIT, 'more DHT messages than allowed')
           throw new AskeeError('mesh/rate-limited', 'slow down')
         }
         return handler.handle(peer, message)

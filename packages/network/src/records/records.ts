@@ -15,7 +15,7 @@ import { findNewestRecord } from './get.ts'
 import type { RecordMaintenance } from './maintenance.ts'
 import { storeRecord } from './put.ts'
 
-export interface RecordsComponents {
+export interface DhtRecordServiceComponents {
   readonly identity: Identity
   readonly dht: KadDHT
   readonly clock: Clock
@@ -25,9 +25,9 @@ export interface RecordsComponents {
 
 /** Publishes and retrieves signed records in the DHT. */
 export class Records {
-  readonly #components: RecordsComponents
+  readonly #components: DhtRecordServiceComponents
 
-  constructor(components: RecordsComponents) {
+  constructor(components: DhtRecordServiceComponents) {
     this.#components = components
   }
 

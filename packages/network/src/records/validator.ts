@@ -4,7 +4,7 @@ import { DHT_NAMESPACE } from '../defaults.ts'
 import { decodeRecord, newest, type StoredRecord } from './codec.ts'
 
 /** Returns kad-dht's validator and selector for Askee's records. */
-export function recordValidation(clock: Clock): Required<Pick<KadDHTInit, 'validators' | 'selectors'>> {
+export function createRecordValidators(clock: Clock): Required<Pick<KadDHTInit, 'validators' | 'selectors'>> {
   return {
     validators: {
       [DHT_NAMESPACE]: (key, value) => {
@@ -13,7 +13,7 @@ export function recordValidation(clock: Clock): Required<Pick<KadDHTInit, 'valid
     },
     selectors: {
       [DHT_NAMESPACE]: (key, values) => {
-        const valid = values.flatMap((value) => validRecord(key, value, clock) ?? [])
+        const valid = values.flatMap((value) => tryDecodeRecord(key, value, clock) ?? [])
         const best = newest(valid)
         return best === undefined ? 0 : values.indexOf(best.bytes)
       },
@@ -22,7 +22,7 @@ export function recordValidation(clock: Clock): Required<Pick<KadDHTInit, 'valid
 }
 
 /** Decodes and verifies a record. Returns undefined if it is invalid. */
-export function validRecord(key: Uint8Array, value: Uint8Array, clock: Clock): StoredRecord | undefined {
+export function tryDecodeRecord(key: Uint8Array, value: Uint8Array, clock: Clock): StoredRecord | undefined {
   try {
     return decodeRecord(key, value, clock.now())
   } catch {

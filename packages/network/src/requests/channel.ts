@@ -2,12 +2,12 @@ import { AskeeError, errorText, type NodeId, type RequestOptions, type Timers } 
 import type { Stream } from '@libp2p/interface'
 import {
   DEFAULT_MAX_RESPONSE_BYTES,
-  OFFENCE_BAD_RESPONSE,
-  OFFENCE_MALFORMED,
+  PENALTY_BAD_RESPONSE,
+  PENALTY_MALFORMED_FRAME,
   REQUEST_TIMEOUT_MS,
 } from '../defaults.ts'
-import { refusedError } from '../errors.ts'
-import type { Offences } from '../offences.ts'
+import { refusalToError } from '../errors.ts'
+import type { Offences } from '../peer-penalties.ts'
 import { FrameTimeout } from './frame-timeout.ts'
 import { FrameWriter } from './frame-writer.ts'
 import {
@@ -55,7 +55,7 @@ export class RequestChannel implements FrameSink {
     const onViolation = (error: unknown): void => {
       frameTimeout.stop()
       const failure = error instanceof AskeeError ? error : malformed(errorText(error))
-      if (failure.code === 'mesh/malformed') offences.penalize(to, OFFENCE_MALFORMED, failure.message)
+      if (failure.code === 'mesh/malformed') offences.penalize(to, PENALTY_MALFORMED_FRAME, failure.message)
       this.#fail(new AskeeError('mesh/unreachable', `${to} broke the protocol`, {}, { cause: failure }))
       stream.abort(failure)
     }
@@ -140,7 +140,7 @@ export class RequestChannel implements FrameSink {
       `answer: expected at most ${pending.maxResponseBytes} bytes, ${this.#to} sends ${head.payloadBytes}`,
     )
     pending.reject(error)
-    this.#offences.penalize(this.#to, OFFENCE_BAD_RESPONSE, 'an answer larger than asked for')
+    this.#offences.penalize(this.#to, PENALTY_BAD_RESPONSE, 'an answer larger than asked for')
     // Abort the stream instead of downloading an oversized response only to discard it.
     throw error
   }
@@ -152,7 +152,7 @@ export class RequestChannel implements FrameSink {
     if (head.kind === FRAME_KINDS.answer) pending.resolve(payload)
     else {
       const { origin, code } = decodeRefusal(payload)
-      pending.reject(refusedError(this.#to, pending.protocol, origin, code))
+      pending.reject(refusalToError(this.#to, pending.protocol, origin, code))
     }
   }
 

@@ -1,5 +1,5 @@
 import type { Timers } from '@askee/core'
-import { FRAME_TIMEOUT_MS, SLOWEST_BYTES_PER_SECOND } from '../defaults.ts'
+import { FRAME_TIMEOUT_MS, MIN_LINK_BYTES_PER_SECOND } from '../defaults.ts'
 import type { FrameReader } from './frames.ts'
 
 /** Times out a partially received frame, so that a sender cannot tie up a request slot and memory. */
@@ -25,7 +25,7 @@ export class FrameTimeout {
     this.stop()
     if (unfinished === undefined) return
     this.#watched = unfinished
-    const limit = FRAME_TIMEOUT_MS + (unfinished.bytes / SLOWEST_BYTES_PER_SECOND) * 1000
+    const limit = FRAME_TIMEOUT_MS + (unfinished.bytes / MIN_LINK_BYTES_PER_SECOND) * 1000
     this.#cancel = this.#timers.after(limit, () =>
       this.#stalled(
         `a frame of ${unfinished.bytes} bytes was still incomplete after ${Math.round(limit)} ms`,

@@ -1,6 +1,6 @@
 import { concat, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
-import { FRAME_TIMEOUT_MS, SLOWEST_BYTES_PER_SECOND, WRITE_BACKLOG_BYTES } from '../defaults.ts'
+import { FRAME_TIMEOUT_MS, MAX_WRITE_BACKLOG_BYTES, MIN_LINK_BYTES_PER_SECOND } from '../defaults.ts'
 
 /**
  * Maximum bytes per stream write, so that back-pressure applies to large bodies. With the yamux header and the
@@ -8,7 +8,7 @@ import { FRAME_TIMEOUT_MS, SLOWEST_BYTES_PER_SECOND, WRITE_BACKLOG_BYTES } from 
  */
 const PIECE_BYTES = 65_535 - 12 - 16
 /** Timeout for writing one piece. A peer that never reads would otherwise pin our queued data in memory. */
-const STALLED_MS = FRAME_TIMEOUT_MS + (PIECE_BYTES / SLOWEST_BYTES_PER_SECOND) * 1000
+const STALLED_MS = FRAME_TIMEOUT_MS + (PIECE_BYTES / MIN_LINK_BYTES_PER_SECOND) * 1000
 
 /**
  * Writes frames in order. Small frames from one event loop tick are batched, which under load saves most encryption and
@@ -48,7 +48,7 @@ export class FrameWriter {
 
   /** Whether the backlog is so large that reading from this peer should pause. */
   get full(): boolean {
-    return this.#queued > WRITE_BACKLOG_BYTES
+    return this.#queued > MAX_WRITE_BACKLOG_BYTES
   }
 
   /** Resolves when the backlog has capacity again, or the stream has failed. */

@@ -3,11 +3,11 @@ import type { Stream } from '@libp2p/interface'
 import {
   MAX_CONCURRENT_REQUESTS,
   MAX_REQUEST_TIMEOUT_MS,
-  OFFENCE_MALFORMED,
-  OFFENCE_OVER_RATE,
-  OFFENCE_REFUSED,
+  PENALTY_MALFORMED_FRAME,
+  PENALTY_OVER_RATE_LIMIT,
+  PENALTY_REFUSED_REQUEST,
 } from '../defaults.ts'
-import type { Offences } from '../offences.ts'
+import type { Offences } from '../peer-penalties.ts'
 import { FrameTimeout } from './frame-timeout.ts'
 import { FrameWriter } from './frame-writer.ts'
 import {
@@ -21,7 +21,7 @@ import {
   malformed,
 } from './frames.ts'
 import { InboundQuota } from './inbound-quota.ts'
-import { meshRefusal, type Reply, type RequestDispatcher } from './serving.ts'
+import { createRefusalReply, type Reply, type RequestDispatcher } from './serving.ts'
 
 const NOTHING = new Uint8Array(0)
 
@@ -59,7 +59,7 @@ export class InboundRequests implements FrameSink {
     const onViolation = (error: unknown): void => {
       this.#frameTimeout.stop()
       this.#release()
-      offences.penalize(from, OFFENCE_MALFORMED, errorText(error))
+      offences.penalize(from, PENALTY_MALFORMED_FRAME, errorText(error))
       stream.abort(error instanceof Error ? error : new Error(String(error)))
     }
     this.#frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformed(what)))
@@ -94,13 +94,13 @@ export class InboundRequests implements FrameSink {
     const request = decodeRequestHead(head.peek)
     const refusal =
       this.#running.size >= MAX_CONCURRENT_REQUESTS
-        ? meshRefusal('mesh/rate-limited')
+        ? createRefusalReply('mesh/rate-limited')
         : this.#dispatcher.refusal(request.protocol, head.payloadBytes - request.bodyOffset)
     if (refusal === undefined) return this.#reserveQuota(head)
     // The body still uses bandwidth, so repeated refused requests count as a flood.
     this.#offences.penalize(
       this.#from,
-      OFFENCE_REFUSED,
+      PENALTY_REFUSED_REQUEST,
       `requests for ${request.protocol} refused before their body was read`,
     )
     this.#reply(head.id, refusal)
@@ -138,8 +138,8 @@ export class InboundRequests implements FrameSink {
       this.#release = release
       return 'keep'
     }
-    this.#offences.penalize(this.#from, OFFENCE_OVER_RATE, 'more bytes at once than allowed')
-    this.#reply(head.id, meshRefusal('mesh/rate-limited'))
+    this.#offences.penalize(this.#from, PENALTY_OVER_RATE_LIMIT, 'more bytes at once than allowed')
+    this.#reply(head.id, createRefusalReply('mesh/rate-limited'))
     return 'skip'
   }
 

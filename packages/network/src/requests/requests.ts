@@ -3,7 +3,7 @@ import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { withDeadline } from '../deadline.ts'
 import {
-  BULK_PROTOCOL,
+  BULK_REQUEST_PROTOCOL,
   BULK_THRESHOLD_BYTES,
   DEFAULT_MAX_RESPONSE_BYTES,
   DIAL_TIMEOUT_MS,
@@ -11,8 +11,8 @@ import {
   REQUEST_PROTOCOL,
   REQUEST_TIMEOUT_MS,
 } from '../defaults.ts'
-import { dialError, refusedError } from '../errors.ts'
-import type { Offences } from '../offences.ts'
+import { refusalToError, toDialError } from '../errors.ts'
+import type { Offences } from '../peer-penalties.ts'
 import { isDirect } from '../reach/addresses.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
 import { RequestChannel } from './channel.ts'
@@ -20,7 +20,7 @@ import { InboundRequests } from './inbound.ts'
 import { InboundQuota } from './inbound-quota.ts'
 import type { RequestDispatcher } from './serving.ts'
 
-type Kind = typeof REQUEST_PROTOCOL | typeof BULK_PROTOCOL
+type Kind = typeof REQUEST_PROTOCOL | typeof BULK_REQUEST_PROTOCOL
 
 /**
  * Sends and serves requests. Opening a stream per request costs 0.8 ms of CPU, against 0.09 ms for a frame on an open
@@ -61,7 +61,7 @@ export class Requests {
   }
 
   async start(): Promise<void> {
-    for (const kind of [REQUEST_PROTOCOL, BULK_PROTOCOL]) {
+    for (const kind of [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL]) {
       await this.#libp2p.handle(
         kind,
         (stream, connection) => {
@@ -95,14 +95,14 @@ export class Requests {
         () => undefined,
       )
     }
-    await this.#libp2p.unhandle([REQUEST_PROTOCOL, BULK_PROTOCOL])
+    await this.#libp2p.unhandle([REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL])
   }
 
   /**
    * Retires the peer's channels so that new requests use a better connection. Pending requests complete on the old one.
    */
   move(to: NodeId): void {
-    for (const kind of [REQUEST_PROTOCOL, BULK_PROTOCOL] as const) {
+    for (const kind of [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL] as const) {
       const name = nameOf(kind, to)
       const channel = this.#open.get(name)
       if (channel === undefined) continue
@@ -120,7 +120,7 @@ export class Requests {
   /** Whether the connection has a request stream in either direction. */
   usesConnection(connection: Connection): boolean {
     return connection.streams.some(
-      ({ protocol }) => protocol === REQUEST_PROTOCOL || protocol === BULK_PROTOCOL,
+      ({ protocol }) => protocol === REQUEST_PROTOCOL || protocol === BULK_REQUEST_PROTOCOL,
     )
   }
 
@@ -146,7 +146,7 @@ export class Requests {
   ): Promise<Uint8Array> {
     const bulk =
       body.byteLength > BULK_THRESHOLD_BYTES || (options.maxResponseBytes ?? 0) > BULK_THRESHOLD_BYTES
-    const kind = bulk ? BULK_PROTOCOL : REQUEST_PROTOCOL
+    const kind = bulk ? BULK_REQUEST_PROTOCOL : REQUEST_PROTOCOL
     const open = this.#open.get(nameOf(kind, to))
     const channel = open ?? (await this.#within(this.#channel(to, kind), to, options))
     const relayed = this.#relayed.get(channel)
@@ -199,13 +199,13 @@ export class Requests {
       this.#dispatcher.answer(this.#self, protocol, Uint8Array.from(body), limit, signal),
     )
     if ('body' in answer) return answer.body
-    throw refusedError(this.#self, protocol, answer.origin, answer.code)
+    throw refusalToError(this.#self, protocol, answer.origin, answer.code)
   }
 
   #channel(to: NodeId, kind: Kind): Promise<RequestChannel> {
     const name = nameOf(kind, to)
-    const held = this.#channels.get(name)
-    if (held !== undefined) return held
+    const existing = this.#channels.get(name)
+    if (existing !== undefined) return existing
     const forget = (): void => {
       if (this.#channels.get(name) !== opening) return
       this.#channels.delete(name)
@@ -233,7 +233,7 @@ export class Requests {
       if (!isDirect(connection)) this.#relayed.set(channel, connection)
       return channel
     } catch (error) {
-      throw dialError(to, error)
+      throw toDialError(to, error)
     } finally {
       cancelTimer()
     }

@@ -8,9 +8,9 @@ import {
   type ProtocolName,
   type RequestHandler,
 } from '@askee/core'
-import { OFFENCE_OVER_RATE } from '../defaults.ts'
+import { PENALTY_OVER_RATE_LIMIT } from '../defaults.ts'
 import { ProtocolLimiter } from '../limits.ts'
-import type { Offences } from '../offences.ts'
+import type { Offences } from '../peer-penalties.ts'
 
 export type Reply =
   | { readonly body: Uint8Array }
@@ -48,8 +48,8 @@ export class RequestDispatcher {
   /** Returns the refusal for a request that can be rejected before its body is read, otherwise undefined. */
   refusal(protocol: string, bodyBytes: number): Reply | undefined {
     const entry = this.#handlers.get(protocol)
-    if (entry === undefined) return meshRefusal('mesh/unsupported-protocol')
-    return bodyBytes > entry.limits.maxRequestBytes ? meshRefusal('mesh/too-large') : undefined
+    if (entry === undefined) return createRefusalReply('mesh/unsupported-protocol')
+    return bodyBytes > entry.limits.maxRequestBytes ? createRefusalReply('mesh/too-large') : undefined
   }
 
   /** Runs the protocol's handler within its limits. Never throws. */
@@ -65,13 +65,13 @@ export class RequestDispatcher {
     const entry = this.#handlers.get(protocol) as Handled
     const leave = entry.limiter.enter(from)
     if (leave === undefined) {
-      this.#offences.penalize(from, OFFENCE_OVER_RATE, `more ${protocol} than allowed`)
-      return meshRefusal('mesh/rate-limited')
+      this.#offences.penalize(from, PENALTY_OVER_RATE_LIMIT, `more ${protocol} than allowed`)
+      return createRefusalReply('mesh/rate-limited')
     }
     try {
       const answer = await entry.handler({ from, body, signal })
       const limit = Math.min(entry.limits.maxResponseBytes, maxResponseBytes)
-      return answer.byteLength > limit ? meshRefusal('mesh/too-large') : { body: answer }
+      return answer.byteLength > limit ? createRefusalReply('mesh/too-large') : { body: answer }
     } catch (error) {
       // Send only the code, because messages can contain local paths and values.
       if (error instanceof AskeeError) return { origin: 'handler', code: error.code }
@@ -83,6 +83,6 @@ export class RequestDispatcher {
   }
 }
 
-export function meshRefusal(code: string): Reply {
+export function createRefusalReply(code: string): Reply {
   return { origin: 'mesh', code }
 }

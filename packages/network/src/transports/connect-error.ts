@@ -1,5 +1,5 @@
 /** Why a peer cannot be reached. The control API reports these values. */
-export type DialCause =
+export type DialFailureCause =
   | 'name-not-found'
   | 'no-route'
   | 'refused'
@@ -21,9 +21,9 @@ export type DialCause =
 /** A failed connection attempt whose cause is known. Its message contains no secret and no text from the remote side. */
 export class ConnectError extends Error {
   override readonly name = 'ConnectError'
-  readonly kind: DialCause
+  readonly kind: DialFailureCause
 
-  constructor(kind: DialCause, message: string) {
+  constructor(kind: DialFailureCause, message: string) {
     super(message)
     this.kind = kind
   }

@@ -6,7 +6,7 @@ export type DialPolicy = (address: Multiaddr) => Pick<ConnectOptions, 'proxy' | 
 
 const FAMILIES: Readonly<Record<string, 4 | 6>> = { dns4: 4, dns6: 6 }
 
-export function connectOptionsFor(
+export function toConnectOptions(
   address: Multiaddr,
   policy: DialPolicy,
   signal: AbortSignal,

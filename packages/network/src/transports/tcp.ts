@@ -4,7 +4,7 @@ import type { Transport } from '@libp2p/interface'
 import { type TCPComponents, tcp } from '@libp2p/tcp'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { connectTcp } from './connect.ts'
-import { connectOptionsFor, type DialPolicy } from './dial-options.ts'
+import { type DialPolicy, toConnectOptions } from './dial-options.ts'
 import { usesProxy } from './proxy-settings.ts'
 
 /** Head start of the proxy before a direct connection is also tried. It must be well below the dial timeout. */
@@ -26,7 +26,7 @@ export function tcpTransport(policy: DialPolicy): (components: TCPComponents) =>
     const transport = tcp()(components) as Transport & Connecting
     const connectDirectly = transport._connect.bind(transport)
     transport._connect = async (address, dial) => {
-      const options = connectOptionsFor(address, policy, dial.signal)
+      const options = toConnectOptions(address, policy, dial.signal)
       const { proxy, host, port } = options
       if (proxy === undefined || !usesProxy(proxy, host, port)) return connectDirectly(address, dial)
       return connectEither(

@@ -9,7 +9,7 @@ import { WebSocket, type WebSocketServer } from 'ws'
 import type { TlsCertificate } from '../init.ts'
 import { connectTcp, connectTls } from './connect.ts'
 import { ConnectError } from './connect-error.ts'
-import { connectOptionsFor, type DialPolicy } from './dial-options.ts'
+import { type DialPolicy, toConnectOptions } from './dial-options.ts'
 
 /** Maximum size of a WebSocket message. Noise frames have at most 64 KiB; the library's default is 100 MiB. */
 const MAX_MESSAGE_BYTES = 1024 * 1024
@@ -49,7 +49,7 @@ export function webSocketTransport(
 }
 
 async function dial(address: Multiaddr, policy: DialPolicy, signal: AbortSignal): Promise<WebSocket> {
-  const options = connectOptionsFor(address, policy, signal)
+  const options = toConnectOptions(address, policy, signal)
   const components = address.getComponents()
   const isSecure = components.some(({ name }) => name === 'tls' || name === 'wss')
   const name = components.find(({ name }) => name === 'sni')?.value ?? options.host

@@ -5,8 +5,8 @@ import { AskeeError, compareVersions, errorCode, parse } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
 import { assertSigned, parseMetadata, type RoleName, type SignedByRole } from '../metadata.ts'
-import { isFileName, LOCATION_FIELD, releaseSchema } from '../releases.ts'
-import { type RoleKey, signWith, tufKey } from './role-key.ts'
+import { isFileName, REPOSITORY_LOCATION_FIELD, releaseSchema } from '../releases.ts'
+import { type RoleKey, signWith, toTufKey } from './role-key.ts'
 
 const DAY_MS = 86_400_000
 /** Validity of each role's metadata in days. The shortest period bounds how long a freeze attack goes undetected. */
@@ -34,8 +34,8 @@ export function proposeRoot(
 ): void {
   const before = latest(folder, 'root')?.signed
   const version = (before?.version ?? 0) + 1
-  const published = place ?? before?.unrecognizedFields[LOCATION_FIELD]
-  const named = publicKeys.map(({ role, publicKey }) => ({ role, key: tufKey(publicKey) }))
+  const published = place ?? before?.unrecognizedFields[REPOSITORY_LOCATION_FIELD]
+  const named = publicKeys.map(({ role, publicKey }) => ({ role, key: toTufKey(publicKey) }))
   const roles = Object.entries(THRESHOLDS).map(([role, threshold]) => {
     const keyids = named.filter((one) => one.role === role).map(({ key }) => key.keyID)
     if (keyids.length >= threshold) return [role, { keyids, threshold }]
@@ -46,7 +46,7 @@ export function proposeRoot(
     consistent_snapshot: true,
     keys: Object.fromEntries(named.map(({ key }) => [key.keyID, key.toJSON()])),
     roles: Object.fromEntries(roles),
-    ...(published === undefined ? {} : { [LOCATION_FIELD]: published }),
+    ...(published === undefined ? {} : { [REPOSITORY_LOCATION_FIELD]: published }),
   })
   propose(folder, 'root', new Metadata(root))
 }

@@ -10,7 +10,7 @@ export interface RoleKey {
 }
 
 /** Converts an Ed25519 public key to TUF's key format. */
-export function tufKey(publicKey: Uint8Array): Key {
+export function toTufKey(publicKey: Uint8Array): Key {
   const keyval = { public: Buffer.from(publicKey).toString('hex') }
   const form = JSON.stringify({ keytype: 'ed25519', keyval, scheme: 'ed25519' })
   const keyID = createHash('sha256').update(form).digest('hex')
@@ -25,7 +25,7 @@ export function signWith(
   metadata: Metadata<SignedByRole[RoleName]>,
 ): void {
   for (const { identity } of keys) {
-    const { keyID } = tufKey(identity.publicKey)
+    const { keyID } = toTufKey(identity.publicKey)
     if (root.signed.roles[role]?.keyIDs.includes(keyID) !== true) continue
     metadata.sign((bytes) => {
       const sig = Buffer.from(identity.sign(bytes)).toString('hex')

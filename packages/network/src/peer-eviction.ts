@@ -4,7 +4,7 @@ import { peerIdFromCID, peerIdFromString } from '@libp2p/peer-id'
 import { CID } from 'multiformats/cid'
 import { MAX_STORED_PEERS } from './defaults.ts'
 
-export const PEERS_PREFIX = '/peers/'
+export const PEER_DATASTORE_PREFIX = '/peers/'
 
 /** Eviction priority of a peer store entry. */
 export interface PeerPriority {
@@ -25,7 +25,7 @@ export class KnownPeers {
   readonly #priorities = new Map<string, PeerPriority>()
 
   constructor(self: NodeId) {
-    this.#self = peerKey(peerIdFromString(self))
+    this.#self = peerDatastoreKey(peerIdFromString(self))
   }
 
   /** Adds an entry. Returns the lowest-priority entry if one must be evicted. */
@@ -44,12 +44,12 @@ export class KnownPeers {
 
   /** Protects the peer from eviction. Does nothing if the peer has no entry. */
   pin(peer: PeerId): void {
-    this.#raise(peerKey(peer), { kept: true })
+    this.#raise(peerDatastoreKey(peer), { kept: true })
   }
 
   /** Records a successful dial at `now` (Unix ms). */
   reached(peer: PeerId, now: number): void {
-    this.#raise(peerKey(peer), { reached: now })
+    this.#raise(peerDatastoreKey(peer), { reached: now })
   }
 
   priority(entry: string): PeerPriority {
@@ -87,13 +87,13 @@ export class KnownPeers {
 }
 
 /** Returns the datastore key of a peer's entry. */
-export function peerKey(peer: PeerId): string {
-  return `${PEERS_PREFIX}${peer.toCID()}`
+export function peerDatastoreKey(peer: PeerId): string {
+  return `${PEER_DATASTORE_PREFIX}${peer.toCID()}`
 }
 
 /** Decodes the peer id from a datastore key, which is relatively slow. */
-export function peerOf(entry: string): PeerId {
-  return peerIdFromCID(CID.parse(entry.slice(PEERS_PREFIX.length)))
+export function peerIdFromDatastoreKey(entry: string): PeerId {
+  return peerIdFromCID(CID.parse(entry.slice(PEER_DATASTORE_PREFIX.length)))
 }
 
 function isLess(a: PeerPriority, b: PeerPriority): boolean {

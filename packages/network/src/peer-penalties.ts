@@ -1,5 +1,10 @@
 import { BoundedMap, type Clock, type Logger, type NodeId } from '@askee/core'
-import { MAX_BLOCKED_PEERS, OFFENCE_DECAY_PER_SECOND, OFFENCE_LIMIT, PEER_BAN_MS } from './defaults.ts'
+import {
+  MAX_BLOCKED_PEERS,
+  PEER_BAN_MS,
+  PENALTY_BAN_THRESHOLD,
+  PENALTY_DECAY_PER_SECOND,
+} from './defaults.ts'
 
 /**
  * Tracks penalty points per peer in a leaky bucket. A peer that reaches the limit through malformed frames, floods or
@@ -22,14 +27,15 @@ export class Offences {
     this.#disconnect = disconnect
   }
 
-  /** Adds penalty points to a peer. See `OFFENCE_*` in defaults.ts. */
+  /** Adds penalty points to a peer. See `PENALTY_*` in defaults.ts. */
   penalize(peer: NodeId, points: number, reason: string): void {
     const now = this.#clock.monotonic()
-    const held = this.#points.get(peer) ?? { points: 0, at: now }
-    held.points = Math.max(0, held.points - ((now - held.at) / 1000) * OFFENCE_DECAY_PER_SECOND) + points
-    held.at = now
-    this.#points.set(peer, held)
-    if (held.points < OFFENCE_LIMIT || this.isBlocked(peer)) return
+    const current = this.#points.get(peer) ?? { points: 0, at: now }
+    current.points =
+      Math.max(0, current.points - ((now - current.at) / 1000) * PENALTY_DECAY_PER_SECOND) + points
+    current.at = now
+    this.#points.set(peer, current)
+    if (current.points < PENALTY_BAN_THRESHOLD || this.isBlocked(peer)) return
     this.#points.delete(peer)
     this.#blockedUntil.set(peer, now + PEER_BAN_MS)
     this.#logger.warn({ peer, reason }, 'peer blocked for its offences')

@@ -3,23 +3,23 @@ import type { Identity } from '@askee/keys'
 import { refuse } from '../errors.ts'
 import { issuerOf, verifyCertificate } from '../revocation/certificate.ts'
 import { MAX_LIFETIME_MS } from '../terms.ts'
-import { type Consent, type Consents, entryOf, tokensOf } from './consents.ts'
+import { type Consent, type Consents, entryOf, getTokenIds } from './consents.ts'
 import type { EffectRunner } from './effect-runner.ts'
 import type { ConsentHistory } from './history.ts'
 import type { Listeners } from './listeners.ts'
 import { isGiven, step } from './machine.ts'
-import type { OwnEpoch } from './own-epoch.ts'
+import type { RevocationEpoch } from './own-epoch.ts'
 import type { ConsentRecords } from './records.ts'
 import type { ConsentEntry, OwnRevocation } from './registry.ts'
 import type { UseCounter } from './use-counter.ts'
 
-export interface EndingParts {
+export interface ConsentRevokerComponents {
   readonly clock: Clock
   readonly volunteer: Pick<Identity, 'id'>
   readonly records: ConsentRecords
   readonly history: ConsentHistory
   readonly consents: Consents
-  readonly epoch: OwnEpoch
+  readonly epoch: RevocationEpoch
   readonly uses: UseCounter
   readonly revocationListeners: Listeners<OwnRevocation>
   readonly runner: EffectRunner
@@ -27,28 +27,28 @@ export interface EndingParts {
 
 /** Suspends, revokes and expires consents. */
 export class Ending {
-  readonly #parts: EndingParts
+  readonly #components: ConsentRevokerComponents
   /** Consents suspended by a `suspendAfterRestore` call that has not succeeded yet. */
   readonly #restored = new Set<Consent>()
 
-  constructor(parts: EndingParts) {
-    this.#parts = parts
+  constructor(components: ConsentRevokerComponents) {
+    this.#components = components
   }
 
   suspend(id: string, reason: string): ConsentEntry {
-    const { consents, clock, runner } = this.#parts
+    const { consents, clock, runner } = this.#components
     return runner.act(consents.find(id), { type: 'Suspend', now: clock.now() }, { content: { reason } })
   }
 
   resume(id: string): ConsentEntry {
-    const { consents, clock, runner } = this.#parts
+    const { consents, clock, runner } = this.#components
     const consent = consents.find(id)
     runner.settle(consent)
     return runner.act(consent, { type: 'Resume', now: clock.now() })
   }
 
   revoke(id: string, reason: string): ConsentEntry {
-    const { consents, clock, runner } = this.#parts
+    const { consents, clock, runner } = this.#components
     const consent = consents.find(id)
     // Retry an unwritten revocation. Any other pending write is superseded, and must not block the revocation.
     if (consent.state.phase === 'revoked' && runner.settle(consent)) return entryOf(consent, clock.now())
@@ -56,7 +56,7 @@ export class Ending {
   }
 
   revokeAll(reason: string): readonly ConsentEntry[] {
-    const { consents, clock, runner, epoch, history, revocationListeners } = this.#parts
+    const { consents, clock, runner, epoch, history, revocationListeners } = this.#components
     const now = clock.now()
     const given = consents.all().filter(({ state }) => isGiven(state))
     // Revoke and publish everything even if the disk fails. Running work is stopped first.
@@ -75,7 +75,7 @@ export class Ending {
 
   /** Suspends all live consents after a restore. Returns them, including those suspended by an earlier, failed call. */
   suspendAfterRestore(reason: string): readonly ConsentEntry[] {
-    const { consents, clock, runner, epoch, records } = this.#parts
+    const { consents, clock, runner, epoch, records } = this.#components
     // First expire consents, which a corrected clock could otherwise reopen, and retry pending writes.
     this.sweep()
     const open = consents.all().filter(({ state }) => state.phase === 'granted' || state.phase === 'renewed')
@@ -99,14 +99,14 @@ export class Ending {
 
   /** Applies one of the owner's revocation certificates that this database lacks because it was restored from a backup. */
   learn(text: string): void {
-    const { consents, clock, runner, epoch, history, volunteer } = this.#parts
+    const { consents, clock, runner, epoch, history, volunteer } = this.#components
     if (issuerOf(text) !== volunteer.id) return
     const { minEpoch, consents: revoked, until } = verifyCertificate(text)
     const now = clock.now()
     if (now >= until) return
     const isMeant = (consent: Consent): boolean =>
       minEpoch === null
-        ? tokensOf(consent.state).some((token) => revoked?.includes(token))
+        ? getTokenIds(consent.state).some((token) => revoked?.includes(token))
         : consent.held !== null && consent.held.claims.epoch < minEpoch
     const content = { reason: 'the mesh knows that it was revoked' }
     attemptAll([
@@ -126,19 +126,19 @@ export class Ending {
 
   /** Returns the last revocation of all consents, or null if there is none or all its tokens have expired. */
   revokedAll(): OwnRevocation | null {
-    const { epoch, clock } = this.#parts
+    const { epoch, clock } = this.#components
     if (epoch.told === null) return null
     const { until } = verifyCertificate(epoch.told)
     return clock.now() >= until ? null : everything(epoch.told, until)
   }
 
   settle(id: string): void {
-    const { consents, runner } = this.#parts
+    const { consents, runner } = this.#components
     runner.settle(consents.find(id))
   }
 
   sweep(): void {
-    const { consents, clock, runner, uses, history } = this.#parts
+    const { consents, clock, runner, uses, history } = this.#components
     const now = clock.now()
     const ending = consents
       .all()
@@ -155,7 +155,7 @@ export class Ending {
 
   #settleEpoch(): void {
     try {
-      this.#parts.epoch.settle()
+      this.#components.epoch.settle()
     } catch (cause) {
       const text = `every consent is revoked, but this could not be saved (${errorText(cause)}). Free some space before you stop the agent. It retries every second`
       throw refuse('consent/not-written', text, {}, cause)

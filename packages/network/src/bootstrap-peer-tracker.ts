@@ -1,14 +1,14 @@
 import { BoundedMap, type Clock } from '@askee/core'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { REDIAL_MAX_MS } from './defaults.ts'
-import { type DialFailure, explainDialFailure, type FirstPeer } from './dial-failures.ts'
-import { peerIn } from './reach/addresses.ts'
+import { MAX_REDIAL_BACKOFF_MS } from './defaults.ts'
+import { type BootstrapPeerStatus, type DialFailure, explainDialFailure } from './dial-failures.ts'
+import { getTargetPeerId } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
 /** Maximum number of explicitly dialled peers whose state is reported. Bootstrap peers do not count. */
 const MAX_DIALLED = 32
 /** A failed dial is no longer reported once this time has passed without another attempt. */
-const EXPIRY_MS = 2 * REDIAL_MAX_MS
+const EXPIRY_MS = 2 * MAX_REDIAL_BACKOFF_MS
 
 interface Attempt {
   readonly address: Multiaddr
@@ -29,7 +29,7 @@ export class FirstPeers {
   constructor(bootstrap: readonly Multiaddr[], clock: Clock) {
     this.#clock = clock
     this.#bootstrap = new Map(
-      bootstrap.map((address) => [`${address}`, { address, peer: peerIn(address), at: 0 }]),
+      bootstrap.map((address) => [`${address}`, { address, peer: getTargetPeerId(address), at: 0 }]),
     )
   }
 
@@ -39,10 +39,10 @@ export class FirstPeers {
 
   failed(address: Multiaddr, error: unknown): void {
     const failure = explainDialFailure(error)
-    this.#record({ address, peer: peerIn(address), failure, at: this.#clock.monotonic() })
+    this.#record({ address, peer: getTargetPeerId(address), failure, at: this.#clock.monotonic() })
   }
 
-  list(connected: ReadonlySet<string>): FirstPeer[] {
+  list(connected: ReadonlySet<string>): BootstrapPeerStatus[] {
     const isConnected = ({ peer }: Attempt): boolean => peer !== undefined && connected.has(peer)
     const dialled = [...this.#dialled.values()].filter((one) => isConnected(one) || this.#isRecent(one))
     return [...this.#bootstrap.values(), ...dialled].map((attempt) => {

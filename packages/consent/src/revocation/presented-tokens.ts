@@ -5,7 +5,7 @@ import type { ConsentClaims } from '../token/claims.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 
 /** Capacity limits for the tokens presented to this node. Each token takes about 400 bytes. */
-export interface ShownLimits {
+export interface PresentedTokenLimits {
   /** Maximum number of nodes tracked. */
   readonly nodes: number
   /** Maximum number of tokens for each node, valid or revoked. */
@@ -17,10 +17,10 @@ const IDLE_MS: Milliseconds = 24 * 3_600_000
 /** Minimum interval between updates of a token's last use. */
 const TOUCH_MS: Milliseconds = 3_600_000
 
-export type TokenLink = Pick<ConsentClaims, 'issuer' | 'id' | 'epoch'>
+export type TokenChainLink = Pick<ConsentClaims, 'issuer' | 'id' | 'epoch'>
 
 /** Returns a token and its ancestors, nearest first. */
-export function linksOf(consent: VerifiedConsent): readonly TokenLink[] {
+export function getTokenChain(consent: VerifiedConsent): readonly TokenChainLink[] {
   return [consent, ...consent.ancestors]
 }
 
@@ -28,9 +28,9 @@ export function linksOf(consent: VerifiedConsent): readonly TokenLink[] {
  * Stores the verified tokens that peers presented to this node, so that their revocations can be reported. Each peer
  * has its own quota and can evict only its own tokens. A new peer never evicts a peer that was active within a day.
  */
-export class ShownTokens {
+export class PresentedTokenStore {
   readonly #clock: Clock
-  readonly #limits: ShownLimits
+  readonly #limits: PresentedTokenLimits
   readonly #find
   readonly #touch
   readonly #insert
@@ -45,7 +45,7 @@ export class ShownTokens {
   readonly #admit: (consent: VerifiedConsent, revoked: 0 | 1) => void
 
   /** @param database migrated with `CONSENT_MIGRATIONS` */
-  constructor(database: Database, clock: Clock, limits: ShownLimits) {
+  constructor(database: Database, clock: Clock, limits: PresentedTokenLimits) {
     this.#clock = clock
     this.#limits = limits
     const prepare = (sql: string) => database.prepare(sql)
@@ -73,18 +73,18 @@ export class ShownTokens {
     this.#admit = database.transaction((consent: VerifiedConsent, revoked: 0 | 1) => {
       const now = this.#clock.now()
       const { issuer, id, subject, expires } = consent
-      const held = this.#countOf.get(subject) as number
-      if (held === 0 && !this.#hasCapacity(now)) return
-      if (held >= this.#limits.tokensOfNode) this.#dropOldest.run(subject, now)
+      const count = this.#countOf.get(subject) as number
+      if (count === 0 && !this.#hasCapacity(now)) return
+      if (count >= this.#limits.tokensOfNode) this.#dropOldest.run(subject, now)
       const { lastInsertRowid } = this.#insert.run(issuer, id, subject, expires, now, revoked)
-      for (const link of linksOf(consent)) {
+      for (const link of getTokenChain(consent)) {
         this.#insertLink.run(link.issuer, link.id, lastInsertRowid, link.epoch)
       }
     })
   }
 
   /** Whether this previously presented token is known to be revoked. */
-  isRevoked({ issuer, id }: Pick<TokenLink, 'issuer' | 'id'>): boolean {
+  isRevoked({ issuer, id }: Pick<TokenChainLink, 'issuer' | 'id'>): boolean {
     return (this.#find.get(issuer, id) as { revoked: number } | undefined)?.revoked === 1
   }
 
@@ -98,16 +98,16 @@ export class ShownTokens {
   }
 
   /** Returns the unrevoked tokens that are, or derive from, the given token. */
-  dependingOn(issuer: NodeId, token: string): readonly ShownToken[] {
-    return this.#ofToken.all(issuer, token) as ShownToken[]
+  dependingOn(issuer: NodeId, token: string): readonly PresentedToken[] {
+    return this.#ofToken.all(issuer, token) as PresentedToken[]
   }
 
   /** Returns the unrevoked tokens that are, or derive from, a token of this issuer below the epoch. */
-  belowEpoch(issuer: NodeId, epoch: number): readonly ShownToken[] {
-    return this.#belowEpoch.all(issuer, epoch) as ShownToken[]
+  belowEpoch(issuer: NodeId, epoch: number): readonly PresentedToken[] {
+    return this.#belowEpoch.all(issuer, epoch) as PresentedToken[]
   }
 
-  revoke(tokens: readonly ShownToken[]): void {
+  revoke(tokens: readonly PresentedToken[]): void {
     for (const { number } of tokens) this.#revoke.run(number)
   }
 
@@ -117,6 +117,6 @@ export class ShownTokens {
   }
 }
 
-export interface ShownToken extends RevokedToken {
+export interface PresentedToken extends RevokedToken {
   readonly number: number
 }

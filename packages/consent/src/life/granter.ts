@@ -1,22 +1,22 @@
 import { type Clock, type NodeId, type Random, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { refuse } from '../errors.ts'
-import { type ConsentChoices, chosenTerms, differences, intersectTerms } from '../intersect.ts'
+import { applyChoices, type ConsentChoices, differences, intersectTerms } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
-import { type Consent, type Consents, entryOf, tokensOf } from './consents.ts'
-import { previousText } from './earlier-text.ts'
+import { type Consent, type Consents, entryOf, getTokenIds } from './consents.ts'
+import { toPreviousWording } from './earlier-text.ts'
 import type { EffectRunner } from './effect-runner.ts'
 import { isOpen, UNKNOWN } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
-import type { OwnEpoch } from './own-epoch.ts'
+import type { RevocationEpoch } from './own-epoch.ts'
 import type { ConsentEntry, ConsentReview } from './registry.ts'
 import type { StatusSigner } from './status-signer.ts'
 import {
   type CpuEnforcement,
   consentText,
   type DomainConfirmation,
-  digestWithoutReports,
+  digestWithoutReliabilityReports,
   textDigest,
 } from './text.ts'
 
@@ -25,7 +25,7 @@ const MAX_OPEN = 64
 /** How long terms that the owner proposed remain open for granting. */
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
 
-export interface GrantingParts {
+export interface ConsentGranterComponents {
   readonly clock: Clock
   readonly random: Random
   readonly volunteer: Identity
@@ -34,7 +34,7 @@ export interface GrantingParts {
   readonly statusUri: string
   readonly consents: Consents
   readonly status: StatusSigner
-  readonly epoch: OwnEpoch
+  readonly epoch: RevocationEpoch
   readonly runner: EffectRunner
 }
 
@@ -45,17 +45,17 @@ function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
 
 /** Opens invitations, and reviews, grants and renews consents. */
 export class Granting {
-  readonly #parts: GrantingParts
+  readonly #components: ConsentGranterComponents
   /** The text shown at each consent's last review, needed to accept the digest of its previous wording. */
   readonly #shownTexts = new WeakMap<Consent, string>()
 
-  constructor(parts: GrantingParts) {
-    this.#parts = parts
+  constructor(components: ConsentGranterComponents) {
+    this.#components = components
   }
 
   invite(text: string): ConsentEntry {
     const { manifest, digest } = verifyConsentManifest(text)
-    const { volunteer, clock, runner } = this.#parts
+    const { volunteer, clock, runner } = this.#components
     if (manifest.author !== manifest.requester && manifest.author !== volunteer.id) {
       throw refuse('consent/issuer', `the terms are signed by ${manifest.author}, who is not the requester`)
     }
@@ -83,7 +83,7 @@ export class Granting {
 
   propose(requester: NodeId, proposed: ConsentTerms): ConsentEntry {
     const terms = inWholeSeconds(proposed)
-    const { consents, volunteer, clock } = this.#parts
+    const { consents, volunteer, clock } = this.#components
     const own = consents
       .all()
       .find(
@@ -106,11 +106,11 @@ export class Granting {
     processor: CpuEnforcement,
     domain: DomainConfirmation,
   ): ConsentReview {
-    const { consents, clock, runner } = this.#parts
+    const { consents, clock, runner } = this.#components
     const consent = consents.find(id)
     const terms = intersectTerms(consent.manifest.terms, choices)
     const text = consentText(consent.manifest, terms, containment, processor, domain)
-    const shown = { terms, textDigest: textDigest(text), untold: digestWithoutReports(text) }
+    const shown = { terms, textDigest: textDigest(text), untold: digestWithoutReliabilityReports(text) }
     runner.act(consent, { type: 'Review', now: clock.now(), shown })
     this.#shownTexts.set(consent, text)
     const live = consents
@@ -129,11 +129,11 @@ export class Granting {
   }
 
   grant(id: string, accepted: string): ConsentEntry {
-    const { consents, clock, volunteer, subject, status, statusUri, epoch, runner } = this.#parts
+    const { consents, clock, volunteer, subject, status, statusUri, epoch, runner } = this.#components
     const consent = consents.find(id)
     const text = this.#shownTexts.get(consent)
     const shown =
-      text !== undefined && accepted === textDigest(previousText(text)) ? textDigest(text) : accepted
+      text !== undefined && accepted === textDigest(toPreviousWording(text)) ? textDigest(text) : accepted
     const now = clock.now()
     const { state } = consent
     const terms = state.phase === 'reviewed' ? state.shown.terms : consent.manifest.terms
@@ -163,29 +163,29 @@ export class Granting {
   }
 
   refuse(id: string, reason: string): ConsentEntry {
-    const { consents, clock, runner } = this.#parts
+    const { consents, clock, runner } = this.#components
     return runner.act(consents.find(id), { type: 'Refuse', now: clock.now() }, { content: { reason } })
   }
 
   renew(id: string, choices: ConsentChoices): ConsentEntry {
-    const { consents, clock, volunteer, runner } = this.#parts
+    const { consents, clock, volunteer, runner } = this.#components
     const consent = consents.find(id)
     const now = clock.now()
     const { state, held } = consent
     const before = 'given' in state ? state.given : null
     const asked = before === null ? consent.manifest.terms : before.terms
     // Reject wider terms instead of capping them, which would use up a renewal.
-    const terms = inWholeSeconds(chosenTerms({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices))
+    const terms = inWholeSeconds(applyChoices({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices))
     const token = this.#id()
     const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
     runner.assertPossible(consent, action)
     if (held === null) throw refuse('consent/unknown', 'the token of this consent is damaged: grant it again')
-    const signed = renewConsent(volunteer, held.claims, tokensOf(state), { id: token, now, terms })
+    const signed = renewConsent(volunteer, held.claims, getTokenIds(state), { id: token, now, terms })
     return runner.act(consent, { ...action, expires: signed.claims.expires }, { signed })
   }
 
   #openInvitation(digest: string): Consent | undefined {
-    return this.#parts.consents
+    return this.#components.consents
       .all()
       .find(
         (consent) =>
@@ -196,7 +196,7 @@ export class Granting {
 
   /** Throws if the user has refused this manifest, so that a requester cannot repeat it until the user gives in. */
   #assertNotRefused(digest: string): void {
-    for (const { id, state, digest: own } of this.#parts.consents.all()) {
+    for (const { id, state, digest: own } of this.#components.consents.all()) {
       if (own !== digest || state.phase !== 'refused' || state.crowded === true) continue
       throw refuse(
         'consent/refused',
@@ -207,7 +207,7 @@ export class Granting {
   }
 
   #evictOldest(): void {
-    const { consents, clock, runner } = this.#parts
+    const { consents, clock, runner } = this.#components
     const open = consents
       .all()
       .filter(({ state }) => state.phase === 'invited' || state.phase === 'reviewed')
@@ -219,6 +219,6 @@ export class Granting {
   }
 
   #id(): string {
-    return toHex(this.#parts.random.bytes(16))
+    return toHex(this.#components.random.bytes(16))
   }
 }
