@@ -31,7 +31,8 @@ afterEach(async () => {
 })
 
 async function victimAndAttacker(): Promise<{ victim: Libp2pMesh; attacker: HostileNode; id: NodeId }> {
-  const victim = loopbackNode()
+  // The victim's clock stands still, so that penalties do not decay on a slow machine.
+  const victim = loopbackNode({}, { clock: new VirtualTime(Date.now()) })
   await victim.start()
   stops.push(() => victim.stop())
   const attacker = await startHostileNode()
@@ -96,7 +97,6 @@ describe('requests against hostile peers', () => {
       return body
     })
     const stream = await openRawRequestStream(attacker, victim.self)
-    const began = performance.now()
     try {
       for (let round = 0; round < 20; round++) {
         const ids = Array.from({ length: 200 }, (_, i) => round * 200 + i)
@@ -107,8 +107,7 @@ describe('requests against hostile peers', () => {
       // The stream was aborted during the flood.
     }
     await eventually(() => victim.isBlocked(id))
-    const seconds = (performance.now() - began) / 1000
-    expect(answered).toBeLessThanOrEqual(LIMITS.burst + LIMITS.ratePerSecond * seconds)
+    expect(answered).toBeLessThanOrEqual(LIMITS.burst)
   })
 
   it('NET-5 pauses reading requests from a peer that does not read its responses', async () => {

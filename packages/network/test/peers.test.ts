@@ -118,9 +118,9 @@ describe('reconnecting to peers', () => {
   it.each([
     ['nothing', new Uint8Array(0)],
     ['garbage', new Uint8Array(200)],
-    ['too much', new Uint8Array(20_000)],
+    ['an oversized file', new Uint8Array(20_000)],
     ['sealed with another key', sealedPorts({ version: 1, ip4: 4001 }, 8)],
-    ['a port there is not', sealedPorts({ version: 1, ip4: 99_999 })],
+    ['a port out of range', sealedPorts({ version: 1, ip4: 99_999 })],
   ])('NET-4 starts when the saved ports file is invalid: %s', async (_what, bytes) => {
     const directory = await folder()
     await writeFile(join(directory, 'ports.sealed'), bytes)
