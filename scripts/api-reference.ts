@@ -54,7 +54,7 @@ function describe(format: NonNullable<Route['body' | 'response']>, io: 'input' |
   return `\`${typeOf(jsonSchema(format, io), true)}\``
 }
 
-/** A schema in TypeScript notation. Nested objects are not expanded. */
+/** Formats a JSON schema in TypeScript notation. Nested objects are not expanded. */
 function typeOf(schema: JsonSchema, isTopLevel: boolean): string {
   const variants = schema.anyOf ?? schema.oneOf
   if (variants) return [...new Set(variants.map((variant) => typeOf(variant, isTopLevel)))].join(' | ')

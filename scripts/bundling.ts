@@ -5,7 +5,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { type OutputAsset, type OutputChunk, type Plugin, rolldown } from 'rolldown'
 
 export const ROOT = fileURLToPath(new URL('../', import.meta.url))
-/** They find files of their own beside themselves, native ones among them. */
+/** Packages that cannot be bundled, because they load files, such as native addons, relative to their own location. */
 export const APART: readonly string[] = [
   'better-sqlite3-multiple-ciphers',
   '@napi-rs/keyring',
@@ -14,10 +14,9 @@ export const APART: readonly string[] = [
 ]
 
 /**
- * Programs and all that they import, to be run on this machine alone: what lies beside a module is looked for where it
- * stands in the checkout.
- * @param programs main files by the names of their files, `.mjs` is added
- * @param onSource told of every file of the checkout, relative to its root, before it is read
+ * Bundles programs with their imports, for this machine only: modules still find their assets in the checkout.
+ * @param programs the entry file for each bundle name, which gets the suffix `.mjs`
+ * @param onSource called with the repository-relative path of each source file before it is read
  */
 export function bundlePrograms(
   programs: Readonly<Record<string, string>>,
@@ -26,7 +25,7 @@ export function bundlePrograms(
   return bundleWith(programs, [apart(), inPlace(onSource)])
 }
 
-/** Main files of the programs that the scripts in `apps/…/bin` run, by `run('…')`. */
+/** Lists the entry files of all programs, as named by the `run('…')` calls in `apps/…/bin`. */
 export function programPaths(): string[] {
   const scripts = globSync('apps/*/bin/*.js', { cwd: ROOT }).map((path) =>
     readFileSync(join(ROOT, path), 'utf8'),
@@ -37,7 +36,10 @@ export function programPaths(): string[] {
   return [...new Set(paths)].sort()
 }
 
-/** @param programs as for `bundlePrograms` */
+/**
+ * Bundles programs with the given rolldown plugins.
+ * @param programs the entry file for each bundle name, which gets the suffix `.mjs`
+ */
 export async function bundleWith(
   programs: Readonly<Record<string, string>>,
   plugins: Plugin[],
@@ -51,9 +53,9 @@ export async function bundleWith(
   const { output } = await build.generate({
     format: 'esm',
     keepNames: true,
-    // Without spaces and comments a quarter less is to be read at each start, and written here.
+    // Stripping whitespace and comments makes the bundle a quarter smaller, which speeds up every start.
     minify: { compress: false, mangle: false, codegen: true },
-    // Beside no manifest, Node would parse .js twice to find out what it is.
+    // Without a package.json nearby, Node would parse a .js file twice to detect its module type.
     entryFileNames: '[name].mjs',
     chunkFileNames: '[name]-[hash].mjs',
   })
@@ -62,8 +64,8 @@ export async function bundleWith(
 }
 
 /**
- * `import … from 'node:http'` reads all that the module offers, and some of that is loaded only then: 50 ms of processor time at each start
- * of a program that never uses it.
+ * Replaces `node:http` with a shim that omits its lazily loaded exports. Importing the real module triggers their
+ * getters, which costs 50 ms of CPU time at every start.
  */
 function quickHttp(): Plugin {
   const id = '\0http'
@@ -97,7 +99,7 @@ function apart(): Plugin {
   }
 }
 
-/** Leaves every module the place that it has in the checkout. */
+/** Rewrites `import.meta.url` in each module to the URL of its source file, and reports each source file. */
 function inPlace(onSource: (path: string) => void): Plugin {
   return {
     name: 'in place',

@@ -20,7 +20,7 @@ const isOptional = process.argv.includes('--optional')
 interface Target {
   readonly triple: string
   readonly directory: string
-  /** `build` also links. */
+  /** The cargo command: `check` only type-checks, and `build` also links. */
   readonly command: 'check' | 'build'
 }
 

@@ -15,7 +15,7 @@ const isHeavy = process.argv.includes('--heavy') || process.env.CI === 'true'
 type Step = readonly [name: string, command: string, ...args: string[]]
 
 const BUILD: Step = ['build', 'node', 'scripts/build.ts', '--all', '--quiet']
-/** These read only sources, so they run during the build. */
+/** Checks that read only source files, and so can run during the build. */
 const CHECKS: readonly Step[] = [
   ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
   ['types', 'tsc', '--noEmit', '-p', 'tsconfig.json'],
@@ -24,7 +24,7 @@ const CHECKS: readonly Step[] = [
   ['requirements page', 'node', 'scripts/requirements.ts'],
 ]
 const TESTS: Step = ['tests', ...vitest()]
-/** Programs that simulate a compromised runner. If they cannot be built, their tests are skipped. */
+/** The step that builds the programs that simulate a compromised runner. If it cannot, their tests are skipped. */
 const TEST_PROGRAMS: Step = [
   'test programs',
   'node',
@@ -111,7 +111,7 @@ interface Result {
   readonly failureMessages?: readonly string[]
 }
 
-/** Empty if the test run crashed. */
+/** Reads the results from a vitest JSON report. Returns none if the test run crashed. */
 function resultsIn(path: string): readonly Result[] {
   try {
     const report: { testResults: { assertionResults: Result[] }[] } = JSON.parse(readFileSync(path, 'utf8'))

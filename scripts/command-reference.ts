@@ -20,7 +20,7 @@ their exit codes and their errors. Many commands share three options:
 | \`--control <socket>\` | the agent's control socket (default: \`control.sock\` in the data directory) |
 | \`--json\` | print JSON on standard output |`
 
-/** Shared options get a row of their own only where their help text differs from these. */
+/** Help texts of the options that all commands share. A command lists such an option only if its text differs. */
 const SHARED_DESCRIPTIONS = [
   'data directory of the agent',
   'control socket of the agent',

@@ -1,7 +1,7 @@
 /**
- * Makes the folder `lib`, all that the package `askee` holds: the programs of `apps/…/bin`, bundled; every file or folder of a
- * workspace that their code names as `new URL('…', import.meta.url)`, in its place; dependencies that cannot be bundled; and what was
- * built of native-sandbox, for this system.
+ * Builds the `lib` folder of the npm package `askee`. It holds the bundled programs of `apps/…/bin`, the assets that
+ * they reference as `new URL('…', import.meta.url)`, the dependencies that cannot be bundled, and this system's
+ * native-sandbox binaries.
  */
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, sep } from 'node:path'
@@ -10,12 +10,12 @@ import { bundled } from '../apps/cli/bin/bundle.js'
 import { APART, bundleWith, programPaths, ROOT } from './bundling.ts'
 import { CHOSEN_BY_NPM, noticesOf, packagesOf, withDependencies } from './third-party.ts'
 
-/** Of this process alone: two may pack at the same time. */
+/** The staging folder. Its name has the process id, because two builds may run at the same time. */
 export const STAGE = join(ROOT, `dist/packing-${process.pid}`)
 const OUT = join(STAGE, 'package/lib')
 const BESIDE = /new URL\(\s*(['"`])(.+?)\1,\s*import\.meta\.url,?\s*\)/g
 const IN_WORKSPACE = /^(?:apps|packages)\/[^/]+\/./
-/** Of what was compiled at its installation. */
+/** Matches the sources and intermediate files of a native addon, which the package does not need. */
 const NATIVE_SOURCES = /[\\/](?:deps|src|includes|obj\.target)$/
 
 const assets = new Set(['apps/cli/bin'])
@@ -39,23 +39,26 @@ function apart(): Plugin {
   }
 }
 
-/** Lets every module find what lies beside it, wherever the package stands. */
+/**
+ * Rewrites `import.meta.url` so that modules find their assets wherever the package is installed, and collects the
+ * assets.
+ */
 function relocatable(): Plugin {
   return {
     name: 'relocatable',
     transform(code, id) {
       if (!isAbsolute(id) || !code.includes('import.meta.url')) return null
       const path = inCheckout(id)
-      // Some read their own version.
+      // Some packages read their own version.
       for (const folder of packagesOf([id])) copy(`${relative(ROOT, folder)}/package.json`)
       const withAssets = code.replace(BESIDE, (whole, _quote, named: string) => {
         const beside = inCheckout(join(dirname(id), named))
         if (!IN_WORKSPACE.test(beside)) return whole
-        // A worker: Node runs no TypeScript of installed packages.
+        // Bundle worker threads, because Node does not run TypeScript from installed packages.
         if (beside.endsWith('.ts')) {
           return `new URL(import.meta.ROLLUP_FILE_URL_${this.emitFile({ type: 'chunk', id: join(ROOT, beside) })})`
         }
-        // Of a name that is put together, the folder.
+        // For a computed file name, include its whole folder.
         assets.add(beside.replace(/\/[^/]*\$\{.*$/, ''))
         return whole
       })

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { cache, stampOf } from '../apps/cli/bin/bundle.js'
 
 const ROOT = fileURLToPath(new URL('../', import.meta.url))
-/** A change of dependencies, such as compilers and bundlers, also triggers a rebuild. */
+/** A file that changes with the installed dependencies, so that a new compiler or bundler also triggers a rebuild. */
 const DEPENDENCIES = join(ROOT, 'node_modules/.package-lock.json')
 
 /**

@@ -112,12 +112,12 @@ Spec == Init /\ [][Next]_vars
 
 HonestNeverAccused == accused \subseteq Liars
 
-\* A task that an honest node has answered ends without a wrong result, while the budget lasts or the liars lack the margin.
+\* A task that an honest node has answered gets no wrong result, provided that the budget lasts or the liars lack the margin.
 OneHonestAnswerSuffices ==
   ended /\ (~BudgetUsed \/ Cardinality(Liars) <= F + 2) =>
     \A t \in Tasks : (\E n \in Nodes \ Liars : answer[t][n] = "right") => outcome[t] # "wrong"
 
-\* A wrong result remains only if f+1 liars behind it were never caught, or one of them had been cleared.
+\* A wrong result remains only if its f+1 liars were never caught, or if one of them was a cleared node.
 NoResultRestsOnCaughtLiars ==
   ended => \A t \in Tasks : outcome[t] = "wrong" =>
     LET free == {n \in Liars \ accused : answer[t][n] = "wrong"}

@@ -43,7 +43,7 @@ function exchange([a, b]: readonly [MessageEncoding, MessageEncoding], time: Vir
   a.read(header, b.write(content, header))
 }
 
-/** The two message codecs of a session between partners in the `active` phase. */
+/** Returns both message codecs of a session whose partners are in the `active` phase. */
 export async function partnersForms(): Promise<readonly [MessageEncoding, MessageEncoding]> {
   const time = new VirtualTime(Date.now() - 2 * DAY)
   const [a, b] = [node('alice', time), node('bob', time)]
@@ -53,7 +53,7 @@ export async function partnersForms(): Promise<readonly [MessageEncoding, Messag
   return forms(a, b, 'alice', 'bob')
 }
 
-/** Megabytes that one node needs to track this many active partners. */
+/** Measures the memory, in megabytes, that one node needs to track this many active partners. */
 export async function measurePartners(partners: number): Promise<number> {
   setFlagsFromString('--expose-gc')
   const collect: () => void = runInNewContext('gc')
@@ -78,13 +78,12 @@ export async function measurePartners(partners: number): Promise<number> {
   return held.length > 0 ? taken / 1e6 : 0
 }
 
-/** Messages per partner in one batch. */
 const MESSAGES_PER_PARTNER = 16
 const BATCHES = 10
 
 /**
- * CPU time to read a batch with interleaved senders, relative to one sorted by sender. `unprepared` rebuilds
- * the partner's state for each message, which is the cost that sorting could save.
+ * Measures the CPU time to read a batch with interleaved senders, relative to a batch sorted by sender. `mixed` reuses
+ * each partner's state; `unprepared` rebuilds it for every message.
  */
 export async function measureGrouping(partners: number): Promise<{ mixed: number; unprepared: number }> {
   const time = new VirtualTime()

@@ -40,7 +40,7 @@ function messagesToAlarm(at: Speaker, send: () => unknown, maxMessages = 50): nu
 }
 
 describe('markers in messages', () => {
-  it.each(MODES)('BEH-1 BEH-3 round-trip every message with its style (%s)', (mode) => {
+  it.each(MODES)('BEH-1 BEH-3 survive encoding and decoding in %s mode', (mode) => {
     const ratchet = new Ratchet(new Uint8Array(32).fill(7), 64)
     for (let seq = 1; seq < 1000; seq++) {
       const style = styleOf(ratchet.at(seq) as Uint8Array, mode)
@@ -87,7 +87,7 @@ describe('markers in messages', () => {
     expect(given('stealth', 0, 0)).toBe(given('stealth', 1, 1))
   })
 
-  it('BEH-1 discard ratchet keys that fall behind the window', () => {
+  it('BEH-1 cannot be derived for messages older than the reordering window', () => {
     const ratchet = new Ratchet(new Uint8Array(32), 64)
     const first = Uint8Array.from(ratchet.at(5) as Uint8Array)
     expect(ratchet.at(5)).toEqual(first)
@@ -97,7 +97,7 @@ describe('markers in messages', () => {
     expect(ratchet.at(5)).toBeUndefined()
   })
 
-  it("BEH-2 score order and other markers equally, and cap one message's evidence", () => {
+  it('BEH-2 score a message half by its section order and half by its other markers', () => {
     const right = styleOf(new Uint8Array([0, 0, 1, 2, 3, 0, 0, 0]), 'normal')
     const wrong = { ...right, order: right.order.toReversed() }
     expect(verify(right, right, 'normal')).toEqual({ score: 1, evidence: -3 })
@@ -107,7 +107,7 @@ describe('markers in messages', () => {
     expect(threshold('attacked')).toBeLessThan(12)
   })
 
-  it('BEH-6 raise no alarm on the first day, and detect impostors afterwards', async () => {
+  it('BEH-6 raise alarms only after the first day of a partnership', async () => {
     const first = talk(alice, bob, time)
     expect(first.ask('swordfish')).toBe('swordfish')
     for (let i = 0; i < 3; i++) first.ask()
@@ -129,7 +129,7 @@ describe('markers in messages', () => {
     expect(bob.markers.partners()).toMatchObject([{ peer: 'alice', alarm: { cause: 'impostor' } }])
   })
 
-  it('BEH-5 TRU-2 notify listeners for each message of a detected impostor, and for no other', async () => {
+  it('BEH-5 TRU-2 notify alarm listeners only of messages from a detected impostor', async () => {
     await becomePartners()
     const alarms: string[] = []
     bob.markers.onAlarm((peer) => alarms.push(peer))
@@ -146,7 +146,7 @@ describe('markers in messages', () => {
     expect(alarms).toHaveLength(3)
   })
 
-  it('PER-1 BEH-3 stay alert after an alarm for longer with higher paranoia', async () => {
+  it('PER-1 BEH-3 keep a node with higher paranoia alert for longer after an alarm', async () => {
     const alertHours = async (paranoia: number): Promise<number> => {
       bob = await speaker('bob', time, undefined, { manner: { paranoia, patience: 0, formality: 0 } })
       alice = await speaker('alice', time)
@@ -193,7 +193,7 @@ describe('markers in messages', () => {
     expect(session).toBe(6)
   })
 
-  it('BEH-5 detect a full clone at the second token mismatch', async () => {
+  it('BEH-5 detect a cloned node the second time that it presents an unexpected token', async () => {
     await becomePartners()
     talk(alice, bob, time).ask()
     await time.advance(60_000)
@@ -220,7 +220,7 @@ describe('markers in messages', () => {
     expect(bob.markers.counts().verified).toBeGreaterThan(400)
   })
 
-  it("BEH-2 end an impostor's sessions but not the partner's under `enforce`", async () => {
+  it("BEH-2 end only the impostor's sessions under the `enforce` policy", async () => {
     bob = await speaker('bob', time, undefined, { policy: 'enforce' })
     await becomePartners()
     const thief = await speaker('alice', time, undefined, { seed: 9 })

@@ -14,7 +14,7 @@ function monitorOf(events: ReturnType<typeof eventsOf>, init = {}) {
 }
 
 describe('the monitor', () => {
-  it('MON-1 creates a profile for a new agent, which starts by learning', () => {
+  it('MON-1 starts the profile of a new agent in the learning state', () => {
     const monitor = monitorOf(eventsOf('shop', START, START + 30 * MINUTE, () => SHOP))
     const [profile] = monitor.profiles()
     expect(profile).toMatchObject({ agent: 'shop', tier: 1, episodes: [] })
@@ -96,11 +96,11 @@ describe('the monitor', () => {
     expect(monitorOf(events, { weights: { rate: 1, mixture: 0, failures: 0 } }).profiles()[0]?.tier).toBe(3)
   })
 
-  it('MON-3 maps scores to tiers', () => {
+  it('MON-3 maps anomaly scores to risk tiers', () => {
     expect([0.5, 0.51, 0.79, 0.8].map(behaviorTier)).toEqual([1, 2, 2, 3])
   })
 
-  it('MON-3 lowers the tier by one for each half hour without anomalies', () => {
+  it('MON-3 lowers the risk tier by one for each half hour without anomalies', () => {
     const attack = START + DAY
     const end = attack + 10 * MINUTE
     const tierAfter = (minutes: number) =>
@@ -112,7 +112,7 @@ describe('the monitor', () => {
     expect([tierAfter(20), tierAfter(50), tierAfter(80)]).toEqual([3, 2, 1])
   })
 
-  it('MON-5 uses an external forecast, and ignores one that fails', () => {
+  it('MON-5 raises the score to an external forecast unless the forecast fails', () => {
     const events = eventsOf('shop', START, START + DAY, () => SHOP)
     const tierWith = (prognose: () => number) => monitorOf(events, { prognose }).profiles()[0]?.tier
     const broken = (): number => {

@@ -47,7 +47,7 @@ describe('telemetry in a folder', () => {
     expect((await readNext()).types).toEqual([])
   })
 
-  it('MON-4 waits for an incomplete line, and reads a complete one without a line ending', async () => {
+  it('MON-4 reads an unterminated last line only once it is complete JSON', async () => {
     const [start, end] = [line('two').slice(0, 20), line('two').slice(20)]
     writeFileSync(path('a.jsonl'), `${line('one')}\n${start}`)
     expect((await readNext()).types).toEqual(['one'])
@@ -71,7 +71,7 @@ describe('telemetry in a folder', () => {
     },
   )
 
-  it('MON-4 reports invalid events with file and line, and reads the rest', async () => {
+  it('MON-4 skips invalid events and reports their file and line', async () => {
     writeFileSync(
       path('a.jsonl'),
       `${line('one')}\n{"type":\n${line('two', 'soon')}\n{"type":"x"}\n7\n${line('three')}\n`,
@@ -99,7 +99,7 @@ describe('telemetry in a folder', () => {
     expect((await readNext()).types).toEqual(['two'])
   })
 
-  it('MON-4 counts each entry of a rewritten array once', async () => {
+  it('MON-4 counts each event once when a JSON array file is rewritten', async () => {
     const list = [line('one'), line('two'), line('three', '2026-12-20T10:01:00Z')]
     writeFileSync(path('a.json'), `[${list.slice(0, 1)}]`)
     expect((await readNext()).types).toEqual(['one'])

@@ -16,7 +16,10 @@ export function exceededPressures(pressure: Pressure): readonly (keyof Pressure)
   return (['late', 'memory'] as const).filter((key) => (pressure[key] ?? 0) >= PRESSURE_THRESHOLDS[key])
 }
 
-/** Returns the next percentage of the allowed CPU share to use: halved under pressure, otherwise raised by a fixed step (GOV-6). */
+/**
+ * Returns the next percentage of the allowed CPU share to use. It halves under pressure, and otherwise rises by a fixed
+ * step (GOV-6).
+ */
 export function backOff(percent: number, pressure: Pressure): number {
   return exceededPressures(pressure).length > 0
     ? Math.max(MIN_PERCENT, percent / 2)

@@ -7,7 +7,7 @@ import type { Report } from './state.ts'
 const MINUTE: Milliseconds = 60_000
 /** How long tasks stay frozen before they are stopped, which frees their memory. */
 const MAX_FREEZE_MS = 10 * MINUTE
-/** Hysteresis: after a threshold was exceeded, the signal must stay clear of it for this long and by this margin. */
+/** After a signal has exceeded its threshold, it must stay `HYSTERESIS_MARGIN` clear of it for this long. */
 const HYSTERESIS_MS = MINUTE
 const HYSTERESIS_MARGIN = 5
 /** How long tasks freeze after each input when the rules allow work while the user is present. */
@@ -21,7 +21,7 @@ interface Condition {
   readonly source: 'safety' | 'rules'
   /**
    * Returns the measured value if it violates the threshold, `fine` if not, or null if it is unknown.
-   * @param isHeld whether the condition is already active, in which case the hysteresis margin applies
+   * @param isActive whether the condition is already active, in which case the hysteresis margin applies
    */
   violation(signals: Signals, rules: Rules, isActive: boolean): Measure | 'fine' | null
   limit(rules: Rules): Measure | null
@@ -101,13 +101,16 @@ const CONDITIONS: readonly Condition[] = [
 /** The latest signals, and the history needed to evaluate the rules. */
 export interface ObservedSignals {
   readonly signals: Signals
-  /** Active conditions by reason code: the first and the last violation, and the last measured value. */
+  /** Active conditions by reason code, each with the times of its first and last violation and its last value. */
   readonly held: Readonly<Record<string, { since: Timestamp; last: Timestamp; measured: Measure }>>
   /** When the user's current period of activity began; null while the user is away. */
   readonly here: Timestamp | null
 }
 
-/** Folds a new reading into the observed state. @param before undefined for the first reading */
+/**
+ * Updates the observed signals with a new reading.
+ * @param before undefined for the first reading
+ */
 export function observe(
   before: ObservedSignals | undefined,
   signals: Signals,
@@ -159,7 +162,7 @@ export function evaluateRules(observed: ObservedSignals, rules: Rules, now: Time
   }
 }
 
-/** Frozen tasks keep their memory, so a long freeze turns into a stop. */
+/** Returns `freeze`, or `stop` once tasks have been frozen for too long, because frozen tasks keep their memory. */
 function freezeOrStop(since: Timestamp, now: Timestamp): 'freeze' | 'stop' {
   return now - since < MAX_FREEZE_MS ? 'freeze' : 'stop'
 }
@@ -201,7 +204,7 @@ function personReports({ signals, here }: ObservedSignals, rules: Rules, now: Ti
   ]
 }
 
-/** A user whose input cannot be observed does not count as away. */
+/** Whether the user is away. If input cannot be observed, the user counts as present. */
 function isAway({ input }: Signals, { awayAfter }: Rules, now: Timestamp): boolean {
   return input === 'nobody' || (input !== null && now >= input + awayAfter * MINUTE)
 }

@@ -15,7 +15,7 @@ export interface GovernorComponents {
   readonly clock: Clock
   /** Persistent store for the user's override. `write` throws if the write fails. */
   readonly memory: { read(): UserOverride | null; write(wish: UserOverride | null): void }
-  /** Called synchronously to enforce what work is admitted. */
+  /** Called synchronously to enforce which work may run. */
   readonly admit: (work: AdmittedWork) => void
 }
 
@@ -29,11 +29,14 @@ export interface Governor {
   pause(until: Timestamp | null): void
   /** Lets running tasks finish, and accepts no new ones until `resume`. */
   finish(): void
-  /** Ends a pause, `finish` and `runAnyway`. */
+  /** Clears the user's override, whether it came from `pause`, `finish` or `runAnyway`. */
   resume(): void
-  /** Ignores the rules until the given time. Consents and safety checks still apply. @throws like `pause` */
+  /**
+   * Ignores the rules until the given time. Consents and safety checks still apply.
+   * @throws if the override cannot be stored
+   */
   runAnyway(until: Timestamp): void
-  /** Replaces all reasons of a source. */
+  /** Replaces all reasons that this source has reported. */
   report(source: Exclude<Source, 'person'>, reasons: readonly Report[]): void
   /** Updates the number of running tasks. */
   run(running: number): void
@@ -41,7 +44,7 @@ export interface Governor {
   onChange(listener: () => void): () => void
 }
 
-/** Diagnostics channel that publishes each step. It has no subscribers in production. */
+/** Diagnostics channel that publishes each state transition. It has no subscribers in production. */
 const steps = channel('askee:governor')
 
 /** Creates a governor, and enforces the stored override before it returns. */
@@ -59,7 +62,7 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
       if (effect.type === 'admit') admit(effect.work)
       if (effect.type === 'tell') for (const listener of listeners) listener()
     }
-    // Last, because it can fail.
+    // Persist last, because the write can fail.
     for (const effect of effects) if (effect.type === 'remember') remember(effect.wish, event)
   }
   const remember = (wish: UserOverride | null, { type }: GovernorEvent): void => {

@@ -3,7 +3,7 @@ import type { Signals } from '@askee/profile'
 import { evaluateRules, type ObservedSignals, observe } from './conditions.ts'
 import type { Rules } from './rules/rules.ts'
 
-/** Length of one record of the signal history, which holds the worst values of that interval. */
+/** The interval that one record of the signal history covers. A record holds the worst values of its interval. */
 export const RECORD_INTERVAL_MS: Milliseconds = 5 * 60_000
 /** How long the signal history is kept: a week, plus the day on which the forecast is based. */
 export const HISTORY_RETENTION_MS: Milliseconds = 8 * 24 * 3_600_000

@@ -21,7 +21,7 @@ export function initialGovernor(wish: UserOverride | null, now: Timestamp): Gove
   return { ...begin, verdict: { ...computeVerdict(begin, now), since: wish?.since ?? now } }
 }
 
-/** The pure transition function. */
+/** The governor's pure transition function. */
 export function step(state: GovernorState, event: GovernorEvent): GovernorStep {
   const { now } = event
   const wish = nextOverride(state.wish, event)
@@ -42,7 +42,7 @@ export function step(state: GovernorState, event: GovernorEvent): GovernorStep {
   return { state: { ...changed, verdict: { ...judged, since } }, effects }
 }
 
-/** The latest override replaces the previous one. */
+/** Returns the user's override after an event. A new override replaces the previous one. */
 function nextOverride(wish: UserOverride | null, event: GovernorEvent): UserOverride | null {
   const { now } = event
   if (event.type === 'Pause') return { type: 'pause', since: now, until: event.until }
@@ -66,13 +66,13 @@ function nextReports(
   return { ...reported, [source]: reasons.map((report) => toReason(report, source, before, now)) }
 }
 
-/** A continuing reason keeps the time of its first report. */
+/** Converts a report to a reason. A reason that was already active keeps its start time. */
 function toReason(report: Report, source: Source, before: readonly Reason[], now: Timestamp): Reason {
   const since = before.find(({ code }) => code === report.code)?.since ?? now
   return { ...report, source, since }
 }
 
-/** Both are plain data with the same order of fields. */
+/** Compares plain data whose fields are in the same order. */
 function isSame(a: object, b: object): boolean {
   return JSON.stringify(a) === JSON.stringify(b)
 }

@@ -4,7 +4,7 @@ import type { Timestamp } from '@askee/core'
 export const SOURCES = ['consent', 'stop', 'person', 'safety', 'rules', 'work'] as const
 export type Source = (typeof SOURCES)[number]
 
-/** Why this machine works, or why not, or not fully (GOV-4). */
+/** One reason why this machine is working, is not working, or is restricted (GOV-4). */
 export interface Reason {
   /** Stable identifier of the form `source/cause`. */
   readonly code: string
@@ -24,31 +24,31 @@ export interface Reason {
 /** The user's latest pause, finish or run-anyway command. It persists across restarts. */
 export type UserOverride =
   | { readonly type: 'pause'; readonly since: Timestamp; readonly until: Timestamp | null }
-  /** Tasks that started under a run-anyway override keep ignoring the rules until `anyway`. */
+  /** Let running tasks finish. Those that started under a run-anyway override ignore the rules until `anyway`. */
   | { readonly type: 'finish'; readonly since: Timestamp; readonly anyway?: Timestamp | undefined }
   /** Ignore the rules until the given time. */
   | { readonly type: 'run'; readonly since: Timestamp; readonly until: Timestamp }
 
-/** The work that is admitted: all, only tasks that have begun, none with running tasks frozen, or none. */
+/** Which work may run: `all`; only tasks that have `begun`; none, with running tasks kept `frozen`; or `nothing`. */
 export type AdmittedWork = 'all' | 'begun' | 'frozen' | 'nothing'
 
 export interface Verdict {
-  /** `unused` means that no consent is live. */
+  /** The machine's overall state. `unused` means that no consent is live. */
   readonly state: 'working' | 'waiting' | 'paused' | 'finishing' | 'unused'
   /** When this state began. */
   readonly since: Timestamp
   /** When the current pause expires. */
   readonly until: Timestamp | null
-  /** When the last blocking reason expires; null if one has no expiry. */
+  /** When the last blocking reason expires; null if any of them has no expiry. */
   readonly next: Timestamp | null
-  /** The deciding reason comes first. */
+  /** All current reasons. The first one determines the state. */
   readonly reasons: readonly [Reason, ...Reason[]]
   readonly admitted: AdmittedWork
 }
 
 export interface GovernorState {
   readonly wish: UserOverride | null
-  /** What each source reported last. */
+  /** The latest reasons from each source. */
   readonly reported: Partial<Readonly<Record<Source, readonly Reason[]>>>
   /** Number of running tasks. */
   readonly running: number
@@ -65,7 +65,7 @@ export type GovernorEvent =
   | { readonly type: 'Finish'; readonly now: Timestamp }
   | { readonly type: 'Resume'; readonly now: Timestamp }
   | { readonly type: 'RunAnyway'; readonly now: Timestamp; readonly until: Timestamp }
-  /** Replaces all reasons of a source. */
+  /** Replaces all reasons that this source has reported. */
   | {
       readonly type: 'Report'
       readonly now: Timestamp
@@ -77,7 +77,7 @@ export type GovernorEvent =
   | { readonly type: 'Look'; readonly now: Timestamp }
 
 export type GovernorEffect =
-  /** Enforce what work is admitted. Always the first effect. */
+  /** Enforce which work may run. This is always the first effect. */
   | { readonly type: 'admit'; readonly work: AdmittedWork }
   /** Persist the user's override. */
   | { readonly type: 'remember'; readonly wish: UserOverride | null }

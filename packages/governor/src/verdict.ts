@@ -9,7 +9,7 @@ import {
   type Verdict,
 } from './state.ts'
 
-/** The state for each source of the deciding reason. */
+/** The machine's state, by the source of the reason that has the highest precedence. */
 const STATE_BY_SOURCE: Readonly<Record<Source, Verdict['state']>> = {
   consent: 'unused',
   stop: 'paused',
@@ -19,7 +19,7 @@ const STATE_BY_SOURCE: Readonly<Record<Source, Verdict['state']>> = {
   work: 'waiting',
 }
 
-/** The work that each action admits, strictest first. */
+/** Which work may run under each action, strictest action first. */
 const ADMITTED_BY_ACTION: readonly (readonly [Reason['action'], AdmittedWork])[] = [
   ['stop', 'nothing'],
   ['freeze', 'frozen'],
@@ -44,7 +44,10 @@ export function computeVerdict(
   }
 }
 
-/** Returns the blocking reasons by precedence, followed by a run-anyway override. If nothing blocks, returns the reasons for working. */
+/**
+ * Returns the reasons that block work, in order of precedence, followed by any run-anyway override. If nothing blocks
+ * work, returns the reasons for working.
+ */
 function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): Verdict['reasons'] {
   const { reported, running, wish } = state
   const anyway = wish === null ? null : anywayUntil(wish, now)
@@ -108,7 +111,7 @@ function nameOf({ action, source }: Reason, running: number): Verdict['state'] {
   return action === 'finish' && running > 0 ? 'finishing' : STATE_BY_SOURCE[source]
 }
 
-/** The latest expiry of the blocking reasons; null if one has none. */
+/** When work can start again: the latest expiry of the blocking reasons, or null if any of them has no expiry. */
 function nextStart(reasons: readonly Reason[]): Timestamp | null {
   const ends = reasons.filter(({ action }) => action !== 'work').map(({ until }) => until)
   return ends.length === 0 || ends.includes(null) ? null : Math.max(...(ends as number[]))

@@ -72,7 +72,7 @@ describe('rule evaluation', () => {
     expect(hot(80, 79, 78, 77, 76, 79, 78, 77, 76, 76, 76)).toEqual(['safety/hot'])
     expect(hot(80, 74, 74, 74, 74, 74)).toEqual(['safety/hot'])
     expect(hot(80, 74, 74, 74, 74, 74, 74)).toEqual([])
-    // Others must have been quiet for five minutes.
+    // Other programs must have been quiet for five minutes.
     const quiet = { at: NOON + 5 * MINUTE - 1 }
     expect(objections(DEFAULT_RULES, { processor: 50 }, quiet)).toEqual(['rules/processor-busy'])
     expect(objections(DEFAULT_RULES, { processor: 50 }, { at: NOON + 5 * MINUTE })).toEqual([])
@@ -88,7 +88,7 @@ describe('rule evaluation', () => {
     expect(actions).toEqual(['freeze', 'freeze', 'stop'])
   })
 
-  it('GOV-4 gives one decision with a reason for every combination of signals, consents and overrides', () => {
+  it('GOV-4 explains its decision for every combination of signals, consents and overrides', () => {
     const number = (...values: readonly number[]) => fc.constantFrom(null, ...values)
     const signals: fc.Arbitrary<Signals> = fc.record({
       at: fc.constant(NOON),

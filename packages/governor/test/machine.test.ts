@@ -43,7 +43,7 @@ describe('the governor state machine', () => {
     expect(after(...all).verdict.reasons.map(({ since }) => since)).toEqual([6, 5, 4, 3, 2])
   })
 
-  it('GOV-4 reports the state and when it ends', () => {
+  it('GOV-4 reports the current state with its expected end time', () => {
     const run: GovernorEvent = { type: 'Run', now: 1, running: 1 }
     const finish: GovernorEvent = { type: 'Finish', now: 2 }
     expect(after().verdict.reasons).toMatchObject([{ code: 'work/none', action: 'wait' }])
@@ -81,7 +81,7 @@ describe('the governor state machine', () => {
     })
   })
 
-  it('GOV-4 lets run-anyway tasks complete after a finish command', () => {
+  it('GOV-4 lets tasks that started under run-anyway complete after a finish command', () => {
     const finishing = after(
       { type: 'Run', now: 1, running: 1 },
       { type: 'Report', now: 2, source: 'rules', reasons: [BUSY] },
@@ -104,7 +104,7 @@ describe('the governor state machine', () => {
     expect(paused.verdict.until).toBe(3 * HOUR)
   })
 
-  it('GOV-4 admits only what the strictest reason allows, and emits each change', () => {
+  it('GOV-4 admits only the work that the strictest reason allows', () => {
     const now = fc.nat(10)
     const source = fc.constantFrom('consent', 'stop', 'safety', 'rules', 'work')
     const event: fc.Arbitrary<GovernorEvent> = fc.oneof(

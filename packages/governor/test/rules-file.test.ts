@@ -61,7 +61,7 @@ describe('the rules file', () => {
   })
 
   it.each(['09:00-05:00', '12:30pm-12:15pm', '11am-10am'])(
-    'GOV-3 reads back the hours %s as it writes them',
+    'GOV-3 round-trips the working hours %s',
     (times) => {
       const rules = readRules(`Sun: ${times}`)
       expect(readRules(writeRules(rules))).toEqual(rules)
@@ -129,13 +129,13 @@ describe('the rules file', () => {
     expect(contradictionsOf(readRules(file))).toEqual(warnings)
   })
 
-  it('GOV-3 warns about listed programs where the agent cannot see any', () => {
+  it('GOV-3 warns about a program rule if the agent cannot list running programs', () => {
     const past = { temperature: null, worked: null, seesPrograms: false }
     expect(contradictionsOf(readRules('not beside: steam'), past)).toEqual(['unmatched/unsupported'])
     expect(contradictionsOf(DEFAULT_RULES, past)).toEqual([])
   })
 
-  it('GOV-3 reads ambiguous lines literally on request, as earlier releases did', () => {
+  it('GOV-3 accepts ambiguous lines with the `read-literally` option', () => {
     expect(readRules('Mon: 9-5\nbattery: 0.5', 'read-literally')).toMatchObject({
       hours: [{ from: 9 * 60, to: DAY + 5 * 60 }],
       battery: 0.5,

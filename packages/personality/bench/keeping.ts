@@ -22,7 +22,7 @@ export interface KeepingFigures {
 }
 
 const INTERACTIONS = 50_000
-/** One interaction in twenty is with a random partner instead of an active one. */
+/** One in this many interactions is with a random partner instead of an active one. */
 const OTHERS = 20
 
 /**

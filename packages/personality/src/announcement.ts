@@ -20,7 +20,7 @@ const schema = z.strictObject({
 /** A personality's signed statement of which node it runs on. */
 export interface Announcement {
   readonly personality: NodeId
-  /** The personality's node. It has only one: the announcement with the latest `since` wins. */
+  /** The node that the personality runs on. If announcements conflict, the one with the latest `since` wins. */
   readonly node: NodeId
   readonly since: Timestamp
   /** The recipient, or null if public. A recipient can later show it to prove that it knew the personality. */
@@ -40,7 +40,10 @@ export function signAnnouncement(
   return signDocument(signingIdentityOf(seed), DOMAIN, { v: 1, node, to, birth, hash, since })
 }
 
-/** @throws AskeeError `codec/*`, `signature/*` */
+/**
+ * Decodes an announcement and verifies its signature.
+ * @throws AskeeError `codec/*`, `signature/*`
+ */
 export function verifyAnnouncement(bytes: Uint8Array): Announcement {
   const { signer, value } = verifyDocument(bytes, DOMAIN, schema, { maxBytes: MAX_BODY_BYTES })
   return { ...value, node: value.node as NodeId, to: value.to as NodeId | null, personality: signer, bytes }

@@ -19,7 +19,7 @@ export interface AnnouncerComponents {
 
 /** Publishes and looks up DHT records that map nodes to personalities. */
 export interface Announcer {
-  /** Publishes the record unless it has over half its lifetime left. Never throws; call it periodically. */
+  /** Publishes this node's DHT record if less than half of its lifetime is left. Never throws; call it periodically. */
   announce(genesis: Genesis): Promise<void>
   /**
    * Looks up a node's announcement.
@@ -32,7 +32,7 @@ const NAMESPACE = 'personality'
 const NAME = 'genesis'
 /** Record lifetime, after which no trace remains of an agent that is gone or has opted out. */
 const LIFETIME: Milliseconds = 48 * 3_600_000
-/** Minimum delay between attempts. */
+/** Minimum delay between attempts to publish the record. */
 const RETRY_DELAY: Milliseconds = 60_000
 
 export function createAnnouncer({ mesh, clock, logger }: AnnouncerComponents): Announcer {

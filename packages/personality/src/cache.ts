@@ -1,7 +1,7 @@
 import { BoundedMap, type Clock, type Milliseconds } from '@askee/core'
 
 const HOUR: Milliseconds = 3_600_000
-/** The two in-memory tiers. All other entries are cold and read from disk. */
+/** Capacity and entry lifetime of the two in-memory tiers. All other entries are cold and read from disk. */
 const HOT = { entries: 100, lifetime: HOUR } as const
 const WARM = { entries: 1000, lifetime: 24 * HOUR } as const
 
@@ -20,7 +20,7 @@ export interface CacheStats {
 export class TieredCache<K, V> {
   readonly #clock: Clock
   readonly #load: (key: K) => V | undefined
-  /** Both maps are ordered from least to most recently used. */
+  /** The hot tier. Like the warm tier, it is ordered from least to most recently used. */
   readonly #hot = new Map<K, Entry<V>>()
   readonly #warm = new BoundedMap<K, Entry<V>>(WARM.entries)
   readonly #use = { hot: 0, warm: 0, cold: 0 }

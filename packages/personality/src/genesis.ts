@@ -6,11 +6,11 @@ import { z } from 'zod'
 export const SEED_BYTES = 32
 const MAX_BYTES = 1024
 
-/** Each trait is uniformly distributed from 0 to 1 and never changes. */
+/** The names of a personality's traits. Each trait is uniformly distributed from 0 to 1 and never changes. */
 export const TRAITS = ['precision', 'paranoia', 'patience', 'formality', 'creativity'] as const
 export type Traits = { readonly [Name in (typeof TRAITS)[number]]: number }
 
-/** Neutral habits. A personality has one value from each list. */
+/** The possible habits of a personality, which has one value from each list. */
 export const QUIRKS = {
   rhythm: ['even', 'long-short', 'short-long', 'in-bursts'],
   padding: ['tight', 'round', 'generous', 'changing'],
@@ -18,7 +18,7 @@ export const QUIRKS = {
 } as const
 export type Quirks = { readonly [Name in keyof typeof QUIRKS]: (typeof QUIRKS)[Name][number] }
 
-/** The only location that a user can set, deliberately coarse. */
+/** The locations that a user can set for a personality. They are deliberately coarse. */
 export const CONTINENTS = [
   'Africa',
   'Antarctica',
@@ -38,7 +38,7 @@ export interface Genesis {
   readonly birth: Timestamp | null
   /** When the personality moved to this node. */
   readonly since: Timestamp
-  /** Set only by the user, never detected. */
+  /** The personality's continent. It is set only by the user, never detected. */
   readonly place: Continent | null
 }
 
@@ -67,7 +67,7 @@ export function decodeGenesis(bytes: Uint8Array): Genesis {
   return genesis
 }
 
-/** Derives 32 bytes for one purpose with HKDF-SHA256 (RFC 5869). They reveal nothing about the seed. */
+/** Derives a 32-byte key for one purpose with HKDF-SHA256 (RFC 5869). The key reveals nothing about the seed. */
 export function deriveKey(seed: Uint8Array, use: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', seed, new Uint8Array(0), `askee/personality/1/${use}`, 32))
 }
@@ -90,13 +90,13 @@ export function quirksOf(seed: Uint8Array): Quirks {
   return Object.fromEntries(chosen) as Quirks
 }
 
-/** A public commitment to the traits. It hides them, because they have 160 bits of entropy. */
+/** Returns a public commitment to the traits. It does not reveal them, because they have 160 bits of entropy. */
 export function genesisHash(seed: Uint8Array): string {
   const content = encode({ v: 1, traits: traitsOf(seed), quirks: quirksOf(seed) })
   return createHash('sha256').update(content).digest('hex')
 }
 
-/** Uniform in [0, 1). */
+/** Derives a uniform number in [0, 1) from the seed, for one purpose. */
 function draw(seed: Uint8Array, use: string): number {
   return Buffer.from(deriveKey(seed, use)).readUInt32BE() / 0x1_0000_0000
 }

@@ -27,9 +27,9 @@ const LIMITS: ProtocolLimits = {
   burst: 5,
   concurrency: 1,
 }
-/** A partner receives this agent's record of it only if its trust exceeds this. */
+/** This agent shares its record of a partner with that partner only if it trusts the partner more than this. */
 const MIN_TRUST = 0.5
-/** Each partner's refusals are logged at most once per period, for at most `MAX_REFUSALS` partners. */
+/** A refusal is logged at most once per partner in this period, and for at most `MAX_REFUSALS` partners. */
 const REFUSAL_PERIOD: Milliseconds = 3_600_000
 const MAX_REFUSALS = 100
 
@@ -47,7 +47,7 @@ const responseSchema = z.strictObject({
       announcement,
     })
     .nullable(),
-  /** Sent only to requesters that the responder works for. */
+  /** The responder's behavior summary. It is sent only to requesters that the responder works for. */
   behavior: z
     .strictObject({
       interactions: z.number().int().min(0),
@@ -58,7 +58,7 @@ const responseSchema = z.strictObject({
 
 /** The only behavior data that a requester may see. */
 export interface BehaviorSummary {
-  /** Interactions with all partners in the last 30 seconds. */
+  /** Number of interactions with all partners in the last 30 seconds. */
   readonly interactions: number
   /** The patience trait, in steps of 0.25. */
   readonly patience: number
@@ -69,7 +69,7 @@ export interface GreeterComponents {
   readonly relationships: Relationships
   /** Signs this personality's current announcement for a partner. */
   readonly announcement: (to: NodeId) => Uint8Array
-  /** Returns null if the user has not allowed that node to see it. */
+  /** Returns the behavior summary for a node, or null if the user has not allowed that node to see it. */
   readonly behaviorFor: (node: NodeId) => BehaviorSummary | null
   /** Whether the user allows this agent to answer a greeting. */
   readonly mayAnswer: (isPartner: boolean) => boolean
@@ -113,7 +113,10 @@ export function createGreeter(components: GreeterComponents): Greeter {
     const content = { asked: 'relationship' }
     await audit.append({ action: 'personality.asked', subject: partner, outcome: 'refused', content })
   }
-  /** @param earlier the relationship as it was before this greeting */
+  /**
+   * Returns this agent's record of a partner for a greeting response, or null if there is none or it is withheld.
+   * @param earlier the relationship as it was before this greeting
+   */
   const recordFor = async (partner: NodeId, earlier: Relationship | undefined): Promise<unknown> => {
     if (earlier?.announcement == null) return null
     if (trustOf(earlier, clock.now()) > MIN_TRUST) {
@@ -169,7 +172,7 @@ export function createGreeter(components: GreeterComponents): Greeter {
   }
 }
 
-/** Whether this personality signed `shown` for the same partner before it moved to this node. */
+/** Whether this personality signed the announcement `shown` for the same partner, before it moved to this node. */
 function isEarlierAnnouncement(shown: Announcement, own: Announcement): boolean {
   return shown.personality === own.personality && shown.to === own.to && shown.since < own.since
 }

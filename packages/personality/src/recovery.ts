@@ -9,7 +9,8 @@ export interface PartnerRecollection {
 }
 
 /**
- * - `new`: partners remember too few interactions to confirm the personality
+ * The outcome of a personality's recovery:
+ * - `new`: partners report too few interactions to confirm the personality
  * - `restored`: nearly all reported interactions are proven
  * - `hybrid`: too few are proven, and the rest are ignored
  */
@@ -18,13 +19,13 @@ export type RecoveryOutcome = 'new' | 'restored' | 'hybrid'
 export interface Recovery {
   readonly outcome: RecoveryOutcome
   readonly observations: number
-  /** 0 to 1. */
+  /** The estimated fraction of proven interactions, from 0 to 1. */
   readonly confidence: number
 }
 
 const MIN_OBSERVATIONS = 10
 const CONFIDENCE_THRESHOLD = 0.8
-/** Caps one partner's interactions, so that it cannot outweigh all others. */
+/** Caps the interactions counted from one partner, so that a single partner cannot outweigh all others. */
 const MAX_PER_PARTNER = 100
 
 /** Rates a recovery. Confidence is the fraction of proven interactions, by Laplace's rule of succession. */

@@ -46,7 +46,7 @@ export function encodeRelationshipFragment(
   }
 }
 
-/** Announcements are not included: partners send them again at the next greeting. */
+/** Decodes a fragment's relationships. They have no announcements: partners resend those at the next greeting. */
 export function decodeRelationshipFragment({
   partners,
   trust,

@@ -14,11 +14,11 @@ export interface RelationshipTable {
   read(partner: NodeId): Relationship | undefined
   /** Finds a relationship by personality id instead of node id. */
   of(personality: NodeId): Relationship | undefined
-  /** Most recently seen first. */
+  /** Returns up to `count` relationships, most recently seen first. */
   recent(count: number): readonly Relationship[]
   /** Up to three relationships whose partner id contains `part`, most recently seen first. */
   like(part: string): readonly Relationship[]
-  /** Oldest first. */
+  /** Returns the past interactions with a partner, oldest first. */
   history(partner: NodeId): readonly PastInteraction[]
   /** Writes all changes in one transaction. */
   write(changed: Iterable<readonly [Relationship, InteractionCounts]>, now: Timestamp): void

@@ -32,13 +32,13 @@ export type InteractionCounts = Readonly<Partial<Record<Interaction, number>>>
 export interface Relationship {
   /** The partner's current node. */
   readonly partner: NodeId
-  /** The id of the partner's personality. Null, like its latest announcement, until it sends one. */
+  /** The id of the partner's personality. This and `announcement` are null until the partner sends an announcement. */
   readonly personality: NodeId | null
   readonly announcement: Uint8Array | null
   readonly since: Timestamp
   readonly seen: Timestamp
   readonly counts: InteractionCounts
-  /** Evidence as of `seen`, with a half-life of thirty days. */
+  /** Weighted counts of meetings and of good and bad outcomes as of `seen`. They have a half-life of thirty days. */
   readonly weight: Weight
 }
 
@@ -73,8 +73,8 @@ export function applyInteraction(
 }
 
 /**
- * Paranoia scales the penalty for a wrong result from 1 to 2. Patience scales that for a late task from 2 to
- * 0.
+ * Scales a penalty by this agent's traits. Paranoia raises the factor for a wrong result from 1 to 2, and patience
+ * lowers the factor for a late task from 2 to 0.
  */
 function penaltyFactor(interaction: Interaction, { paranoia, patience }: PenaltyTraits): number {
   if (interaction === 'wrong') return 1 + paranoia
@@ -99,8 +99,8 @@ export function mergeRelationships(older: Relationship, newer: Relationship, now
 }
 
 /**
- * Rebuilds a lost relationship from a partner's report: its age, and a familiarity of at most 0.5. Trust is
- * not restored, because the partner could lie.
+ * Rebuilds a lost relationship from a partner's report. It restores the age and a familiarity of at most 0.5, but no
+ * trust, because the partner could lie.
  */
 export function restoredRelationship(
   partner: NodeId,

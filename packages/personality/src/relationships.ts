@@ -23,7 +23,7 @@ import {
 import { openRelationshipTable, type PastInteraction, type RelationshipTable } from './relationship-table.ts'
 
 export interface RelationshipsComponents {
-  /** Opened with PERSONALITY_MIGRATIONS. */
+  /** A database that was opened with `PERSONALITY_MIGRATIONS`. */
   readonly database: Database
   readonly temper: () => PenaltyTraits
   readonly clock: Clock
@@ -59,7 +59,7 @@ export interface Relationships extends Startable {
   onStranger(listener: (partner: NodeId) => void): () => void
 }
 
-/** Interactions are batched for this long. A crash loses at most one batch. */
+/** Interactions are written to disk in batches at this interval. A crash loses at most one batch. */
 const WRITE_PERIOD: Milliseconds = 5000
 const DAY: Milliseconds = 24 * 3_600_000
 /** Partners not seen for this long are deleted. */
@@ -74,7 +74,7 @@ class StoredRelationships implements Relationships {
   readonly #table: RelationshipTable
   readonly #log: DeferredSync
   readonly #cache: TieredCache<NodeId, Relationship>
-  /** Unwritten relationships, each with its interactions since the last write. */
+  /** Relationships that are not yet written to disk, each with its interactions since the last write. */
   readonly #changed = new Map<NodeId, readonly [Relationship, InteractionCounts]>()
   readonly #listeners = new Set<(partner: NodeId) => void>()
   #cancelWrite: (() => void) | null = null

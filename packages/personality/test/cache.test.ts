@@ -5,7 +5,7 @@ import { TieredCache } from '../src/cache.ts'
 const HOUR = 3_600_000
 
 describe('the tiered cache', () => {
-  it('PER-4 holds 100 hot entries for an hour and 1,000 warm ones for a day, and promotes on a hit', async () => {
+  it('PER-4 serves each lookup from the hot, warm or cold tier according to its last use', async () => {
     const time = new VirtualTime()
     const cache = new TieredCache<number, string>(time, (key) =>
       key < 2000 ? `from disk ${key}` : undefined,

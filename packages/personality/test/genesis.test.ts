@@ -30,7 +30,7 @@ describe('genesis', () => {
     expect(signingIdentityOf(other.seed).id).not.toBe(signingIdentityOf(genesis.seed).id)
   })
 
-  it('PER-1 distributes traits uniformly and produces every rhythm', () => {
+  it('PER-1 distributes traits uniformly across seeds', () => {
     const seeds = Array.from({ length: 400 }, () => createGenesis(systemRandom, NOW).seed)
     for (const name of TRAITS) {
       const values = seeds.map((seed) => traitsOf(seed)[name])
@@ -42,7 +42,7 @@ describe('genesis', () => {
     expect(drawn).toEqual(new Set(QUIRKS.rhythm))
   })
 
-  it('PER-1 is announced with its hash and node under a signature that detects changes', () => {
+  it('PER-1 yields a signed announcement that fails verification if it is modified', () => {
     const genesis = createGenesis(systemRandom, NOW)
     const bytes = signAnnouncement(genesis, 'here' as NodeId, null)
     expect(verifyAnnouncement(bytes)).toMatchObject({

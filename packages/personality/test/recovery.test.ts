@@ -33,7 +33,7 @@ describe('recovery from a loss', () => {
     ).toBe('restored')
   })
 
-  it('PER-6 CON-8 lets partners recognize a restored personality, and share their record only if they trust it', async () => {
+  it('PER-6 CON-8 gives a restored personality the records of only those partners that trust it', async () => {
     const time = new VirtualTime(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const events: AuditEvent[] = []

@@ -24,7 +24,7 @@ function code(act: () => unknown): string | undefined {
 }
 
 describe('relationships', () => {
-  it('PER-5 gain familiarity from meetings and trust from right results, and lose much trust from a wrong one', () => {
+  it('PER-5 derive familiarity from meetings, and trust from right and wrong results', () => {
     const { time, relationships } = setupRelationships()
     const anna = idOf('anna')
     const now = () => relationships.get(anna) as NonNullable<ReturnType<typeof relationships.get>>
@@ -73,7 +73,7 @@ describe('relationships', () => {
     expect(open().history(idOf('stranger'))).toMatchObject([{ interaction: 'asked' }])
   })
 
-  it('PER-5 survive a restart, with an ordered and bounded history', async () => {
+  it('PER-5 keep their bounded history across a restart', async () => {
     const { time, relationships, open } = setupRelationships()
     await relationships.start()
     for (let i = 0; i < 1100; i += 1) {
@@ -111,7 +111,7 @@ describe('relationships', () => {
     await relationships.stop()
   })
 
-  it('PER-6 follow a personality to a new node, but only with its key', () => {
+  it('PER-6 follow a personality to a new node only if it signed the move', () => {
     const { time, relationships } = setupRelationships()
     const genesis = createGenesis(systemRandom, time.now())
     const [old, next] = [idOf('old'), idOf('next')]

@@ -13,10 +13,10 @@ export interface Signals {
   readonly memory: number | null
   /** Remaining charge in percent; `mains` while plugged in or without a battery. */
   readonly battery: number | 'mains' | null
-  /** Degrees Celsius of the hottest processor. */
+  /** Temperature of the hottest CPU, in degrees Celsius. */
   readonly temperature: number | null
   readonly metered: boolean | null
-  /** The requested programs that are running. */
+  /** Which of the programs that the caller asked about are running. */
   readonly programs: readonly string[] | null
 }
 

@@ -21,7 +21,7 @@ export interface SignalWatchComponents extends TrafficComponents {
 
 /** Samples this machine's activity on demand. It does not poll. */
 export interface SignalWatch {
-  /** @param programs the programs to check for */
+  /** Takes one reading of all signals, including which of `programs` are running. */
   read(programs: readonly string[]): Promise<Signals>
   /** Each input adapter's last reading. */
   adapters(): InputReading['adapters']

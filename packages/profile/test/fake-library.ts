@@ -1,7 +1,7 @@
 import koffi from 'koffi'
 import type { LoadLibrary } from '../src/system/library.ts'
 
-/** Stands in for the system's libraries. koffi parses each prototype, and each call must match its number of parameters. */
+/** Creates fake system libraries. koffi parses each prototype, and each call must match its number of parameters. */
 export function fakeLibrary(functions: Readonly<Record<string, (...args: never[]) => unknown>>): LoadLibrary {
   return () => ({
     func(prototype) {

@@ -1,7 +1,7 @@
 import { Message, sessionBus, Variant } from '@jellybrick/dbus-next'
 import { onTestFinished } from 'vitest'
 
-/** Stands in for the user's service manager on the session bus. Its environment is the returned list. */
+/** Starts a fake systemd user manager on the session bus. It reports the returned list as its environment. */
 export async function startSystemd(): Promise<{ exported: string[] }> {
   const bus = sessionBus()
   onTestFinished(() => bus.disconnect())

@@ -28,14 +28,14 @@ const battery = (name: string, status: string, capacity: number, scope = 'System
 })
 
 describe('power and heat', () => {
-  it('GOV-1 distinguishes a discharging battery from mains, and ignores peripherals', () => {
+  it('GOV-1 reports a charge only while the machine itself runs on battery', () => {
     expect(readBattery(sys({}))).toBe('mains')
     expect(readBattery(sys(battery('BAT0', 'Charging', 40)))).toBe('mains')
     expect(readBattery(sys(battery('BAT0', 'Discharging', 40)))).toBe(40)
     expect(readBattery(sys(battery('mouse', 'Discharging', 5, 'Device')))).toBe('mains')
   })
 
-  it('GOV-1 combines several batteries by their size, and ignores an empty bay', () => {
+  it('GOV-1 weights the charge of the installed batteries by their capacity', () => {
     const two = { ...battery('BAT0', 'Discharging', 10), ...battery('BAT1', 'Not charging', 80) }
     expect(readBattery(sys(two))).toBe(45)
     const sizes = {

@@ -42,7 +42,7 @@ describe.runIf(process.platform === 'linux')('running programs', () => {
     expect(runningPrograms(wanted)).toEqual(wanted)
   })
 
-  it('GOV-3 does not match other names or folders with the same prefix', () => {
+  it('GOV-3 does not match a name or folder that only shares a prefix', () => {
     expect(runningPrograms(['askeegam', 'askeegame2', 'Größe', join(folder, 'game'), '/nowhere/'])).toEqual(
       [],
     )

@@ -41,7 +41,7 @@ describe('Windows, with stand-ins for its functions', () => {
     expect(windowsSensors(load).battery()).toBe(expected)
   })
 
-  it('GOV-2 reads the hottest thermal zone and the cost of the network', () => {
+  it('GOV-2 reads the temperature and whether the network is metered', () => {
     const sensors = windowsSensors(
       fakeLibrary({
         PdhOpenQueryW: () => 0,
@@ -90,7 +90,7 @@ describe('macOS, with stand-ins for its functions', () => {
   }
   const BATTERY = { 'Current Capacity': 1000n, 'Max Capacity': 4000n }
 
-  it('GOV-2 reads the idle time, and releases the property', () => {
+  it('GOV-2 reads the idle time without leaking Core Foundation objects', () => {
     const { idleTime, released } = macos('AC Power', [])
     expect([idleTime(), released]).toEqual([2500, [2_500_000_000n]])
   })
@@ -99,8 +99,11 @@ describe('macOS, with stand-ins for its functions', () => {
     ['AC Power', [BATTERY], 'mains'],
     ['Battery Power', [BATTERY, {}], 25],
     ['UPS Power', [{}], null],
-  ])('GOV-2 reads the battery on %s, and releases what it copied', (provider, sources, expected) => {
-    const { battery, released } = macos(provider, sources)
-    expect([battery(), released]).toEqual([expected, [sources, 'info']])
-  })
+  ])(
+    'GOV-2 reads the battery on %s without leaking Core Foundation objects',
+    (provider, sources, expected) => {
+      const { battery, released } = macos(provider, sources)
+      expect([battery(), released]).toEqual([expected, [sources, 'info']])
+    },
+  )
 })

@@ -25,6 +25,6 @@ it.runIf(canIsolate)('GOV-3 follows a change of the system time zone', () => {
   expect(hoursWith('unset TZ')).toBe('0 9 19 ')
 })
 
-it.runIf(canIsolate)('GOV-3 keeps a time zone that TZ sets', () => {
+it.runIf(canIsolate)('GOV-3 keeps the time zone that the TZ variable sets', () => {
   expect(hoursWith('export TZ=Europe/Berlin')).toBe('1 1 1 ')
 })

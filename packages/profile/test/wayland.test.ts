@@ -1,4 +1,4 @@
-/** The standard idle protocol, against a scripted compositor. packages/freezer tests real ones. */
+/** Tests the standard idle protocol against a scripted compositor. packages/freezer tests real compositors. */
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
@@ -47,7 +47,7 @@ describe.skipIf(process.platform !== 'linux')('the Wayland adapter', () => {
   it.each([
     [1, 1],
     [3, 2],
-  ])('GOV-2 follows idleness and input with version %i of ext-idle-notify', async (offered, request) => {
+  ])('GOV-2 tracks the last input time with version %i of ext-idle-notify', async (offered, request) => {
     const { time, read, send, requests } = await compositor(listing('ext_idle_notifier_v1', offered))
     expect(await read()).toBe(time.now())
     await expect.poll(() => requests().includes(encodeMessage(5, request, 6, THRESHOLD, 4))).toBe(true)
@@ -72,11 +72,11 @@ describe.skipIf(process.platform !== 'linux')('the Wayland adapter', () => {
     ['has no idle protocol', listing('wl_output', 1)],
     ['sends an empty header', Buffer.alloc(8)],
     ['sends a truncated name', encodeMessage(2, 0, 1, 1000)],
-  ])('GOV-2 is absent if the compositor %s', async (_, greeting) => {
+  ])('GOV-2 reports no input source if the compositor %s', async (_, greeting) => {
     expect(await (await compositor(greeting)).read()).toBe('absent')
   })
 
-  it('GOV-2 is absent if the compositor hangs', async () => {
+  it('GOV-2 reports no input source if the compositor hangs', async () => {
     const { time, read } = await compositor(Buffer.alloc(0))
     const reading = read()
     await time.advance(3000)

@@ -7,7 +7,7 @@ import { x11Input } from '../src/input/x11.ts'
 /** TCP port of X display 0. */
 const FIRST_PORT = 6000
 
-it('GOV-2 GOV-3 reports unknown for a hung display, disconnects, and reconnects', async () => {
+it('GOV-2 GOV-3 drops the connection to a hung X display and reconnects for the next reading', async () => {
   const connections: Socket[] = []
   const server = createServer((socket) => void connections.push(socket.resume()))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

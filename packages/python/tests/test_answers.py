@@ -1,4 +1,4 @@
-"""Answers are data. The cases with NumPy and pandas run where those are installed, as in `npm run test:python`."""
+"""Tests that answers decode safely. The NumPy and pandas cases run where those are installed, as in `npm run test:python`."""
 
 import collections
 import dataclasses
@@ -34,21 +34,21 @@ def message(node, buffers=b""):
 
 
 def result_of(outcome, classes=None):
-    """The result that a researcher gets if a volunteer gives this outcome for one call."""
+    """Returns the result that a researcher gets if a volunteer reports this outcome for one call."""
     (result,) = read_answers({ANSWER_FILE: _codec.dumps([(outcome, "", "")])}, [(0, None)], classes or {})
     return result
 
 
 class RoundTrip(unittest.TestCase):
-    def test_plain_values_come_back_with_their_types(self):
+    def test_plain_values_round_trip_with_their_types(self):
         self.assertEqual(repr(result_of(_codec.dumps(PLAIN)).value), repr(PLAIN))
 
-    def test_other_objects_are_refused_by_name(self):
+    def test_an_unsupported_object_is_rejected_with_its_type_name(self):
         with self.assertRaisesRegex(TypeError, "random.Random is not data"):
             _codec.dumps([random.Random()])
 
     @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
-    def test_arrays_and_frames_come_back_equal(self):
+    def test_arrays_and_data_frames_round_trip(self):
         import numpy as np
         import pandas as pd
         import scipy.sparse
@@ -80,7 +80,7 @@ class HostileAnswer(unittest.TestCase):
         with self.assertRaisesRegex(askee.TaskFailed, "not valid data"):
             _ = result_of(outcome, classes).value
 
-    def test_a_pickle_runs_no_code(self):
+    def test_a_pickle_sent_as_an_answer_is_not_executed(self):
         with tempfile.TemporaryDirectory() as folder:
             marker = pathlib.Path(folder, "marker")
 
@@ -96,13 +96,13 @@ class HostileAnswer(unittest.TestCase):
             pickle.loads(attack).close()
             self.assertTrue(marker.exists())
 
-    def test_it_cannot_name_a_module_or_class(self):
+    def test_an_answer_cannot_load_an_arbitrary_module_or_class(self):
         for node in (["this"], ["instance", "this.s"], ["enum", "this", "s"], ["zone", "../../etc/passwd"], {"a": 1}):
             with self.subTest(node):
                 self.assertIsNotNone(result_of(message(node)).error)
         self.assertNotIn("this", sys.modules)
 
-    def test_a_sent_class_is_filled_without_running_its_code(self):
+    def test_an_instance_is_decoded_without_running_its_constructor(self):
         @dataclasses.dataclass
         class Point:
             x: int
@@ -113,11 +113,11 @@ class HostileAnswer(unittest.TestCase):
         self.assertEqual(result_of(message(["instance", "P", 1]), {"P": Point}).value.x, 1)
         self.assert_refused(message(["instance", "P", 1, 2]), {"P": Point})
 
-    def test_it_cannot_add_special_attributes(self):
+    def test_an_answer_cannot_add_special_attributes(self):
         value = result_of(message(["bunch", "__array_interface__", 1, "_repr_html_", 2, "x", 3])).value
         self.assertEqual((value.x, hasattr(value, "__array_interface__"), hasattr(value, "_repr_html_")), (3, False, False))
 
-    def test_its_exception_cannot_end_the_program_or_command_the_terminal(self):
+    def test_a_remote_exception_cannot_exit_the_program_or_inject_escape_sequences(self):
         for base in ("SystemExit", "StopIteration", "exec"):
             with self.assertRaises(askee.RemoteError) as caught:
                 _ = result_of({"bases": [base], "summary": "\x1b[2J", "traceback": ""}).value
@@ -128,7 +128,7 @@ class HostileAnswer(unittest.TestCase):
         self.assert_refused((200_000).to_bytes(8, "little") + b"[" * 200_000)
         self.assert_refused(message(["list", ["bytes", 2], ["bytes", 2]], b"abc"))
 
-    def test_damaged_bytes_give_a_value_or_an_error(self):
+    def test_a_corrupted_answer_never_crashes_the_decoder(self):
         whole, generator = _codec.dumps([(_codec.dumps(PLAIN), "", "")]), random.Random(1)
         refused = 0
         for _ in range(500):

@@ -1,4 +1,4 @@
-"""Each case runs a researcher's script, whose tasks a second, isolated Python computes in place of the sandbox."""
+"""Each case runs a researcher's script. A second, isolated Python process computes its tasks in place of the sandbox."""
 
 import os
 import pathlib
@@ -38,7 +38,7 @@ def run(script, **files):
 
 
 class Shipping(unittest.TestCase):
-    def test_a_function_brings_its_helpers_constants_classes_and_modules(self):
+    def test_a_function_is_sent_with_its_helpers_constants_classes_and_modules(self):
         script = """
             import collections, dataclasses, enum, functools, xml.dom.minidom, helper
             SCALE = 3
@@ -65,7 +65,7 @@ class Shipping(unittest.TestCase):
         """
         self.assertEqual(run(script, helper="import other\nf = other.f", other="def f(): return 7"), ["True True"])
 
-    def test_tasks_draw_their_own_random_numbers_and_see_changed_class_attributes(self):
+    def test_tasks_get_current_class_attributes_but_not_the_global_random_state(self):
         script = """
             import dataclasses
             from random import gauss, random
@@ -81,7 +81,7 @@ class Shipping(unittest.TestCase):
         """
         self.assertEqual(run(script), ["True True (Config(a=1, b=[]), 5)"])
 
-    def test_an_exception_fails_one_item_and_has_its_traceback(self):
+    def test_an_exception_fails_only_its_own_item_with_a_traceback(self):
         script = """
             def invert(x):
                 print("at", x)
@@ -95,7 +95,7 @@ class Shipping(unittest.TestCase):
         """
         self.assertEqual(run(script), ["0.25 b'at 4\\n'", "True", '  File "main.py", line 5, in invert', "    return 1 / x"])
 
-    def test_a_missing_import_is_reported_and_an_installed_package_can_be_sent(self):
+    def test_an_installed_package_is_reported_missing_unless_listed_in_modules(self):
         script = """
             def f(x):
                 import extra

@@ -26,7 +26,7 @@ export interface HostedUsage {
 
 export interface BackupHostComponents {
   readonly mesh: Pick<Mesh, 'self' | 'handle' | 'peers'>
-  /** Nothing else may write to this folder. */
+  /** The folder that stores the hosted backups. Nothing else may write to it. */
   readonly folder: string
 }
 
@@ -54,7 +54,7 @@ interface Quota {
   bytes: number
   /** IDs of the recovery keys that the node has used. */
   readonly keys: Set<NodeId>
-  /** The node's folder and the subdirectories that `bytes` includes. */
+  /** The directories whose disk space is already counted in `bytes`. */
   readonly directories: Set<string>
   readonly allocationUnit: number
 }
@@ -63,7 +63,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
   const quotas = new Map<NodeId, Quota>()
   let end = (): void => {}
   const folderOf = (node: NodeId): string => join(folder, node)
-  /** Retries, because a write may be in progress. */
+  /** Deletes a node's backups. It retries, because a write may be in progress. */
   const erase = (node: NodeId): Promise<void> =>
     rm(folderOf(node), { recursive: true, force: true, maxRetries: 10 })
 
@@ -107,7 +107,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
       }
       await mkdir(folderOf(node), { recursive: true, mode: 0o700 })
       const contents = quotas.get(node) ?? (await contentsOf(folderOf(node)))
-      // An existing object is kept, because writes in progress update it.
+      // Update the existing quota in place, because writes in progress refer to it.
       quotas.set(node, Object.assign(quotas.get(node) ?? contents, { maxBytes }))
     },
     list: () => [...quotas].map(([node, { bytes, maxBytes }]) => ({ node, bytes, maxBytes })),
@@ -179,7 +179,7 @@ async function diskBytesOf(path: string, allocationUnit: number): Promise<number
   return found === undefined ? 0 : fileDiskBytes(found.size, allocationUnit)
 }
 
-/** The directories above `path` that writing it would create. One of its ancestors must be in `existing`. */
+/** Lists the parent directories that writing `path` would create. `existing` must contain one of its ancestors. */
 function missingDirectories(path: string, existing: ReadonlySet<string>): string[] {
   const parent = dirname(path)
   return existing.has(parent) ? [] : [parent, ...missingDirectories(parent, existing)]

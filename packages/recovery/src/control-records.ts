@@ -19,7 +19,7 @@ export type Appointment = z.output<typeof appointmentSchema>
 
 const leaseRecordSchema = z.strictObject({
   appointment: appointmentSchema,
-  /** The target's index, so that no target is counted twice. */
+  /** The index of the target that stores this record, so that no target is counted twice. */
   at: z.int().min(0),
   machine,
   /** True if the writer is the primary, false if it only claims the lease. */
@@ -38,7 +38,7 @@ export interface StandbyHeartbeat {
 
 /** A lease record as read from a target, with its fingerprint in `mark`. */
 export interface StoredLeaseRecord {
-  /** Undefined if the record is unreadable, for example after two simultaneous writes. */
+  /** The decoded record. Undefined if it is unreadable, for example after two simultaneous writes. */
   readonly word: LeaseRecord | undefined
   readonly mark: string
   /** ID of the most recently dismissed appointment. */
@@ -115,7 +115,7 @@ async function find<S extends z.ZodType>(
   return object === undefined ? undefined : open(sealing, name, object, schema)
 }
 
-/** Returns undefined for a record that was sealed with another key or written by a newer version. */
+/** Decrypts and parses a control record. Returns undefined if it has another key or comes from a newer version. */
 async function open<S extends z.ZodType>(
   sealing: BackupSealing,
   name: string,
@@ -130,7 +130,7 @@ async function open<S extends z.ZodType>(
   }
 }
 
-/** The end of the ciphertext, which includes the authentication tag and so differs for every write. */
+/** Returns the end of the ciphertext, which includes the authentication tag and so differs for every write. */
 function fingerprintOf(object: Uint8Array): string {
   return toHex(object.subarray(-32))
 }

@@ -19,7 +19,7 @@ import type { BackupTarget } from './target.ts'
 
 export interface ElectionInit {
   readonly appointment: Appointment
-  /** The appointment's backup targets, in its order. */
+  /** The backup targets, in the order in which the appointment lists them. */
   readonly places: readonly BackupTarget[]
   readonly sealing: BackupSealing
   /** A monotonic clock that keeps running while the machine is suspended. */
@@ -29,8 +29,8 @@ export interface ElectionInit {
 }
 
 /**
- * Reads the current standby appointment from the backup targets. In the result, the given targets have their names
- * on this machine; the others keep the names that the primary gave them.
+ * Reads the current standby appointment from the backup targets. The result names each given target as this machine
+ * does, and every other target as the primary did.
  * @returns undefined if no standby was appointed, or it was dismissed
  * @throws AskeeError `recovery/place` if no target is reachable
  */
@@ -134,7 +134,7 @@ async function contend(init: ElectionInit, machine: Machine | undefined): Promis
   }
 }
 
-/** Whether another machine wrote the record under another appointment. This machine's own older records stay valid. */
+/** Whether another machine wrote the lease record under a different appointment. */
 function isOfAnother(
   { word }: StoredLeaseRecord,
   { id }: Appointment,
@@ -143,7 +143,9 @@ function isOfAnother(
   return word !== undefined && word.appointment.id !== id && word.machine.id !== machine?.id
 }
 
-/** Throws if another machine is primary: it was created later than this one, or it keeps renewing its record. */
+/**
+ * Throws if the record shows that another machine is primary: one that was restored later, or that keeps renewing it.
+ */
 function assertNoOther(
   { word, mark }: StoredLeaseRecord,
   machine: Machine,
@@ -156,7 +158,7 @@ function assertNoOther(
   throw new AskeeError('recovery/elsewhere', 'this node now runs on another machine', { since })
 }
 
-/** Resolves when all promises have settled, or after `span`. */
+/** Resolves when all promises have settled, or when the timeout expires. */
 async function settled(work: readonly Promise<unknown>[], timers: Timers, span: Milliseconds): Promise<void> {
   await new Promise<void>((resolve) => {
     const cancel = timers.after(span, resolve)

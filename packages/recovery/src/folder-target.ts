@@ -5,7 +5,7 @@ import { type BackupTarget, generationTime, isControlRecord, PIECE_NAME, targetE
 
 const PREFIX = 'askee-'
 
-/** The recovery key ID in the name of a backup folder. */
+/** Extracts the recovery key ID from the name of a backup folder. */
 export function keyOfFolder(name: string): NodeId {
   return name.slice(PREFIX.length) as NodeId
 }
@@ -16,15 +16,14 @@ export function ownFolderName(owner: string): string {
 }
 
 export interface FolderTarget extends BackupTarget {
-  /** The length of an object, or 0 if it does not exist. */
+  /** Returns the size of an object in bytes, or 0 if it does not exist. */
   sizeOf(name: string): Promise<number>
-  /** The file of an object. */
   pathOf(name: string): string
 }
 
 /**
- * A backup target in a local folder. Listing fails if the folder is missing, because creating it at the mount point
- * of an absent disk would fill the disk that is being backed up.
+ * Opens a backup target in a local folder. A missing folder is never created, and listing fails: it may be the mount
+ * point of an absent disk, and backups would then fill the disk that they should protect.
  * @param owner the recovery key ID; several owners can share a folder
  */
 export function folderTarget(folder: string, owner: string): FolderTarget {

@@ -4,12 +4,12 @@ import { type BackupSealing, MAX_OBJECT_BYTES, PIECE_BYTES } from './sealing.ts'
 import { type BackupTarget, generationName, generationTime } from './target.ts'
 
 const NAME_BYTES = 32
-/** Enough for the results of 100,000 campaigns and the databases, at 32 bytes per piece. */
+/** Size limit of a table of contents. At 32 bytes per piece, it fits the databases and 100,000 campaigns' results. */
 const MAX_CONTENTS_BYTES = 64 * 1024 * 1024
 const MAX_ENTRIES = 1_000_000
 
 const names = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength % NAME_BYTES === 0)
-/** The header of a generation. It fits in one object, because the table of contents is stored in pieces of its own. */
+/** The header of a generation. It fits in one object, because the table of contents is stored as separate pieces. */
 const HEAD = z.strictObject({
   v: z.literal(1),
   node: z.string().max(128),
@@ -24,7 +24,7 @@ const ENTRY = z.strictObject({
 })
 const CONTENTS = z.array(ENTRY).max(MAX_ENTRIES)
 
-/** Identifies one data directory of a node. Each restore creates a new one, and only the newest may run. */
+/** Identifies one data directory of a node. Each restore creates a new directory, and only the newest may run. */
 export interface Machine {
   readonly id: string
   readonly since: Timestamp

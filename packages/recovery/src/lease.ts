@@ -1,13 +1,11 @@
 import type { Milliseconds } from '@askee/core'
 
 /**
- * Parameters of the lease that decides which of several machines is the primary. Machines write lease records to the
- * backup targets, which are trusted only to return the latest record. All functions here are pure, and all times are
- * local: clocks need not agree.
- *
- * The primary must renew its record within `lease`, counted from before it sent the write, or step down. Another
- * machine takes over when its own record has stayed unchanged on a majority of the targets for longer than that. Any
- * other record restarts its wait, so delayed messages are harmless.
+ * Parameters of the lease that decides which of several machines is the primary.
+ * Machines write lease records to the backup targets, which are trusted only to return the latest record. The primary
+ * must renew its record within `lease`, counted from before the write, or step down. Another machine takes over when
+ * its own record has stayed unchanged on a majority of the targets for longer than `lease`. Any other record restarts
+ * that wait, so delayed messages are harmless. All times are local, so clocks need not agree.
  */
 export interface LeaseTerms {
   readonly places: number
@@ -43,14 +41,17 @@ export interface Poll {
 }
 
 /**
- * The next step of a machine that is not primary: `wait`; `silent`, when the lease has expired but it is too early
- * to claim it; `ask`, to write its own record; or `live`, when it is primary for one lease from `began`.
+ * What a machine that is not the primary does next:
+ * - `wait`: the lease has not expired
+ * - `silent`: the lease has expired, but it is too early to claim it
+ * - `ask`: claim the lease by writing a record
+ * - `live`: act as the primary, for one lease period from the start of the poll
  */
 export type ElectionStep = 'wait' | 'silent' | 'ask' | 'live'
 
 /**
- * Leases to wait before claiming. It exceeds the time that the last claimant needs to win, or two claimants would
- * block each other for ever.
+ * How many lease periods a machine waits before it claims the lease. This exceeds the time that an earlier claimant
+ * needs to win; otherwise two claimants would block each other for ever.
  */
 const CLAIM_DELAY_LEASES = 1.4
 
@@ -83,7 +84,9 @@ export function nextElectionStep(
   }
 }
 
-/** The new expiry of the primary's lease, after `taken` targets accepted the record that was sent at `sent`. */
+/**
+ * Returns the lease's expiry after a renewal. The lease is extended only if a majority accepted the renewal in time.
+ */
 export function renewedLeaseExpiry(
   terms: LeaseTerms,
   until: Milliseconds,

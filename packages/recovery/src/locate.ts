@@ -5,8 +5,8 @@ import { ownFolderName } from './folder-target.ts'
 import { generationTime, targetError } from './target.ts'
 
 /**
- * The backup target that a user means by a folder. Backups are stored in `TARGET/askee-KEY`, and users also name that inner
- * folder, something inside it, or the folder above the target.
+ * Finds the backup target for a folder that the user named. Backups are stored in `TARGET/askee-KEY`; the user may name
+ * the target, its parent, that inner folder, or something inside it.
  * @param folder an absolute path
  * @param owner the ID of the recovery key
  * @returns `folder` itself if no backups of this key are near it

@@ -22,7 +22,7 @@ import {
 import { MAX_OBJECT_BYTES } from './sealing.ts'
 import { type BackupTarget, targetError } from './target.ts'
 
-/** Enough for a piece of 128 KiB at 50 kbit/s. */
+/** Timeout of a request. It is enough for a piece of 128 KiB at 50 kbit/s. */
 const TIMEOUT: Milliseconds = 30_000
 
 export interface PeerTargetComponents {
@@ -31,13 +31,10 @@ export interface PeerTargetComponents {
   readonly timers: Timers
 }
 
-/** About 250 GB of pieces. */
+/** Maximum number of objects in a listing, which is about 250 GB of pieces. */
 const MAX_OBJECTS = 2_000_000
 
-/**
- * The node ID in the name of a backup target, which is an ID or a multiaddr that ends with one. Undefined for a
- * folder.
- */
+/** Extracts the node ID from a target's name, which is an ID or a multiaddr. Returns undefined for a folder. */
 export function nodeOfTarget(place: string): NodeId | undefined {
   return /(?:^|\/p2p\/)(12D3KooW[1-9A-HJ-NP-Za-km-z]{44})$/.exec(place)?.[1] as NodeId | undefined
 }

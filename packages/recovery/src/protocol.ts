@@ -13,7 +13,7 @@ export const GENERATIONS_CURSOR = 'g'
 export const MAX_NAMES = 1900
 const MAX_TICKET_BYTES = 512
 
-/** The rate limit is generous: writes are sequential and wait for the disk, and restores should be fast. */
+/** Limits of the hosting protocol. The rate is generous, because writes are sequential and restores should be fast. */
 export const HOSTING_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_OBJECT_BYTES + 2 * MAX_TICKET_BYTES,
   maxResponseBytes: MAX_OBJECT_BYTES,
@@ -56,13 +56,13 @@ export const namesSchema = z.array(name).max(MAX_NAMES)
 const TICKET = 'askee/backup-access/1'
 const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })
 
-/** Signs an access ticket. It is bound to the sender `from` and the host `to`, so nobody else can use it. */
+/** Signs an access ticket with the recovery key. It is valid only for the sender `from` at the host `to`. */
 export function signTicket(key: Identity, from: NodeId, to: NodeId): Uint8Array {
   return signDocument(key, TICKET, { from, to })
 }
 
 /**
- * Whether the ticket's signer authorized `from` at `to`.
+ * Whether an access ticket was issued for the sender `from` at the host `to`.
  * @throws AskeeError if the ticket is malformed or its signature is invalid
  */
 export function isTicket(ticket: Uint8Array, from: NodeId, to: NodeId): boolean {

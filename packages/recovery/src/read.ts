@@ -15,10 +15,7 @@ import type { BackupTarget } from './target.ts'
 /** The newest backup among several targets, with the problems found on the way. */
 export interface FoundBackup {
   readonly generation: Generation
-  /**
-   * The target that the backup was read from, then all other reachable ones, which can supply missing or damaged
-   * pieces.
-   */
+  /** The reachable targets, starting with the backup's source. The others can supply missing or damaged pieces. */
   readonly places: readonly BackupTarget[]
   /** Messages about targets that are unreachable, out of date or damaged. */
   readonly problems: readonly string[]

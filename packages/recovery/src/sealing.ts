@@ -5,12 +5,9 @@ import { concat, type Random } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { deriveKey, fileSealing } from '@askee/store'
 
-/**
- * Small enough that a change in a large database costs little space, and large enough to keep the number of pieces
- * moderate.
- */
+/** The size of a piece. Smaller pieces would deduplicate changes to a database better, but there would be too many. */
 export const PIECE_BYTES = 128 * 1024
-/** A piece plus the encryption overhead: header, nonce, tag and compression flag. */
+/** Maximum size of a stored object: a piece plus its header, nonce, tag and compression flag. */
 export const MAX_OBJECT_BYTES = PIECE_BYTES + 256
 
 const compress = promisify(zstdCompress)

@@ -11,19 +11,16 @@ export interface BackupTarget {
   list(): Promise<ReadonlySet<string>>
   /** Lists only the generations, which is fast for a backup of any size. */
   generations(): Promise<ReadonlySet<string>>
-  /** Returns undefined if the object does not exist. */
+  /** Reads an object. Returns undefined if it does not exist. */
   get(name: string): Promise<Uint8Array | undefined>
   /** Stores an object durably, replacing any of the same name. */
   put(name: string, bytes: Uint8Array): Promise<void>
   remove(names: readonly string[]): Promise<void>
-  /** Whether the target is connected to the backed-up node running on another machine. */
+  /** Whether the target sees the backed-up node online on another machine. */
   seesOwner(): Promise<boolean>
 }
 
-/**
- * A piece is named by a keyed hash of its content. A generation is named by its creation time, so that the names
- * sort.
- */
+/** Matches the name of a piece, which is a keyed hash of its content. Generations are named by their creation time. */
 export const PIECE_NAME = /^[0-9a-f]{64}$/
 const GENERATION_NAME = /^generation-(\d{15})$/
 

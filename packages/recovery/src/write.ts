@@ -41,7 +41,7 @@ export interface BackupStats {
   readonly bytes: number
   /** Bytes uploaded. The rest was already on the target. */
   readonly sent: number
-  /** The error of an unreadable older generation. Its pieces are unknown, so nothing is pruned until it expires. */
+  /** The error from reading an older generation, if any. Nothing is pruned until that generation expires. */
   readonly unreadable: AskeeError | undefined
 }
 
@@ -144,8 +144,8 @@ export async function assertNotSuperseded({
 }
 
 /**
- * Removes everything but the `retained` generations, their pieces and `used` from the target and from `existing`.
- * @returns the error of a retained generation that is unreadable; then nothing is removed
+ * Deletes every object except the `retained` generations, their pieces and the names in `used`, and updates `existing`.
+ * @returns the error of a retained generation that is unreadable, in which case nothing is deleted
  */
 async function prune(
   { place, sealing }: Pick<WriteInit, 'place' | 'sealing'>,

@@ -54,7 +54,7 @@ async function write(owner: Mesh, place: BackupTarget, bytes: Uint8Array, day = 
   })
 }
 
-it('REC-1 hosts backups only for allowed nodes within their quota, and serves them only to holders of the recovery key', async () => {
+it('REC-1 enforces permissions and quotas on hosted backups', async () => {
   const [holder, owner, stranger] = [await newNode(), await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map())
@@ -120,13 +120,13 @@ it('REC-1 hosts backups only for allowed nodes within their quota, and serves th
   await expect(place.list()).rejects.toEqual(refused('keeps nothing'))
 })
 
-it('REC-1 counts writes during a quota change, and deletes writes that race with an erasure', async () => {
+it('REC-1 keeps the disk usage correct when uploads race with a quota change or an erasure', async () => {
   const [holder, owner] = [await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map())
   await host.allow(owner.self, 1e9)
   const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
-  /** Starts puts at the maximum concurrency, and resolves after the first, while others are in progress. */
+  /** Starts as many concurrent uploads as allowed, and resolves after the first, while the others are in progress. */
   const putMany = async (): Promise<{ readonly all: Promise<unknown> }> => {
     const begun = Promise.withResolvers<void>()
     const putTen = async (): Promise<void> => {
@@ -168,7 +168,7 @@ it.each([0, 1])('REC-1 limits hosted objects of %i bytes by the disk space that 
   expect(host.list()[0]?.bytes).toBeGreaterThan(85_000)
 })
 
-it('REC-1 prunes expired generations when the quota is used up, and never the newest', async () => {
+it('REC-1 prunes only expired generations to make space when the quota is used up', async () => {
   const [holder, owner] = [await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map([[owner.self, 10_000_000]]))
@@ -176,7 +176,7 @@ it('REC-1 prunes expired generations when the quota is used up, and never the ne
   const first = systemRandom.bytes(300_000)
   for (let day = 0; day < 7; day++) await write(owner, place, day === 0 ? first : Uint8Array.of(day), day)
   await host.allow(owner.self, (host.list()[0]?.bytes ?? 0) - 10_000)
-  // A part of it is already there, but only in the generation that expires.
+  // One piece is already stored, but only the expiring generation refers to it.
   const bytes = Buffer.concat([first.subarray(0, 131_072), systemRandom.bytes(1000)])
   await write(owner, place, bytes, 7)
   await expect(write(owner, place, systemRandom.bytes(600_000), 7)).rejects.toThrow('no more room')

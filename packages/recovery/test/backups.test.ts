@@ -61,7 +61,7 @@ function objects(at = folder): string[] {
 }
 
 describe('backups', () => {
-  it('REC-1 restores what was written, uploads only changed pieces, and stores no plaintext', async () => {
+  it('REC-1 round-trips files through encrypted, deduplicated pieces', async () => {
     const place = folderTarget(folder, key.id)
     const large = systemRandom.bytes(700_000)
     const text = utf8('a purpose that nobody else may read. '.repeat(1000))
@@ -83,7 +83,7 @@ describe('backups', () => {
     for (const file of objects()) expect(readFileSync(file).includes('purpose')).toBe(false)
   })
 
-  it('REC-1 retains the newest backup of each of seven days and prunes unreferenced pieces', async () => {
+  it('REC-1 prunes everything but the newest backup of each of the last seven days', async () => {
     const place = folderTarget(folder, key.id)
     for (let day = 1; day <= 9; day++) {
       await write(place, day * DAY, source('daily', utf8(`morning of ${day}`)))
@@ -94,7 +94,7 @@ describe('backups', () => {
     expect((await read(await findNewestBackup([place], sealing), 'daily')).toString()).toBe('evening of 9')
   })
 
-  it('REC-1 reports modified pieces and outdated targets, and restores from another target', async () => {
+  it('REC-1 falls back to another target when one is damaged or outdated', async () => {
     const paths = ['one', 'two'].map((name) => join(folder, name))
     const one = folderTarget(join(folder, 'one'), key.id)
     const two = folderTarget(join(folder, 'two'), key.id)

@@ -20,7 +20,7 @@ interface World {
   readonly machines: number
   /** Probability that a message is lost. */
   readonly lost: number
-  /** How much writes and responses are delayed. */
+  /** Probability that a write or a response is delayed by up to two lease periods. */
   readonly late: number
   /** How often each machine is suspended. */
   readonly naps: number
@@ -57,7 +57,9 @@ class Simulation {
     this.#events.push({ at: this.now + delay, run })
   }
 
-  /** Runs `act` at the target and then `answer` at the sender, each when and if its message arrives. */
+  /**
+   * Simulates a request: runs `act` at the target, then `answer` at the sender. Either message may be delayed or lost.
+   */
   send<T>(late: number, act: () => T, answer: (value: T) => void): void {
     const delay = (): number => this.chance() * (this.chance() < late ? 2 * LEASE : 1)
     if (this.chance() < this.world.lost) return
@@ -123,7 +125,7 @@ class Machine {
     return !this.isDead && this.clock() < this.#until
   }
 
-  /** A suspended machine runs overdue work when it wakes. */
+  /** Runs a callback at once, or when the machine wakes if it is suspended. */
   #awake(run: () => void): void {
     if (this.#mess.now >= this.#wakes) run()
     else this.#waiting.push(run)
@@ -149,7 +151,7 @@ class Machine {
       return
     }
     if (this.#until !== Number.NEGATIVE_INFINITY) {
-      // The lease has expired, so earlier observations are void.
+      // The lease has expired, so earlier observations are invalid.
       this.#until = Number.NEGATIVE_INFINITY
       this.#sights = new Map()
       this.#own = new Map()
@@ -239,7 +241,7 @@ it('REC-1 never has two primaries at once, despite lost messages, delays and sus
 })
 
 const CALM = { lost: 0, late: 0, naps: 0, cuts: 0, hasty: 0 }
-it('REC-1 lets the latest claimant win before another machine overwrites its record', () => {
+it('REC-1 gives a claimant enough time to win the lease before another machine claims it', () => {
   const terms = { places: 1, lease: LEASE }
   const word = (since: number) => new Map([[0, { mark: 'last', since }]])
   const own = new Map([[0, 'last']])

@@ -12,18 +12,18 @@ mkdirSync(join(target, 'askee-KEY', 'ab'), { recursive: true })
 writeFileSync(join(target, 'askee-KEY', generationName(1)), '')
 
 it.each(['.', '..', 'askee-KEY', 'askee-KEY/ab'])(
-  'REC-1 finds the backup target from its folder %s',
+  'REC-1 finds the backup target when the user names the folder %s',
   async (path) => {
     expect(await locateBackupFolder(join(target, path), 'KEY')).toBe(target)
   },
 )
 
-it('REC-1 explains a folder of backups whose name does not match the key', async () => {
+it('REC-1 rejects a backup folder whose name does not match the recovery key', async () => {
   await expect(locateBackupFolder(join(target, 'askee-KEY'), 'OTHER')).rejects.toThrow(
     /another recovery key.*mv /,
   )
 })
 
-it('REC-1 leaves a folder without backups of the key unchanged', async () => {
+it('REC-1 returns the given folder if it has no backups for the recovery key', async () => {
   expect(await locateBackupFolder(target, 'OTHER')).toBe(target)
 })

@@ -17,7 +17,7 @@ interface AgentPlan {
   readonly faults: readonly never[]
   readonly seed: number
   readonly executor: ExecutorPolicy
-  /** Set for an agent whose owner's rules apply. */
+  /** If set, the agent follows its owner's rules, and runs this many tasks at once. */
   readonly attended?: { readonly slots: number }
 }
 
@@ -31,13 +31,13 @@ export interface Fleet {
 
 /** The port through which scenarios start real agents. The command line implements it. */
 export interface Launcher {
-  /** The purpose to which `grantTo` consents. */
+  /** The purpose named in the consents that `grantTo` gives. */
   readonly purpose: string
   /** The script that runs `foreground/main.ts`. */
   readonly foreground: string
   createFleet(): Promise<Fleet>
   grantTo(worker: FleetAgent, requester: string): Promise<void>
-  /** Resolves when the requester has that many peers. */
+  /** Resolves when the requester is connected to at least `peers` peers. */
   untilMet(requester: FleetAgent, peers: number, signal: AbortSignal): Promise<void>
   executorOf(workers: readonly FleetAgent[]): Promise<string>
   /** Whether a failure was caused by Ctrl-C. */

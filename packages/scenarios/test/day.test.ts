@@ -9,7 +9,7 @@ import { DAY, generateDay, HOUR, RULES } from '../src/day/script.ts'
 const report = simulateDay(1)
 
 describe('the day scenario', () => {
-  it('GOV-1 GOV-3 computes for as long as the script and the rules allow, for any day and limits', () => {
+  it('GOV-1 GOV-3 works for as long as the rules allow, for any scripted day and thresholds', () => {
     const rules = fc.record({
       awayAfter: fc.constantFrom(1, 10, 45),
       processor: fc.constantFrom(null, 20),
@@ -27,7 +27,7 @@ describe('the day scenario', () => {
     )
   })
 
-  it('GOV-4 reports a state and its reasons for every moment, with each blocking rule at the right time', () => {
+  it('GOV-4 reports each blocking rule at the time when the script triggers it', () => {
     const { intervals } = report
     const { midnight, works, unplugged, hot, game } = generateDay(1)
     expect([intervals[0]?.from, intervals.at(-1)?.to]).toEqual([midnight, midnight + DAY])
@@ -41,7 +41,7 @@ describe('the day scenario', () => {
     expect(reasonsAt(game.to - 60_000)).toEqual(['rules/program'])
   })
 
-  it('GOV-3 matches a manually calculated expected time', () => {
+  it('GOV-3 computes the expected working time of a known day', () => {
     const at = (hour: number): number => hour * HOUR
     const day = {
       midnight: 0,
@@ -58,7 +58,7 @@ describe('the day scenario', () => {
     expect(allowedWorkTime(day, RULES) / 60_000).toBeCloseTo(480 + 20 + 80 + 59)
   })
 
-  it('CLI-1 reports clearly when the governor and the script disagree', () => {
+  it('CLI-1 reports a failure when the governor's working time differs from the expected time', () => {
     expect(formatDay(report)).toMatch(/\ncomputes +█{16}.*\nin use .*\n/)
     expect(formatDay(report)).toMatch(/They agree\.$/)
     expect(formatDay({ ...report, passed: false })).toMatch(/They do NOT agree\.$/)

@@ -1,24 +1,29 @@
 import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
 
-/** Time from a member's exposure until it returns under a new name. */
+/** Time from the exposure of a coalition member until it returns with a new identity. */
 export const RENAME_DELAY: Milliseconds = 60_000
 
-/** What the coalition knows of its requester. It is exact, which is more than real attackers can hope for. */
+/**
+ * What the coalition knows about its requester's state. This is exact, so the coalition is stronger than a real one.
+ */
 export interface CoalitionView {
-  /** Every node that has or has had a replica of the task that still counts. */
+  /** Returns the nodes that hold a replica of the task, or whose finished replica still counts. */
   holdersOf(campaign: CampaignId, task: number): readonly NodeId[]
   trusts(node: NodeId): boolean
 }
 
-/** The nodes with the fault `coalition` that help one requester. They share what they were assigned. */
+/** The colluding volunteers of one requester (fault kind `coalition`). They know each other's assignments. */
 export class Coalition {
-  /** All names that members have ever used. */
+  /** All node ids that members have ever used. */
   readonly members = new Set<NodeId>()
   #campaign: CampaignId | undefined
   /** Whether the first member to answer each task of the current campaign lied. */
   readonly #lied = new Map<number, boolean>()
 
-  /** Whether a member lies: only if members hold every replica assigned so far, and are trusted or must cover an earlier lie. */
+  /**
+   * Whether a member lies about this task. Members lie only while they hold all of its replicas, and only if they were
+   * all trusted when the first of them answered.
+   */
   lies(view: CoalitionView, campaign: CampaignId, task: number): boolean {
     if (campaign !== this.#campaign) this.#lied.clear()
     this.#campaign = campaign

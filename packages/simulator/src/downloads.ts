@@ -8,7 +8,7 @@ import {
 import type { LeaseId, Milliseconds } from '@askee/core'
 import { CHECKPOINT_BYTES } from './long-tasks.ts'
 
-/** A requester's downloads of agreed checkpoints, chosen by the product's rules. Lost when the requester restarts. */
+/** A requester's in-memory downloads of checkpoints that replicas agree on. The real `CheckpointVotes` selects them. */
 export class Downloads {
   readonly #votes = new CheckpointVotes()
   readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: ReportedCheckpoint }>()

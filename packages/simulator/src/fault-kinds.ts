@@ -4,17 +4,17 @@ export const FAULT_KINDS = [
   ...(['turncoat', 'sneak', 'oscillator', 'conspirator', 'returner', 'coalition'] as const),
 ] as const
 export type FaultKind = (typeof FAULT_KINDS)[number]
-/** The default faults: those that show from the first task on and need no new identity. */
+/** The default fault kinds: those that appear from the first task on and need no new identity. */
 export const DEFAULT_FAULTS = FAULT_KINDS.slice(0, 6)
 
-/** Correct results before a node starts lying: three times the trust threshold, since some results are not checked. */
+/** Correct results before a node starts lying. It is three times the trust threshold, because not all are checked. */
 const HONEST_RESULTS = 30
-/** A sneak lies once in this many results. An oscillator alternates between this many wrong and correct ones. */
+/** A `sneak` lies once in this many results. An `oscillator` alternates between this many wrong and correct results. */
 const LIE_PERIOD = 10
 
 /**
- * Whether a node that first earns trust lies in its next result.
- * @param before the number of results it has already returned
+ * Whether a faulty node that behaves honestly until it is trusted lies in its next result.
+ * @param before the number of results that it has already returned
  */
 export function liesAfterEarningTrust(fault: FaultKind | null, before: number): boolean {
   if (before < HONEST_RESULTS) return false

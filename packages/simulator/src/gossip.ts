@@ -3,7 +3,7 @@ import type { Network } from './network.ts'
 import { EventQueue } from './queue.ts'
 import type { SeededRandom } from './random.ts'
 
-/** The gossip fan-out and heartbeat interval, which are gossipsub's defaults. */
+/** The gossip fan-out. This and the heartbeat interval are gossipsub's defaults. */
 const PEERS = 6
 const HEARTBEAT: Milliseconds = 1000
 /** Timeout for a message that a partition delays. */

@@ -12,14 +12,14 @@ export interface RunCounters {
   accepted: number
   /** Results that were wrong when their campaign ended. */
   wrongAccepted: number
-  /** Sums of the campaigns' own reports. */
+  /** The confidence counters of all campaigns, summed. */
   readonly confidence: Record<(typeof CONFIDENCE_FIELDS)[number] | 'corrected', number>
   undecided: number
   /** Number of replicas started. */
   replicas: number
   /** Replicas that produced no result, because their machines left or were in use or unreachable for too long. */
   lost: number
-  /** Tasks and replicas of campaigns that ended in the last quarter. */
+  /** Tasks and replicas of the campaigns that ended in the last quarter of the run. */
   late: { tasks: number; replicas: number }
   revocations: number
   /** For each revocation, the time until its requester learned of it. */
@@ -68,7 +68,10 @@ export class InvariantChecker {
     this.#lastQuarter = lastQuarter
   }
 
-  /** @throws AskeeError `simulate/violated` */
+  /**
+   * Ends the run because an invariant is violated.
+   * @throws AskeeError `simulate/violated`
+   */
   violated(what: string): never {
     throw new AskeeError('simulate/violated', what)
   }
@@ -83,7 +86,7 @@ export class InvariantChecker {
     getOr(lies, answer, () => new Set<NodeId>()).add(node)
   }
 
-  /** CMP-3: with at most f wrong nodes among the voters every result is right. */
+  /** Checks an accepted result: it must not change, and f or fewer liars must not make it wrong (CMP-3). */
   accepted(campaign: CampaignId, task: number, output: Digest): void {
     const results = getOr(this.#results, campaign, () => new Map<number, Digest>())
     const before = results.get(task)
@@ -96,7 +99,7 @@ export class InvariantChecker {
       this.violated(`${liars} nodes were enough for a wrong result of task ${task} in campaign ${campaign}`)
   }
 
-  /** A result may change only after its requester has announced that it is in doubt. */
+  /** Records that the requester has reopened a task, after which its result may change. */
   reopened(campaign: CampaignId, task: number): void {
     this.#results.get(campaign)?.delete(task)
   }

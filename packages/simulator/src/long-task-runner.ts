@@ -34,7 +34,7 @@ interface Segment {
   readonly target: number
 }
 
-/** One machine's work on long tasks, saved by the real checkpoint policy. Its checkpoints survive restarts. */
+/** Simulates long tasks on one machine, with the real checkpoint policy. Its checkpoints survive restarts. */
 export class LongTaskRunner {
   readonly #init: LongTasksInit
   readonly #donated: DonatedTime
@@ -43,7 +43,7 @@ export class LongTaskRunner {
   readonly #saved = new Map<string, Saved>()
   #segment: Segment | null = null
 
-  /** @param speed relative to the median machine */
+  /** @param speed this machine's speed, relative to the median machine */
   constructor(init: LongTasksInit, donated: DonatedTime, speed: number) {
     this.#init = init
     this.#donated = donated
@@ -55,7 +55,10 @@ export class LongTaskRunner {
     return [...this.#saved.values()].filter(({ isHeld }) => isHeld).map(({ lease }) => lease)
   }
 
-  /** Starts from the local or the offered checkpoint, whichever is further. @returns the time until the first stop */
+  /**
+   * Starts a task from the local or the offered checkpoint, whichever is later. Returns the time to the next
+   * checkpoint.
+   */
   begin(lease: WorkerLease, offered: ReportedCheckpoint | undefined): Milliseconds {
     const local = this.#saved.get(keyOf(lease)) ?? { fuel: 0, cpuTime: 0 }
     if (offered === undefined || offered.fuel <= local.fuel)
@@ -64,8 +67,8 @@ export class LongTaskRunner {
   }
 
   /**
-   * Advances the task to its next stop.
-   * @returns the progress report, and the time until the following stop, which is null if the task is complete
+   * Advances the task to its next checkpoint.
+   * @returns the progress report, and the time until the following checkpoint, which is null if the task is complete
    */
   advance(): { readonly report: ReportedCheckpoint; readonly next: Milliseconds | null } {
     const { lease, target } = this.#segment as Segment
@@ -81,7 +84,7 @@ export class LongTaskRunner {
 
   /**
    * Stops the running task early, if there is one.
-   * @param left the time remaining until its next stop
+   * @param left the time remaining until its next checkpoint
    */
   interrupt(left: Milliseconds, how: 'saved' | 'killed'): void {
     if (this.#segment === null) return
@@ -91,7 +94,7 @@ export class LongTaskRunner {
     if (how === 'saved' && reached > fuel) this.#save(lease, reached, cpuTime)
   }
 
-  /** The lease has ended; its checkpoint stays for a new lease unless the task was cancelled. */
+  /** Ends a lease. Its checkpoint is kept for a new lease, unless the task was cancelled. */
   release(id: WorkerLease['id'], reason: string): void {
     for (const [key, saved] of this.#saved) {
       if (saved.lease.id !== id) continue
@@ -117,7 +120,7 @@ export class LongTaskRunner {
     return (target - fuel) / this.#rate / CPU_SHARE
   }
 
-  /** Ends the segment at this fuel. @returns the task's CPU time by then */
+  /** Ends the running segment at the fuel count `reached`, and returns the task's total CPU time. */
   #account(reached: number): Milliseconds {
     const { lease, fuel, cpuTime } = this.#segment as Segment
     const spent = (reached - fuel) / this.#rate

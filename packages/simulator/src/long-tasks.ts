@@ -4,7 +4,7 @@ import type { CampaignId, Milliseconds } from '@askee/core'
 export interface LongTasksInit {
   /** CPU time of each task on a machine of median speed. */
   readonly cpuTime: Milliseconds
-  /** `off` is the control: an interrupted task starts again. */
+  /** With `off`, an interrupted task restarts from the beginning. That serves as a control. */
   readonly checkpoints: 'on' | 'off'
 }
 
@@ -44,8 +44,8 @@ export class DonatedTime {
   }
 
   /**
-   * Lost time is the time spent on checkpoints, and on any part of a task that was already computed `replicas` times.
-   * @param replicas how often the campaign wants each task computed
+   * Returns the donated CPU time, and the part that was lost to checkpointing or to work beyond the requested replicas.
+   * @param replicas how many replicas the campaign requests for each task
    */
   totals(replicas: number): { readonly donated: Milliseconds; readonly lost: Milliseconds } {
     let [donated, lost] = [this.#overhead, this.#overhead]

@@ -11,7 +11,7 @@ import { SeededRandom } from './random.ts'
 import { RequesterGroup } from './requester-group.ts'
 
 export interface MeshInit {
-  /** Number of volunteers. Each group of 20 has a requester in addition. */
+  /** Number of volunteers. Each group of 20 also gets a requester. */
   readonly nodes: number
   /** The number of faulty volunteers, and their kinds of fault. */
   readonly faulty: number
@@ -25,7 +25,7 @@ export interface MeshInit {
   readonly seed: number
   /** Virtual time until fault injection stops. */
   readonly span: Milliseconds
-  /** Default: tasks take about two minutes. */
+  /** Simulates long tasks with checkpoints. Without this, tasks take about two minutes. */
   readonly longTasks?: LongTasksInit
 }
 
@@ -35,8 +35,8 @@ const GROUP_SIZE = 20
 const KILLED_ONE_IN = 8
 const SEEDS = 2 ** 32
 /**
- * A campaign has one task per volunteer for each such period of the run, so that several campaigns finish. The cap
- * keeps a campaign within an hour or two.
+ * A campaign gets one task per volunteer for each such period of the run's length, so that several campaigns finish.
+ * `MAX_TASKS_EACH` keeps a campaign within an hour or two.
  */
 const CAMPAIGN: Milliseconds = 1_200_000
 const MAX_TASKS_EACH = 10

@@ -8,7 +8,7 @@ interface Region {
   readonly zone: number
 }
 
-/** Europe, North America, Asia, South America, Africa. */
+/** The regions, in this order: Europe, North America, Asia, South America, Africa. */
 export const REGIONS: readonly Region[] = [
   { share: 0.35, zone: 1 },
   { share: 0.3, zone: -6 },

@@ -73,9 +73,7 @@ export function grantConsent(random: SeededRandom, now: number, token: string): 
   return step(SHOWN, { type: 'Grant', now, textDigest: TEXT, token, expires }).state
 }
 
-/**
- * Time until the owner starts using a running machine. A visit is shorter than the maximum time that work stays frozen.
- */
+/** Draws the time until the owner next starts using a running machine. */
 export function timeUntilOwnerActive(random: SeededRandom): Milliseconds {
   return random.wait(40 * MINUTE)
 }

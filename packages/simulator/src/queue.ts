@@ -1,17 +1,17 @@
-/** Children per heap node. Four are adjacent in memory and halve the height of a binary heap. */
+/** Children per heap node. Four children are adjacent in memory, and make the heap half as high as a binary heap. */
 const CHILDREN = 4
 const FIRST_CAPACITY = 64
 
 /**
  * A priority queue of events, ordered by time and then by insertion. It is a heap in typed arrays, so an event without
- * a detail takes 29 bytes and no object.
+ * a payload takes 29 bytes and allocates no object.
  */
 export class EventQueue {
-  /** Indexed by heap position. */
+  /** The time of each event, indexed by heap position. */
   #at = new Float64Array(FIRST_CAPACITY)
   #order = new Float64Array(FIRST_CAPACITY)
   #slot = new Int32Array(FIRST_CAPACITY)
-  /** Indexed by slot, which does not change while an event is queued. */
+  /** The kind of each event, indexed by its slot, which does not change while the event is queued. */
   #kind = new Uint8Array(FIRST_CAPACITY)
   #subject = new Int32Array(FIRST_CAPACITY)
   readonly #detail: unknown[] = []
@@ -19,7 +19,7 @@ export class EventQueue {
   #size = 0
   #count = 0
 
-  /** The event that `next` last removed. */
+  /** The fields of the event that `next` last removed, starting with its time. */
   at = 0
   kind = 0
   subject = 0

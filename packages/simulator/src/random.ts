@@ -3,7 +3,7 @@ import { seededRandom } from '@askee/core/testing'
 
 const WORDS = 2 ** 32
 
-/** The seeded source of all randomness in a run. The order of draws is part of the run's outcome. */
+/** The seeded source of all randomness in a run. Changing the order of draws changes the run's outcome. */
 export class SeededRandom {
   readonly #below: (bound: number) => number
 

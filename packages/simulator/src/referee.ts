@@ -5,8 +5,8 @@ import { correctResult, taskDuration } from './task-results.ts'
 import type { World } from './world.ts'
 
 /**
- * Simulates a run in the requester's sandbox, on a machine like the volunteers'. Every dispute costs a whole task: bisection is
- * cheaper, but a liar can refuse it.
+ * Simulates the referee computing a task, at a volunteer's speed. Every dispute costs a whole task, because a liar can
+ * refuse the cheaper bisection.
  * @returns how long the run takes, and the event that ends it
  */
 export function refereeRun(

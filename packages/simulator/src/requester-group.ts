@@ -25,7 +25,7 @@ import {
 const TIMEOUT: Milliseconds = 5000
 /** Time until a sender notices that the recipient is offline. */
 const UNREACHABLE: Milliseconds = 1000
-/** Maximum clock offset. One clock in ten is wrong. */
+/** Maximum error of a node's clock. One node in ten has a wrong clock. */
 const MAX_CLOCK_OFFSET: Milliseconds = 120_000
 /** Mean interval between kills of a requester that has a journal. */
 const KILL_EVERY: Milliseconds = 900_000
@@ -34,7 +34,7 @@ const REVOKE_EVERY: Milliseconds = 144_000_000
 /** The fraction of volunteers in the mass revocation, and the period in which they revoke. */
 const MASS_REVOCATION_SHARE = 0.05
 const MASS_REVOCATION_PERIOD: Milliseconds = 10_000
-/** Messages whose loss is not reported to the sender, because the next one of the same type supersedes them. */
+/** Message types whose loss is not reported to the sender, because the next message of the type supersedes them. */
 const UNANSWERED: ReadonlySet<Message['type']> = new Set([
   'campaign',
   'closed',
@@ -129,7 +129,7 @@ export class RequesterGroup implements World {
   }
 
   /**
-   * How long f+1 honest volunteers have been ready since the requester last decided a task.
+   * Returns how long the requester has decided no task although f+1 honest volunteers were ready.
    * @param elapsed time since the previous call
    */
   stalledFor(elapsed: Milliseconds): Milliseconds {

@@ -11,7 +11,7 @@ export interface RequesterTrust extends TrustComponents {
   observe(campaign: CampaignId, effect: CoordinatorEffect): void
 }
 
-/** One requester's trust in its volunteers: the agent's own wiring and rules, over a table in memory. */
+/** Creates one requester's trust store, with the agent's real rules and an in-memory table. */
 export function createRequesterTrust(world: World): RequesterTrust {
   const trust = createMemoryTrust({ now: () => Math.floor(START_TIME + world.now) })
   // In the simulation, a signed document is represented by its signer's id.

@@ -49,7 +49,7 @@ import {
 const { policy, retryFor } = resolveRequesterInit({ journal: '' })
 /** Events within this time are processed as a batch. The real requester waits 5 ms, but tasks here take minutes. */
 const TURN: Milliseconds = 250
-/** Five heartbeats, as in the real requester. */
+/** A volunteer counts as unreachable after this long without a message: five heartbeats, as in the real requester. */
 const SILENCE: Milliseconds = 5 * HEARTBEAT
 /** Interval between checks for timeouts. */
 const SWEEP: Milliseconds = 10_000
@@ -175,7 +175,7 @@ export class Requester implements CoalitionView {
     } else this.#handleCampaignMessage(envelope, node)
   }
 
-  /** Handles a request of this node that got no response. */
+  /** Handles a request that this requester sent and that got no response. */
   returned({ message, to, since }: Envelope): void {
     const node = this.#world.nameOf(to)
     const { campaign } = this.#state.config

@@ -5,8 +5,8 @@ import { type MeshInit, VirtualMesh } from './mesh.ts'
 import { type NodeTraffic, trafficOf } from './node-traffic.ts'
 
 /**
- * After fault injection stops, a campaign must decide a task within this much time in which f+1 honest volunteers are ready.
- * There is no limit for the whole campaign: with few volunteers online, it takes many hours.
+ * After fault injection stops, a campaign may go this long without deciding a task while f+1 honest volunteers are
+ * ready. The whole campaign has no limit, because it takes many hours with few volunteers online.
  */
 const MAX_STALL: Milliseconds = 3_600_000
 /** Without a partition, a revocation must reach every node within this time. */
@@ -22,7 +22,10 @@ export interface MeshReport {
   readonly accepted: number
   /** Results that were still wrong when their campaign ended. */
   readonly wrongAccepted: number
-  /** The sums of the campaigns' own reports, all 0 without a referee. `corrected` counts results that changed after delivery. */
+  /**
+   * The campaigns' confidence counters, summed; all 0 without a referee. `corrected` counts results changed after
+   * delivery.
+   */
   readonly confidence: Readonly<RunCounters['confidence']>
   readonly undecided: number
   /** Started replicas per task. */
@@ -45,7 +48,7 @@ export interface MeshReport {
   /** Milliseconds until a revocation reached every online node, sampled once a minute. */
   readonly revocationSpread: Quantiles
   readonly traffic: NodeTraffic
-  /** With long tasks: the CPU time that volunteers gave, and the share of it that went into checkpoints or repeated work. */
+  /** With long tasks: the CPU time that volunteers donated, and the percentage lost to checkpoints or repeated work. */
   readonly donated?: { readonly hours: number; readonly lostPercent: number }
 }
 

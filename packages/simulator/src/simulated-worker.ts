@@ -37,9 +37,9 @@ type Admitted = GovernorState['verdict']['admitted']
 export function timeLimit({ longTasks }: World): Milliseconds {
   return longTasks === undefined ? 600_000 : 3 * longTasks.cpuTime
 }
-/** Five times the real interval, to save events. Heartbeats matter only when a machine goes silent. */
+/** The heartbeat interval. It is five times the real one to save events, since it matters only for silent machines. */
 export const HEARTBEAT: Milliseconds = 5000
-/** Time into a task at which a crasher's machine goes down. */
+/** How long after the start of a task a node with the fault `crasher` goes down. */
 const CRASH_AFTER: Milliseconds = 40
 export const FUEL = 1_000_000n as Fuel
 const MODULE = digestOf(utf8('module'))
@@ -59,13 +59,13 @@ export interface RunningTask {
 export interface Owner {
   readonly id: NodeId
   readonly fault: FaultKind | null
-  /** Null unless long tasks are simulated. */
+  /** The runner of long tasks; null unless they are simulated. */
   readonly longRunner: LongTaskRunner | null
   now(): Timestamp
   readonly admitted: Admitted
   /** The live consent, or null if there is none. */
   openConsent(): { readonly token: string; readonly expires: Timestamp } | null
-  /** The error code with which the cited consent refuses work, or null if it allows it. */
+  /** Returns the error code with which this consent refuses work, or null if it allows work. */
   refusal(consent: string): string | null
   /** Reports that a task started or stopped. */
   runs(running: 0 | 1): void
@@ -161,7 +161,9 @@ export class SimulatedWorker {
     if (run !== null) this.#owner.longRunner?.interrupt(run.left || run.ends - this.#world.now, how)
   }
 
-  /** A long task reports at each stop, and continues unless it has reached its end. */
+  /**
+   * Whether the task is complete. If a long task has only reached a checkpoint, this reports it and schedules the rest.
+   */
   #isComplete(run: RunningTask, campaign: CampaignId): boolean {
     const { longRunner, fault } = this.#owner
     if (longRunner === null || !isComputing(fault)) return true

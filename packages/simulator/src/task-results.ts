@@ -5,13 +5,13 @@ import type { SeededRandom } from './random.ts'
 /** Median duration of a task on an honest machine. */
 const TASK: Milliseconds = 120_000
 const TASK_SPREAD = 0.4
-/** Inventing a result takes almost no time. A copier gives up on stealing one after a second. */
+/** Time that a liar takes to invent a result. A `copier` first spends a second trying to steal one. */
 const INVENTING: Milliseconds = 5
 const STEALING: Milliseconds = 1000
 
 const INVENTORS: ReadonlySet<FaultKind | null> = new Set(['liar', 'copier', 'colluder'])
 
-/** The correct result of a task is its index. */
+/** Returns the correct result of a simulated task, which is derived from its index. */
 export function correctResult(task: number): Digest {
   return `${task}` as Digest
 }

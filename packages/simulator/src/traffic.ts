@@ -3,7 +3,7 @@ import type { Message } from './world.ts'
 
 type Type = Exclude<Message['type'], 'hello' | 'closed' | 'campaign' | 'fetch' | 'chunk'>
 
-/** A signed manifest and a consent token, with the sizes that real agents send in `askee simulate`. */
+/** Placeholders for a signed manifest and a consent token, with the sizes that real agents send in `askee simulate`. */
 const MANIFEST = new Uint8Array(558)
 const TOKEN = 'x'.repeat(1647)
 const NODE = 'x'.repeat(52)

@@ -24,7 +24,7 @@ import {
   type World,
 } from './world.ts'
 
-/** As in `packages/consent`, a revocation is published after the work has been killed. */
+/** Delay before a revocation is published. As in `packages/consent`, the work is killed first. */
 const PUBLISH_DELAY: Milliseconds = 100
 /** Time from the end of a consent until the volunteer grants a new one. */
 const REGRANT_DELAY: Milliseconds = 1_800_000
@@ -43,7 +43,7 @@ const DAY: Milliseconds = 86_400_000
 /** As in `packages/network`, connections are pinged at this interval and closed after the timeout. */
 const PING_EVERY: Milliseconds = 20_000
 const PING_TIMEOUT: Milliseconds = 10_000
-/** Spread of the machines' speeds, and the share of shutdowns that are crashes. Both matter only to long tasks. */
+/** The spread of the machines' speeds. Like the share of crashes below, it matters only to long tasks. */
 const SPEED_SPREAD = 0.3
 const CRASHES = 0.25
 const IDLE = initialGovernor(null, START_TIME)
@@ -58,7 +58,7 @@ export interface VolunteerInit {
   /** UTC offset in hours; null for a machine without a daily cycle. */
   readonly zone: number | null
   readonly fault: FaultKind | null
-  /** The offset of its clock. */
+  /** How far the volunteer's clock is ahead. */
   readonly ahead: Milliseconds
 }
 
@@ -73,7 +73,7 @@ export class Volunteer implements Owner {
   #grants = 0
   #names = 1
   #governor = IDLE
-  /** Null until there is work. */
+  /** The worker, which is created when the first work arrives. */
   #work: SimulatedWorker | null = null
   #isOn = false
   /** Incremented whenever the machine is switched on or off, to invalidate earlier timers. */
@@ -199,7 +199,7 @@ export class Volunteer implements Owner {
     else this.#schedule(offlineDuration(random, 0, zone), EVENT_KINDS.switched)
   }
 
-  /** @param how `sleep` keeps the work in memory; `stop` and `crash` lose it */
+  /** Takes the machine offline. `sleep` keeps its work in memory; `stop` and `crash` lose it. */
   #goDown(how: 'sleep' | 'stop' | 'crash'): void {
     const { now, random } = this.#world
     this.#isOn = false
@@ -231,7 +231,7 @@ export class Volunteer implements Owner {
     this.#check()
   }
 
-  /** Drops its identity with all its work, and joins again as a newcomer. */
+  /** Discards the node's identity and work, and joins again with a new identity. */
   #rename(): void {
     this.id = `n${this.#init.nodeIndex}.${this.#names++}` as NodeId
     this.#work = null
@@ -289,7 +289,7 @@ export class Volunteer implements Owner {
     for (const effect of effects) if (effect.type === 'admit') this.#work?.admit(effect.work)
   }
 
-  /** The owner starts or stops using the machine. */
+  /** Switches the owner between using the machine and being away. */
   #toggleOwnerActivity(): void {
     const { random } = this.#world
     const isHere = this.admitted === 'frozen'

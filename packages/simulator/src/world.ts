@@ -6,7 +6,7 @@ import type { SeededRandom } from './random.ts'
 /** The index of a node. A requester's index follows those of its volunteers. */
 export type NodeIndex = number
 
-/** The index of a volunteer, whose id is `n` and that index, with a suffix once it has changed its name. */
+/** Extracts a volunteer's index from its id, which is `n`, the index, and a suffix after a change of identity. */
 export function indexOf(node: NodeId): NodeIndex {
   return Number.parseInt(node.slice(1), 10)
 }
@@ -58,7 +58,7 @@ export type Message =
       readonly campaign: CampaignId
       readonly lease: LeaseId
       readonly reached: ReportedCheckpoint
-      /** Whether there is a checkpoint at that point. */
+      /** Whether the worker saved a checkpoint at the reported progress. */
       readonly isSaved: boolean
     }
   /** The request for the last chunk of a checkpoint, and its answer. */
@@ -89,7 +89,7 @@ export interface Envelope {
   readonly from: NodeIndex
   readonly to: NodeIndex
   readonly message: Message
-  /** When it was first sent. */
+  /** When the message was first sent. */
   readonly since: Milliseconds
   /** The request that this message responds to. Its sender is notified if the response is lost. */
   readonly request?: Envelope
@@ -112,7 +112,7 @@ export interface World {
   exposed(node: NodeId): void
   /** Sends a request. If no response can arrive, the request is returned to its sender. */
   send(from: NodeIndex, to: NodeIndex, message: Message, since?: Milliseconds): void
-  /** Responds to a request. Null is a bare acknowledgement. */
+  /** Responds to a request. A null message sends only an acknowledgement. */
   answer(request: Envelope, message: Message | null): void
   schedule(after: Milliseconds, event: EventKind, nodeIndex: NodeIndex, detail?: unknown): void
 }

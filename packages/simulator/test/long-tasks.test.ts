@@ -19,18 +19,15 @@ function simulate(f: number, longTasks: LongTasksInit) {
 }
 
 describe('long tasks in a virtual mesh with churn', () => {
-  it.for([0, 1])(
-    'SIM-2 WSM-5 finishes 8-hour tasks with f = %i and loses less than 10 % of the donated time',
-    (f) => {
-      const { tasks, accepted, honestAccused, donated } = simulate(f, {
-        cpuTime: 8 * HOUR,
-        checkpoints: 'on',
-      })
-      expect({ tasks, accepted, honestAccused }).toEqual({ tasks: 6, accepted: 6, honestAccused: 0 })
-      expect(donated?.hours).toBeGreaterThan(6 * 4 * (f + 1))
-      expect(donated?.lostPercent).toBeLessThan(10)
-    },
-  )
+  it.for([0, 1])('SIM-2 WSM-5 loses less than 10 % of the donated time on 8-hour tasks with f = %i', (f) => {
+    const { tasks, accepted, honestAccused, donated } = simulate(f, {
+      cpuTime: 8 * HOUR,
+      checkpoints: 'on',
+    })
+    expect({ tasks, accepted, honestAccused }).toEqual({ tasks: 6, accepted: 6, honestAccused: 0 })
+    expect(donated?.hours).toBeGreaterThan(6 * 4 * (f + 1))
+    expect(donated?.lostPercent).toBeLessThan(10)
+  })
 
   it('SIM-2 loses over 20 % of the time without checkpoints, even with 2-hour tasks', () => {
     expect(simulate(0, { cpuTime: 2 * HOUR, checkpoints: 'off' }).donated?.lostPercent).toBeGreaterThan(20)

@@ -5,7 +5,7 @@ import { type MeshInit, type MeshReport, simulateMesh } from '../src/index.ts'
 import { InvariantChecker } from '../src/invariant-checker.ts'
 
 const MINUTE = 60_000
-/** Three requesters, one of which is killed at random. */
+/** A mesh with three requesters, one of which is killed at random. */
 const MESH: MeshInit = {
   nodes: 60,
   faulty: 12,
@@ -24,7 +24,7 @@ describe('a virtual mesh', () => {
     return report
   }
 
-  it('SIM-2 accepts no wrong result and decides every task once faults stop, for several seeds', () => {
+  it('SIM-2 decides every task correctly once fault injection stops', () => {
     for (let seed = 1; seed <= cases(5, 12); seed++) {
       const { tasks, accepted, wrongAccepted, honestAccused, liars, liarsFound } = of(seed)
       expect({ seed, accepted, wrongAccepted, honestAccused }).toEqual({
@@ -38,7 +38,7 @@ describe('a virtual mesh', () => {
     }
   })
 
-  it('SIM-2 gives the same run for the same seed, and a different run for another', () => {
+  it('SIM-2 gives a run that is determined by the seed', () => {
     expect(simulateMesh({ ...MESH, seed: 1 })).toEqual(of(1))
     expect(of(2).eventLogHash).not.toBe(of(1).eventLogHash)
   })
@@ -60,7 +60,7 @@ describe('a virtual mesh', () => {
     expect(report).toMatchObject({ accepted: report.tasks, tasks: 200 })
   })
 
-  it('CMP-12 TRU-5 accepts no wrong result and accuses no honest node when half of the nodes collude', () => {
+  it('CMP-12 TRU-5 tolerates collusion by half of the nodes without wrong results or false accusations', () => {
     const report = simulateMesh({
       ...MESH,
       nodes: 20,

@@ -3,7 +3,7 @@ import type * as Consent from '@askee/consent/machine'
 import { describe, expect, it, vi } from 'vitest'
 import { type MeshInit, simulateMesh } from '../src/index.ts'
 
-/** The product rule that the current test breaks. */
+/** Names the bug that the current test injects into the product. */
 const broken = vi.hoisted(() => ({ rule: '' }))
 
 vi.mock('@askee/compute/machines', async (original) => {

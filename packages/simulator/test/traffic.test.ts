@@ -13,7 +13,7 @@ describe('traffic of a virtual mesh', () => {
     expect(messageBytes({ type: 'heartbeat', campaign: campaign as never, leases })).toBe(byteLength)
   })
 
-  it('SIM-2 averages traffic over nodes and tasks, and counts none for connecting', () => {
+  it('SIM-2 averages the message traffic over nodes and tasks', () => {
     expect(messageBytes({ type: 'hello' })).toBe(0)
     expect(trafficOf({ messages: 40, bytes: 8000 }, 4, 2)).toEqual({
       messages: 10,

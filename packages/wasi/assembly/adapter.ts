@@ -1,6 +1,6 @@
 /**
- * Implements WASI preview 1 on the task interface. `linkLibrary` links this into a program before the module is signed, so
- * nodes run it like any other task. It must have no static data: no strings, arrays or objects. The linker
+ * Implements WASI preview 1 on the task interface. `linkLibrary` links this adapter into a program before the module is
+ * signed, so nodes run it like any other task. It must have no static data: no strings, arrays or objects. The linker
  * drops the start function, so a variable's initial value must be a literal.
  */
 import { inputRead, inputSize, programStart } from './abi'
@@ -38,14 +38,14 @@ export {
 } from './paths'
 export { random_get } from './random'
 
-/** Not 0 once the program has called `proc_exit`. */
+/** Nonzero once the program has called `proc_exit`. */
 export let ended: i32 = 0
 let exitCode: i32 = 0
 
-/** How many bytes of a plain task's input seed its random numbers. */
+/** How many bytes of the input seed the random numbers in plain mode. */
 const SEED_SAMPLE_BYTES: u32 = 4096
 
-/** Fields of the header of a described input, which src/input.ts writes. */
+/** Field offsets in the input header that `encodeProgramInput` (src/input.ts) writes. */
 const HEADER_LENGTH: u32 = 0
 const SEED: u32 = 4
 const ARGUMENTS: u32 = 12
@@ -55,10 +55,10 @@ const ENTRIES: u32 = 44
 const FIRST_ENTRY: u32 = 48
 const ENTRY_BYTES: u32 = 24
 
-/** The header's copy in the adapter's memory. */
+/** Offset of the input header's copy in the adapter's memory. */
 let header: u32 = 0
 
-/** The task's input is standard input, and its output is standard output. */
+/** Runs the program with the task's input as its stdin, and its stdout as the task's output. */
 export function run_plain(): void {
   initMemory()
   initOutput(true)
@@ -77,7 +77,7 @@ export function run_plain(): void {
   start()
 }
 
-/** The task's input describes arguments, environment, standard input and files. */
+/** Runs the program with the arguments, environment, stdin and files that are encoded in the task's input. */
 export function run_described(): void {
   initMemory()
   initOutput(false)
@@ -102,8 +102,8 @@ function start(): void {
 }
 
 /**
- * Adds the files of the input. Their directories merge with those of the image, and their names take precedence.
- * An entry refers to its directory by its number, counted from 1; the root is 0.
+ * Adds the input's files to the file system. Their directories merge with those of the image, and their names take
+ * precedence. Each input entry refers to its directory by a 1-based index; the root is 0.
  */
 function addInputFiles(): void {
   const count = headerField(ENTRIES)
@@ -164,7 +164,9 @@ function listSizes(which: u32, count: u32, bytes: u32): i32 {
   return OK
 }
 
-/** The strings are consecutive, each with a final NUL. */
+/**
+ * Copies the arguments or the environment to the program: consecutive NUL-terminated strings, and a pointer to each.
+ */
 function list(which: u32, pointers: u32, texts: u32): i32 {
   const count = headerField(which)
   memory.copy(texts, base + header + headerField(which + 4), headerField(which + 8))

@@ -5,7 +5,7 @@ import { INVAL, OK } from './errno'
  * `TICK`. Sleeping returns at once and advances it too.
  */
 export let now: u64 = 946_684_800_000_000_000
-/** The time of the files that come with the task. */
+/** The timestamp of the files that come with the task. */
 export const START_TIME: u64 = 946_684_800_000_000_000
 const TICK: u64 = 1000
 
@@ -24,7 +24,7 @@ export function clock_res_get(_clock: i32, result: u32): i32 {
   return OK
 }
 
-/** Files are always ready. If only clocks are polled, the earliest one ends the wait. */
+/** WASI `poll_oneoff`. Files are always ready. If only clocks are polled, time jumps to the earliest timeout. */
 export function poll_oneoff(subscriptions: u32, events: u32, count: u32, result: u32): i32 {
   if (count == 0) return INVAL
   // Relative timeouts count from the start of the call.
@@ -48,7 +48,7 @@ export function poll_oneoff(subscriptions: u32, events: u32, count: u32, result:
   return OK
 }
 
-/** When a subscription is due; 0 for a file. */
+/** Returns the time at which a poll subscription is ready; 0 for a file, which always is. */
 function dueTime(subscription: u32, begin: u64): u64 {
   if (load<u8>(subscription + 8) != CLOCK) return 0
   const timeout = load<u64>(subscription + 24)

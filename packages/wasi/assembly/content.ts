@@ -1,32 +1,32 @@
 /**
- * The bytes of files in memory. The first block doubles until it has 64 KiB; a table lists the further blocks of that
- * size. A large file is therefore never copied as it grows, and takes little more memory than its size.
+ * Stores the content of in-memory files. The first block doubles until it has 64 KiB; a table lists further blocks of
+ * that size. A large file is therefore never copied as it grows, and takes little more memory than its size.
  */
 import { allocateBlock, base, blockSize, freeBlock, get, set } from './memory'
 
 const BLOCK_BYTES: u32 = 65_536
 
-/** Fields at the start of a node. */
+/** Field offsets at the start of a file's inode: its first block, and the table of further blocks. */
 const FIRST: u32 = 0
 const TABLE: u32 = 4
-/** Total size of the blocks. */
+/** Offset of the field with the total size of the file's blocks. */
 const CAPACITY: u32 = 8
-/** Leaves room for the fields of a directory, which use the same bytes. */
+/** Bytes reserved at the start of an inode, for either the fields above or those of a directory. */
 export const CONTENT_BYTES: u32 = 24
 
-/** The address of a byte of the file. The bytes up to the next multiple of `BLOCK_BYTES` follow it. */
+/** Returns the memory address of a byte of the file. Bytes are contiguous up to the next multiple of `BLOCK_BYTES`. */
 export function addressOf(node: u32, position: u32): u32 {
   const index = position / BLOCK_BYTES
   const block = index == 0 ? get(node, FIRST) : get(get(node, TABLE), (index - 1) * 4)
   return base + block + (position % BLOCK_BYTES)
 }
 
-/** How many of the bytes from `position` to `end` lie in one block. */
+/** Returns how many bytes from `position` on are contiguous in memory, up to `end`. */
 export function runLength(position: u32, end: u32): u32 {
   return min(end - position, BLOCK_BYTES - (position % BLOCK_BYTES))
 }
 
-/** Makes the capacity at least `bytes`. Returns false if memory is exhausted. */
+/** Grows a file's capacity to at least `bytes`. Returns false if memory is exhausted. */
 export function reserve(node: u32, bytes: u64): bool {
   if (bytes > u32.MAX_VALUE - BLOCK_BYTES) return false
   let capacity = get(node, CAPACITY)
@@ -51,7 +51,7 @@ export function reserve(node: u32, bytes: u64): bool {
   return true
 }
 
-/** Replaces the block in a field of the node with a larger copy. */
+/** Replaces the block that a field of the inode points to with a larger copy. Returns false if memory is exhausted. */
 function enlarge(node: u32, field: u32, bytes: u32, largerBytes: u32): bool {
   const block = allocateBlock(largerBytes)
   if (block == 0) return false

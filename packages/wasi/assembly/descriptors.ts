@@ -3,10 +3,10 @@ import { BADF, MFILE, NOSPC, NOTCAPABLE, NOTSOCK, OK } from './errno'
 import { allocateBlock, allocateOrTrap, freeBlock, get, get64, set, set64 } from './memory'
 import { DIRECTORY, release, retain, STREAM, typeOf } from './nodes'
 
-/** The usual limit on Linux. */
+/** Maximum number of open descriptors, the same as the default limit on Linux. */
 const MAX_DESCRIPTORS: u32 = 1024
 
-/** Fields of an open file. */
+/** Field offsets in the record of an open file. */
 const NODE: u32 = 0
 export const OPEN_FLAGS: u32 = 4
 export const POSITION: u32 = 8
@@ -15,15 +15,15 @@ const INHERITED_RIGHTS: u32 = 24
 const REFERENCES: u32 = 32
 const OPEN_FILE_BYTES: u32 = 40
 
-/** The rights that are enforced. The others are only reported. */
+/** The WASI rights that the adapter enforces. All other rights are only reported. */
 export const RIGHT_READ: u64 = 1 << 1
 export const RIGHT_WRITE: u64 = 1 << 6
 export const RIGHT_TRUNCATE: u64 = 1 << 19
 
 export const ALL_RIGHTS: u64 = (1 << 30) - 1
-/** Libraries recognize a stream by the lack of these. */
+/** The rights `fd_seek` and `fd_tell`. Libraries treat a descriptor without them as a stream. */
 const RIGHTS_TO_SEEK: u64 = (1 << 2) | (1 << 5)
-/** Allocate and set the size. */
+/** The rights `fd_allocate` and `fd_filestat_set_size`. */
 const RIGHTS_TO_RESIZE: u64 = (1 << 8) | (1 << 22)
 const DIRECTORY_RIGHTS: u64 = ALL_RIGHTS & ~(RIGHT_READ | RIGHT_WRITE | RIGHTS_TO_SEEK | RIGHTS_TO_RESIZE)
 
@@ -33,12 +33,12 @@ export function initDescriptors(): void {
   table = allocateOrTrap(MAX_DESCRIPTORS * 4)
 }
 
-/** The open file of a descriptor, or 0. */
+/** Returns a descriptor's open file, or 0 if the descriptor is not open. */
 export function fileOf(fd: i32): u32 {
   return <u32>fd < MAX_DESCRIPTORS ? get(table, fd * 4) : 0
 }
 
-/** The node of a descriptor, or 0. */
+/** Returns a descriptor's inode, or 0 if the descriptor is not open. */
 export function nodeOf(fd: i32): u32 {
   return fileOf(fd) == 0 ? 0 : get(fileOf(fd), NODE)
 }
@@ -47,13 +47,13 @@ export function hasRight(fd: i32, right: u64): bool {
   return fileOf(fd) != 0 && (get64(fileOf(fd), RIGHTS) & right) != 0
 }
 
-/** The lowest free descriptor, or -1. */
+/** Returns the lowest unused descriptor, or -1 if all are in use. */
 export function freeDescriptor(): i32 {
   for (let fd = 0; fd < <i32>MAX_DESCRIPTORS; fd++) if (fileOf(fd) == 0) return fd
   return -1
 }
 
-/** Opens a node as the free descriptor `fd`. */
+/** Opens an inode as the unused descriptor `fd`. */
 export function open(fd: i32, node: u32, flags: u32, rights: u64): i32 {
   const file = node == 0 ? 0 : allocateBlock(OPEN_FILE_BYTES)
   if (file == 0) return NOSPC
@@ -138,7 +138,7 @@ export function fd_advise(fd: i32, _offset: u64, _length: u64, _advice: i32): i3
   return fd_sync(fd)
 }
 
-/** Tasks have no network, so no descriptor is a socket. */
+/** Fails like all socket calls, because tasks have no network and so no descriptor is a socket. */
 export function sock_shutdown(fd: i32, _how: i32): i32 {
   return fileOf(fd) == 0 ? BADF : NOTSOCK
 }

@@ -1,6 +1,6 @@
 /**
- * Directory entries. One hash table finds them by directory and name, and each directory links its own in creation order.
- * The functions here take the name from the name buffer.
+ * Directory entries. One hash table indexes them by directory and name, and each directory keeps a linked list of its
+ * entries in creation order. Functions take the file name from `nameBuffer`, which `setName` fills.
  */
 import { findInImage, loadFromImage } from './image'
 import { allocateBlock, allocateOrTrap, base, freeBlock, get, set } from './memory'
@@ -8,39 +8,39 @@ import { addLinks, DIRECTORY, IN_IMAGE, release, retain, sourceOf, typeOf } from
 
 export const MAX_NAME_BYTES: u32 = 1024
 
-/** Fields at the start of a directory's node. */
+/** Field offsets at the start of a directory's inode. */
 const FIRST: u32 = 0
 const LAST: u32 = 4
-/** The entry at which the last listing began, so that the next one need not search from the first. */
+/** Offset of the field that caches where the last listing began, so that the next need not search from the start. */
 const CURSOR: u32 = 8
-/** The directory's own entry; 0 for the root and for a removed directory. */
+/** Offset of the field with the directory's entry in its parent, which is 0 for the root and after removal. */
 const OWN_ENTRY: u32 = 12
 const LAST_COOKIE: u32 = 16
-/** Whether all of the directory's children in the image have entries. */
+/** Offset of the flag that is set once all of the directory's children were loaded from the image. */
 const IS_LOADED: u32 = 20
 
-/** Fields of an entry. */
+/** Field offsets in a directory entry. */
 const NEXT_IN_BUCKET: u32 = 0
 const HASH: u32 = 4
 export const PARENT: u32 = 8
 export const NODE: u32 = 12
 const PREVIOUS: u32 = 16
 export const NEXT: u32 = 20
-/** Position in listings. It does not change when other entries are removed. */
+/** Offset of the entry's `fd_readdir` cookie, which does not change when other entries are removed. */
 export const COOKIE: u32 = 24
 export const FLAGS: u32 = 28
 export const NAME_LENGTH: u32 = 32
 export const NAME: u32 = 36
 
-/** The entry is left out of listings and of the task's output. */
+/** Flag for an entry that is left out of listings and of the task's output. */
 export const HIDDEN: u32 = 1
-/** The entry came with the task, and cannot be removed or renamed. */
+/** Flag for an entry that came with the task, and cannot be removed or renamed. */
 export const FIXED: u32 = 2
-/** Cookies 0 and 1 are `.` and `..`. */
+/** The cookie of a directory's first entry. Cookies 0 and 1 belong to `.` and `..`. */
 const FIRST_COOKIE: u32 = 2
 
 export let root: u32 = 0
-/** The name buffer. */
+/** Holds the file name that the next lookup or insertion uses. */
 export let name: u32 = 0
 export let nameLength: u32 = 0
 
@@ -63,7 +63,7 @@ export function setName(address: u32, length: u32): void {
   nameLength = length
 }
 
-/** FNV-1a of the name, seeded with the directory. */
+/** Hashes the name in `nameBuffer` with FNV-1a, seeded with the directory. */
 function hashOfName(directory: u32): u32 {
   let hash = directory
   for (let at: u32 = 0; at < nameLength; at++) hash = (hash ^ load<u8>(base + name + at)) * 0x0100_0193
@@ -74,7 +74,7 @@ function bucketOf(hash: u32): u32 {
   return buckets + (hash & (bucketCount - 1)) * 4
 }
 
-/** The entry with the name, or 0, without consulting the image. */
+/** Looks up the name in `nameBuffer` without reading the image. Returns the entry, or 0 if there is none. */
 export function findLoaded(directory: u32): u32 {
   let entry = get(bucketOf(hashOfName(directory)), 0)
   for (; entry != 0; entry = get(entry, NEXT_IN_BUCKET)) {
@@ -84,7 +84,7 @@ export function findLoaded(directory: u32): u32 {
   return entry
 }
 
-/** The entry with the name, or 0. */
+/** Looks up the name in `nameBuffer` in a directory. Returns the entry, or 0 if there is none. */
 export function find(directory: u32): u32 {
   const entry = findLoaded(directory)
   return entry == 0 && hasUnloadedEntries(directory) ? findInImage(directory) : entry
@@ -94,7 +94,7 @@ function hasUnloadedEntries(directory: u32): bool {
   return sourceOf(directory) == IN_IMAGE && get(directory, IS_LOADED) == 0
 }
 
-/** Links a node under the name. Returns the entry, or 0 if memory is exhausted. */
+/** Adds an inode to a directory under the name in `nameBuffer`. Returns the entry, or 0 if memory is exhausted. */
 export function addEntry(directory: u32, node: u32, flags: u32): u32 {
   const entry = allocateBlock(NAME + nameLength)
   if (entry == 0) return 0
@@ -123,7 +123,7 @@ export function addEntry(directory: u32, node: u32, flags: u32): u32 {
   return entry
 }
 
-/** Like `addEntry` for what comes with the task, but traps if memory is exhausted. */
+/** Adds an entry that the program cannot remove or rename. Traps if memory is exhausted. */
 export function addFixedEntry(directory: u32, node: u32, flags: u32): u32 {
   const entry = node == 0 ? 0 : addEntry(directory, node, flags | FIXED)
   if (entry == 0) unreachable()
@@ -136,7 +136,7 @@ function insertIntoBucket(entry: u32): void {
   set(bucket, 0, entry)
 }
 
-/** Keeps the old table if memory is exhausted. */
+/** Doubles the hash table. If memory is exhausted, the old table stays in use. */
 function doubleBuckets(): void {
   const old = buckets
   const oldBytes = bucketCount * 4
@@ -179,9 +179,9 @@ export function removeEntry(entry: u32): void {
   freeBlock(entry, NAME + get(entry, NAME_LENGTH))
 }
 
-/** Removes an entry that may have children, such as the hidden /tmp, so that a file can have its name. */
+/** Removes an entry that may have children, such as the hidden /tmp, so that a new file can take its name. */
 export function displace(entry: u32): void {
-  // Its children still refer to it.
+  // Keep the inode, because its children still refer to it.
   retain(get(entry, NODE))
   removeEntry(entry)
 }
@@ -198,17 +198,17 @@ export function ownEntry(directory: u32): u32 {
   return get(directory, OWN_ENTRY)
 }
 
-/** The root and removed directories are their own parents. */
+/** Returns a directory's parent. The root and removed directories are their own parents. */
 export function parentOf(directory: u32): u32 {
   return ownEntry(directory) == 0 ? directory : get(ownEntry(directory), PARENT)
 }
 
-/** The first entry, without consulting the image. */
+/** Returns a directory's first entry, without loading any from the image. */
 export function firstEntry(directory: u32): u32 {
   return get(directory, FIRST)
 }
 
-/** The first entry whose cookie is at least `cookie`, or 0. */
+/** Returns a directory's first entry whose cookie is at least `cookie`, or 0 if there is none. */
 export function seekEntry(directory: u32, cookie: u64): u32 {
   if (hasUnloadedEntries(directory)) {
     loadFromImage(directory)

@@ -19,14 +19,14 @@ import {
 import { writeStream } from './output'
 import { DOT, SLASH } from './resolve'
 
-/** The only preopened directory. */
+/** The descriptor of the root, which is the only preopened directory. */
 export const ROOT_DESCRIPTOR: i32 = 3
 const FLAG_APPEND: u32 = 1
 const SEEK_SET: i32 = 0
 const SEEK_CURRENT: i32 = 1
 const SEEK_END: i32 = 2
 
-/** The error for a descriptor that has no position, or OK. */
+/** Returns OK if the descriptor is seekable, and otherwise the WASI error number. */
 function checkSeekable(fd: i32): i32 {
   const node = nodeOf(fd)
   if (node == 0) return BADF
@@ -141,7 +141,7 @@ export function fd_prestat_dir_name(fd: i32, path: u32, length: u32): i32 {
 
 const DIRENT_BYTES: u32 = 24
 
-/** Lists `.`, `..` and then the entries, from `cookie` on. The last one is cut off where the buffer ends. */
+/** Lists `.`, `..` and a directory's entries, starting at `cookie`. The last record is truncated to fit the buffer. */
 export function fd_readdir(fd: i32, buffer: u32, length: u32, cookie: u64, result: u32): i32 {
   const directory = nodeOf(fd)
   if (directory == 0) return BADF
@@ -157,7 +157,7 @@ export function fd_readdir(fd: i32, buffer: u32, length: u32, cookie: u64, resul
   return OK
 }
 
-/** Writes byte by byte, because the record may be cut off anywhere. Returns its end. `.` and `..` have no entry. */
+/** Writes one WASI `dirent`, truncated at `end`, and returns the address after it. `entry` is 0 for `.` and `..`. */
 function writeDirent(start: u32, end: u32, node: u32, cookie: u32, entry: u32): u32 {
   const nameLength = entry == 0 ? cookie + 1 : get(entry, NAME_LENGTH)
   const bytes = min(DIRENT_BYTES + nameLength, end - start)

@@ -1,5 +1,5 @@
 /**
- * Reads the image of a campaign's shared files; src/image.ts describes its format. A file gets a node and a directory
+ * Reads the image of a campaign's shared files; src/image.ts describes its format. A file gets an inode and a directory
  * entry only when the program looks it up or lists its directory.
  */
 import { sharedRead } from './abi'
@@ -7,15 +7,15 @@ import { addFixedEntry, findLoaded, HIDDEN, MAX_NAME_BYTES, name, nameLength, se
 import { allocateOrTrap, base, get, get64 } from './memory'
 import { createNode, DIRECTORY, FILE, IN_IMAGE, IN_INPUT, START, sizeOf } from './nodes'
 
-/** Set by the build. Without it the compiler drops the import `shared_read`, which older nodes refuse. */
+/** Whether this build supports shared files. If not, it omits the import `shared_read`, which older nodes reject. */
 // @ts-expect-error: defined by scripts/compile.ts
 const HAS_IMAGE: bool = SHARED != 0
 
-/** "AskeeIm1" */
+/** The first eight bytes of an image: "AskeeIm1" as a little-endian number. */
 const MAGIC: u64 = 0x316d_4965_656b_7341
 const FIRST_RECORD: u64 = 8
 
-/** Fields of a record of the index. */
+/** Field offsets in a record of the image's index. */
 const RECORD_NAME: u32 = 0
 const RECORD_NAME_LENGTH: u32 = 4
 const RECORD_TYPE: u32 = 6
@@ -24,16 +24,16 @@ const RECORD_START: u32 = 8
 const RECORD_SIZE: u32 = 16
 const RECORD_BYTES: u32 = 24
 
-/** The record that was read last, followed by its name. */
+/** Buffer for the index record that was read last, followed by its file name. */
 let record: u32 = 0
 let recordNameLength: u32 = 0
 
-/** Traps if the image is shorter than its index claims. */
+/** Copies bytes of the image to `address`. Traps if the image is too short. */
 export function readImage(address: u32, offset: u64, length: u32): void {
   if (!HAS_IMAGE || <u32>sharedRead(address, offset, length) != length) unreachable()
 }
 
-/** Creates the root directory: that of the image, or an empty one if there is no image. */
+/** Creates the root directory's inode from the image, or an empty root if there is no image. */
 export function createRoot(): u32 {
   if (HAS_IMAGE) {
     record = allocateOrTrap(RECORD_BYTES + MAX_NAME_BYTES)
@@ -62,7 +62,9 @@ function addRecord(directory: u32): u32 {
   return addFixedEntry(directory, nodeOfRecord(), load<u8>(base + record + RECORD_HIDDEN) != 0 ? HIDDEN : 0)
 }
 
-/** Searches a directory of the image for the name in the name buffer. Returns its new entry, or 0. */
+/**
+ * Searches a directory of the image for the name in `nameBuffer`. Returns a new entry, or 0 if there is no such file.
+ */
 export function findInImage(directory: u32): u32 {
   let low = get64(directory, START)
   let high = low + sizeOf(directory)
@@ -78,7 +80,7 @@ export function findInImage(directory: u32): u32 {
   return 0
 }
 
-/** Adds the entries that a directory of the image still lacks. */
+/** Creates entries for all of a directory's children in the image that have none yet. */
 export function loadFromImage(directory: u32): void {
   for (let index: u64 = 0; index < sizeOf(directory); index++) {
     readRecord(get64(directory, START) + index)

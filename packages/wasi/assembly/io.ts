@@ -1,4 +1,4 @@
-/** Reads, writes and resizes nodes. */
+/** Reads, writes and resizes the content of inodes. */
 import { inputRead } from './abi'
 import { addressOf, freeContent, reserve, runLength } from './content'
 import { NOSPC, OK } from './errno'
@@ -19,7 +19,7 @@ import {
 } from './nodes'
 import { random_get } from './random'
 
-/** Copies up to `length` bytes to `address`, and returns their number. */
+/** Copies up to `length` bytes of a file or device to `address`, and returns how many were copied. */
 export function readNode(node: u32, position: u64, address: u32, length: u32): u32 {
   const source = sourceOf(node)
   if (typeOf(node) == DEVICE) {

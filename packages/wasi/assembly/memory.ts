@@ -1,14 +1,14 @@
 /**
- * The program and the adapter share one memory: first the program's pages, then a gap of zeros, then the adapter's pages
- * from `base` on. The program sees only its own. When it outgrows the gap, the adapter's pages move up, so the adapter
- * refers to its data by offsets from `base`. Offset 0 means none.
+ * The program and the adapter share one memory: the program's pages, a gap of zeros, then the adapter's pages from
+ * `heapBase` on. The program sees only its own pages. When it outgrows the gap, the adapter's pages move up, so the
+ * adapter refers to its data by offsets from `heapBase`. Offset 0 is the null pointer.
  */
 const PAGE: u32 = 65_536
-/** The heads of the free lists, one for each power of two, come first. */
+/** Size of the free list heads at the start of the adapter's heap, one for each power of two. */
 const FREE_LIST_BYTES: u32 = 32 * 4
-/** A move leaves a gap of the adapter's size divided by this, which keeps the total cost of moves linear. */
+/** When the adapter's pages move, the new gap is at least their size divided by this, so total copying stays linear. */
 const GAP_DIVISOR: u32 = 8
-/** V8 collects garbage at every memory.grow, so the memory grows by at least its size divided by this. */
+/** Memory grows by at least its size divided by this, because V8 collects garbage at every memory.grow. */
 const GROWTH_DIVISOR: u32 = 16
 
 export let base: u32 = 0
@@ -16,20 +16,20 @@ let pages: u32 = 0
 let gapPages: u32 = 0
 let used: u32 = 0
 
-/** The module's declared maximum. The linker replaces it; `let` keeps the compiler from folding it. */
+/** The module's declared maximum memory. The linker sets it; `let` keeps the compiler from inlining the 0. */
 // biome-ignore lint/style/useConst: see above
 export let max_pages: u32 = 0
 
 /**
- * Grows the memory, or returns false if that would exceed the declared maximum. If less is refused, the node has a lower
- * limit than the campaign. The task then traps with integer-overflow, so that the failed allocation cannot become a result.
+ * Grows the memory by `more` pages, or returns false if that would exceed the declared maximum. If the node refuses a
+ * size within the maximum, the task traps with integer-overflow, so that the node's lower limit cannot affect a result.
  */
 function grow(more: u32): bool {
   if (memory.grow(more) >= 0) return true
   return <u64>memory.size() + <u64>more > <u64>max_pages ? false : i32.div_s(i32.MIN_VALUE, -1) >= 0
 }
 
-/** Must be called before any allocation. */
+/** Sets up the adapter's heap. It must be called before any allocation. */
 export function initMemory(): void {
   base = memory.size() * PAGE
   used = FREE_LIST_BYTES
@@ -58,12 +58,12 @@ export function allocateOrTrap(bytes: u32): u32 {
   return offset
 }
 
-/** The exponent of the smallest block that holds `bytes`. */
+/** Returns log2 of the smallest block size that holds `bytes`. */
 function sizeClass(bytes: u32): u32 {
   return 32 - clz(max<u32>(bytes, 8) - 1)
 }
 
-/** The real size of a block that was allocated for `bytes`. */
+/** Returns the size of the block that is allocated for a request of `bytes`. */
 export function blockSize(bytes: u32): u32 {
   return 1 << sizeClass(bytes)
 }
@@ -125,11 +125,13 @@ export function memory_grow(more: u32): i32 {
   return before
 }
 
-/** Size of the stack that replaces a smaller one (src/adapter.ts). */
+/** Size of the stack that src/adapter.ts gives to a program whose own stack is smaller. */
 const STACK_PAGES: i32 = 128
 let hasGrown: bool = false
 
-/** For a program whose stack was moved above its initial memory: hides the stack, so that it does not become heap. */
+/**
+ * Replaces memory.size in a program whose stack was moved. It hides the stack, so that malloc does not use it as heap.
+ */
 export function memory_size_below_stack(): i32 {
   return memory_size() - (hasGrown ? 0 : STACK_PAGES)
 }

@@ -1,17 +1,17 @@
-/** Inodes: files, directories, symbolic links, devices and streams. Their names are in directory.ts. */
+/** Inodes for files, directories, symbolic links, devices and streams. directory.ts maps names to them. */
 import { now, START_TIME } from './clock'
 import { CONTENT_BYTES, freeContent } from './content'
 import { INVAL, OK } from './errno'
 import { allocateBlock, base, freeBlock, get, get64, set, set64 } from './memory'
 
-/** File types, as WASI numbers them. */
+/** The WASI file type numbers. */
 export const STREAM: u32 = 0
 export const DEVICE: u32 = 2
 export const DIRECTORY: u32 = 3
 export const FILE: u32 = 4
 export const SYMLINK: u32 = 7
 
-/** Where a node's bytes come from. Only those in memory can be changed. */
+/** The possible sources of an inode's content. Only content in memory can be modified. */
 export const IN_MEMORY: u32 = 0
 export const IN_INPUT: u32 = 1
 export const IN_IMAGE: u32 = 2
@@ -21,16 +21,16 @@ export const RANDOM_DEVICE: u32 = 5
 export const STDOUT: u32 = 6
 export const STDERR: u32 = 7
 
-/** Fields of a node. It begins with the fields of content.ts, or for a directory those of directory.ts. */
+/** Field offsets in an inode. The fields of content.ts, or of directory.ts for a directory, come before these. */
 const TYPE: u32 = CONTENT_BYTES
 const SOURCE: u32 = TYPE + 4
 const LINKS: u32 = TYPE + 8
-/** Directory entries and open files that refer to the node. */
+/** Offset of the reference count: the directory entries and open files that refer to the inode. */
 const REFERENCES: u32 = TYPE + 12
 const NUMBER: u32 = TYPE + 16
-/** For a directory of the image, SIZE and START are the count of its children and the number of the first. */
+/** Offset of the field with the file size, or with the number of children for a directory of the image. */
 export const SIZE: u32 = TYPE + 24
-/** Offset of a file's bytes in the input or the image. */
+/** Offset of the field that locates a file's bytes in the input or image, or a directory's first child in the index. */
 export const START: u32 = TYPE + 32
 const ACCESSED: u32 = TYPE + 40
 const MODIFIED: u32 = TYPE + 48
@@ -39,7 +39,7 @@ const NODE_BYTES: u32 = TYPE + 64
 
 let lastNumber: u64 = 0
 
-/** Creates a node without references. Returns 0 if memory is exhausted. */
+/** Creates an inode with a reference count of zero. Returns 0 if memory is exhausted. */
 export function createNode(type: u32, source: u32, start: u64 = 0, size: u64 = 0): u32 {
   const node = allocateBlock(NODE_BYTES)
   if (node == 0) return 0
@@ -74,7 +74,7 @@ export function retain(node: u32): void {
   set(node, REFERENCES, get(node, REFERENCES) + 1)
 }
 
-/** Drops a reference, and frees the node with its last one. */
+/** Decrements an inode's reference count, and frees the inode when the count reaches zero. */
 export function release(node: u32): void {
   set(node, REFERENCES, get(node, REFERENCES) - 1)
   if (get(node, REFERENCES) != 0) return

@@ -57,7 +57,9 @@ export function writeEnd(code: i32): void {
   writeNumber(code, 4)
 }
 
-/** A link to one of the program's files is written as a copy. */
+/**
+ * Writes the files below a directory to the output, recursively. A symbolic link to such a file is written as a copy.
+ */
 function writeFiles(directory: u32, prefixBytes: u32): void {
   for (let entry = firstEntry(directory); entry != 0; entry = get(entry, NEXT)) {
     if ((get(entry, FLAGS) & HIDDEN) != 0) continue

@@ -49,7 +49,7 @@ import {
 import { found, foundEntry, foundIn, needsDirectory, resolve, resolveExisting, SLASH } from './resolve'
 
 const FOLLOW_SYMLINK: i32 = 1
-/** An extension, for the `dup` of `askee cc`: with this lookup flag, `path_open` duplicates its descriptor. */
+/** A nonstandard lookup flag that makes `path_open` duplicate its descriptor. `askee cc` implements `dup` with it. */
 const DUPLICATE: i32 = 1 << 30
 
 const O_CREATE: i32 = 1
@@ -62,12 +62,12 @@ function follows(lookup: i32): bool {
   return (lookup & FOLLOW_SYMLINK) != 0
 }
 
-/** Whether the resolved name can be given to a new node. The names of hidden directories can. */
+/** Whether a new file may be created at the resolved path: nothing is there, or only a hidden directory. */
 function isVacant(): bool {
   return found == 0 || (isHiddenDirectory(foundEntry) && !needsDirectory)
 }
 
-/** Links a node under the resolved name, in place of what is there. On failure, a node without references is freed. */
+/** Links an inode at the resolved path, replacing any entry. On failure, the inode is freed if it has no references. */
 function link(node: u32): i32 {
   if (node == 0) return NOSPC
   retain(node)
@@ -144,7 +144,7 @@ export function path_filestat_set_times(
   return error == OK ? setTimes(found, accessed, modified, flags) : error
 }
 
-/** A program that creates `tmp` means a folder of its own, so that one becomes part of the output. */
+/** Creates a directory. If a hidden one such as `tmp` has that name, it becomes visible and part of the output. */
 export function path_create_directory(from: i32, path: u32, length: u32): i32 {
   const error = resolve(from, path, length, false)
   if (error != OK) return error
@@ -171,7 +171,7 @@ function remove(from: i32, path: u32, length: u32, isDirectory: bool): i32 {
   return OK
 }
 
-/** The error that prevents the removal of the resolved node, or OK. */
+/** Returns OK if the resolved file or directory can be removed, and otherwise the WASI error number. */
 function checkRemovable(isDirectory: bool): i32 {
   if ((typeOf(found) == DIRECTORY) != isDirectory) return isDirectory ? NOTDIR : ISDIR
   if (foundEntry == 0) return INVAL
@@ -216,7 +216,7 @@ export function path_link(
   return isVacant() ? link(node) : EXIST
 }
 
-/** WASI allows only relative targets. */
+/** Creates a symbolic link. WASI allows only relative targets. */
 export function path_symlink(target: u32, targetLength: u32, from: i32, path: u32, length: u32): i32 {
   if (targetLength == 0) return NOENT
   if (targetLength > MAX_PATH_BYTES) return NAMETOOLONG

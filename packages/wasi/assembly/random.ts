@@ -6,7 +6,7 @@ export function seedRandom(seed: u64): void {
   state = seed
 }
 
-/** SplitMix64, https://prng.di.unimi.it/splitmix64.c */
+/** Fills a buffer with deterministic random bytes from SplitMix64 (https://prng.di.unimi.it/splitmix64.c). */
 export function random_get(address: u32, length: u32): i32 {
   let bits: u64 = 0
   for (let index: u32 = 0; index < length; index++) {

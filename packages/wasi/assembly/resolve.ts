@@ -1,4 +1,4 @@
-/** Resolves paths. The results are in the exported variables, and the last component is in the name buffer. */
+/** Resolves paths. The results are left in the exported variables, and the last path component in `nameBuffer`. */
 import { addressOf } from './content'
 import { nodeOf } from './descriptors'
 import { find, MAX_NAME_BYTES, NODE, parentOf, root, setName } from './directory'
@@ -8,12 +8,12 @@ import { DIRECTORY, SYMLINK, sizeOf, typeOf } from './nodes'
 
 export const SLASH: u8 = 0x2f
 export const DOT: u8 = 0x2e
-/** As on Linux. */
+/** Maximum number of symbolic links followed in one path, as on Linux. */
 const MAX_SYMLINKS: u32 = 40
 
-/** The node that the path names, or 0 if its last component does not exist. */
+/** The inode of the resolved path, or 0 if its last component does not exist. */
 export let found: u32 = 0
-/** Its entry; 0 also if the path ends in `.` or `..`. */
+/** The directory entry of the resolved path, or 0 if it does not exist or the path ends in `.` or `..`. */
 export let foundEntry: u32 = 0
 /** The directory in which the last component was looked up. */
 export let foundIn: u32 = 0
@@ -23,7 +23,7 @@ export let needsDirectory: bool = false
 let boundary: u32 = 0
 let symlinkCount: u32 = 0
 
-/** Resolves a path from an open directory. As WASI requires, the path must not leave that directory. */
+/** Resolves a path relative to an open directory. As WASI requires, the path must not leave that directory. */
 export function resolve(fd: i32, path: u32, length: u32, follow: bool): i32 {
   boundary = nodeOf(fd)
   if (boundary == 0) return BADF
@@ -33,13 +33,13 @@ export function resolve(fd: i32, path: u32, length: u32, follow: bool): i32 {
   return walk(boundary, path, length, follow)
 }
 
-/** Like `resolve`, but fails if the path names nothing. */
+/** Like `resolvePath`, but fails if the file does not exist. */
 export function resolveExisting(fd: i32, path: u32, length: u32, follow: bool): i32 {
   const error = resolve(fd, path, length, follow)
   return error == OK && found == 0 ? NOENT : error
 }
 
-/** The node that a symbolic link leads to, or 0. */
+/** Returns the inode that a symbolic link points to, or 0 if the link is broken. */
 export function targetOf(directory: u32, link: u32): u32 {
   boundary = root
   symlinkCount = 0

@@ -1,4 +1,6 @@
-/** The standard streams, /tmp and /dev. The working directory is the root, so these directories are hidden. */
+/**
+ * Sets up the standard streams, /tmp and /dev. Both directories are hidden, because the root is the working directory.
+ */
 import { ALL_RIGHTS, nodeOf, open, RIGHT_WRITE } from './descriptors'
 import { addFixedEntry, find, HIDDEN, NODE, name, root, setName } from './directory'
 import { OK } from './errno'
@@ -43,7 +45,7 @@ function openOrTrap(fd: i32, node: u32, rights: u64): void {
 }
 
 /**
- * Adds a hidden entry, unless the task has a file of that name. Returns the node that has the name.
+ * Adds a hidden entry, unless the task has a file of that name. Returns the inode that the name then refers to.
  * @param text the name as a little-endian number, because the adapter can have no static data
  */
 function provide(directory: u32, text: u64, node: u32): u32 {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 export const PACKAGE: string = fileURLToPath(new URL('..', import.meta.url))
 /** Folder of the compiled adapters, checked in so that a build with unchanged sources needs no compiler. */
 export const COMPILED: string = join(PACKAGE, 'compiled')
-/** The adapter without and with shared files. */
+/** File names of the two builds of the adapter: without and with support for shared files. */
 export const ADAPTERS: readonly string[] = ['adapter.wasm', 'adapter-shared.wasm']
 /** File with the digest of the sources from which the adapter was compiled. */
 export const DIGEST: string = join(PACKAGE, 'compiled/sources.sha256')

@@ -12,7 +12,7 @@ export const WASI_MODULE = 'wasi_snapshot_preview1'
 const PAGE_BYTES = 65_536
 /** 8 MiB, the default stack size on Linux. Must match assembly/memory.ts. */
 const STACK_PAGES = 128
-/** The stack takes at most the task's memory divided by this. */
+/** The enlarged stack may take at most the task's memory divided by this. */
 const STACK_DIVISOR = 4
 
 /**

@@ -1,7 +1,7 @@
 import { AskeeError, utf8 } from '@askee/core'
 import { isInnerPath } from './input.ts'
 
-/** A shared file. */
+/** One of a campaign's shared files. */
 export interface ImageFile {
   /**
    * Path with `/` separators. A relative path starts at the program's working directory. An absolute path, such as
@@ -10,13 +10,13 @@ export interface ImageFile {
   readonly path: string
   /** Size in bytes. */
   readonly size: number
-  /** Position of an earlier file in the list whose bytes this path also names. They are stored once. */
+  /** Index of an earlier file in the list that has the same content, which is then stored only once. */
   readonly sameAs?: number
 }
 
-/** Where everything lies in an image. Bytes that belong neither to the index nor to a file are zero. */
+/** The positions of the index and the files in an image. All bytes between them are zero. */
 export interface ImageLayout {
-  /** The first bytes of the image. */
+  /** The encoded directory tree, which is stored at the start of the image. */
   readonly index: Uint8Array
   /** The offset of each file, in the order in which the files were given. Offsets are not ascending. */
   readonly offsets: number[]
@@ -24,11 +24,11 @@ export interface ImageLayout {
   readonly size: number
 }
 
-/** Files of at least this size are aligned. The padding then adds at most a quarter. */
+/** Files of at least this size are aligned to 1 MiB, so the padding adds at most a quarter to their size. */
 const LARGE_FILE_BYTES = 4 * 2 ** 20
 const ALIGNMENT = 2 ** 20
 
-/** The format of the index. Must match assembly/image.ts. */
+/** Constants of the index format. They must match assembly/image.ts. */
 const MAGIC = 'AskeeIm1'
 const ENTRY_BYTES = 24
 const DIRECTORY = 3
@@ -37,12 +37,12 @@ const MAX_NAME_BYTES = 1024
 
 interface Entry {
   readonly name: Uint8Array
-  /** Undefined for a file. */
+  /** A directory's children by name; undefined for a file. */
   readonly children: Map<string, Entry> | undefined
   /** Position of a file in the caller's list. */
   readonly position: number
   hidden: boolean
-  /** The number of a directory's first child. */
+  /** The index of a directory's first child among all entries. */
   firstChild: number
   /** A file's size, or the number of a directory's children. */
   size: number

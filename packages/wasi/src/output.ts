@@ -67,7 +67,9 @@ function fileOf(record: Uint8Array): ProgramFile {
   return { path, bytes: record.subarray(4 + length) }
 }
 
-/** File names are arbitrary bytes. Invalid text and other systems' path separators are percent-encoded, as in `%5C`. */
+/**
+ * Decodes a file name, which may be any bytes. Invalid UTF-8 and foreign path separators are percent-encoded (`%5C`).
+ */
 function pathOf(name: Buffer): string {
   const [encoding, strange] = isUtf8(name)
     ? (['utf8', /[\0\\]/g] as const)

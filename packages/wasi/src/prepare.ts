@@ -18,7 +18,7 @@ export interface PrepareOptions {
   readonly input?: InputForm
   /** Whether a WASI program mounts the campaign's shared files (`layoutImage`). Older nodes reject such tasks. */
   readonly shared?: boolean
-  /** `deep` allows eight times the call depth, as WASI programs always get. Older nodes reject such tasks. */
+  /** `deep` allows eight times the default call depth; WASI programs always get it. Older nodes reject such tasks. */
   readonly stack?: 'usual' | 'deep'
 }
 
@@ -74,7 +74,7 @@ export async function prepareTask(
 
 const LOWERABLE: readonly string[] = ['wasm/exceptions', 'wasm/reference-types', 'wasm/extended-const']
 
-/** A task that admission accepts as it is keeps its bytes, and so its digest and fuel. */
+/** Rewrites unsupported features only if admission would reject the task, so that others keep their digest and fuel. */
 function lowerIfNeeded(task: Uint8Array): Uint8Array {
   try {
     check(task, { abi: 'none' })
@@ -94,7 +94,7 @@ function explained(error: unknown, reasons: readonly string[]): unknown {
   return new AskeeError(error.code, text, error.details, { cause: error })
 }
 
-/** Build advice by error code, used when the module survey has given none. */
+/** Build advice by error code, for errors that `reasonsToRefuse` does not explain. */
 const ADVICE: Readonly<Record<string, string>> = {
   'wasm/threads': 'Build it for one thread: without -pthread and without the target feature atomics.',
   'wasm/relaxed-simd': 'Its results differ between processors. Build it without -mrelaxed-simd.',

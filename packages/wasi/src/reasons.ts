@@ -46,9 +46,7 @@ const TOOLCHAINS: readonly {
 
 const OTHERS = 'It needs functions that no node provides'
 
-/**
- * Lists the problems visible in a module's format, imports and memory that prevent it from running, each with a remedy.
- */
+/** Lists the problems in a module's format, imports and memory that prevent it from running, each with a remedy. */
 export function reasonsToRefuse({ form, imports, sharedMemory }: ModuleSurvey): readonly string[] {
   if (form === 'component') {
     return [`It is a component (WASI 0.2). Build a module for WASI 0.1 (preview 1) instead: ${HOW}.`]

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { ADAPTERS, COMPILED, DIGEST, sourceDigest } from '../scripts/compile.ts'
 
-/** compiled.heavy.test.ts checks that recompiling gives the same bytes. */
 it.each(ADAPTERS)('WSM-2 the checked-in %s matches the source digest and is the one in use', async (name) => {
   const kept = await readFile(join(COMPILED, name))
   const renew = 'changed sources: run npm run compile -w @askee/wasi'

@@ -43,20 +43,20 @@ function imageOf(contents: readonly (readonly [path: string, text: string])[]): 
 }
 
 describe.skipIf(program === undefined)('the environment of a program', () => {
-  it('WSM-6 provides /dev and /tmp without listing or returning them', async () => {
+  it('WSM-6 provides /dev and /tmp, hidden from listings and from the output', async () => {
     const { lines, stderr, paths } = await run('devices', { stdin: utf8('input') })
     expect(lines.slice(0, 4)).toEqual(['output', '/dev/null=', '/dev/stdin=input', '/tmp/scratch=temporary'])
     expect([stderr, paths]).toEqual(['error', []])
   })
 
-  it('WSM-6 seeds /dev/urandom from the task', async () => {
+  it('WSM-6 seeds /dev/urandom from the task input', async () => {
     const random = async (seed: number) =>
       (await run('devices', { seed: new Uint8Array(8).fill(seed) })).lines[4]
     expect(await random(1)).toBe(await random(1))
     expect(await random(1)).not.toBe(await random(2))
   })
 
-  it('WSM-6 returns files named tmp or dev, and a folder tmp that the program created', async () => {
+  it('WSM-6 outputs files and folders named tmp or dev if the program created them', async () => {
     expect((await run('put tmp put dev')).paths).toEqual(['tmp', 'dev'])
     expect((await run('mkdir tmp put tmp/a')).paths).toEqual(['tmp/a'])
   })
@@ -65,7 +65,7 @@ describe.skipIf(program === undefined)('the environment of a program', () => {
     expect((await run('rights')).paths).toEqual(['file'])
   })
 
-  it('WSM-6 holds a file of two thirds of the memory at linear cost, and reuses the memory of deleted files', async () => {
+  it('WSM-6 writes files of up to two thirds of the memory with fuel linear in their size', async () => {
     const [small, large] = [await run('large 4'), await run('large 40')]
     const expected = Buffer.concat(Array.from({ length: 3 }, (_, index) => Buffer.alloc(65_536, index)))
     expect(expected.equals(large.files[0]?.bytes as Uint8Array)).toBe(true)
@@ -88,7 +88,7 @@ describe.skipIf(program === undefined)('shared files', () => {
     expect(await imports(false)).not.toContain('shared_read')
   })
 
-  it('CMP-11 mounts relative and absolute paths read-only, and lists only the relative ones', async () => {
+  it('CMP-11 mounts files read-only, with absolute paths hidden from listings', async () => {
     const { lines } = await run(
       'cat ref/größe.fa cat /usr/lib/x.zip cat ref/a read-only ref/b ls .',
       {},
@@ -102,7 +102,7 @@ describe.skipIf(program === undefined)('shared files', () => {
     ])
   })
 
-  it("CMP-11 merges shared folders with the task's own and with new files", async () => {
+  it('CMP-11 merges shared folders with input files and newly created files', async () => {
     const files = ['ref/b', 'ref/c'].map((path) => ({ path, bytes: utf8('own') }))
     const { lines, paths } = await run('put ref/d put /usr/cache cat ref/b ls ref', { files }, image)
     expect(lines).toEqual(['ref/b=own', 'b', 'c', 'd', 'bb', 'größe.fa'])
@@ -114,7 +114,7 @@ describe.skipIf(program === undefined)('shared files', () => {
     expect((await run('size huge', {}, index)).lines).toEqual(['5000000000'])
   })
 
-  it('CMP-11 opens one of 100,000 files at almost constant cost, and lists them at linear cost', async () => {
+  it('CMP-11 scales to 100,000 files, with almost constant fuel for opening and linear fuel for listing', async () => {
     const costs = async (count: number) => {
       const many = imageOf(Array.from({ length: count }, (_, index) => [`many/${index}`, `${index}`]))
       const [opened, listed] = [await run('cat many/777', {}, many), await run('count many', {}, many)]

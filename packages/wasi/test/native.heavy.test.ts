@@ -5,4 +5,4 @@ it.each([
   ['words.cpp', ['data/numbers.txt']],
   ['words.rs', ['data/numbers.txt']],
   ['words.go', []],
-] as const)('WSM-6 a program does as a task what it does at home: %s %j', expectSameAsNative)
+] as const)('WSM-6 %s with arguments %j gives the same output as a task and natively', expectSameAsNative)

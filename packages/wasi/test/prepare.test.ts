@@ -55,7 +55,7 @@ describe('prepareTask', () => {
     expect((await prepareTask(module, { ...MEMORY, stack: 'deep' })).module).toEqual(module)
   })
 
-  it('WSM-2 traps if a node denies memory within the prepared limit, but not beyond it', async () => {
+  it('WSM-2 traps only if a node denies memory that is within the declared maximum', async () => {
     const growing = (pages: number) =>
       program((builder) => {
         builder.importFunction(WASI, 'sched_yield', [], [type.i32])
@@ -118,7 +118,7 @@ describe('prepareTask', () => {
 })
 
 describe('the adapter', () => {
-  /** A program that exits with `code` in a function that would otherwise go on to write output. */
+  /** Builds a program that calls `proc_exit(code)` in a function that would otherwise go on to write output. */
   const exiting = (code: number): Uint8Array =>
     program((builder) => {
       const exit = builder.importFunction(WASI, 'proc_exit', [type.i32], [])
@@ -152,7 +152,7 @@ describe('the adapter', () => {
     expect([trap, readOutput(output).exitCode]).toEqual([null, -3])
   })
 
-  it('WSM-6 gives a program contiguous zeroed memory and hides the pages of the adapter', async () => {
+  it('WSM-6 hides its own pages when a program grows its memory', async () => {
     // Memory grows by a page between two reads of standard input, which needs the memory of the adapter.
     const bytes = program((builder) => {
       const read = builder.importFunction(WASI, 'fd_read', new Array<number>(4).fill(type.i32), [type.i32])
@@ -187,7 +187,7 @@ describe('the adapter', () => {
     expect(text).toBe('\x01abc\x01\x02\0\0\0def\x02\xff\x03')
   })
 
-  it('WSM-6 seeds random numbers from the input, and advances the clock only on reads and sleeps', async () => {
+  it('WSM-6 provides deterministic random numbers and clocks', async () => {
     const bytes = program((builder) => {
       const random = builder.importFunction(WASI, 'random_get', [type.i32, type.i32], [type.i32])
       const parameters = [type.i32, type.i64, type.i32]
@@ -226,7 +226,7 @@ describe('input and output of programs', () => {
     expect(paths).toEqual(['..%5Cgröße', 'gr%F6%DFe%5C'])
   })
 
-  it('WSM-6 accepts output truncated by a trap and rejects malformed output', () => {
+  it('WSM-6 distinguishes output that a trap truncated from malformed output', () => {
     const cut = Uint8Array.of(1, 2, 0, 0, 0, 65, 66, 2, 9, 0, 0, 0, 67)
     const { stdout, stderr, exitCode } = readOutput(cut)
     expect([Buffer.from(stdout).toString(), Buffer.from(stderr).toString(), exitCode]).toEqual([

@@ -5,9 +5,9 @@
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
 
-/** Collatz steps after which `step` pauses: some milliseconds. */
+/** Collatz iterations per call of `step`, which then takes a few milliseconds. */
 const WORK_PER_STEP: u64 = 4_000_000
-/** Above this 3n + 1 would not fit 64 bits. */
+/** The largest n for which 3n + 1 fits in 64 bits. */
 const LARGEST_ODD: u64 = (u64.MAX_VALUE - 1) / 3
 
 let started = false

@@ -4,7 +4,7 @@
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
 
-/** Some milliseconds of work. */
+/** Enough divisions to keep one call of `step` busy for a few milliseconds. */
 const DIVISIONS_PER_STEP = 500_000
 
 let number: u64 = 0

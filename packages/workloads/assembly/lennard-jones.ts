@@ -14,7 +14,7 @@ let endRow: i32 = 0
 let box: f64 = 0
 let cutoffSquared: f64 = 0
 
-/** One step is one row. */
+/** Computes the energy of one row of particle pairs. */
 export function step(): i32 {
   if (!energies) start()
   const output = energies!

@@ -6,7 +6,7 @@
 import { DONE, MORE, Reader, require, writeText } from './kit'
 import { MersenneResidue } from './lib/mersenne'
 
-/** Limb products after which `step` pauses: some milliseconds. */
+/** Limb multiplications per call of `step`, which then takes a few milliseconds. */
 const PRODUCTS_PER_STEP = 4_000_000
 const LARGEST_EXPONENT: u32 = 100_000
 

@@ -5,7 +5,7 @@
 import { DONE, MORE, Reader, Writer } from './kit'
 import { PRIME, readMatrix, readRows } from './lib/matrix'
 
-/** Some milliseconds of work. */
+/** Enough multiplications to keep one call of `step` busy for a few milliseconds. */
 const PRODUCTS_PER_STEP = 1_000_000
 
 let rows: i32 = 0

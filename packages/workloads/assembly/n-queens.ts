@@ -6,7 +6,7 @@
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
 
-/** Boards visited after which `step` pauses: some milliseconds. */
+/** Enough board positions to keep one call of `step` busy for a few milliseconds. */
 const BOARDS_PER_STEP = 500_000
 const LARGEST_N = 24
 

@@ -5,7 +5,7 @@
 import { DONE, MORE, Reader, require, writeText } from './kit'
 import { LARGEST_END, SEGMENT, Sieve } from './lib/sieve'
 
-/** Some milliseconds of work. */
+/** Enough sieve segments to keep one call of `step` busy for a few milliseconds. */
 const SEGMENTS_PER_STEP = 64
 
 let sieve: Sieve | null = null

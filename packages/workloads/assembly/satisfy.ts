@@ -6,7 +6,7 @@
 import { DONE, MORE, Reader, writeText } from './kit'
 import { Formula, readFormula } from './lib/formula'
 
-/** Some milliseconds of work. */
+/** Enough literals to keep one call of `step` busy for a few milliseconds. */
 const LITERALS_PER_STEP = 1_000_000
 
 let formula: Formula | null = null

@@ -8,11 +8,11 @@
 import { DONE, MORE, Reader, require, writeText } from './kit'
 import { encodeResidues, PADDING, scoreRow } from './lib/blosum62'
 
-/** Cells of the alignment matrix after which `step` pauses: some milliseconds. */
+/** Enough cells of the alignment matrix to keep one call of `step` busy for a few milliseconds. */
 const CELLS_PER_STEP = 1_000_000
 const LARGEST_LENGTH: u32 = 40_000
 const LARGEST_GAP: u32 = 10_000
-/** Below every score that occurs, far from overflow. */
+/** Stands for minus infinity: it is below every real score, and far enough from the minimum not to overflow. */
 const NEVER: i32 = i32.MIN_VALUE / 2
 /** Columns computed together: the number of residues that fit in a vector. */
 const BLOCK = 16
@@ -31,8 +31,8 @@ const tail = new StaticArray<u8>(BLOCK)
 let row: i32 = 0
 let best: i32 = 0
 /**
- * Per column, the best score of an alignment that ends in the previous row. `gapAbove` holds the best that ends with a
- * gap in `b`.
+ * For each column, the best score of an alignment that ends in the previous row. `gapAbove` holds the same for
+ * alignments that end with a gap in `b`.
  */
 let above: StaticArray<i32> = new StaticArray<i32>(0)
 let gapAbove: StaticArray<i32> = new StaticArray<i32>(0)

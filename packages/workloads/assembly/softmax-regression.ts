@@ -70,7 +70,10 @@ function addSample(): void {
   }
 }
 
-/** Row (c, i) of the Hessian, columns (d, j) up to the diagonal: p(c) (δ(c, d) − p(d)) x(i) x(j). */
+/**
+ * Adds one sample to row (c, i) of the Hessian: p(c) (δ(c, d) − p(d)) x(i) x(j) in each column (d, j) up to the
+ * diagonal.
+ */
 function addHessianRow(row: i32, c: i32, p: f64, xi: f64): void {
   let to = changetype<usize>(hessian) + (((row * (row + 1)) / 2) << 3)
   const end = to + ((row + 1) << 3)
@@ -108,7 +111,7 @@ function readSample(): i32 {
   return label
 }
 
-/** Fills `probabilities`; returns the most probable class, the first of several. */
+/** Fills `probabilities`, and returns the most probable class. A tie goes to the first class. */
 function softmax(): i32 {
   let likeliest = 0
   for (let c = 0; c < classes; c++) {

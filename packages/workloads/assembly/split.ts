@@ -5,7 +5,7 @@
 import { DONE, MORE, Reader, require, writeText } from './kit'
 import { gcdWithModulus, distance, high, multiply, setModulus } from './lib/residues'
 
-/** Some milliseconds of work. */
+/** Enough iterations to keep one call of `step` busy for a few milliseconds. */
 const ITERATIONS_PER_STEP = 20_000
 /** Iterations between gcd checks. One gcd costs about as much as a hundred iterations. */
 const GCD_INTERVAL = 256

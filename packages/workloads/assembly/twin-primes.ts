@@ -5,14 +5,14 @@
 import { DONE, MORE, Reader, require, writeText } from './kit'
 import { LARGEST_END, SEGMENT, Sieve } from './lib/sieve'
 
-/** Some milliseconds of work. */
+/** Enough sieve segments to keep one call of `step` busy for a few milliseconds. */
 const SEGMENTS_PER_STEP = 64
 
 let sieve: Sieve | null = null
 /** Exclusive upper bound for p + 2. */
 let end: u64 = 0
 let count: u64 = 0
-/** Whether the odd number just before the coming segment is in the range and prime. */
+/** 1 if the odd number just before the next segment is a prime within the range, otherwise 0. */
 let previousIsPrime: i32 = 0
 
 export function step(): i32 {

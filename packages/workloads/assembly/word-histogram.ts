@@ -6,7 +6,7 @@
 import { DONE, MORE, require, Writer } from './kit'
 import { inputRead, inputSize } from './kit/abi'
 
-/** Bytes of text after which `step` pauses: a millisecond or two. */
+/** Enough text to keep one call of `step` busy for a millisecond or two. */
 const BYTES_PER_STEP = 1 << 16
 /** Maximum text size, which fits in memory even if every word is distinct. */
 const LARGEST_TEXT = 1 << 17
@@ -23,7 +23,7 @@ let position: i32 = 0
 const starts = new Array<i32>()
 const lengths = new Array<i32>()
 const counts = new Array<u32>()
-/** Open addressing with linear probing: entry + 1, or 0 for an empty slot. At most half full. */
+/** The hash table, with linear probing. A slot holds an entry's index + 1, or 0 if empty. It is at most half full. */
 let slots: StaticArray<i32> = new StaticArray<i32>(FIRST_SLOTS)
 
 export function step(): i32 {
@@ -52,7 +52,7 @@ function lowerCase(bytes: v128): v128 {
   return v128.and(letters, isLetter)
 }
 
-/** Counts the words that begin before `pause`. */
+/** Counts the words that begin before the text offset `pause`. */
 function countWords(pause: i32): void {
   const first = changetype<usize>(text)
   let at = first + position

@@ -1,6 +1,6 @@
 /**
- * A workload input for measurement M-3 that takes a few hundred milliseconds of CPU, so that process start-up is
- * negligible. It comes with an idle input that makes the same program do almost nothing.
+ * Workload inputs for measurement M-3. Each takes a few hundred milliseconds of CPU, so that process start-up is
+ * negligible, and comes with an idle input that makes the same program do almost nothing.
  */
 import { utf8 } from '@askee/core'
 import { syntheticText } from '../src/data/synthetic-text.ts'
@@ -11,11 +11,11 @@ import { HISTOGRAM_MEMORY_BYTES, largeHistogramModule } from './large-histogram.
 export interface LargeCase {
   /** Name of the workload, its module and its C program in `c/`. */
   readonly name: string
-  /** Loads the module, before the determinism pass. */
+  /** Loads the module as compiled, without instrumentation. */
   readonly module: () => Promise<Uint8Array>
   readonly input: Uint8Array
   readonly idle: Uint8Array
-  /** Linear memory, bytes. */
+  /** Size of the linear memory, in bytes. */
   readonly memoryBytes: number
 }
 
@@ -60,7 +60,7 @@ function exponent(p: number): Uint8Array {
   return new InputWriter().u32(p).finish()
 }
 
-/** All pairs of `count` particles at reduced density 0.1, spread at random. */
+/** Returns an input for all pairs of `count` particles, placed at random at a reduced density of 0.1. */
 function particles(count: number): Uint8Array {
   const box = Math.max(10, Math.cbrt(count / 0.1))
   const next = fractions(7)

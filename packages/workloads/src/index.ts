@@ -1,8 +1,8 @@
 /**
- * Real tasks with known answers: for demonstrations, for tests, and as examples of how to write a task of one's own.
+ * Real tasks with known answers, for demonstrations, for tests, and as examples of how to write a task.
  *
- * A workload is a module (source in `assembly/`, written with the kit in `assembly/kit/`) and a plan that makes its
- * inputs and puts its outputs together to an answer, round by round:
+ * A workload is a module (source in `assembly/`, written with the kit in `assembly/kit/`) and a plan that creates its
+ * inputs and combines its outputs into an answer, round by round:
  *
  *     const { moduleName, plan, expected } = WORKLOADS.get('primes')!
  *     const module = await loadModule(moduleName)

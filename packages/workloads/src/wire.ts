@@ -1,6 +1,6 @@
 import { AskeeError, fromUtf8 } from '@askee/core'
 
-/** Writes what the task kit's `Reader` reads: little-endian numbers and bytes, one after the other. */
+/** Builds a task input from little-endian numbers and bytes, in the format that the task kit's `Reader` reads. */
 export class InputWriter {
   readonly #chunks: Uint8Array[] = []
 
@@ -30,7 +30,7 @@ export class InputWriter {
     return this
   }
 
-  /** Everything written so far. */
+  /** Returns all bytes written so far. */
   finish(): Uint8Array {
     return new Uint8Array(Buffer.concat(this.#chunks))
   }
@@ -64,7 +64,7 @@ export function matchTextOutputs(
   })
 }
 
-/** The sum of outputs that are each a count in decimal digits. */
+/** Sums task outputs that each hold a decimal count. */
 export function sumOfCounts(outputs: readonly Uint8Array[]): string {
   let sum = 0n
   for (const [digits] of matchTextOutputs(outputs, 'a count in decimal digits', /^\d{1,20}$/))
@@ -72,7 +72,7 @@ export function sumOfCounts(outputs: readonly Uint8Array[]): string {
   return sum.toString()
 }
 
-/** The doubles of a binary output of exactly `count` doubles after `offset` bytes. */
+/** Decodes a binary output that must hold exactly `count` doubles after `offset` bytes. */
 export function readDoubles(output: Uint8Array, offset: number, count: number): Float64Array {
   if (output.byteLength !== offset + 8 * count) {
     throw badOutput(`${offset} bytes and ${count} doubles`, output)

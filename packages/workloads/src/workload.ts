@@ -13,7 +13,9 @@ export type WorkloadSize = 'small' | 'default' | 'full'
 
 /** Per-task resource limits for a campaign, sufficient at every workload size. */
 export interface ResourceHint {
-  /** Fuel limit under version 1 of the determinism pass: more than twice what any of the workload's tasks uses. */
+  /**
+   * The fuel limit: more than twice what any of the workload's tasks uses under version 1 of the instrumentation pass.
+   */
   readonly fuel: Fuel
   /** The maximum memory that the module declares. */
   readonly memoryBytes: number
@@ -42,7 +44,7 @@ export interface Workload {
   expected(size: WorkloadSize): string
 }
 
-/** Every module is built with this maximum: 64 pages of 64 KiB. */
+/** The maximum memory of every bundled module: 64 pages of 64 KiB. */
 export const MODULE_MEMORY_BYTES = 64 * 65_536
 
 /**

@@ -28,7 +28,7 @@ describe('matrix product', () => {
     })
   })
 
-  it('CMP-7 the checker accepts the computed matrix product and rejects altered or non-canonical ones', async () => {
+  it('CMP-7 the checker accepts only the correct matrix product in canonical form', async () => {
     await fc.assert(
       fc.asyncProperty(matrices, fc.nat(), fc.integer({ min: 1 }), async ({ rows, values }, at, by) => {
         const input = matrixInput(rows, values)

@@ -7,7 +7,6 @@ import { loadModule, MODULES } from '../src/index.ts'
 
 const RENEW = 'changed sources: run npm run compile -w @askee/workloads'
 
-/** compiled.heavy.test.ts also checks that recompiling gives the same bytes. */
 it('SIM-1 the committed modules match their source digests and the modules that are loaded', async () => {
   const digests: Record<string, string> = JSON.parse(await readFile(DIGESTS, 'utf8'))
   const shared = await sharedSources()

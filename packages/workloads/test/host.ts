@@ -4,7 +4,7 @@ import { type TaskExports, type WasmModule, WebAssembly } from './webassembly.ts
 export interface HostRun {
   readonly output: Uint8Array
   readonly log: readonly string[]
-  /** Calls of `step`. */
+  /** Number of calls of `step`. */
   readonly steps: number
 }
 
@@ -70,7 +70,7 @@ function globalsOf(task: TaskExports): Map<string, { value: number | bigint }> {
 
 const modules = new Map<string, WasmModule>()
 
-/** Compiles each module once. */
+/** Compiles a WebAssembly module, and caches the result. */
 export function compile(bytes: Uint8Array): WasmModule {
   const key = Buffer.from(bytes).toString('latin1')
   const module = modules.get(key) ?? new WebAssembly.Module(bytes)

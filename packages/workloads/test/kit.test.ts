@@ -6,7 +6,7 @@ import { InputWriter } from '../src/wire.ts'
 import { compileSource } from './compile-source.ts'
 import { runBytes } from './host.ts'
 
-it('CMP-1 the task that the README shows compiles and gives the right sum', async () => {
+it('CMP-1 the example task in the README computes the right sum', async () => {
   const readme = await readFile(new URL('../README.md', import.meta.url), 'utf8')
   const source = /```ts\n(\/\/ assembly[^`]*)```/.exec(readme)![1]!
   const input = new InputWriter().u32(3).u32(4).u32(0xffff_ffff).finish()
@@ -14,7 +14,7 @@ it('CMP-1 the task that the README shows compiles and gives the right sum', asyn
   expect(fromUtf8(runBytes(await compileSource(source), input).output)).toBe(sum.toString())
 })
 
-it('WSM-1 the kit reads, writes and logs every type, and traps outside its buffers', async () => {
+it('WSM-1 the kit reads and writes every type with bounds checks', async () => {
   const task = await compileSource(`
     import { DONE, log, MORE, Reader, require, Writer, writeText } from './kit'
     let steps = 0

@@ -6,7 +6,7 @@ import { WORKLOADS } from '../src/index.ts'
 import { InputWriter, readDoubles } from '../src/wire.ts'
 import { runModule } from './host.ts'
 
-/** Row sums of the pair energy, written for this test. */
+/** Reference implementation of the pair energy, summed by row. */
 function rowEnergies(positions: readonly number[], box: number, cutoff: number): number[] {
   const particles = Array.from({ length: positions.length / 3 }, (_, i) => positions.slice(3 * i, 3 * i + 3))
   return particles.map((a, i) => {
@@ -35,7 +35,7 @@ async function rows(from: number, end: number, positions: readonly number[], box
 }
 
 describe('lennard-jones', () => {
-  it('SIM-1 uses the published configuration', () => {
+  it('SIM-1 uses the particle configuration that NIST publishes', () => {
     const file = new URL(
       '../../../test/vectors/lennard-jones/lj_sample_config_periodic4.xyz',
       import.meta.url,
@@ -46,7 +46,7 @@ describe('lennard-jones', () => {
     expect(lines[1]).toBe('1 8.0 8.0 8.0')
   })
 
-  it('SIM-1 expects the energy that NIST publishes, -16.790, and every bit of the double', () => {
+  it('SIM-1 has an expected energy that matches the NIST value of -16.790', () => {
     const { positions, box } = NIST_CONFIGURATION_4
     const energy = rowEnergies(positions, box, 3).reduce((sum, row) => sum + row, 0)
     expect(WORKLOADS.get('lennard-jones')?.expected('default')).toBe(String(energy))

@@ -10,7 +10,7 @@ async function solutions(n: number, rows: number, prefixes: readonly (readonly n
   return Number(fromUtf8((await runModule('n-queens', input.finish())).output))
 }
 
-/** Counts the solutions that extend a board by brute force. */
+/** Counts, by brute force, the solutions that extend a partly filled board. */
 function completions(n: number, board: readonly number[]): number {
   const last = board.length - 1
   const attacked = board.some((column, row) =>

@@ -56,7 +56,7 @@ describe('primes and twin primes', () => {
     }
   })
 
-  it('SIM-1 counts primes up to 10^12 and traps above that', async () => {
+  it('SIM-1 supports ranges only up to 10^12', async () => {
     const from = 1e12 - 100
     expect(await runRange('primes', from, 1e12)).toBe(String(count(from, 1e12, isPrime)))
     await expect(runRange('primes', from, 1e12 + 1)).rejects.toThrow('unreachable')
@@ -94,7 +94,7 @@ describe('collatz', () => {
 })
 
 describe('lucas-lehmer', () => {
-  /** The same recurrence on arbitrary-precision integers. */
+  /** Reference implementation of the Lucas–Lehmer test, with BigInt. */
   function lucasLehmer(p: number): string {
     const modulus = 2n ** BigInt(p) - 1n
     let s = 4n % modulus

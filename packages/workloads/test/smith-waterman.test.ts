@@ -9,7 +9,9 @@ import { runModule } from './host.ts'
 import { localScore, RESIDUES, waterMissing, waterScore } from './reference/smith-waterman.ts'
 import { WATER_SCORES } from './reference/water-scores.ts'
 
-/** `open` and `extend` in halves of a score unit, as the task takes them. */
+/**
+ * Runs the task on protein pairs and returns their scores. The gap costs `open` and `extend` are in half score units.
+ */
 async function scores(
   pairs: readonly (readonly [string, string])[],
   open = 20,
@@ -25,7 +27,7 @@ async function scores(
 const residues = fc.string({ unit: fc.constantFrom(...RESIDUES), minLength: 1, maxLength: 25 })
 
 describe('smith-waterman', () => {
-  it('SIM-1 reproduces the recorded EMBOSS water scores and the expected answer', async () => {
+  it('SIM-1 reproduces the recorded scores of EMBOSS water', async () => {
     const pairs = proteinPairsOf('default').flat()
     expect(pairs).toEqual(WATER_SCORES.map(([a, b]) => [a, b]))
     const recorded = WATER_SCORES.map(([, , score]) => score)

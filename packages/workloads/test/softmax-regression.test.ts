@@ -95,7 +95,7 @@ describe('softmax-regression', () => {
     }
   })
 
-  it('CMP-1 stops with a coded error when accepted results are wrong and training cannot converge', () => {
+  it('CMP-1 fails with an error code when wrong results keep the training from converging', () => {
     const plan = train(irisSamples(), trainingOf('small'))
     let turn = plan.next()
     const wrong = (input: Uint8Array) => {

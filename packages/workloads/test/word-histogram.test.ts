@@ -38,7 +38,7 @@ describe('word-histogram', () => {
     )
   })
 
-  it('SIM-1 handles a maximum-size text of distinct short words and traps on a larger one', async () => {
+  it('SIM-1 accepts a text of distinct words up to exactly the maximum size', async () => {
     const text = Array.from({ length: 40_000 }, (_, i) => shortWord(i))
       .join(' ')
       .slice(0, 1 << 17)

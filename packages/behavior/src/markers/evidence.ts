@@ -2,17 +2,17 @@ import { type MessageStyle, type Mode, ORDER_COUNT, PADDINGS } from './style.ts'
 
 /** How well one message matches its supposed sender's style. */
 export interface Verification {
-  /** From 0 to 1: half for the section order, half for padding, precision and timing. */
+  /** The match, from 0 to 1. The section order is half of it; padding, precision and timing are the other half. */
   readonly score: number
-  /** Log-likelihood ratio, in nats, that an impostor wrote it. Negative values favor the real partner. */
+  /** Log-likelihood ratio, in nats, that an impostor wrote the message. Negative values favor the real partner. */
   readonly evidence: number
 }
 
-/** A message with a lower score counts as unusual. */
+/** A message whose verification score is below this threshold counts as unusual. */
 export const UNUSUAL_SCORE_THRESHOLD = 0.6
-/** Assumed probability that a genuine partner gets a marker wrong, through restored files or bugs. */
+/** Assumed probability that a genuine partner gets a marker wrong, because of restored files or bugs. */
 const MARKER_ERROR_RATE = 0.001
-/** Caps the evidence of one message, so that it cannot raise an alarm alone. */
+/** Caps the evidence from one message, so that a single message cannot raise an alarm. */
 const MAX_EVIDENCE = 3
 
 /** Compares a message's style with the style expected of the partner. */
@@ -44,7 +44,7 @@ function logRatio(isRight: boolean, guessed: number): number {
   return isRight ? Math.log(guessed / (1 - MARKER_ERROR_RATE)) : Math.log((1 - guessed) / MARKER_ERROR_RATE)
 }
 
-/** Mean number of messages between false alarms. At one per second: a year, or a day while under attack. */
+/** Mean number of messages between false alarms. At one message per second that is a year, or a day under attack. */
 const BETWEEN_ALARMS: Readonly<Record<Mode, number>> = { normal: 3.15e7, stealth: 3.15e7, attacked: 86_400 }
 
 /**

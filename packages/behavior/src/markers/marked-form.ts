@@ -26,7 +26,7 @@ import type { MarkerTraits } from './traits.ts'
 /** The node and partner state that a session's codec needs. */
 export interface MarkedFormComponents {
   readonly partner: Partner
-  /** Whether this node is the one of the pair that generates the shared secret. */
+  /** Whether this node, rather than its partner, generates the shared secret. */
   readonly makesSecret: boolean
   /** Whether this node works with the peer. No state is stored for other peers. */
   readonly isKnown: () => boolean
@@ -35,7 +35,7 @@ export interface MarkedFormComponents {
   readonly random: Random
   /** Evidence shared by all sessions with this partner. */
   readonly shared: SharedEvidence
-  /** Whether an impostor of any partner was detected recently. */
+  /** Whether this node recently detected an impostor of any of its partners. */
   readonly isAttacked: () => boolean
   /** Called when the partner's persistent state changes. */
   readonly changed: () => void
@@ -60,11 +60,11 @@ export interface SharedEvidence {
   alarmedAt: Milliseconds
   /** When the partner last presented an unexpected token. */
   forkedAt: Milliseconds
-  /** Per conversation, the two acceptable tokens: the last one, in case a response was lost, and the next. */
+  /** The two acceptable tokens of each conversation: the previous one, in case a response was lost, and the next. */
   readonly expectedTokens: Map<string, readonly [Uint8Array, Uint8Array]>
 }
 
-/** Reordering window: the largest that any conversation allows. */
+/** How many messages may arrive out of order. It is the largest window that any conversation allows. */
 const WINDOW = 1024
 /** Maximum gap in sequence numbers. Advancing the ratchet further would be too costly. */
 const MAX_SEQUENCE_GAP = 4096
@@ -82,10 +82,10 @@ const EMPTY = new Uint8Array(0)
 export class MarkedForm implements MessageEncoding {
   readonly #components: MarkedFormComponents
   readonly #session: EncodingContext
-  /** Used until the pair shares a secret. It depends only on the session. */
+  /** The ratchet that is used until the partners share a secret. Its key derives from the session alone. */
   readonly #first: Ratchet
   #pair: (Ratchets & { readonly secret: Uint8Array }) | undefined
-  /** This node's next token. It is persisted once the session gets a response. */
+  /** The token that this node presents in its next session. It is persisted once this session gets a response. */
   #token: Uint8Array | undefined
   /** Whether this session's token was sent or received. */
   #tokenExchanged = false
@@ -177,7 +177,8 @@ export class MarkedForm implements MessageEncoding {
   }
 
   /**
-   * The control section: the secret until the partner has it, then a token until the session gets a response.
+   * Returns the control data to send: the shared secret until the partner has it, then a token until a response
+   * arrives.
    */
   #controlData(): Uint8Array {
     const { partner, makesSecret } = this.#components
@@ -190,7 +191,7 @@ export class MarkedForm implements MessageEncoding {
   }
 
   /**
-   * Adds a message's evidence, and raises an alarm at the threshold.
+   * Accumulates a message's evidence of an impostor, and raises an alarm when the sum reaches the threshold.
    * @param startedAt when reading the message began
    */
   #addEvidence(verification: Verification, startedAt: Milliseconds): void {

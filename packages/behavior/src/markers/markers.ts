@@ -52,10 +52,7 @@ export interface MarkersComponents {
   }
 }
 
-/**
- * - `watch`: report impostors
- * - `enforce`: also end their sessions
- */
+/** What to do about impostors: `watch` only reports them, and `enforce` also ends their sessions. */
 export type MarkersPolicy = 'watch' | 'enforce'
 
 export interface PartnerStatus {
@@ -63,10 +60,7 @@ export interface PartnerStatus {
   readonly phase: Phase
   readonly since: Timestamp | null
   readonly alarm: { readonly at: Timestamp; readonly cause: AlarmCause } | null
-  /**
-   * The current episode of unusual message types or rates, if any. It is no alarm: workloads vary by
-   * campaign.
-   */
+  /** The current episode of unusual message types or rates, if any. It raises no alarm, because workloads vary. */
   readonly odd: AnomalyEpisode | null
   readonly tier: Tier
 }
@@ -76,7 +70,7 @@ export interface MarkersCounts {
   /** Messages written with a pair's secret. */
   readonly marked: number
   readonly verified: number
-  /** Messages that scored below 0.6. */
+  /** Messages that scored below `UNUSUAL_SCORE_THRESHOLD`. */
   readonly unusual: number
   readonly alarms: number
   /** Alarms that the user dismissed as false. */
@@ -95,8 +89,8 @@ export interface Markers extends Startable {
    */
   tierOf(peer: NodeId): Tier
   /**
-   * Registers a listener for each message of a detected impostor. Only a holder of the partner's keys can
-   * trigger it. Returns a function that unsubscribes.
+   * Registers a listener that is called for each message of a detected impostor. Only a holder of the partner's keys
+   * can trigger it. Returns a function that unsubscribes.
    */
   onAlarm(listener: (peer: NodeId) => void): () => void
   /**
@@ -111,9 +105,7 @@ export interface Markers extends Startable {
 
 /** Delay between a change and writing it to disk. */
 const WRITE_DELAY: Milliseconds = 30_000
-/**
- * Base duration of the alert after an alarm, during which the node decides sooner and renews keys more often.
- */
+/** Base duration of the alert after an alarm. An alert node has a lower alarm threshold and renews keys more often. */
 const ALERT_DURATION: Milliseconds = 3_600_000
 /** Minimum interval between logs of the same alarm. */
 const ALARM_LOG_INTERVAL: Milliseconds = 86_400_000
@@ -133,7 +125,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
   let cancelEvaluation = (): void => undefined
   let cancelWrite: (() => void) | undefined
 
-  /** The partners to retain. Established ones come before new ones, because new identities are cheap. */
+  /** Selects the partners to persist. Established partners come before new ones, because new identities are cheap. */
   const partnersToRetain = (): Partner[] => {
     const isActive = ({ since }: Partner): number => Number(phaseOf({ since }, clock.now()) === 'active')
     return [...partners.values()]

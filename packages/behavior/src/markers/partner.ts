@@ -2,7 +2,7 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { z } from 'zod'
 
 const DAY: Milliseconds = 86_400_000
-/** During this initial period, a pair starts over without an alarm if one side loses the secret. */
+/** For this long after sharing a secret, partners exchange a new one without an alarm if either side loses it. */
 const BASELINE_PERIOD = DAY
 /** If only mismatching messages arrive for this long, their sender is treated as a new partner. */
 const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
@@ -12,10 +12,7 @@ export const TOKEN_BYTES = 8
 const bytes = (length: number): z.ZodType<Uint8Array> =>
   z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
 
-/**
- * - `impostor`: messages lack the partner's markers
- * - `copy`: two nodes have the partner's secret
- */
+/** Why an alarm was raised: messages lack the partner's markers (`impostor`), or two nodes use its secret (`copy`). */
 const causeSchema = z.enum(['impostor', 'copy'])
 export type AlarmCause = z.output<typeof causeSchema>
 
@@ -35,8 +32,9 @@ export const partnerSchema = z.object({
 export type Partner = z.output<typeof partnerSchema>
 
 /**
+ * The phase of a partnership:
  * - `genesis`: no shared secret yet
- * - `baseline`: the first day, without alarms
+ * - `baseline`: the first day with a secret, without alarms
  * - `active`: impostors raise alarms
  */
 export type Phase = 'genesis' | 'baseline' | 'active'
@@ -50,7 +48,7 @@ export function phaseOf({ since }: Pick<Partner, 'since'>, now: Timestamp): Phas
   return now - since < BASELINE_PERIOD ? 'baseline' : 'active'
 }
 
-/** Discards the shared secret so that the pair starts over. The alarm is retained. */
+/** Discards the shared secret so that the partners exchange a new one. Any alarm is retained. */
 export function resetSecret(partner: Partner): void {
   Object.assign(partner, { secret: null, since: null, tokens: [] })
 }
@@ -60,7 +58,7 @@ export function isSilentSinceAlarm({ alarm, right }: Partner): boolean {
   return alarm !== null && alarm.cause === 'impostor' && right < alarm.at
 }
 
-/** Whether the original partner has been silent since an alarm for long enough to start over. */
+/** Whether the original partner has been silent for so long after an alarm that the new sender may replace it. */
 export function isReplaced(partner: Partner, now: Timestamp): boolean {
   return isSilentSinceAlarm(partner) && now - (partner.alarm?.at ?? now) > REPLACEMENT_DELAY
 }

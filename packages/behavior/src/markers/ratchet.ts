@@ -27,13 +27,13 @@ export class Ratchet {
   #next = 0
   #key: Uint8Array
 
-  /** @param window how far messages may be reordered */
+  /** @param window how many messages may arrive out of order */
   constructor(key: Uint8Array, window: number) {
     this.#key = key
     this.#window = window
   }
 
-  /** The bytes for a sequence number, or undefined if it is behind the window. Cost is linear in the gap. */
+  /** Returns a message's style bytes, or undefined if `seq` is behind the window. Skipping ahead takes linear time. */
   at(seq: number): Uint8Array | undefined {
     const epoch = Math.floor(seq / EPOCH)
     while (this.#next <= epoch) this.#advance()

@@ -4,8 +4,8 @@ import { type MessageStyle, MODES, type Mode, PADDINGS, SECTION_COUNT } from './
 import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
 /**
- * A message made of eight sections in any order. Each is `u8 number | u32 length | bytes`. The numbers are 0
- * type, 1 checkpoint, 2 leaves, 3 body, 4 time (six bytes), 5 mode, 6 control data and 7 padding.
+ * A message that is encoded as eight sections in any order, each as `u8 number | u32 length | bytes`.
+ * The sections: 0 type, 1 checkpoint, 2 leaves, 3 body, 4 time (six bytes), 5 mode, 6 control data, 7 padding.
  */
 export interface MarkedMessage {
   readonly content: FrameContent
@@ -16,9 +16,9 @@ export interface MarkedMessage {
 
 const HEAD_BYTES = 5
 const TIME_BYTES = 6
-/** The same limit as for unmarked messages, whose type has a one-byte length. */
+/** Maximum length of a message type. Unmarked messages have the same limit, because of their one-byte length field. */
 const MAX_TYPE_BYTES = 255
-/** Minimum offset between the marker timestamp and the header's, in milliseconds. */
+/** Minimum offset between the marker timestamp and the header's timestamp, in milliseconds. */
 const OFFSETS: Readonly<Record<Mode, number>> = { normal: 20, attacked: 40, stealth: 20 }
 const HUNDREDTH = 10
 const EMPTY = new Uint8Array(0)

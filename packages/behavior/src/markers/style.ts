@@ -1,4 +1,6 @@
-/** `attacked` applies after an impostor was detected. In `stealth`, padding and timestamps reveal nothing. */
+/**
+ * Marker modes. A node uses `attacked` after detecting an impostor. In `stealth`, padding and timestamps do not vary.
+ */
 export const MODES = ['normal', 'attacked', 'stealth'] as const
 export type Mode = (typeof MODES)[number]
 
@@ -23,7 +25,9 @@ export interface MessageStyle {
 /** Secret bytes needed for one message's style. */
 export const STYLE_BYTES = 8
 
-/** Derives a style from secret bytes. In stealth mode only the order varies, which an observer cannot see. */
+/**
+ * Derives a message style from secret bytes. In stealth mode only the section order varies, which observers cannot see.
+ */
 export function styleOf(secret: Uint8Array, mode: Mode): MessageStyle {
   const view = new DataView(secret.buffer, secret.byteOffset, STYLE_BYTES)
   const order = permutation(view.getUint32(0) % ORDER_COUNT)

@@ -10,12 +10,12 @@ export interface MarkerTraits {
   readonly formality: number
 }
 
-/** Scales how long a node stays alert after an alarm: from half the base duration to twice, by paranoia. */
+/** How long a node stays alert after an alarm: from half of `base` to twice `base`, as the paranoia trait rises. */
 export function alertDuration({ paranoia }: MarkerTraits, base: Milliseconds): Milliseconds {
   return base * 2 ** (2 * paranoia - 1)
 }
 
-/** Scales the offset from the header's timestamp: from the minimum to twice that, by patience. */
+/** The marker timestamp's offset from the header's: from `minimum` to twice that, as the patience trait rises. */
 export function timestampOffset({ patience }: MarkerTraits, minimum: Milliseconds): Milliseconds {
   return Math.round(minimum * (1 + patience))
 }

@@ -19,11 +19,11 @@ export interface Weights {
 
 export const DEFAULT_WEIGHTS: Weights = { rate: 40, mixture: 30, failures: 30 }
 
-/** Windows to learn before anything is scored: an hour, with five-minute windows. */
+/** How many windows a baseline learns before scoring starts: an hour, with five-minute windows. */
 export const WARMUP_WINDOWS = 12
 /** Fraction by which the accumulated counts decay with each window. */
 const DECAY = 1 / 2016
-/** A window is learned as at most this many times the expected events, so that a flood cannot dominate. */
+/** Caps the events learned from one window at this multiple of the expected count, so that a flood cannot dominate. */
 const MAX_WINDOW_WEIGHT = 3
 
 export function scoreWindow(baseline: Baseline, window: WindowSum, weights: Weights): Surprise {
@@ -64,7 +64,7 @@ export function expectedFailureRate({ types }: Baseline): number {
   return events === 0 ? 0 : types.reduce((sum, one) => sum + one.failed, 0) / events
 }
 
-/** Types in the window that never occurred before. */
+/** Returns the event types in the window that the baseline has never seen. */
 export function newTypes({ types }: Baseline, window: WindowSum): readonly string[] {
   return window.types.filter(({ type }) => !types.some((one) => one.type === type)).map(({ type }) => type)
 }

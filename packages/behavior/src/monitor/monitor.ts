@@ -23,9 +23,9 @@ export type MonitorState = z.output<typeof monitorStateSchema>
 
 /** Learns each agent's baseline and detects deviations from it, using the events' own timestamps. */
 export interface Monitor {
-  /** Records an event, creating a profile if needed. Returns false if its time was already evaluated. */
+  /** Records an event, creating a profile if needed. Returns false if the event's window was already evaluated. */
   record(event: BehavioralEvent): boolean
-  /** Evaluates events up to `now`. Later ones wait, so that a clock that is ahead cannot mask an attack. */
+  /** Evaluates events up to `now`. Later events stay buffered, so that a clock that is ahead cannot mask an attack. */
   judge(now?: Timestamp): void
   /** An agent's tier at its last evaluation, or 1 if it is unknown. */
   tierOf(agent: string): Tier
@@ -36,6 +36,7 @@ export interface Monitor {
 }
 
 /**
+ * Creates an anomaly monitor.
  * @param state the state of an earlier monitor to resume from
  * @throws AskeeError `behavior/other-window` if that state used another window length
  */

@@ -15,9 +15,11 @@ import { addCount, stepAt, sumOf, type WindowSum } from './window.ts'
 
 /** Steps per window. The window slides by one step at a time. */
 export const WINDOW_STEPS = 5
-/** Steps without an anomaly after which the tier drops by one: half an hour, with five-minute windows. */
+/**
+ * The risk tier drops by one after this many window steps without an anomaly: half an hour, with five-minute windows.
+ */
 const CALM_STEPS = 30
-/** Gaps longer than this many steps are skipped: a day, with five-minute windows. */
+/** Gaps in the events that exceed this many window steps are not evaluated: a day, with five-minute windows. */
 const LONG_PAUSE = 1440
 /** Maximum number of buffered steps. Older ones are dropped unevaluated. */
 const MAX_STEPS = 14_400
@@ -51,7 +53,7 @@ export function newProfile(agent: string, at: Timestamp, step: Milliseconds): Ag
   }
 }
 
-/** Records an event. Returns false if its time was already evaluated. */
+/** Adds an event to a profile. Returns false if the event's window was already evaluated. */
 export function recordEvent(
   profile: AgentBehavioralProfile,
   { type, at, failed }: BehavioralEvent,
@@ -75,7 +77,9 @@ export function recordEvent(
   return true
 }
 
-/** Evaluates all windows up to the last event, but not past `now`. The incomplete last one is provisional. */
+/**
+ * Evaluates all windows up to the last event, but not past `now`. An incomplete last window is scored provisionally.
+ */
 export function evaluateWindows(
   profile: AgentBehavioralProfile,
   options: EvaluationOptions,

@@ -26,13 +26,13 @@ export type RunningStats = Readonly<z.output<typeof runningStats>>
 const baseline = z.object({
   /** Statistics of 2 √(events + 3/8), which has variance 1 for Poisson arrivals (F. J. Anscombe, 1948). */
   rate: runningStats,
-  /** Deviation of a window's type entropy from the long-term entropy. */
+  /** Statistics of how far a window's entropy of event types deviates from the long-term entropy. */
   mixture: runningStats,
-  /** Deviation of a window's arcsine-transformed failure rate from the long-term rate. */
+  /** Statistics of how far a window's failure rate (arcsine-transformed) deviates from the long-term rate. */
   failures: runningStats,
   /** Decayed count of windows that contained a previously unseen type. */
   novel: amount,
-  /** Decayed counts by type, over all windows. */
+  /** Event counts by type over all windows, with exponential decay. */
   types: z.array(typeCount),
 })
 export type Baseline = Readonly<z.output<typeof baseline>>
@@ -56,9 +56,9 @@ const evidence = z.object({
   usualEvents: amount,
   failed: share,
   usualFailed: share,
-  /** Types that never occurred before. */
+  /** Event types that never occurred before. */
   newTypes: z.array(name),
-  /** The type that exceeds its baseline share the most. */
+  /** The event type whose share exceeds its baseline share the most. */
   mostly: z.object({ type: name, share, usualShare: share }).nullable(),
 })
 export type Evidence = Readonly<z.output<typeof evidence>>
@@ -67,10 +67,10 @@ const tier = z.union([z.literal(1), z.literal(2), z.literal(3)])
 /** Risk tier: 1 is normal, 2 is watched, 3 is isolated. */
 export type Tier = z.output<typeof tier>
 
-/** A period of anomalous behavior, with the tier and evidence of its worst window. */
+/** A period of anomalous behavior, with the risk tier and the evidence of its worst window. */
 const episode = z.object({
   since: time,
-  /** The end of its latest anomalous window. */
+  /** The end of the episode's latest anomalous window. */
   until: time,
   isOver: z.boolean(),
   tier,
@@ -88,17 +88,17 @@ export const profileSchema = z.object({
   first: time,
   last: time,
   events: amount,
-  /** The agent's typical longest pause between events. */
+  /** The agent's typical longest pause between events, in milliseconds. */
   pause: amount,
   baseline,
   tier,
-  /** The last step that confirmed or changed the tier. */
+  /** Index of the last window step that confirmed or changed the risk tier. */
   oddAt: z.int(),
   /** Recent episodes, oldest first. */
   episodes: z.array(episode),
-  /** The last step whose evaluation is final. */
+  /** Index of the last window step whose evaluation is final. */
   judged: z.int(),
-  /** The steps still needed for the current window, and all later ones. */
+  /** Buffered event counts, from the first step of the current window on. */
   steps: z.array(step),
 })
 export type AgentBehavioralProfile = z.output<typeof profileSchema>

@@ -6,7 +6,7 @@ export const EMPTY_STATS: RunningStats = { count: 0, mean: 0, variance: 0 }
 const HISTORY_LENGTH = 2016
 /** Outliers are clamped to this many standard deviations, so that an attack barely shifts the baseline. */
 const CLAMP_SIGMAS = 3
-/** Values to learn before clamping starts. Earlier, it would exclude normal values. */
+/** Outliers are clamped only after this many samples. With fewer, normal values would be clamped too. */
 const MIN_SAMPLES = 12
 
 /**
@@ -26,7 +26,7 @@ export function updateStats(stats: RunningStats, value: number, noise: number): 
   }
 }
 
-/** A probability of 10^-4 gives the maximum score. */
+/** The score reaches its maximum at a probability of 10^-DECADES. */
 const DECADES = 4
 
 /** Maps a probability p to a score from 0 to 1: min(1, −log₁₀ p ÷ 4). */

@@ -1,6 +1,6 @@
 import type { Tier } from './records.ts'
 
-/** Score thresholds for tiers 2 and 3. */
+/** Anomaly scores from which an agent is in risk tier 2 and in tier 3. */
 export const ODD_THRESHOLD = 0.5
 export const ANOMALOUS_THRESHOLD = 0.8
 

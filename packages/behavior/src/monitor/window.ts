@@ -1,6 +1,6 @@
 import type { Step, TypeCount } from './records.ts'
 
-/** Maximum number of distinct types, so that invented names cannot exhaust memory. */
+/** Maximum number of distinct event types, so that invented names cannot exhaust memory. */
 export const MAX_TYPES = 200
 const OTHERS = '(others)'
 

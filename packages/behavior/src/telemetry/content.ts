@@ -48,10 +48,7 @@ export function readDocument(text: string): ParsedValues {
   return { values: list ?? [document] }
 }
 
-/**
- * The line of a document's first syntax error, found by bisecting for the first prefix that is not just
- * truncated.
- */
+/** Returns the line number of a document's first JSON syntax error, found by binary search over its prefixes. */
 export function firstInvalidLine(text: string): number {
   const ends = [...text.matchAll(/\n|$/g)].map(({ index }) => index)
   let [low, high] = [0, ends.length - 1]

@@ -45,7 +45,7 @@ export function eventOf(value: unknown, source: string, now: Timestamp): Behavio
   return { agent: read.data.source ?? source, type, at, failed: FAILED_TYPE.test(type) || hasFailed(data) }
 }
 
-/** Whether `data` indicates failure by one of the common server conventions. */
+/** Whether an event's `data` indicates a failure, by one of the conventions that are common among servers. */
 function hasFailed(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false
   const { ok, success, status, level, outcome, result } = data as Record<string, unknown>

@@ -16,7 +16,8 @@ export const fileStateSchema = z.object({
   position: z.int().min(0),
   lines: z.int().min(0),
   /**
-   * For a document, which is reread whole: its version, the newest event time, and the events with that time.
+   * The version of a single-document file at the last read. `newest` and `atNewest` are the time of its newest event
+   * and the number of events with that time.
    */
   version: z.string(),
   newest: z.number(),

@@ -18,7 +18,7 @@ export interface FolderReadResult {
   readonly damages: readonly FileErrors[]
 }
 
-/** Also matches rotated names, such as events.jsonl.1 and events.jsonl-20261220. */
+/** Matches the names of telemetry files, including rotated ones such as events.jsonl.1 and events.jsonl-20261220. */
 const TELEMETRY = /\.jsonl?(?:[.-]\d+)?$/i
 const MAX_SHOWN = 3
 /** Maximum number of missing files to remember, in case they reappear under another name. */
@@ -41,7 +41,7 @@ export async function readFolder(
   const damages: FileErrors[] = []
   const keyOf = (path: string, id: string): string => `${id} ${path}`
   const byPathAndId = new Map(known.map((one) => [keyOf(one.path, one.id), one]))
-  /** The first known state for each id, regardless of path. */
+  /** The previous read positions by file id, so that a renamed file is recognized. */
   const logs = new Map(known.toReversed().map((one) => [one.id, one]))
   for (const path of paths) {
     const errors: FileErrors = { file: path, count: 0, first: [] }

@@ -14,7 +14,7 @@ const MONTH_NAMED = new RegExp(
   String.raw`^(?:[a-z]{3},\s*)?(\d{1,2})[ /-]([a-z]{3})[ /-](\d{4})[: ]\s*${CLOCK}${ZONE}$`,
   'i',
 )
-/** 20.12.2026 10:00:05, 12/20/2026 10:00:05. */
+/** Dates with the year last, such as 20.12.2026 10:00:05 and 12/20/2026 10:00:05. */
 const YEAR_LAST = new RegExp(String.raw`^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?:[T, ]+${CLOCK}${ZONE})?$`, 'i')
 
 /**

@@ -23,14 +23,14 @@ export type Contradiction = (typeof CONTRADICTIONS)[number]
 
 /** Process names of the agent and its tasks. */
 const OWN_PROGRAMS = /(?:^|[/\\])(?:askee|node)(?:\.exe)?$/i
-/** The operating system alone uses about this percentage of the memory. */
+/** The operating system alone uses about this percentage of the memory, so a lower threshold allows no work. */
 const MIN_MEMORY_PERCENT = 10
 
 /** What is known about the machine that the rules are for. */
 export interface MachineHistory {
   /** Median CPU temperature in degrees Celsius. */
   readonly temperature: number | null
-  /** Minutes that these rules would have allowed; null when too little was recorded. */
+  /** Minutes of work that these rules would have allowed in the recorded history; null if it is too short. */
   readonly worked: number | null
   /** Whether the agent can list running programs. Default: true. */
   readonly seesPrograms?: boolean

@@ -1,7 +1,7 @@
 import { DAY, HOUR, isTwelveHourRange, type Span, WEEK } from './hours.ts'
 import type { Ambiguity } from './settings.ts'
 
-/** Spellings of days in English and German, Monday first; a trailing `s` or full stop makes no difference. */
+/** Spellings of days in English and German, Monday first. A trailing `s` or full stop is ignored. */
 const SPELLINGS: readonly (readonly string[])[] = [
   ['monday', 'mon', 'mo', 'montag'],
   ['tuesday', 'tues', 'tue', 'tu', 'dienstag', 'di', 'die'],
@@ -44,7 +44,10 @@ const NUMBERS: ReadonlyMap<string, readonly number[]> = new Map([
 const RANGE = /\s*[-–—]\s*|\s+(?:to|through|thru|bis)\s+/
 const LIST = /\s*[,;&+/]\s*|\s+(?:and|und)\s+/
 
-/** Parses a list of days, with Monday as 0. Returns undefined if the text names no day, or the invalid part of the list as a string. */
+/**
+ * Parses a list of days into numbers, with Monday as 0.
+ * @returns the days; undefined if the text names no day; or a string with the invalid part of the list
+ */
 export function parseDays(text: string): readonly number[] | string | undefined {
   const parts = text
     .toLowerCase()
@@ -77,7 +80,7 @@ function named(text: string): readonly number[] | undefined {
 const WHOLE = /^(?:all day|all|always|whole day|24 ?h|ganztägig|ganztaegig|ganztags|immer|den ganzen tag)$/
 const NEVER = /^(?:never|none|no|nothing|off|nie|aus|nichts|-|)$/
 const AM_PM = /[ap]\.?m\.?\s*$/
-/** A time with neither a leading zero nor a word that shows which clock is meant. */
+/** Matches a time that could be on the 12-hour or the 24-hour clock: it has no leading zero and no am or pm. */
 const BARE_TIME = /^\s*[1-9]\d?(?:[:.]\d{2})?\s*$/
 const CLOCK = /^(\d{1,2})(?:[:.h](\d{2}))?\s*(?:(am|pm|a\.m\.?|p\.m\.?)|uhr|h|o'clock)?$/
 

@@ -137,7 +137,7 @@ export function writeRules(rules: Rules): string {
   )
 }
 
-/** Consecutive days with the same hours share a line. */
+/** Formats the working hours as lines of a rules file. Consecutive days with the same hours share a line. */
 function hoursLines(hours: readonly Span[]): string[] {
   const begun = spansByStartDay(hours)
   const lines: { first: string; last: string; times: string }[] = []

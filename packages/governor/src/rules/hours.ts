@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 export const HOUR = 60
 export const DAY = 24 * HOUR
-/** Minutes of a week, which begins on Monday at 0:00. */
+/** Minutes in a week. The week begins on Monday at 0:00. */
 export const WEEK = 7 * DAY
 const MINUTE_MS: Milliseconds = 60_000
 

@@ -8,17 +8,20 @@ const minutes = z
   .max(24 * 60)
 
 /**
- * When and how hard this machine may work. The rules file, the control API and the window all derive from this schema. A null threshold
- * is disabled.
+ * The rules for when and how hard this machine may work. The rules file, the control API and the dashboard all derive
+ * from this schema. A null threshold is disabled.
  */
 export const rulesSchema = z.strictObject({
   hours: hoursSchema,
-  /** Percentage of all CPUs while the user is away, and while the user is present; 0 means no work. */
+  /** Percentage of all CPUs that tasks may use while the user is away (`away`) or present (`here`); 0 means no work. */
   away: percent,
   here: percent,
   /** Minutes without input after which the user counts as away. */
   awayAfter: minutes,
-  /** Work waits if other programs reached this CPU percentage or network rate (Mbit/s) within the last `…For` minutes. */
+  /**
+   * Work waits if other programs reached this CPU percentage within the last `processorFor` minutes. `network` and
+   * `networkFor` do the same for traffic, in Mbit/s.
+   */
   processor: percent.nullable(),
   processorFor: minutes,
   network: z.number().min(0).max(1_000_000).nullable(),

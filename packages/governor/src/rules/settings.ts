@@ -1,12 +1,11 @@
 import { PROFILES, type Profile, type Rules } from './rules.ts'
 
-/** What to do with text that probably does not mean what it literally says, such as `Mon: 9-5` or `battery: 0.5`. */
+/** How to treat a rule whose literal meaning is probably unintended, such as `Mon: 9-5` or `battery: 0.5`. */
 export type Ambiguity = 'refuse' | 'read-literally'
 
-/** Parser and formatter for one kind of line other than working hours. */
+/** Parser and formatter for one setting of the rules file, such as `battery`. */
 export interface Setting {
   readonly name: string
-  /** Aliases. */
   readonly aliases: readonly string[]
   /** Returns the rules that the value sets, or an error message. */
   read(text: string): Partial<Rules> | string
@@ -40,14 +39,14 @@ const PERCENT = /^(?:%|percent|per cent|prozent)?$/
 const FOR = /\s+(?:for|für)\s+/
 const MAX_MINUTES = 24 * 60
 
-/** `0.5` or `1` without a percent sign may be a fraction. */
+/** Returns advice for a percentage such as `0.5` or `1`, which the user may have meant as a fraction. */
 function fractionAdvice(text: string): string | undefined {
   const value = parseNumber(text, /^$/)
   if (value === undefined || value === 0 || value > 1) return undefined
   return `Write ${Number((value * 100).toFixed(4))} % or ${value} %.`
 }
 
-/** `battery: never` may forbid work on battery, or switch the limit off. */
+/** Returns advice for `battery: never`, which may mean either no work on battery or no battery limit. */
 function batteryAdvice(text: string): string | undefined {
   if (!/^(?:no|never|nie|nein)$/.test(text)) return fractionAdvice(text)
   return 'Write 100 % to work only on mains power, or off to ignore the battery.'
@@ -72,7 +71,7 @@ function share(field: 'away' | 'here', aliases: readonly string[]): Setting {
   }
 }
 
-/** A threshold that may be `off`. */
+/** Defines a numeric threshold setting that also accepts `off`. */
 function limit(
   field: 'memory' | 'battery' | 'temperature',
   aliases: readonly string[],
@@ -99,7 +98,7 @@ function limit(
   }
 }
 
-/** A threshold with the quiet time required after it was reached: `20 % for 5 min`. */
+/** Defines a threshold setting with the quiet time that must follow a violation, as in `20 % for 5 min`. */
 function activity(field: 'processor' | 'network', unit: RegExp, sign: string, max: number): Setting {
   const time = field === 'processor' ? 'processorFor' : 'networkFor'
   return {

@@ -53,7 +53,7 @@ export interface OwnPersonality {
   refresh(): void
   /** Records an interaction as recent activity. */
   acted(interaction: Interaction): void
-  /** The part of its behavior that a requester may see. */
+  /** Returns the summary of this agent's behavior that a requester may see. */
   behavior(): BehaviorSummary
   announcementOf(node: NodeId): Promise<Announcement | undefined>
   /**

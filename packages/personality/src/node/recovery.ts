@@ -19,14 +19,14 @@ export type PersonalityRecoveryComponents = NodeContext & {
   readonly onBirth: (birth: Timestamp) => Promise<void>
 }
 
-/** For one day after a restore, asks peers what they remember of this personality. */
+/** For one day after a restore, asks peers for their records of this personality. */
 export interface PersonalityRecovery extends Startable {
   begin(): void
   /** The progress of the recovery, or null if the personality was never restored. */
   view(): PersonalityView['recovery']
 }
 
-/** Partners that were not reached by then learn of the restore at the next interaction. */
+/** How long a recovery contacts partners. Any that it misses learn of the restore at their next interaction. */
 const RECOVERY_DURATION: Milliseconds = 24 * 3_600_000
 const RETRY_INTERVAL: Milliseconds = 60_000
 const MAX_OBSERVATIONS = 1000

@@ -43,7 +43,7 @@ export interface PersonalityService extends Startable {
   of(node: NodeId): Promise<AnnouncedPersonalityView>
   /** Sets whether fragments are exchanged with other nodes, and records it in the audit log. */
   exchange(setting: FragmentExchangeRequest['setting']): Promise<void>
-  /** Sets the personality's continent, or null to state none. */
+  /** Sets the personality's continent. Null removes it. */
   settle(place: Continent | null): Promise<void>
   /** Records an interaction with another node. */
   observe(partner: NodeId, interaction: Interaction): void
@@ -52,6 +52,7 @@ export interface PersonalityService extends Startable {
   /** Lists partners, most recently seen first. */
   partners(): PartnerView[]
   /**
+   * Returns the history of the relationship with one partner.
    * @param id a node ID, or a part of one
    * @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner`
    */
@@ -62,7 +63,7 @@ export interface PersonalityService extends Startable {
    */
   split(count: ShareCount): Promise<readonly string[]>
   /**
-   * Replaces this node's personality with the one in the shares, and asks its former partners for their recollections.
+   * Replaces this node's personality with the one in the shares, and asks its former partners for their records of it.
    * @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive`
    */
   restore(shares: readonly string[]): Promise<void>
@@ -80,7 +81,7 @@ export interface PersonalityCounts {
 
 /** The interval for checking for new consents and settled work. */
 const POLL_INTERVAL: Milliseconds = 10_000
-/** How long credit is polled after a task has started. */
+/** How long after the start of a task this node keeps polling for the credit. */
 const SETTLEMENT_TIMEOUT: Milliseconds = 3_600_000
 /** The initial delay before retrying a failed greeting. It doubles on each retry. */
 const GREETING_RETRY_DELAY: Milliseconds = 60_000
@@ -104,7 +105,7 @@ export async function openPersonality(
   const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   const first = await openGenesis(base)
-  /** Replaced when another personality is restored. */
+  /** The current traits. They change when another personality is restored. */
   let traits = traitsOf(first.seed)
   const relationships = createRelationships({ database, temper: () => traits, clock, timers, logger })
 

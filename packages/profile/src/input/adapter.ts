@@ -1,8 +1,10 @@
 import type { Timestamp } from '@askee/core'
 
 /**
- * Time of the last user input. `nobody`: no user is logged in at a screen. `absent`: this input source does not exist here. Null: it
- * exists, but the time is unknown.
+ * The time of the last user input, or why there is none:
+ * - `nobody`: no user is logged in at a screen
+ * - `absent`: this machine lacks the input source
+ * - null: the source exists, but the time is unknown
  */
 export type Input = Timestamp | 'nobody' | 'absent' | null
 

@@ -16,8 +16,8 @@ const LOCAL_DISPLAY = /^(?:unix)?:(\d+)/
 const X_SOCKETS = '/tmp/.X11-unix'
 
 /**
- * Finds the current session. A systemd unit starts before the desktop and outlives it, so its own environment may name
- * no session, or one that has ended. Sets `XAUTHORITY` for an X display that it finds elsewhere.
+ * Finds the user's current graphical session, and sets `XAUTHORITY` if its X display needs that. The agent's own
+ * environment is not enough: a systemd unit starts before the desktop and outlives it.
  * @param bus the session bus
  */
 export async function findDesktop(bus: Bus): Promise<Desktop | null> {
@@ -35,7 +35,10 @@ export async function findDesktop(bus: Bus): Promise<Desktop | null> {
   return newestWayland() ?? (isX11 ? { kind: 'x11', address: DISPLAY } : null)
 }
 
-/** Wayland takes precedence, because its X server sees only the input to X programs. */
+/**
+ * Returns the session that the variables name. Wayland takes precedence, because XWayland sees only input to X
+ * programs.
+ */
 function desktopIn({ WAYLAND_DISPLAY, DISPLAY = '', XAUTHORITY }: Environment): Desktop | null {
   if (WAYLAND_DISPLAY) {
     const address = resolve(process.env.XDG_RUNTIME_DIR ?? '/', WAYLAND_DISPLAY)
@@ -46,7 +49,9 @@ function desktopIn({ WAYLAND_DISPLAY, DISPLAY = '', XAUTHORITY }: Environment): 
   return isRunning && (!XAUTHORITY || existsSync(XAUTHORITY)) ? { kind: 'x11', address: DISPLAY } : null
 }
 
-/** Some compositors export nothing to systemd. One that crashed leaves its socket behind, so the newest is taken. */
+/**
+ * Finds a Wayland socket without systemd. It takes the newest, because a crashed compositor leaves its socket behind.
+ */
 function newestWayland(): Desktop | null {
   const folder = process.env.XDG_RUNTIME_DIR
   if (!folder) return null

@@ -24,7 +24,7 @@ export interface InputWatch {
   close(): void
 }
 
-/** A shorter time would wake the agent at every pause in typing. */
+/** Idle time after which the Wayland compositor notifies us. Less would wake the agent at every pause in typing. */
 const WAYLAND_THRESHOLD: Milliseconds = 5000
 
 /** Watches the time of the last user input across all adapters. */
@@ -41,7 +41,9 @@ export function watchUserInput(components: InputWatchComponents): InputWatch {
   }
 }
 
-/** Finds the desktop again for each reading, because the user logs in and out while the agent runs. */
+/**
+ * Watches input on Linux. Each reading finds the desktop again, because the user logs in and out while the agent runs.
+ */
 function watchLinuxInput(components: InputWatchComponents): InputWatch {
   const { timers } = components
   const bus = new Bus('session', timers)

@@ -62,13 +62,15 @@ function isAtScreen({ Type, Class, State, Seat }: Session): boolean {
   return Type.value === 'tty' ? Seat.value[0] !== '' : ['x11', 'wayland', 'mir'].includes(Type.value)
 }
 
-/** A false idle hint is treated as unknown, because some desktops never set it. */
+/**
+ * Returns a session's last input time. `IdleHint=false` counts as unknown, because some desktops never set the hint.
+ */
 function inputOf({ Type, TTY, IdleHint, IdleSinceHint }: Session): Timestamp | null {
   if (Type.value === 'tty') return lastTerminalInput(`/dev/${TTY.value}`)
   return IdleHint.value ? Math.floor(Number(IdleSinceHint.value) / 1000) : null
 }
 
-/** Typing into a terminal updates the access time of its device. */
+/** Returns the access time of a terminal's device, which typing updates. */
 function lastTerminalInput(terminal: string): Timestamp | null {
   if (!/^\/dev\/tty\d+$/.test(terminal)) return null
   try {

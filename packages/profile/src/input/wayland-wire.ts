@@ -21,7 +21,7 @@ export function encodeMessage(object: number, opcode: number, ...args: (number |
 }
 
 /**
- * Splits off the complete messages.
+ * Decodes the complete messages in a buffer, and returns them with the remaining bytes.
  * @throws RangeError if a message is shorter than its header
  */
 export function decodeMessages(bytes: Buffer): { messages: WaylandMessage[]; rest: Buffer } {

@@ -10,7 +10,7 @@ const BIND = 0
 const GLOBAL = 0
 const IDLED = 0
 const STANDARD_PROTOCOL = 'ext_idle_notifier_v1'
-/** Its predecessor, which sway before 1.8 and Plasma before 5.27 offer. */
+/** The older idle protocol, which sway before 1.8 and Plasma before 5.27 offer. */
 const KDE_PROTOCOL = 'org_kde_kwin_idle'
 /** A compositor that does not list its protocols within this time is considered hung. */
 const TIMEOUT: Milliseconds = 3000
@@ -23,10 +23,10 @@ interface WaylandComponents {
 }
 
 /**
- * Reads the last input from the idle protocol of KDE, sway and other compositors. They cannot report input from before
- * the connection, so its start counts as the last input.
+ * Reads the last input time through the idle protocol of KDE, sway and other compositors. Earlier input cannot be
+ * queried, so the time of connecting counts as an input.
  * @param path the compositor's socket
- * @param threshold the time without input after which the compositor reports idleness. Until then, input is reported as now
+ * @param threshold how long without input until the compositor reports idleness. Until then, the user counts as active
  */
 export function waylandInput(
   components: WaylandComponents,
@@ -52,7 +52,7 @@ class IdleConnection {
   readonly #socket: Socket
   readonly #globals = new Map<string, { id: number; version: number }>()
   readonly #watching = Promise.withResolvers<boolean>()
-  /** False if the compositor is gone, or has no idle protocol. */
+  /** Resolves to false if the compositor is gone or has no idle protocol. */
   readonly isWatching = this.#watching.promise
   #unread: Buffer = Buffer.alloc(0)
   /** Monotonic time of the last input; null while the user is active. */
@@ -103,7 +103,7 @@ class IdleConnection {
     } else if (object === LISTED) this.#subscribe()
     else if (object === NOTIFICATION && opcode === IDLED) {
       this.#hasIdled = true
-      // A first report on time shows no input since the connection began.
+      // If the first `idled` event is on time, there was no input since the connection began.
       this.#lastInput ??= this.#components.clock.monotonic() - this.#threshold
     } else if (object === NOTIFICATION || (object === SETTLED && !this.#hasIdled)) this.#lastInput = null
   }

@@ -11,7 +11,9 @@ interface Screen {
 /** A server that does not answer within this time is considered hung. */
 const TIMEOUT: Milliseconds = 3000
 
-/** Reads the idle time from the X server, including input from remote desktops. Under Wayland it would miss some input. */
+/**
+ * Reads the idle time from the X server, including input from remote desktops. Under Wayland it would miss some input.
+ */
 export function x11Input(display: string, timers: Timers): InputAdapter {
   let screen: ReturnType<typeof connect> | null = null
   let client: XClient | undefined
@@ -64,7 +66,9 @@ export function x11Input(display: string, timers: Timers): InputAdapter {
   }
 }
 
-/** Returns `absent` if there is no X server or it is XWayland, and null if the idle time cannot be queried. */
+/**
+ * Connects to an X server. Returns `absent` if there is none or it is XWayland, and null if it cannot report idle time.
+ */
 async function connect(
   display: string,
   onMade: (client: XClient) => void,

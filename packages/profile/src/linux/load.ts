@@ -31,7 +31,7 @@ function ticksOfTree(pid: number): number {
   return childrenOf(pid).reduce((sum, child) => sum + ticksOfTree(child), time)
 }
 
-/** The kernel lists child processes per thread. */
+/** Lists the children of a process, which the kernel reports separately for each thread. */
 function childrenOf(pid: number): readonly number[] {
   let threads: readonly string[]
   try {
@@ -59,7 +59,7 @@ export function memoryOfTree(pid: number): number {
   return childrenOf(pid).reduce((sum, child) => sum + memoryOfTree(child), own)
 }
 
-/** Percentage of the memory that is neither available nor our own. */
+/** Percentage of the memory that other programs use, which is all that is neither available nor ours. */
 export function otherMemoryPercent(ownBytes: number): number | null {
   const info = readKernelFile('/proc/meminfo') ?? ''
   const [total, available] = ['MemTotal', 'MemAvailable'].map((name) =>

@@ -2,10 +2,10 @@ import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { Bus } from '../input/bus.ts'
 
-/** How long an answer is cached. The network changes rarely. */
+/** How long NetworkManager's answer is cached. The network rarely changes. */
 const PERIOD: Milliseconds = 60_000
 const answerSchema = z.tuple([z.object({ value: z.number() })])
-/** NM_METERED_YES, NO, GUESS_YES and GUESS_NO; 0 is unknown. */
+/** Whether the network is metered, indexed by NMMetered: UNKNOWN, YES, NO, GUESS_YES, GUESS_NO. */
 const MEANINGS: readonly (boolean | null)[] = [null, true, false, true, false]
 
 /** Asks NetworkManager whether the network is metered. */

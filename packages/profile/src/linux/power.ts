@@ -25,7 +25,7 @@ export function readBattery(root = '/sys'): number | 'mains' | null {
   return charges.length === 0 ? null : Math.min(...charges)
 }
 
-/** Null for an empty battery bay, and for the battery of a peripheral such as a mouse. */
+/** Reads a power supply from sysfs. Returns null for an empty battery bay and for a peripheral such as a mouse. */
 function readSupply(folder: string): PowerSupply | null {
   const text = (file: string): string | null => readKernelFile(join(folder, file))
   const number = (file: string): number | null => (/^\d+$/.test(text(file) ?? '') ? Number(text(file)) : null)
@@ -42,7 +42,7 @@ function readSupply(folder: string): PowerSupply | null {
   }
 }
 
-/** The average weighted by size, as desktops show it; unweighted when a size is unknown. */
+/** The average charge weighted by battery size, as desktops show it; unweighted if a size is unknown. */
 function combinedCharge(supplies: readonly PowerSupply[]): number | null {
   const isWeighted = supplies.every(({ size }) => size !== null && size > 0)
   let [left, total] = [0, 0]

@@ -49,7 +49,7 @@ function readProcess(pid: string): RunningProcess | null {
   }
 }
 
-/** The target of an absolute or home-relative path; null for a bare name or a missing file. */
+/** Resolves an absolute or home-relative path to the real file. Returns null for a bare name or a missing file. */
 function resolvePath(program: string): string | null {
   const path = program.replace(/^~(?=\/)/, homedir)
   return path.startsWith('/') ? orNull(() => realpathSync(path)) : null
@@ -59,7 +59,7 @@ function programName(path: string): string {
   return normalize(path.split(/[/\\]/).at(-1) ?? '').replace(/\.exe$/, '')
 }
 
-/** Decomposed, so that a name cut between a letter and its accent is still a prefix. */
+/** Normalizes a program name. It decomposes accents, so that a name truncated before an accent is still a prefix. */
 function normalize(name: string): string {
   return name.toLowerCase().normalize('NFD')
 }

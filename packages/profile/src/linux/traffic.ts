@@ -4,7 +4,9 @@ import { readKernelFile } from './files.ts'
 
 /** Header bytes per packet: Ethernet 14, IPv6 40, TCP with timestamps 32. */
 const HEADER_BYTES = 86
-/** Allowance for our own uncounted bytes: retransmissions, and about 6 % of WebRTC headers. */
+/**
+ * Fraction added to our own traffic for bytes that we cannot count: retransmissions, and WebRTC headers (about 6 %).
+ */
 const OWN_OVERHEAD = 0.1
 
 export interface TrafficComponents {

@@ -9,14 +9,17 @@ export interface SystemLibrary {
 
 export type LoadLibrary = (path: string) => SystemLibrary
 
-/** @throws if the library is missing, or koffi has no build for this system */
+/**
+ * Loads a C library through koffi.
+ * @throws if the library is missing, or koffi has no build for this system
+ */
 export const loadLibrary: LoadLibrary = (path) => {
   // Loaded on first use, because Linux does not need it.
   const koffi: typeof import('koffi') = createRequire(import.meta.url)('koffi')
   return koffi.load(path)
 }
 
-/** Returns a function that binds system calls on first use, and returns null from then on if that failed. */
+/** Calls `bind` on first use and caches its result. If binding throws, the returned function always returns null. */
 export function bindOnce<T>(bind: () => T): () => T | null {
   let bound: T | null | undefined
   return () => {

@@ -16,7 +16,9 @@ interface CoreFoundation {
   release(value: Reference): void
 }
 
-/** macOS has no public C interface for the temperature or for metered networks. */
+/**
+ * Creates the macOS sensors. Temperature and metered networks stay unknown, because they have no public C interface.
+ */
 export function macosSensors(load: LoadLibrary): SystemSensors {
   const idleTime = bindOnce(() => bindIdleTime(load))
   const battery = bindOnce(() => bindBattery(load))

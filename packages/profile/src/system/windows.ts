@@ -1,12 +1,14 @@
 import { bindOnce, type LoadLibrary } from './library.ts'
 import type { SystemSensors } from './sensors.ts'
 
-/** The session of services and SSH logins, which never receives input. */
+/** The id of the Windows session for services and SSH logins, which never receives input. */
 const SERVICE_SESSION = 0
 const AC_ONLINE = 1
 const NO_BATTERY = 128
 const UNKNOWN = 255
-/** By NL_NETWORK_CONNECTIVITY_COST_HINT: unknown, unrestricted, fixed, variable. */
+/**
+ * Whether the network is metered, indexed by NL_NETWORK_CONNECTIVITY_COST_HINT: unknown, unrestricted, fixed, variable.
+ */
 const IS_METERED = [null, false, true, true]
 const THERMAL_ZONES = '\\Thermal Zone Information(*)\\Temperature'
 const PDH_FMT_LONG = 0x100
@@ -14,7 +16,7 @@ const PDH_FMT_LONG = 0x100
 const COUNTER_ITEM_BYTES = 24
 const ZERO_CELSIUS = 273
 
-/** Each sensor is bound separately, because older versions of Windows lack some of the functions. */
+/** Creates the Windows sensors. Each is bound separately, because older versions lack some of the functions. */
 export function windowsSensors(load: LoadLibrary): SystemSensors {
   const idleTime = bindOnce(() => bindIdleTime(load))
   const battery = bindOnce(() => bindBattery(load))

@@ -1,4 +1,4 @@
-"""Reads what `_guest` wrote. Every byte of it may come from a liar."""
+"""Decodes the answers that `_guest` wrote. They come from untrusted volunteers."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ._campaign import Result
 from ._errors import RemoteError
 from ._guest import ANSWER_FILE
 
-#: The only classes that an answer can choose for its exception. The others steer loops, end the program or read files.
+#: The only classes that an answer can choose for its exception. Others affect control flow, exit or read files.
 _EXCEPTIONS = {
     name: getattr(builtins, name)
     for name in (
@@ -23,16 +23,16 @@ _EXCEPTIONS = {
         "ValueError", "ZeroDivisionError",
     )
 }
-#: Control characters, with which text could command a terminal.
+#: Control characters, which could inject terminal escape sequences.
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
 
 
 def read_answers(made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], classes: Mapping[str, type]) -> list[Result]:
     """
-    One result for each item of a batch. A malformed answer fails its items, and no others.
+    Returns one result for each item of a batch. A malformed answer fails only its own items.
 
     :param made: the files that the task created
-    :param items: index and item
+    :param items: the index and the input of each item
     """
     files = {path: content for path, content in made.items() if path != ANSWER_FILE}
     try:

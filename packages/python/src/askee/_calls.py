@@ -1,4 +1,4 @@
-"""Batches calls into tasks, runs them on volunteers or here, and gives each call's result."""
+"""Batches function calls into tasks, runs them on volunteers or locally, and returns each call's result."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from ._shipping import Call, Parcel, Shipment
 
 #: A batch with more input than this is split.
 _BATCH_BYTES = 16 * MIB
-#: Every task starts an interpreter, so there are only as many as keep fast and slow volunteers busy until the end.
+#: Enough to balance the load between fast and slow volunteers. More would waste time, since each task starts an interpreter.
 _TASKS_PER_VOLUNTEER = 4
 #: A batch that crashes or exceeds a limit is sent again in this many parts, at most twice.
 _PARTS, _MAX_SPLITS = 8, 2
@@ -36,7 +36,7 @@ _PARTS, _MAX_SPLITS = 8, 2
 
 @dataclass(frozen=True)
 class Options(CampaignOptions):
-    """See `askee.map`."""
+    """The options of `askee.map` and `Executor`, which `askee.map` documents."""
 
     files: Sequence[str | os.PathLike[str]] = ()
     modules: Sequence[Any] = ()
@@ -73,13 +73,17 @@ class _Round:
 
     batches: list[_Batch]
     splits: int
-    #: None for batches that run here.
+    #: None for batches that run locally.
     campaign: Campaign | None = None
     failed: list[_Batch] = field(default_factory=list)
 
 
 class Calls:
-    """Sends its items when it is created. :raises AskeeError: before anything is sent, where the cause can be known"""
+    """
+    Function calls in progress. The constructor submits them.
+
+    :raises AskeeError: before anything is sent, if the problem can be detected by then
+    """
 
     def __init__(self, items: Sequence[Item], options: Options, progress: Progress | None = None) -> None:
         #: The campaigns so far. Batches that fail add more.
@@ -102,8 +106,9 @@ class Calls:
 
     def next_results(self) -> list[Result] | None:
         """
-        Waits for the next batch; None after the last. May be called again after an interruption.
-        A result that was wrong is given again, corrected.
+        Waits for the results of the next batch, or returns None after the last. It may be called again after an
+        interruption.
+        If an earlier result turns out to be wrong, its correction is returned too.
         """
         if not self._rounds:
             return None
@@ -226,7 +231,7 @@ def _failures(batch: _Batch, error: str) -> list[Result]:
 
 
 def _user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
-    """By their path below the current folder, or else by their base name, as with `askee run --files`."""
+    """Maps the user's files to their names in a task: the path relative to the current folder, or else the base name."""
     files: dict[str, Path] = {}
     for given in paths:
         path = Path(os.path.abspath(local_path(given)))
@@ -241,8 +246,8 @@ def _user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
 
 class Results(Iterator[Result]):
     """
-    Yields the result of each item, in the order of the items, as soon as it and all before it are accepted.
-    After an interruption the next loop continues. The volunteers keep working meanwhile; `cancel` stops them.
+    Yields the results in input order, each as soon as it and all earlier ones are accepted.
+    Iteration can be resumed after an interruption. The volunteers keep working meanwhile; `cancel` stops them.
     """
 
     def __init__(self, items: Sequence[Item], options: Options) -> None:
@@ -276,16 +281,20 @@ class Results(Iterator[Result]):
         return result
 
     def values(self) -> list[Any]:
-        """Waits for all items, and returns their values in order. :raises TaskFailed: for the first that failed"""
+        """
+        Waits for all items, and returns their values in order.
+
+        :raises TaskFailed: for the first that failed
+        """
         self._wait(len(self))
         return [result.value for result in self._results if result is not None]
 
     def cancel(self, reason: str = "cancelled in Python") -> None:
-        """Ends the work of the volunteers. Accepted results stay."""
+        """Cancels the remaining work. Results that were already accepted are kept."""
         self._calls.cancel(reason)
 
     def _wait(self, index: int) -> Result | None:
-        """Past the last index, it waits until no result can change any more."""
+        """Waits for the result at `index`. For an index past the end, waits until all results are final."""
         try:
             while index >= len(self) or self._results[index] is None:
                 self._progress.update()

@@ -50,30 +50,42 @@ class Result:
 
     @property
     def value(self) -> Any:
-        """What the function returned; for a program, its `output`. :raises TaskFailed: when it failed"""
+        """
+        The function's return value, or a program's `output`.
+
+        :raises TaskFailed: when it failed
+        """
         return self._value[0] if self._value else self.output
 
     def _correct(self, right: Result) -> None:
-        """Changes a result that the caller already holds."""
+        """Overwrites this result with its correction, in place, because the caller already holds it."""
         _LOG.warning("corrected result %d: the earlier one came from volunteers that were caught lying", self.index)
         vars(self).update(vars(right))
 
     @property
     def output(self) -> bytes:
-        """What the program wrote to standard output. :raises TaskFailed: when it failed"""
+        """
+        What the program wrote to standard output.
+
+        :raises TaskFailed: when it failed
+        """
         if self.error is not None:
             raise self._exception or TaskFailed("task/failed", f"input {self.index}: {self.error}")
         return self.stdout
 
     @property
     def text(self) -> str:
-        """The output as UTF-8. :raises TaskFailed: when the program failed"""
+        """
+        The output, decoded as UTF-8.
+
+        :raises TaskFailed: when the program failed
+        """
         return self.output.decode()
 
 
 class Campaign(Iterator[Result]):
     """
-    Yields each result as it is accepted. After an interruption, the next loop yields the missing ones.
+    Yields each result as it is accepted. After an interruption, iterating again yields the remaining results.
     The volunteers keep working meanwhile; `cancel` stops them.
     """
 
@@ -96,7 +108,7 @@ class Campaign(Iterator[Result]):
 
     @property
     def confidence(self) -> dict[str, Any] | None:
-        """How far the results were verified so far; `summary` says it in a sentence. None with an older agent."""
+        """How thoroughly the results have been verified, with a one-sentence `summary`. None if the agent is too old."""
         found: dict[str, Any] | None = self._agent.ask("GET", f"/v1/campaigns/{self.id}/overview").get("confidence")
         return found
 
@@ -138,7 +150,7 @@ class Campaign(Iterator[Result]):
         return result
 
     def cancel(self, reason: str = "cancelled in Python") -> None:
-        """Ends the work of the volunteers. Accepted results stay."""
+        """Cancels the remaining work. Results that were already accepted are kept."""
         self._agent.ask("POST", f"/v1/campaigns/{self.id}/cancel", {"reason": reason, "outputs": "omitted"})
 
     def _follow(self) -> Iterator[Result]:

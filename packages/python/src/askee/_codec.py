@@ -1,9 +1,8 @@
 """
-Encodes values as data. Volunteers run this file too.
-
-A message is the length of a JSON text, that text, and the buffers that it refers to, in order. Every JSON array is a node:
-a tag and its fields. Decoding looks the tag up in a fixed table. It never imports, calls or instantiates anything that the
-message names, and no buffer can be used twice.
+Serializes values without pickle, so that decoding cannot run code. Volunteers run this file too.
+A message is the length of a JSON text, that text, and the buffers that it refers to, in order. Every JSON array holds a
+type tag and that type's fields. Decoding looks the tag up in a fixed table. It never imports, calls or instantiates
+anything that the message names, and no buffer can be used twice.
 """
 
 from __future__ import annotations
@@ -21,11 +20,11 @@ _SCIENCE_PACKAGES = ("numpy", "pandas", "scipy")
 
 
 class NotData(TypeError):
-    """A value that cannot be encoded."""
+    """Raised for a value that cannot be encoded."""
 
 
 class Malformed(ValueError):
-    """A message that `dumps` did not write."""
+    """Raised for a message that is not valid output of `dumps`."""
 
 
 class Record(tuple):  # type: ignore[type-arg]
@@ -55,7 +54,11 @@ def _public_item(items: Mapping[str, Any], name: str) -> Any:
 
 
 def dumps(value: Any) -> bytes:
-    """:raises NotData: naming the type that cannot be encoded"""
+    """
+    Encodes a value as a message.
+
+    :raises NotData: with the name of the type that cannot be encoded
+    """
     encoder = Encoder()
     try:
         text = json.dumps(encoder.encode(value), separators=(",", ":")).encode()
@@ -66,8 +69,10 @@ def dumps(value: Any) -> bytes:
 
 def loads(message: bytes, classes: Mapping[str, type] | None = None) -> Any:
     """
+    Decodes a message from `dumps`.
+
     :param classes: the dataclasses, named tuples and enums that the message may contain, by their `CLASS_KEY`
-    :raises Malformed: for anything but a message of `dumps`
+    :raises Malformed: if the message is invalid
     :raises ImportError: if the value needs NumPy, pandas or SciPy, and that is not installed
     """
     end = 8 + int.from_bytes(message[:8], "little")
@@ -152,7 +157,7 @@ class Encoder:
 
 
 def field_names(kind: type) -> list[str]:
-    """The fields of a dataclass or a named tuple; none for other classes."""
+    """Returns the field names of a dataclass or a named tuple, and an empty list for other classes."""
     if hasattr(kind, "__dataclass_fields__"):
         import dataclasses
 
@@ -161,12 +166,12 @@ def field_names(kind: type) -> list[str]:
 
 
 def _is_a(value: Any, module: str, name: str) -> bool:
-    """Without importing the module, which would slow down every task."""
+    """Like `isinstance`, but does not import the class's module, which would slow down every task."""
     return module in sys.modules and isinstance(value, getattr(sys.modules[module], name))
 
 
 def expect(value: Any, *kinds: type) -> Any:
-    """Keeps a decoded value of another type away from a constructor that would give it another meaning."""
+    """Returns a decoded value if it has exactly one of these types, so that a constructor cannot misinterpret it."""
     if type(value) not in kinds:
         raise TypeError(f"expected {kinds[0].__name__}, received {type(value).__name__}")
     return value
@@ -201,7 +206,7 @@ class Decoder:
         return taken
 
     def _instance(self, key: str, *values: Any) -> Any:
-        """Fills the declared fields, and runs no constructor."""
+        """Creates an instance of an allowed class by setting its declared fields, without running its constructor."""
         kind = self._classes[key]
         names = field_names(kind)
         if len(names) != len(values):

@@ -1,4 +1,4 @@
-"""The nodes of `_codec` for NumPy, pandas and SciPy. They do not depend on the versions on either side."""
+"""Extends `_codec` to NumPy, pandas and SciPy values, in a format that is independent of their versions."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _FREQUENCY = re.compile(r"\d{0,9}[A-Za-z]{1,4}(?:-[A-Z]{3})?")
 
 
 def encode_science(encoder: Encoder, value: Any) -> list[Any] | None:
-    """None for a value that has no node here."""
+    """Encodes a NumPy, pandas or SciPy value. Returns None if its type is not supported."""
     if isinstance(value, np.generic):
         return encoder.node("scalar", np.asarray(value))
     if isinstance(value, np.ndarray):
@@ -90,7 +90,7 @@ def _encode_pandas(encoder: Encoder, value: Any) -> list[Any] | None:
 
 
 def _listed(index: Any) -> Any:
-    """A range index as its numbers, for the places where `_labels` refuses one."""
+    """Expands a RangeIndex to explicit labels, for positions where the decoder rejects a RangeIndex."""
     return _pandas().Index(index.to_numpy(), name=index.name) if isinstance(index, _pandas().RangeIndex) else index
 
 
@@ -160,7 +160,7 @@ def _column(values: Any) -> Any:
 
 
 def _labels(index: Any, length: int | None = None) -> Any:
-    """A range index takes no space in a message, but does once pandas uses it, so its length must be that of real data."""
+    """Validates a decoded index. A RangeIndex must match the data's length, or a tiny message could exhaust memory."""
     pd = _pandas()
     if not isinstance(index, pd.Index) or (length is not None and len(index) != length):
         raise TypeError("expected an index that fits the data")
@@ -203,7 +203,7 @@ def _nullable(dtype: str, items: list[Any]) -> Any:
 
 
 def _time_zone(zone: Any) -> Any:
-    """Given text, pandas would read the file that it names."""
+    """Validates a decoded time zone. Text is rejected, because pandas would open it as a file name."""
     if not isinstance(zone, datetime.tzinfo):
         raise TypeError("expected a time zone")
     return zone

@@ -11,7 +11,7 @@ class AskeeError(Exception):
         self.code = code
 
     def __reduce__(self) -> Any:
-        """Pickles the class of a remote exception, which has no importable name, as its first base."""
+        """Supports pickling. A remote exception's class cannot be imported, so it is pickled as a plain `RemoteError`."""
         kind = RemoteError if isinstance(self, RemoteError) else type(self)
         return kind, (self.code, str(self)), vars(self)
 
@@ -21,7 +21,7 @@ class TaskFailed(AskeeError):
 
 
 class RemoteError(TaskFailed):
-    """A function raised an exception. It is an instance of that exception's built-in class too, such as `ValueError`."""
+    """A function raised an exception on a volunteer. This error also inherits its built-in class, such as `ValueError`."""
 
-    #: As the volunteer printed it.
+    #: The traceback text from the volunteer.
     traceback = ""

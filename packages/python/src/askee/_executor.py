@@ -15,11 +15,11 @@ from ._progress import Progress
 
 _LOG = logging.getLogger("askee")
 _T = TypeVar("_T")
-#: Calls share a campaign until none was submitted for the first of these times, or for at most the second.
+#: A campaign collects calls until none has arrived for `_QUIET_SECONDS`, but for at most `_GATHER_SECONDS`.
 _QUIET_SECONDS, _GATHER_SECONDS = 0.1, 2.0
-#: Longer than an upgrade or a reboot takes.
+#: How long to wait for a stopped agent. It is longer than an upgrade or a reboot takes.
 _RESTART_SECONDS = 300
-#: What one call can cause, and what must not fail the calls that were submitted with it.
+#: Errors that a single call can cause. They must not fail the calls that were submitted with it.
 _CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send")
 
 _Pending = list[tuple[Item, "Future[Any]"]]
@@ -64,7 +64,7 @@ class Executor(concurrent.futures.Executor):
         return future
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """With `cancel_futures`, it also ends the work that volunteers have begun."""
+        """Stops accepting calls. `cancel_futures` also cancels the work that volunteers have begun."""
         with self._changed:
             self._is_shut_down = True
             self._is_cancelled = self._is_cancelled or cancel_futures
@@ -106,7 +106,7 @@ class Executor(concurrent.futures.Executor):
         return gathered
 
     def _start(self, pending: _Pending, progress: Progress) -> list[tuple[Calls, _Pending]]:
-        """Sends the calls that can be sent, and fails the others."""
+        """Submits the pending calls. A call that cannot be sent fails without affecting the others."""
         if not pending:
             return []
         try:
@@ -147,7 +147,7 @@ class Executor(concurrent.futures.Executor):
 
 
 def _through_restarts(calls: Calls) -> list[Result] | None:
-    """The agent keeps its campaigns when it restarts, and a failed future could not take up the wait again."""
+    """Waits for the next results, and retries while the agent restarts, because its campaigns survive a restart."""
     end = None
     while True:
         try:

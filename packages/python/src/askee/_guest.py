@@ -14,7 +14,7 @@ from . import _codec
 
 #: The file with a task's answers. Standard output would mix them with what compiled code prints.
 ANSWER_FILE = ".askee-answer"
-#: What a call prints is cut to its last characters.
+#: Only this many characters are kept from the end of a call's stdout and stderr.
 _MAX_PRINTED = 1_000_000
 
 #: The lines of the researcher's files that were sent, by file name and line number.
@@ -33,7 +33,7 @@ def main() -> None:
 
 
 def _answer(function: Any, args: Any, kwargs: Any) -> tuple[Any, str, str]:
-    """The encoded value or the description of the exception, and what the call printed."""
+    """Makes one call. Returns its encoded result or a description of its exception, then its stdout and stderr."""
     streams = [io.TextIOWrapper(io.BytesIO(), "utf-8", "backslashreplace", write_through=True) for _ in range(2)]
     with contextlib.redirect_stdout(streams[0]), contextlib.redirect_stderr(streams[1]):
         try:
@@ -69,7 +69,7 @@ def _describe(error: BaseException) -> dict[str, Any]:
 
 
 def _parse(text: str, filename: str, line: int, span: tuple[int, int] | None = None) -> Any:
-    """Parses a statement, or the expression at `span`, with the lines and columns that it has in its file."""
+    """Parses a statement, or the expression at `span`, keeping the line and column numbers of its original file."""
     lines = text.split("\n")
     _sources.setdefault(filename, {}).update(enumerate(lines, line))
     if span is None:
@@ -84,11 +84,11 @@ def _parse(text: str, filename: str, line: int, span: tuple[int, int] | None = N
 
 def make_function(place: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]) -> Any:
     """
-    Compiles a `def` or a lambda without running its decorators and defaults; `fill_function` completes it.
+    Compiles a `def` or a lambda without evaluating its decorators and defaults. `fill_function` completes it.
 
-    :param place: the arguments of `_parse`
-    :param owner: the class whose private names it uses
-    :param free: the variables that it takes from enclosing functions
+    :param place: the source text and its location, as the arguments of `_parse`
+    :param owner: the name of the enclosing class, for mangling private names
+    :param free: the names of the variables that it takes from enclosing functions
     """
     statement = _parse(*place)
     name = getattr(statement, "name", "<lambda>")
@@ -116,7 +116,11 @@ def fill_function(function: Any, state: tuple[dict[str, Any], dict[str, Any], di
 
 
 def make_class(text: str, filename: str, line: int, scope: dict[str, Any], used: dict[str, Any], flags: int) -> Any:
-    """Runs a `class` statement. :param used: what the statement itself needs; `fill_class` adds what its methods need"""
+    """
+    Creates a class by running its `class` statement.
+
+    :param used: the globals that the statement itself reads; `fill_class` adds those that its methods read
+    """
     scope.update(used)
     statement = _parse(text, filename, line)
     exec(compile(ast.Module([statement], []), filename, "exec", flags, dont_inherit=True), scope)  # noqa: S102

@@ -44,7 +44,7 @@ class Invocation:
 
 
 def listed(name: str, values: Iterable[Any]) -> list[Any]:
-    """Refuses a single text or path, which Python would split into characters."""
+    """Converts an option to a list. Rejects a single string or path, which Python would split into characters."""
     if isinstance(values, (str, bytes, os.PathLike)):
         raise AskeeError("askee/not-a-list", f"{name}: expected a list, received a single value. Write {name}=[...]")
     return list(values)
@@ -69,7 +69,7 @@ def read_file(path: str | os.PathLike[str]) -> bytes:
 
 
 def read_common(paths: Iterable[str | os.PathLike[str]]) -> dict[str, bytes]:
-    """By base name."""
+    """Reads the files that all tasks share, and returns their contents by base name."""
     files: dict[str, bytes] = {}
     for path in paths:
         name = Path(path).name
@@ -80,7 +80,7 @@ def read_common(paths: Iterable[str | os.PathLike[str]]) -> dict[str, bytes]:
 
 
 def send_inputs(agent: Agent, contents: Iterable[bytes], inline_bytes: int) -> list[Any]:
-    """Uploads the inputs that do not fit into the request, each content once. Returns them as the request lists them."""
+    """Returns the inputs for a campaign request: small ones inline, and the others as digests of uploaded blocks."""
     sent: list[Any] = []
     uploaded: set[str] = set()
     for content in contents:

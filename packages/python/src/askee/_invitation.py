@@ -11,12 +11,12 @@ from ._limits import Allowance
 class InvitedWork:
     purpose: str
     kind: str
-    #: The most that a valid invitation to this work asks for. None without one, and with an older agent.
+    #: The highest limits of the valid invitations to this work. None if there is no invitation or the agent is too old.
     invited: Allowance | None
 
 
 def invited_work(agent: Agent, invitation: str | None, purpose: str | None, kind: str | None) -> InvitedWork:
-    """Takes purpose and kind as they were given, or else from the valid invitations, if they agree on both."""
+    """Determines a campaign's purpose and kind from the arguments, or else from the valid invitations if they all agree."""
     valid = [one for one in agent.ask("GET", "/v1/invitations") if one["id"].startswith(invitation or "")]
     found = [one for one in valid if purpose in (None, one["purpose"])]
     found = [one for one in found if kind in one["kinds"]] or found

@@ -1,4 +1,4 @@
-"""The limits of one task, and advice for a task that exceeded them. As in apps/cli/src/commands/limits.ts."""
+"""The limits of one task, and advice for a task that exceeded them. This mirrors apps/cli/src/commands/limits.ts."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ Duration = Union[str, float, datetime.timedelta]
 MIB = 1024 * 1024
 MAX_MEMORY_MB = 4096
 MAX_OUTPUT_KB = 1024 * 1024
-#: The most that volunteers of earlier versions accept.
+#: The maximum that volunteers with earlier versions accept.
 DEFAULT_OUTPUT_KB = 16_384
 MAX_SECONDS = 48 * 3600
 #: Twenty times what a fast machine uses, so that the time limit is reached first.
@@ -49,7 +49,7 @@ def seconds_of(time: Duration) -> float:
 
 
 def duration_text(seconds: float) -> str:
-    """Rounded to seconds, in a form that `seconds_of` reads."""
+    """Formats a duration, rounded to seconds, as text such as "1h30m"."""
     minutes, rest = divmod(round(seconds), 60)
     parts = zip((*divmod(minutes, 60), rest), "hms")
     return "".join(f"{amount}{unit}" for amount, unit in parts if amount) or "0s"
@@ -61,11 +61,15 @@ class Limits:
     seconds: float
     fuel: int
     output_kb: int
-    #: The most that the researcher's invitation asks for.
+    #: The limits in the researcher's invitation.
     invited: Allowance | None
 
     def resources(self) -> dict[str, Any]:
-        """As the agent's API takes them. :raises AskeeError: if nobody was invited to agree to them"""
+        """
+        Returns the limits in the format of the agent's API.
+
+        :raises AskeeError: if they exceed what the invitation asks for
+        """
         invited = self.invited
         if invited is not None and self.memory_mb > invited.memory_mb:
             text = f"memory_mb={self.memory_mb}, but your invitation asks volunteers for only {invited.memory_mb} MiB"
@@ -83,7 +87,7 @@ class Limits:
         }
 
     def trap_text(self, trap: str, cpu_time_ms: float | None) -> str:
-        """What a trap means, and the option that helps."""
+        """Explains a trap to the user, and names the option that avoids it."""
         if trap == "out-of-fuel":
             after = "" if cpu_time_ms is None else f" after {duration_text(cpu_time_ms / 1000)} of CPU time"
             more = f"fuel=1e{min(18, len(str(self.fuel - 1)) + 1)}"
@@ -98,7 +102,7 @@ class Limits:
         return f"the program crashed ({trap})"
 
     def advice(self, cause: str) -> str:
-        """What helps when volunteers could not compute a task."""
+        """Returns advice for the user on a task that volunteers could not compute."""
         return {
             "time": self._time_advice(),
             "memory": self._memory_advice(),

@@ -55,10 +55,10 @@ def map(  # type: ignore[misc]
     control: str | os.PathLike[str] | None = None,
 ) -> Campaign | Results:
     """
-    Has volunteers run a function or a program once for each input, and returns an iterator of the results.
+    Runs a function or a program on volunteers' computers once for each input, and returns an iterator of the results.
 
     A function's results come in the order of the inputs, each with its `value`. A program's come as they are accepted.
-    At volunteers NumPy's default integer has 32 bits and overflows silently: write `dtype=np.int64` for large counts and sums.
+    On volunteers, NumPy's default integer has 32 bits and overflows silently: write `dtype=np.int64` for large counts and sums.
 
     :param program: a function of one argument, or the path or bytes of a program that was compiled for WASI preview 1
     :param inputs: for a function, any values. For a program, text and bytes as they are, and files as `pathlib.Path`;
@@ -67,25 +67,25 @@ def map(  # type: ignore[misc]
     :param files: what every run can read. A function finds files and folders at their relative paths; a program finds small
         files by their base names
     :param modules: installed pure-Python packages to send with a function. Your own modules are sent without being named
-    :param runtime: another Python for WASI than the default one: its .wasm file or its folder
+    :param runtime: the .wasm file or the folder of a Python for WASI, to use instead of the default
     :param local: runs the function on this machine, in the same sandbox, without an agent
-    :param batch_size: the calls of one task. Default: about four tasks for each volunteer
+    :param batch_size: the number of calls in one task. Default: about four tasks for each volunteer
     :param progress: whether to show a progress bar in a terminal or a notebook
     :param invitation: id of the invitation to take purpose, kind and limits from; not needed if there is only one
-    :param purpose: without an invitation, exactly as in the consents of the volunteers
+    :param purpose: the purpose, exactly as in the volunteers' consents; needed only without an invitation
     :param f: wrong answers tolerated for each input; f+1 equal answers decide
     :param assurance: `audited`: f+1 volunteers compute each task, with random audits. `strict`: 2f+1 do. `adaptive`: f+1, or one
         that has proved right so far
     :param referee: whether this machine settles disputes and audits results by computing tasks itself
-    :param referee_budget: the share of the work that it may do for that, in percent. Default: 3
-    :param time: CPU time of one run: "2h", "1h30m", seconds or a timedelta. Default: what the invitation asks for
-    :param memory_mb: memory of one run. Default: what the invitation asks for
-    :param output_kb: output of one run. Default: 16384 for a program; the maximum, 1 GiB, for a function; 1024 with `adaptive`
-    :param fuel: work of one run, such as 1e13. Default: more than the time allows
+    :param referee_budget: the percentage of the work that this machine may compute as referee. Default: 3
+    :param time: CPU time limit of one run: "2h", "1h30m", seconds or a timedelta. Default: what the invitation asks for
+    :param memory_mb: memory limit of one run. Default: what the invitation asks for
+    :param output_kb: output limit of one run. Default: 16384 for a program, 1 GiB for a function, 1024 with `adaptive`
+    :param fuel: instruction limit of one run, such as 1e13. Default: more than the time allows
     :param wall_seconds: the same as `time`, in seconds
-    :param deadline_minutes: for all runs together. Default: the campaign ends after 7 days without progress
+    :param deadline_minutes: the deadline for all runs together. Default: the campaign ends after 7 days without progress
     :param data: the agent's data directory, if it is not the default one
-    :raises AskeeError: before anything is sent, where the cause can be known by then
+    :raises AskeeError: before anything is sent, if the problem can be detected by then
     """
     options = Options(
         invitation=invitation,
@@ -160,7 +160,7 @@ def _map_program(
 
 
 def _prepare(agent: Agent, module: bytes, memory_mb: int | None, default_mb: int) -> tuple[Any, int]:
-    """Has the agent turn the program into a task. Returns its answer, and the task's memory."""
+    """Asks the agent to convert a program into a task. Returns the agent's response and the task's memory in MiB."""
 
     def with_memory(size: int) -> tuple[Any, int]:
         return agent.ask("POST", f"/v1/programs?memoryBytes={size * MIB}", module), size

@@ -1,4 +1,4 @@
-"""Decides for each import whether the runtime has it, it is sent along, or it is missing."""
+"""Decides for each imported module whether the runtime provides it, it must be sent to volunteers, or it is missing."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Modules:
     """The modules that the calls of one campaign need."""
 
     def __init__(self, runtime: Runtime, provided: list[str]) -> None:
-        """:param provided: modules that the tasks have anyway"""
+        """:param provided: modules that are already among the tasks' files"""
         #: The files to send, by their path below a folder of `sys.path`.
         self.files: dict[str, Path] = {}
         self._runtime = runtime
@@ -36,7 +36,12 @@ class Modules:
         return top in self._known or self._runtime.has(top)
 
     def require(self, name: str, user: str, is_optional: bool = False) -> None:
-        """:raises AskeeError: `askee/missing-module`, naming the `user` of the module"""
+        """
+        Makes a module available to tasks, by sending it if the runtime lacks it.
+
+        :param user: the name of the code that imports it, for the error message
+        :raises AskeeError: `askee/missing-module`
+        """
         top = name.partition(".")[0]
         if top in self._known:
             return
@@ -71,7 +76,7 @@ class Modules:
             self._add_distribution(distribution)
 
     def _add_distribution(self, distribution: importlib.metadata.Distribution) -> None:
-        """Packages read their own version from the metadata."""
+        """Adds a distribution's pure-Python requirements, and its metadata, from which packages read their own version."""
         for file in distribution.files or ():
             if file.name == "METADATA" and len(file.parts) == 2:
                 self.files[file.as_posix()] = Path(file.locate())
@@ -104,7 +109,7 @@ class Modules:
                 self.require(name, path, is_optional)
 
     def _check_version(self, top: str) -> None:
-        """scikit-learn's objects and private functions change from one release to the next."""
+        """Warns if the local scikit-learn differs from the runtime's, because its objects change between releases."""
         here, there = getattr(sys.modules.get(top), "__version__", None), self._runtime.packages.get("scikit_learn")
         if top == "sklearn" and here and there and here.split(".")[:2] != there.split(".")[:2]:
             advice = f"If its objects fail there: pip install scikit-learn=={there}"
@@ -112,7 +117,7 @@ class Modules:
 
 
 def _imports(node: Any, is_optional: bool, is_root: bool = False) -> Iterator[tuple[str, bool]]:
-    """Each imported name, and whether the code may run without it."""
+    """Yields each imported module name, and whether the code may run without that module."""
     if isinstance(node, ast.Import):
         yield from ((alias.name, is_optional) for alias in node.names)
     elif isinstance(node, ast.ImportFrom) and node.level == 0:
@@ -123,7 +128,7 @@ def _imports(node: Any, is_optional: bool, is_root: bool = False) -> Iterator[tu
 
 
 def _roots_of(top: str) -> list[Path]:
-    """The file of a module, or the folders of a package. Imports nothing."""
+    """Returns the file of a module, or the folders of a package, without importing it."""
     try:
         spec = importlib.util.find_spec(top)
     except (ImportError, ValueError):
@@ -135,7 +140,7 @@ def _roots_of(top: str) -> list[Path]:
 
 
 def _is_module(root: Path) -> bool:
-    """Unlike a mere folder of that name."""
+    """Whether the path is a module or a regular package, rather than just a folder with that name."""
     return root.is_file() or (root / "__init__.py").is_file()
 
 
@@ -156,7 +161,11 @@ def _files(roots: list[Path]) -> dict[str, Path]:
 
 
 def _is_compiled(roots: list[Path], needs_all: bool = False) -> bool:
-    """:param needs_all: ignores compiled modules that have their source beside them, since they only speed it up"""
+    """
+    Whether a package contains compiled extension modules.
+
+    :param needs_all: whether to ignore extensions that have Python source beside them, since they are only speedups
+    """
     compiled = [file for file in _files(roots).values() if file.suffix in _COMPILED and "__mypyc" not in file.name]
     return any(not needs_all or not file.with_name(f"{file.name.partition('.')[0]}.py").exists() for file in compiled)
 

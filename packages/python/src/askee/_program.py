@@ -28,9 +28,11 @@ def describe_input(
     args: Sequence[str], stdin: bytes, files: Mapping[str, bytes], seed: bytes, env: Mapping[str, str] | None = None
 ) -> bytes:
     """
-    :param args: the program's own name first
-    :param files: by their names in the program's folder
-    :param seed: of its random numbers, 8 bytes
+    Encodes the arguments, standard input, files and environment of a WASI program as a task input.
+
+    :param args: the command line, starting with the program name
+    :param files: file contents by their names in the program's folder
+    :param seed: 8 bytes that seed the program's random numbers
     """
     words = b"".join(_raw(word) + b"\0" for word in args)
     if words.count(b"\0") != len(args):
@@ -54,12 +56,12 @@ def describe_input(
 
 
 def _raw(text: str) -> bytes:
-    """Restores the bytes of a file name that is not in UTF-8."""
+    """Encodes text as UTF-8, restoring the original bytes of a file name that was not valid UTF-8."""
     return text.encode(errors="surrogateescape")
 
 
 def read_output(output: bytes) -> Ending:
-    """Reads records, each a kind, a length and that many bytes. A trap may have cut the last one short."""
+    """Decodes a program's output: records of a kind, a length and a payload. A trap may have truncated the last one."""
     ending = Ending()
     stdout, stderr = [], []
     at = 0

@@ -31,7 +31,7 @@ class Progress:
         self.is_shown = is_wanted and (is_terminal or self._display is not None)
 
     def update(self, done: int = 0, added: int = 0) -> None:
-        """Counts finished and new items, and draws the bar if that is due."""
+        """Adds finished and new items to the counts, and redraws the bar at a limited rate."""
         with self._lock:
             self.done += done
             self.total += added
@@ -46,7 +46,7 @@ class Progress:
                 self._write(f"\r{line.ljust(len(self._line))}", line)
 
     def clear(self) -> None:
-        """Frees the terminal's line for other output."""
+        """Erases the bar from the terminal, so that other output can use the line."""
         with self._lock:
             if self._line:
                 self._write(f"\r{' ' * len(self._line)}\r", "")

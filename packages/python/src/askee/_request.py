@@ -11,9 +11,9 @@ from ._invitation import InvitedWork
 from ._limits import FUEL_PER_SECOND, MAX_MEMORY_MB, MIB, Allowance, Duration, Limits, seconds_of
 
 MAX_TASKS = 100_000
-#: What every consent with the defaults of earlier versions allows.
+#: The limits of a default consent in earlier versions.
 BASELINE = Allowance(256, 3600)
-#: What a new invitation asks for.
+#: The limits of a default invitation.
 _USUAL = Allowance(2048, 8 * 3600)
 _KIND_HOURS = {"ml-training": 24, "data-processing": 8, "scientific-compute": 48}
 #: Without a deadline, a campaign ends after this long without progress.
@@ -22,7 +22,7 @@ _STALL_MINUTES = 7 * 24 * 60
 
 @dataclass(frozen=True)
 class CampaignOptions:
-    """See `askee.map`."""
+    """The options of `askee.map` that configure the campaign. `askee.map` documents them."""
 
     invitation: str | None = None
     purpose: str | None = None
@@ -64,7 +64,7 @@ class CampaignOptions:
         return Limits(memory_mb, seconds, fuel, usual if self.output_kb is None else self.output_kb, work.invited)
 
     def request(self, work: InvitedWork, module: str, limits: Limits, is_older_agent: bool = False) -> dict[str, Any]:
-        """The request without its inputs."""
+        """Builds the body of a campaign request, without its inputs."""
         request = {
             "purpose": work.purpose,
             "kind": work.kind,
@@ -92,7 +92,7 @@ class CampaignOptions:
 
 
 def default_allowance(work: InvitedWork) -> Allowance:
-    """What the invitation asks for, as far as a task of this kind can use it."""
+    """Returns a task's default memory and CPU time: those of the invitation, capped at the maximum for this kind of work."""
     if work.invited is None:
         return _USUAL
     seconds = min(work.invited.seconds, _KIND_HOURS[work.kind] * 3600)

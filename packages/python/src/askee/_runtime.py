@@ -1,4 +1,4 @@
-"""Has the `askee` command fetch the Python runtime, store it in the agent, or run it in this machine's sandbox."""
+"""Uses the `askee` command to download the Python runtime, store it in the agent, or run it in the local sandbox."""
 
 from __future__ import annotations
 
@@ -57,7 +57,9 @@ class Runtime:
         return self.modules is None or module in self.modules or (module.startswith("_") and module in _standard_modules())
 
     def store(self, control: Path, memory_mb: int, files: Files, refresh: bool = False) -> dict[str, Any]:
-        """Stores the runtime and the files in the agent, once. Returns the `module` and `shared` of a campaign."""
+        """
+        Stores the runtime and the files in the agent, once. Returns the fields `module` and `shared` of a campaign request.
+        """
         words = ["runtime", "--json", *self.options, "--store", "--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
         key = repr([words, [(path, _state_of(source)) for path, source in files.items()]])
         with _lock:
@@ -79,7 +81,7 @@ class Runtime:
 
 
 def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
-    """Downloads the default runtime on first use."""
+    """Returns the runtime at `path`, or the default runtime, which is downloaded on first use."""
     name = None if path is None else os.path.abspath(os.path.expanduser(path))
     with _lock:
         if name not in _runtimes:
@@ -102,7 +104,7 @@ def _state_of(source: bytes | Path) -> Any:
 
 @contextlib.contextmanager
 def _staged(files: Files) -> Iterator[Path]:
-    """A temporary folder that looks like a task's."""
+    """Yields a temporary folder with the files laid out as a task sees them."""
     with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
         folder = Path(scratch, "task")
         for path, source in {**files, **_GUEST_FILES}.items():
@@ -123,7 +125,11 @@ def _staged(files: Files) -> Iterator[Path]:
 
 
 def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:
-    """:param relays: shows all its messages as they come, also in a notebook. Otherwise only those about long preparations show"""
+    """
+    Runs the `askee` command.
+
+    :param relays: whether to show all its messages as they arrive, rather than only those about long preparations
+    """
     # The pip of this environment downloads the runtime, with its settings.
     env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
     # Notebooks set it, and Node then warns about NO_COLOR.
@@ -156,7 +162,7 @@ def _checked(ended: subprocess.CompletedProcess[str]) -> str:
 
 
 def _command() -> list[str]:
-    """`ASKEE_COMMAND`, the `askee` on the PATH, or that of the checkout which this package came from."""
+    """Finds the `askee` command: in `ASKEE_COMMAND`, on the PATH, or in the checkout that this package came from."""
     named = os.environ.get("ASKEE_COMMAND")
     if found := shutil.which(named or "askee"):
         return [os.path.abspath(found)]

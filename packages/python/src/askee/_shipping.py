@@ -1,6 +1,6 @@
 """
-Pickles calls for volunteers. What they cannot import travels as source text, with the values that it uses.
-Pickles go only in this direction: answers are read by `_codec`.
+Pickles calls for volunteers. Code that they cannot import is sent as source text, with the values that it uses.
+Pickles are never received: `_codec` decodes the answers.
 """
 
 from __future__ import annotations
@@ -32,22 +32,22 @@ Call = tuple[Any, tuple[Any, ...], dict[str, Any]]
 
 #: Arrays and frames from this size on become files, so that each volunteer gets one copy however many tasks use it.
 _LARGE_BYTES = 256 * 1024
-#: A copy of one of these would give every task the same numbers, so a task uses its own.
+#: Global random generators. A task uses its own, because a copy would give every task the same numbers.
 _GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"))
 _CACHED_FUNCTION = type(functools.lru_cache(len))
 
 
 @dataclass(frozen=True)
 class Parcel:
-    """The calls of one task."""
+    """The pickled calls of one task."""
 
     pickled: bytes
-    #: The names of the `Shipment.values` that it uses.
+    #: The file names of the `Shipment.values` that the calls use.
     values: frozenset[str]
 
 
 class Shipment:
-    """What the tasks of one campaign need."""
+    """The modules, large values and classes that the tasks of one campaign need."""
 
     def __init__(self, modules: Modules) -> None:
         self.modules = modules
@@ -55,11 +55,15 @@ class Shipment:
         self.values: dict[str, bytes] = {}
         #: The classes whose instances may come back.
         self.classes: dict[str, type] = {}
-        #: By id: the value, which so keeps its id, and its file name.
+        #: Each large value and its file name, by `id`. Holding the value prevents the reuse of its id.
         self._stored: dict[int, tuple[Any, str]] = {}
 
     def pack(self, calls: Sequence[Call]) -> Parcel:
-        """:raises AskeeError: `askee/missing-module`, `askee/no-source`, `askee/cannot-send`"""
+        """
+        Pickles the calls of one task.
+
+        :raises AskeeError: `askee/missing-module`, `askee/no-source`, `askee/cannot-send`
+        """
         file = io.BytesIO()
         pickler = _Pickler(file, self)
         try:
@@ -70,7 +74,11 @@ class Shipment:
         return Parcel(file.getvalue(), frozenset(pickler.values))
 
     def encode(self, value: Any) -> bytes | str:
-        """The value as data, or the name of its file if it is large. :raises NotData:"""
+        """
+        Encodes a value and returns its bytes. A large value is stored as a file instead, whose name is returned.
+
+        :raises NotData: if the value cannot be encoded
+        """
         if id(value) not in self._stored:
             encoded = _codec.dumps(value)
             if len(encoded) < _LARGE_BYTES:
@@ -81,7 +89,10 @@ class Shipment:
         return self._stored[id(value)][1]
 
     def allow(self, kind: type) -> str | None:
-        """The key under which instances come back; None for a class whose instances are more than their fields."""
+        """
+        Allows results to contain instances of a dataclass, named tuple or enum, and returns its key; None for other
+        classes.
+        """
         if not (_codec.field_names(kind) or issubclass(kind, enum.Enum)):
             return None
         known = next((key for key, one in self.classes.items() if one is kind), f"{len(self.classes)}:{kind.__name__}")
@@ -121,7 +132,7 @@ class _Pickler(pickle.Pickler):
         return self._data(value) if _is_table(value) else NotImplemented
 
     def _data(self, value: Any) -> Any:
-        """The pickles of pandas do not load in its other versions."""
+        """Pickles an array or data frame through `_codec`, because pandas pickles do not load in other pandas versions."""
         try:
             encoded = self._shipment.encode(value)
         except _codec.NotData:
@@ -212,7 +223,7 @@ _global_names = functools.lru_cache(maxsize=1024)(global_names)
 
 
 def _class_state(kind: type) -> tuple[dict[str, Any], dict[str, Any]]:
-    """The attributes, and the defaults of the methods, as they are now. Running the `class` statement again may give others."""
+    """Returns a class's current attributes and method defaults, which running its `class` statement again may not reproduce."""
     if issubclass(kind, (enum.Enum, tuple)):
         return {}, {}
     members = vars(kind).items()
@@ -260,7 +271,7 @@ def _is_empty(cell: types.CellType) -> bool:
 
 
 def _is_importable(value: Any) -> bool:
-    """Whether its module and name lead to it."""
+    """Whether a function or class can be imported by its module and qualified name."""
     module: Any = sys.modules.get(value.__module__)
     if module is None or value.__module__ in ("__main__", "__mp_main__"):
         return False
@@ -270,7 +281,7 @@ def _is_importable(value: Any) -> bool:
 
 
 def _is_table(value: Any) -> bool:
-    """Whether it is an array or frame that the codec gives back as it was."""
+    """Whether the value is a large plain array or a pandas object, which is sent through `_codec`."""
     package, name = type(value).__module__.partition(".")[0], type(value).__name__
     if package == "numpy":
         return name == "ndarray" and value.dtype.kind in "biufcSUMm" and value.nbytes >= _LARGE_BYTES

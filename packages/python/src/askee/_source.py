@@ -28,12 +28,16 @@ class Source:
 
     @property
     def span(self) -> tuple[int, int] | None:
-        """Where a lambda starts in its first line and ends in its last, in bytes."""
+        """For a lambda, the byte offsets of its start in its first line and of its end in its last line; otherwise None."""
         return (self.node.col_offset, self.node.end_col_offset or 0) if isinstance(self.node, ast.Lambda) else None
 
 
 def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
-    """:raises AskeeError: `askee/no-source`"""
+    """
+    Finds the source text of a function.
+
+    :raises AskeeError: `askee/no-source`
+    """
     text = _timed_text(code) if code.co_filename.startswith("<timed ") else _text_of(code.co_filename, scope)
     found = _definitions(text).get((code.co_name, code.co_firstlineno), [])
     if len(found) > 1:
@@ -45,7 +49,7 @@ def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
 
 
 def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
-    """The newest `class` statement of that name in the file of its methods, its module or the cells of a notebook."""
+    """Finds the newest `class` statement with this name, in the files of its methods, its module or the notebook's cells."""
     methods = [one.__code__ for one in vars(kind).values() if hasattr(one, "__code__")]
     cells = [name for name in reversed(list(linecache.cache)) if "ipykernel" in name or name.startswith("<")]
     for filename in (*(code.co_filename for code in methods), scope.get("__file__", "<string>"), *cells):
@@ -59,7 +63,7 @@ def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
 
 
 def codes_in(code: CodeType) -> Iterator[CodeType]:
-    """The code and all code that is nested in it."""
+    """Yields a code object and all code objects nested in it."""
     yield code
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
@@ -83,7 +87,7 @@ def _text_of(filename: str, scope: dict[str, Any]) -> str:
 
 
 def _timed_text(code: CodeType) -> str:
-    """IPython keeps the text under `%time` and `%%time` only in its history. The newest one that compiles to this code is it."""
+    """Finds the source of code under `%time` or `%%time` in IPython's history: the newest entry that compiles to this code."""
     for cell in reversed(sys.modules["IPython"].get_ipython().history_manager.input_hist_raw):
         for text in re.findall(r"\A\s*%%time.*\n+((?s:.*))", cell) + re.findall(r"%time +(.*)", cell):
             with contextlib.suppress(SyntaxError):
@@ -94,7 +98,9 @@ def _timed_text(code: CodeType) -> str:
 
 @functools.lru_cache(maxsize=32)
 def _definitions(text: str) -> dict[tuple[str, int | None], list[Any]]:
-    """Functions by name and first line, outer ones first; classes by name and None."""
+    """
+    Indexes the definitions in a source text: functions by (name, first line), outermost first, and classes by (name, None).
+    """
     found: dict[tuple[str, int | None], list[Any]] = {}
     with contextlib.suppress(SyntaxError):
         for node in ast.walk(ast.parse(text)):
@@ -110,7 +116,7 @@ def _first_line(node: Any) -> int:
 
 
 def _is_source_of(node: Any, code: CodeType) -> bool:
-    """Tells apart the lambdas of one line."""
+    """Whether a lambda's syntax node is the source of this code. It distinguishes several lambdas on one line."""
     if hasattr(code, "co_positions"):
         body = node.body
         spans = [(one[0], one[2], one[1], one[3]) for one in code.co_positions() if one[3]]

@@ -17,12 +17,12 @@ import { type AgentPaths, agentPaths, openSecrets, type Secrets } from '@askee/d
 import { restartChains } from '@askee/keys'
 import { checkDatabase, createVault, lockDirectory, openDatabase } from '@askee/store'
 
-/** A database, the generations file or the keys folder that differs from what this directory last recorded. */
+/** A database, generations file or keys folder whose state differs from what the data directory last recorded. */
 export interface FoundDatabase {
   readonly name: string
   /**
-   * `unknown`: its expected generation is not recorded. `changed`: its generation is current, but its contents changed after it
-   * was closed.
+   * How it differs. `plain`: it is not encrypted. `unknown`: no generation is recorded for it. `changed`: its
+   * generation is current, but it was modified after it was closed.
    */
   readonly finding: 'older' | 'unknown' | 'missing' | 'plain' | 'changed'
 }
@@ -39,21 +39,22 @@ export interface RestoredInit {
 export interface AcceptedState {
   readonly node: NodeId
   readonly databases: readonly FoundDatabase[]
-  /** The consents that were live in the accepted copy. They are suspended, because any of them may have been revoked since. */
+  /** The consents that were live in the restored data. They are suspended, because they may have been revoked since. */
   readonly suspended: readonly string[]
 }
 
-/** The reason that peers receive. The user's own reason stays on this machine. */
+/** The reason for the restore that is published to peers. The user's own reason stays on this machine. */
 const PUBLIC_REASON = 'its owner restored older databases'
 
 /**
- * Accepts a directory's databases as they are: after a restore, an upgrade from a version without encryption, or the loss of
- * the generations file. No agent may run meanwhile. The acceptance is logged first. Restored consents are suspended before
- * their database is accepted, so a crash leaves either a directory that does not start or one without live consents. Later
- * grants have a higher epoch than any that was published, and blocks that no consent accounts for are erased at the next start.
+ * Accepts a data directory's databases as they are, after a restore, an upgrade from a version without encryption, or
+ * the loss of the generations file. No agent may run meanwhile.
+ * The acceptance is logged first. Restored consents are suspended before their database is accepted, so no crash can
+ * leave them live. Later grants get a higher epoch than any published one. The next start erases blocks that no consent
+ * covers.
  * @returns null when `confirm` declined
- * @throws AskeeError `store/in-use`, `agent/no-keys`, `keys/*`, `store/wrong-key` or `store/swapped` for files of another
- * store, `store/damaged` for an unreadable database, which is then not accepted
+ * @throws AskeeError `store/in-use`, `agent/no-keys`, `keys/*`, `store/wrong-key` or `store/swapped` for files of
+ * another store, `store/damaged` for an unreadable database, which is then not accepted
  */
 export async function acceptRestored(init: RestoredInit): Promise<AcceptedState | null> {
   const paths = agentPaths(init.dataDirectory, 'control.sock')
@@ -122,12 +123,12 @@ async function acceptWith(
   }
 }
 
-/** Whether the agent opens this database with the `late` option. */
+/** Whether the agent records this database's generation with a delay (the `late` option of `openDatabase`). */
 function isRecordedLate(path: string, { journal, trust, personality }: AgentPaths): boolean {
   return path === journal || path === trust || path === personality
 }
 
-/** The finding that would stop an agent from opening this database. Empty if it is current. */
+/** Checks a database, and returns the finding that would stop an agent from opening it, if any. */
 function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): FoundDatabase[] {
   const name = basename(path)
   const seen = sealing.generations?.get(name)
@@ -150,7 +151,10 @@ function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): FoundDa
   }
 }
 
-/** @throws AskeeError if the database cannot be accepted. It then stays refused */
+/**
+ * Accepts a database in its current state, if it has a finding.
+ * @throws AskeeError if that fails; the database then stays refused
+ */
 function acceptDatabase(
   { sealing }: Secrets,
   path: string,
@@ -169,7 +173,9 @@ function acceptDatabase(
   }
 }
 
-/** The copy may contain keys that were destroyed since, so all rotating keys are replaced and the old ones are revoked as lost. */
+/**
+ * Accepts restored keys. They may include keys destroyed since, so all rotating keys are replaced and revoked as lost.
+ */
 async function acceptKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
   await restartChains(keyStore, systemClock.now())
   takeOlderKeys()

@@ -3,7 +3,7 @@ import { type Milliseconds, shellQuote, type Timestamp } from '@askee/core'
 import type { BackupState } from './backup-state.ts'
 
 const DAY: Milliseconds = 86_400_000
-/** Long enough that a disk unplugged for a weekend raises no alarm. */
+/** Time without a backup after which a target raises an alarm. It allows for a disk that is unplugged for a weekend. */
 const LATE: Milliseconds = 3 * DAY
 
 /** Alarms for backup targets that failed a restore drill or have no recent backup. */

@@ -12,15 +12,15 @@ const placeSchema = z.strictObject({
   since: time,
   /** The last known backup on the target. */
   last: z.strictObject({ at: time, bytes: z.number(), sent: z.number() }).nullable(),
-  /** Why the last attempt failed. */
+  /** Why the last backup to the target failed, or null. */
   problem: z.string().nullable(),
   /** The last restore drill from the target. */
   drill: z.strictObject({ at: time, problem: z.string().nullable() }).nullable(),
 })
 const keptSchema = z.strictObject({
-  /** Identifies this data directory among all that the node has had. */
+  /** Distinguishes this data directory from the node's earlier and later ones. */
   machine: z.strictObject({ id: z.string().max(64), since: time }),
-  /** When the node was restored on another machine, which runs it since. */
+  /** When the node was restored on another machine, which has run it since; null if that has not happened. */
   superseded: time.nullable(),
   places: z.array(placeSchema).max(MAX_TARGETS),
 })
@@ -47,7 +47,7 @@ export function initialTargetState(place: string, since: Timestamp): TargetState
   return { place, since, last: null, problem: null, drill: null }
 }
 
-/** The error of an agent that is waiting to learn whether its standby has taken over. */
+/** Creates the error that an agent reports while it waits to learn whether its standby has taken over. */
 export function waitingForLeaseError(directory: string): AskeeError {
   return new AskeeError(
     'agent/waits',
@@ -56,7 +56,7 @@ export function waitingForLeaseError(directory: string): AskeeError {
   )
 }
 
-/** The error of an agent whose node was restored on another machine. */
+/** Creates the error that an agent reports when its node was restored on another machine. */
 export function superseded(directory: string, since: Timestamp): AskeeError {
   return new AskeeError(
     'agent/superseded',

@@ -38,7 +38,7 @@ const report = async (): Promise<DrillReport> => {
   }
 }
 
-/** Returns none if the table of contents is unreadable; the next backup writes a new one. */
+/** Lists a target's damaged pieces, or none if its table of contents is unreadable, which the next backup replaces. */
 const damageOf = (from: BackupTarget): Promise<readonly string[]> => findDamage(from, sealing).catch(() => [])
 
 rmSync(dataDirectory, { recursive: true, force: true })

@@ -21,8 +21,8 @@ export interface DrillReport {
 }
 
 /**
- * Restores the node from one backup target into a temporary folder, and deletes it again. It runs in a worker
- * thread, because whole databases are verified.
+ * Tests a backup target by restoring the node into a temporary folder, which is then deleted. It runs in a worker
+ * thread, because it verifies whole databases.
  * @param signal aborts the drill
  */
 export async function drill(

@@ -30,8 +30,8 @@ import { lockDirectory, openGenerations, openStoreKey, saveStoreKey } from '@ask
  */
 const REQUIRED_SECRETS = ['node', 'owner', 'store', 'vault', 'audit-subjects', 'compiled'] as const
 /**
- * Secrets that are backed up if they exist. Identity revocations of unknown peers are excluded: they do not fit, and peers
- * rebroadcast them within an hour.
+ * Secrets that are backed up if they exist. Identity revocations of unknown peers are excluded: they would exceed the
+ * size limit, and peers rebroadcast them within an hour.
  */
 const OPTIONAL_SECRETS = [
   OWNER_ROOT,
@@ -43,7 +43,10 @@ const OPTIONAL_SECRETS = [
 /** The name of the store key in a backup. On disk it has its own file. */
 const STORE = 'store'
 
-/** @throws AskeeError `keys/passphrase-size` */
+/**
+ * Returns the node's long-lived secrets and its store key, encrypted with a passphrase.
+ * @throws AskeeError `keys/passphrase-size`
+ */
 export async function backUpSecrets(
   store: KeyStore,
   storeKey: Uint8Array,

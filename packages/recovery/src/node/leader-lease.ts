@@ -26,8 +26,8 @@ import { awake, bootId, type LeaseState, leaseFile } from './lease-file.ts'
 import { type OpenTargets, openTargets, placeOf } from './targets.ts'
 
 /**
- * Decides whether this machine is the primary. Without a standby it always is. With one, it is only while it renews its lease
- * on a majority of the shared backup targets; otherwise the standby takes over.
+ * Decides whether this machine is the primary. Without a standby it always is. With a standby, it must keep renewing
+ * its lease on a majority of the backup targets, or the standby takes over.
  */
 export interface LeaderLease {
   /** The node's key, which refuses to sign while this machine does not hold the lease. */
@@ -37,13 +37,19 @@ export interface LeaderLease {
    * @throws AskeeError `agent/superseded`
    */
   begin(signal?: AbortSignal): Promise<void>
-  /** @throws AskeeError `recovery/place` if no majority of the targets is reachable */
+  /**
+   * Records a standby appointment on the backup targets, and starts renewing the lease.
+   * @throws AskeeError `recovery/place` if no majority of the targets is reachable
+   */
   appoint(appointment: Appointment): Promise<void>
   /** Adds the agent's mesh as a fallback for reaching targets that are peers. */
   reachBy(mesh: Mesh): void
-  /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
+  /**
+   * Ends the standby appointment, so that no standby takes over.
+   * @throws AskeeError `recovery/no-standby`, `recovery/place`
+   */
   dismiss(): Promise<void>
-  /** Dismisses a stale appointment on a target that this machine does not know of, because a standby would follow it. */
+  /** Dismisses any stale appointment that is left on a target, because a standby would otherwise follow it. */
   clear(place: BackupTarget): Promise<void>
   view(): RecoveryView['standby']
   close(): Promise<void>
@@ -64,7 +70,10 @@ const NONE: LeaseState = { appointment: null, renewed: null, isOver: false }
 
 const termsOf = ({ lease, places }: Appointment): LeaseTerms => ({ lease, places: places.length })
 
-/** @param end stops the agent; called when the lease has expired, so that another machine may be the primary */
+/**
+ * Opens this node's leader lease.
+ * @param end stops the agent; called when the lease has expired, so that another machine may be the primary
+ */
 export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease {
   const { paths, secrets, clock, timers, random, logger } = base
   const { node, keyStore } = secrets
@@ -162,7 +171,10 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     await active?.visited.close()
     active = null
   }
-  /** @param ended the appointment to dismiss. Default: the one that each target records, if any */
+  /**
+   * Writes a dismissal to the targets, and returns how many of them succeeded.
+   * @param ended the appointment to dismiss. Default: the one that each target records, if any
+   */
   const dismissAt = async (places: readonly BackupTarget[], ended?: Appointment): Promise<number> => {
     const sealing = await sealingOf()
     const outcome = await Promise.allSettled(
@@ -179,7 +191,10 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     lastProblem = problem
     return outcome.filter(({ status }) => status === 'fulfilled').length
   }
-  /** Retries until a majority has the dismissal. Otherwise a standby could take over from a live primary. */
+  /**
+   * Retries a dismissal until a majority of the targets has it. Otherwise a standby could take over from a live
+   * primary.
+   */
   const publishDismissal = async (appointment: Appointment, targets: OpenTargets): Promise<void> => {
     try {
       file.write({ appointment, renewed: null, isOver: true })
@@ -221,7 +236,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       await targets.close()
     }
   }
-  /** @returns undefined if the user confirms meanwhile that no standby runs */
+  /** Resolves with the result of `wait`, or with undefined if the user confirms first that no standby is running. */
   const waitUnlessOverridden = async <T>(
     wait: (signal: AbortSignal) => Promise<T>,
     signal: AbortSignal | undefined,
@@ -243,7 +258,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       rmSync(paths.unsure, { force: true })
     }
   }
-  /** Like `readAppointment`, but waits while it cannot be determined, because a standby may have taken over. */
+  /** Like `readAppointment`, but waits until the appointment can be read, because a standby may have taken over. */
   const awaitAppointment = async (signal: AbortSignal | undefined): Promise<Appointment | null> => {
     try {
       return await readAppointment()
@@ -263,7 +278,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     rmSync(paths.alone, { force: true })
     return readAppointment()
   }
-  /** Competes for the lease, and returns when it expires. */
+  /** Competes for the lease until this machine has it, and returns its expiry time. */
   const reacquire = async (
     appointment: Appointment,
     { places }: OpenTargets,

@@ -7,13 +7,13 @@ import { z } from 'zod'
 import { appointmentSchema } from '../index.ts'
 
 const leaseStateSchema = z.strictObject({
-  /** Null when the standby was dismissed. */
+  /** The current standby appointment, or null if the standby was dismissed. */
   appointment: appointmentSchema.nullable(),
   /** The last lease renewal before the agent stopped. A quick restart resumes from it. */
   renewed: z
     .strictObject({ at: z.number(), boot: z.string().max(64), machine: z.string().max(64) })
     .nullable(),
-  /** The user ended the appointment while too few targets were reachable to record it. */
+  /** Whether the user ended the appointment while too few targets were reachable to record the dismissal. */
   isOver: z.boolean().default(false),
 })
 export type LeaseState = z.output<typeof leaseStateSchema>

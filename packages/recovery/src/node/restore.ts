@@ -32,11 +32,13 @@ import { leaseFile } from './lease-file.ts'
 import { databasePaths, KEYS, type Part } from './snapshot.ts'
 import { openTargets } from './targets.ts'
 
-/** The list of nodes whose backups this one hosts. It is not restored, because the user may have withdrawn it since. */
+/**
+ * The state file of the nodes whose backups this node hosts. It is not restored, because permissions may be outdated.
+ */
 const KEPT_FOR = `remembered/${BACKUP_HOSTING_FILE}.sealed`
 
 export interface RestoreAllInit {
-  /** Must be empty or missing. */
+  /** The data directory to create. It must be empty or missing. */
   readonly dataDirectory: string
   /** The provider of the new device key, which may differ from the old one. */
   readonly deviceKey: DeviceKeyChoice
@@ -44,7 +46,7 @@ export interface RestoreAllInit {
   readonly key: Identity
   /** Backup targets: folders, node IDs or addresses. */
   readonly places: readonly string[]
-  /** Set if this machine is a standby that is taking over. */
+  /** The standby appointment, if this machine is a standby that is taking over. */
   readonly appointment?: Appointment
 }
 
@@ -89,8 +91,7 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
 
 /**
  * Restores a given backup, without checking whether the node runs elsewhere.
- * @param blocks `read` for a drill, which only verifies inputs and results, because a second copy may not fit on the
- * disk
+ * @param blocks `read` verifies inputs and results without storing them, because a drill's copy may not fit on the disk
  */
 export async function restoreFrom(
   found: FoundBackup,
@@ -147,8 +148,7 @@ export async function assertEmpty(folder: string): Promise<void> {
 }
 
 /**
- * Requires twice the size of the databases, for checking and rewriting them, so that a drill cannot fill the agent's
- * disk.
+ * Throws unless the free disk space is twice the size of the databases, so that a drill cannot fill the agent's disk.
  */
 function assertRoom(folder: string, found: FoundBackup): void {
   const needed = 2 * partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)

@@ -44,7 +44,10 @@ export interface BackupService extends Startable {
    * first backup fails, which is then retried
    */
   use(place: string): Promise<void>
-  /** @throws AskeeError `recovery/unknown-place` */
+  /**
+   * Removes a target from the list of backup targets.
+   * @throws AskeeError `recovery/unknown-place`
+   */
   forget(place: string): Promise<void>
   /** Backs up to every target. `view` reports the results. */
   backUp(): Promise<void>
@@ -53,7 +56,10 @@ export interface BackupService extends Startable {
    * @throws AskeeError `recovery/place`
    */
   appointStandby(leaseMs: Milliseconds): Promise<void>
-  /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
+  /**
+   * Ends the standby appointment, so that no standby takes over.
+   * @throws AskeeError `recovery/no-standby`, `recovery/place`
+   */
   dismissStandby(): Promise<void>
   /** Tests a restore from every target. `view` reports the results. */
   drill(): Promise<void>
@@ -111,6 +117,7 @@ export function openBackupService(
       content: problem === null ? content : { ...content, problem: problem.slice(0, 1000) },
     })
   /**
+   * Runs an operation on a backup target.
    * @returns the error message, or null on success
    * @throws if the agent is stopping or was superseded
    */
@@ -335,7 +342,7 @@ export function openBackupService(
   }
 }
 
-/** The name under which a folder is already listed, if any. Listed twice, one disk would count as two backups. */
+/** Returns the name under which a folder is already a target, so that one disk does not count as two backups. */
 async function knownSpelling(place: string, known: readonly TargetState[]): Promise<string> {
   const names = known.map((one) => one.place)
   if (names.includes(place) || nodeOfTarget(place) !== undefined) return place
@@ -344,7 +351,7 @@ async function knownSpelling(place: string, known: readonly TargetState[]): Prom
   return names[targets.indexOf(await resolved(place))] ?? place
 }
 
-/** The error for an unmounted disk, whose mount point is an empty folder on the disk that is being backed up. */
+/** Creates the error for a target whose disk is not mounted, so that its folder lies on the disk being backed up. */
 function notMounted(folder: string): AskeeError {
   return new AskeeError(
     'recovery/place',

@@ -12,7 +12,6 @@ export const KEYS = 'keys'
 export const PARTS = ['database', 'remembered', 'peers', 'blocks', 'results'] as const
 export type Part = (typeof PARTS)[number]
 
-/** Size of each read. */
 const READ_BYTES = 1024 * 1024
 const RETRY_AFTER: Milliseconds = 200
 const ATTEMPTS = 25
@@ -51,7 +50,7 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Snap
   const { paths, requester, blocks, results, backUpKeys } = components
   const keys = await backUpKeys()
   const databases = await holdDatabases(components)
-  // No await in between, so that these match the frozen journal.
+  // Read without awaiting, so that these match the frozen journal.
   const needed = requester.needs()
   const release = (): void => {
     for (const database of databases) database.release()
@@ -118,7 +117,9 @@ function databaseSource(path: string): BackupSource {
   }
 }
 
-/** A block that was deleted meanwhile, because its campaign ended, reads as empty. */
+/**
+ * Returns a block as a backup source. It reads as empty if the block was deleted meanwhile, because its campaign ended.
+ */
 function blockSource(part: Part, store: BlockStore, digest: Digest): BackupSource {
   return {
     name: `${part}/${digest}`,

@@ -36,8 +36,8 @@ const PRESENCE_PERIOD: Milliseconds = 300_000
 const RETRY_AFTER: Milliseconds = 10_000
 
 /**
- * Waits until the primary is gone, then restores the node here. When this resolves it holds the lease, so the agent
- * must start at once.
+ * Waits until the primary is gone, then restores the node on this machine. When the promise resolves, this machine
+ * holds the lease, so the agent must start at once.
  * @throws AskeeError `agent/restore-occupied`, `recovery/place` for an invalid target, and the reason of `signal`
  */
 export async function standBy(init: StandByInit): Promise<RestoredAll> {
@@ -109,7 +109,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
   }
 }
 
-/** Acquires the lease and stores it for the agent of the data directory. */
+/** Acquires the lease, and stores it in the data directory for the agent that starts next. */
 async function takeOver(
   { dataDirectory, deviceKey, key, signal }: StandByInit,
   appointment: Appointment,

@@ -36,7 +36,7 @@ export interface OpenTargets {
 
 /**
  * Opens backup targets without an agent.
- * @param names as for `placeOf`
+ * @param names peer IDs, peer addresses or absolute folder paths
  * @throws AskeeError `recovery/place`
  */
 export async function openTargets(names: readonly string[], key: Identity): Promise<OpenTargets> {

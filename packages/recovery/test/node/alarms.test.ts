@@ -28,7 +28,7 @@ it('REC-2 raises an alarm for a target with no backup for three days, or with a 
   ])
 })
 
-it('REC-1 gives the command to start a standby that was never seen, and how long a known one has been silent', () => {
+it('REC-1 raises an alarm for a standby that was never seen or has gone silent', () => {
   const standby = { places: ['/my disk', '/other'], leaseMs: 120_000, seen: null }
   expect(standbyAlarms(standby, NOW)).toEqual([
     expect.stringMatching(/askee recovery standby (['"])\/my disk\1 \/other --key-file FILE/),

@@ -98,7 +98,7 @@ describe('a key backup', () => {
     await after.stop()
   })
 
-  it('KEY-2 is refused and leaves no files when any byte is changed or it is truncated', async () => {
+  it('KEY-2 is rejected without leaving files if it is corrupted or truncated', async () => {
     const before = await secretsOf(home())
     const backup = await backUpSecrets(before.keyStore, before.sealing.key, PASSPHRASE)
     const dataDirectory = home()
@@ -119,7 +119,7 @@ describe('a key backup', () => {
     )
   })
 
-  it('KEY-2 restores nothing if a secret is missing or keys exist, and clears an interrupted restore', async () => {
+  it('KEY-2 is restored either completely or not at all', async () => {
     const deviceKey = await openSoftwareDeviceKey({ path: join(home(), 'device.key'), random: systemRandom })
     const store = await openKeyStore({ directory: home(), deviceKey, random: systemRandom })
     await store.identity('node')
@@ -144,7 +144,7 @@ describe('a key backup', () => {
 })
 
 describe('the vault key', () => {
-  it('KEY-2 opens an old vault wrapped by the device key, which is not needed after a rotation', async () => {
+  it('KEY-2 migrates an old vault away from the device key at the next rotation', async () => {
     const directory = home()
     const secrets = await secretsOf(directory)
     const key = secrets.sealing.key

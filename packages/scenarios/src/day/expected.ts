@@ -6,9 +6,8 @@ import { DAY, type Day, HOUR, MINUTE, type Span } from './script.ts'
 const CLEAR: Milliseconds = MINUTE
 
 /**
- * How long work is allowed on this day, computed from the script and the rules without the governor's code. It assumes
- * that the rules allow all hours, forbid work while the owner is active, and that only the game exceeds their CPU
- * threshold.
+ * Computes how long the rules allow work on this day, independently of the governor's code. It assumes that the rules
+ * allow all hours and forbid work while the owner is active, and that only the game exceeds their CPU threshold.
  */
 export function allowedWorkTime(day: Day, rules: Rules): Milliseconds {
   const { works, plays, game, hot } = day

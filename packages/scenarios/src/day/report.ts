@@ -2,7 +2,7 @@ import type { Timestamp } from '@askee/core'
 import type { DayReport } from './scenario.ts'
 import { DAY, type Day, generateDay, HOUR, type Span } from './script.ts'
 
-/** Half an hour is one character. */
+/** The time that one character of the timeline represents. */
 const CELL = HOUR / 2
 const NAME = 18
 
@@ -37,7 +37,10 @@ export function formatDay({ seed, computedHours, expectedHours, passed, interval
   ].join('\n')
 }
 
-/** @param signs the characters for a fully and a partly covered cell */
+/**
+ * Formats one row of the timeline.
+ * @param signs the characters for a fully and a partly covered cell
+ */
 function row(name: string, spans: readonly Span[], signs: string, { midnight }: Day): string {
   const cells = Array.from({ length: DAY / CELL }, (_, index) => {
     const [from, to] = [midnight + index * CELL, midnight + (index + 1) * CELL]

@@ -4,7 +4,7 @@ import type { Rules } from '@askee/governor/rules'
 import { allowedWorkTime } from './expected.ts'
 import { DAY, type Day, generateDay, HOUR, RULES, signalsAt } from './script.ts'
 
-/** The sampling interval, as in the agent. */
+/** The interval at which signals are sampled, the same as in the agent. */
 const SAMPLE_PERIOD: Milliseconds = 10_000
 /** Tolerance in hours, because each start or stop of work may be one sample late. */
 const TOLERANCE = 0.05
@@ -13,7 +13,7 @@ export interface DayInterval {
   readonly from: Timestamp
   readonly to: Timestamp
   readonly state: Verdict['state']
-  /** Reason codes, the deciding one first. */
+  /** Reason codes. The first one determines the state. */
   readonly reasons: readonly string[]
 }
 
@@ -26,7 +26,7 @@ export interface DayReport {
   readonly intervals: readonly DayInterval[]
 }
 
-/** Runs the governor through a scripted day, and compares the time computed with the time that the rules allow. */
+/** Runs the governor through a scripted day, and compares the hours of work with those that the rules allow. */
 export function simulateDay(seed: number, rules: Rules = RULES): DayReport {
   const day = generateDay(seed)
   const intervals = runGovernor(day, rules)

@@ -23,7 +23,7 @@ export interface Day {
   /** The periods in which the owner works at the keyboard. */
   readonly works: readonly [Span, Span]
   readonly plays: Span
-  /** The period in which the game is open, which lasts beyond the owner's playing. */
+  /** The period in which the game is running. It stays open after the owner stops playing. */
   readonly game: Span
   /** The period on battery, with the initial charge and the drain per hour in percent. */
   readonly unplugged: Span & { readonly charge: number; readonly drain: number }

@@ -17,7 +17,7 @@ export interface MeasureRequest {
   readonly watcherPid?: number
 }
 
-/** A message from the parent: the pids that it stops between measurements, or a measurement request. */
+/** A message from the parent process: the pids that it suspends between measurements, or a measurement request. */
 export type ForegroundMessage = { readonly stoppedPids: readonly number[] } | MeasureRequest
 
 /** Untimed milliseconds at the start of each workload, while caches are cold. */

@@ -14,9 +14,9 @@ export type Foreground = (typeof FOREGROUNDS)[number]
 const FRAME_MS = 16
 /** Enough rounds of `spin` to fill about half a frame. */
 const FRAME_ROUNDS = 1_500_000
-/** About ten milliseconds of work. A delay that is a small part of a frame is not noticeable. */
+/** Rounds of `spin` for about ten milliseconds of work. Delays much shorter than a frame are not noticeable. */
 const WORK_ROUNDS = 5_000_000
-/** Makes the table larger than an L2 cache. */
+/** Number of slots in the memory workload's table, which must be larger than an L2 cache. */
 const WALK_SLOTS = 1 << 20
 const WALK_STEPS = 50_000
 const PAGE = 4096
@@ -25,7 +25,9 @@ const READS = 32
 
 const nap = new Int32Array(new SharedArrayBuffer(4))
 
-/** Pure arithmetic. It must be self-contained, because its source text also runs in a worker thread. */
+/**
+ * Keeps the CPU busy with arithmetic. It must be self-contained, because its source text also runs in a worker thread.
+ */
 function spin(turns: number): number {
   let x = 123_456_789
   for (let turn = 0; turn < turns; turn++) {

@@ -8,7 +8,7 @@ const HOUR = 3_600_000
 /** An impostor that is not detected within this many messages counts as undetected. */
 const MAX_MESSAGES = 5_000
 const OBSERVED = 1_000
-/** Placeholder traits. No partner checks them. */
+/** Placeholder traits for impostors. Their values do not matter, because no partner checks them. */
 const TRAITS = { paranoia: 0, patience: 0, formality: 0 }
 /** Hours of normal work that form the baseline before the workload changes. */
 const HOURS_OF_WORK = 3
@@ -25,14 +25,14 @@ interface Pair {
 type Attacker = (pair: Pair) => Promise<number | null>
 
 export const ATTACKERS = {
-  /** Has the session keys, and writes the sections in the order of the specification. */
+  /** This attacker has the session keys, and writes the sections in their default order. */
   async naive(pair) {
     const [channel] = openSession(pair)
     const order = Array.from({ length: SECTION_COUNT }, (_, section) => section)
     const style: MessageStyle = { order, padding: 0, precision: 'fine', timing: 'late' }
     return messagesUntilDetected(pair, () => forge(pair, channel, style))
   },
-  /** Replays recorded messages. */
+  /** This attacker replays recorded messages. */
   async replay(pair) {
     const [channel] = openSession(pair)
     const recorded = Array.from({ length: 10 }, () =>
@@ -43,7 +43,7 @@ export const ATTACKERS = {
       channel.deliver(place, bytes)
     })
   },
-  /** Has the session keys, and imitates the style of a thousand messages that it observed. */
+  /** This attacker has the session keys, and imitates the style of a thousand messages that it observed. */
   async mimic(pair) {
     const [channel] = openSession(pair)
     const styles = Array.from({ length: OBSERVED }, () => {
@@ -54,13 +54,13 @@ export const ATTACKERS = {
       forge(pair, channel, styles[pair.random.below(OBSERVED)] as (typeof styles)[number]),
     )
   },
-  /** Has the victim's identity key, and opens sessions with the real software. */
+  /** This attacker has the victim's identity key, and opens sessions with the real software. */
   async 'stolen-key'(pair) {
     const thief = await createMarkerNode(pair.victim.id, pair.time, pair.random.below(2 ** 32))
     const [channel] = openSession({ ...pair, victim: thief })
     return messagesUntilDetected(pair, () => channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content))
   },
-  /** Has a copy of all files. The copy and the victim take turns, each time in a new session. */
+  /** This attacker has a copy of all files. It takes turns with the victim, each time in a new session. */
   async clone(pair) {
     const copy = await createMarkerNode(
       pair.victim.id,
@@ -74,7 +74,7 @@ export const ATTACKERS = {
       back.send(randomMessage(NORMAL_TRAFFIC, pair.random).content)
     })
   },
-  /** Has all keys and files, and replaces the victim. Only the workload differs. */
+  /** This attacker has all keys and files, and replaces the victim. Only its workload differs. */
   async 'changed-workload'(pair) {
     const [channel] = openSession(pair)
     for (let minute = 0; minute < HOURS_OF_WORK * 60; minute++)

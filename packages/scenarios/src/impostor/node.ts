@@ -12,15 +12,18 @@ import {
 
 export type Memory = Parameters<MarkersComponents['memory']['write']>[0]
 
-/** A node reduced to its behavioral markers: those that it sends, and its checks of those that it receives. */
+/** A minimal node that only writes behavioral markers into its messages and verifies those that it receives. */
 export interface MarkerNode {
   readonly id: NodeId
   readonly markers: Markers
-  /** Its persisted state, which can be copied or lost. */
+  /** Returns the node's persisted state, which a scenario can copy or discard. */
   disk(): Memory | undefined
 }
 
-/** @param kept the persisted state of an earlier run */
+/**
+ * Creates a node that only writes and verifies markers.
+ * @param kept the persisted state of an earlier run
+ */
 export async function createMarkerNode(
   id: string,
   time: VirtualTime,
@@ -67,7 +70,7 @@ export class Channel {
     this.#to = to
   }
 
-  /** The frame position of the next message. */
+  /** Returns the frame metadata for the next message, with a new sequence number. */
   next(kind: FrameKind = FRAME_KINDS.request): FrameMetadata {
     return { kind, seq: ++this.#seq, ts: this.#time.now(), checkpoint: false }
   }

@@ -9,7 +9,7 @@ export interface TrafficProfile {
   readonly refused: number
 }
 
-/** A worker that computes one task after the other. */
+/** The traffic of a worker that computes one task after another. */
 export const NORMAL_TRAFFIC: TrafficProfile = {
   perMinute: 60,
   messages: { assign: 20, commit: 20, reveal: 20, settle: 20, heartbeat: 15, offer: 5 },

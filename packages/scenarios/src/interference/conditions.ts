@@ -1,9 +1,9 @@
 /**
- * The background loads under which the foreground is timed, in report order. A `control-…` must cause a slowdown, or the run is inconclusive.
- *
+ * The background loads under which the foreground workloads are timed, in report order.
  * - `frozen`: the user is active, under the default rules.
  * - `returning`: the user returns while tasks use all CPUs.
- * - `computing-…`: the rules allow work while the user is active; `computing` is the profile `full`.
+ * - `computing…`: the rules allow work while the user is active; plain `computing` uses the profile `full`.
+ * - `control-…`: a busy loop that must cause a slowdown, or the run is inconclusive.
  */
 export const CONDITIONS = [
   'alone',

@@ -15,7 +15,7 @@ export interface InterferencePlan {
   readonly executor: ExecutorPolicy
 }
 
-/** Fewer rounds give no usable confidence interval. */
+/** Minimum number of rounds. Fewer give no usable confidence interval. */
 const MIN_ROUNDS = 4
 
 export interface MeasuredInterference extends InterferenceReport {
@@ -26,7 +26,10 @@ export interface MeasuredInterference extends InterferenceReport {
   readonly autogroup: boolean
 }
 
-/** @param onRound called after each round with the number of completed rounds */
+/**
+ * Measures how much an agent slows down the user's foreground programs.
+ * @param onRound called after each round with the number of completed rounds
+ */
 export async function measureInterference(
   launcher: Launcher,
   { rounds, block, within, executor }: InterferencePlan,

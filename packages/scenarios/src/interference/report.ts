@@ -15,12 +15,11 @@ import type { ConditionSample } from './testbed.ts'
 /** The maximum allowed slowdown of a foreground workload (requirement M-7). */
 const LIMIT = 0.05
 /**
- * The 99th percentile may grow by this much regardless of the percentage, because a half-full frame is still on time. In a
- * short run that percentile is the first iteration after the user returns, while tasks are being frozen. Requirement M-6
- * limits that delay.
+ * The 99th percentile may always grow by this much, because a frame with this delay is still on time. In a short run,
+ * that percentile is the first iteration after the user returns, whose delay requirement M-6 limits.
  */
 const P99_ALLOWANCE: Milliseconds = 4
-/** If tasks used a smaller percentage of all CPUs, they hardly ran, and the measurement proves nothing. */
+/** Tasks must use at least this percentage of all CPUs, or the measurement is inconclusive. */
 const MIN_TASK_CPU_PERCENT = 5
 
 /** One measurement of each condition, taken in random order. */
@@ -47,7 +46,7 @@ export interface ConditionReport {
 }
 
 export interface InterferenceReport {
-  /** The verdict for `frozen` and `returning`. It is never `pass` if a control caused no slowdown or the tasks hardly ran. */
+  /** The verdict for the default rules. It is never `pass` if a control caused no slowdown or the tasks hardly ran. */
   readonly verdict: Verdict
   /** Why the verdict is `inconclusive`; otherwise null. */
   readonly reason: string | null
@@ -56,8 +55,9 @@ export interface InterferenceReport {
 }
 
 /**
- * @param autogroup whether the kernel divides CPU time between sessions first (sched_autogroup). Only then does a nice
- * program in its own session cause a slowdown.
+ * Evaluates the measured rounds, and returns a verdict for each condition and overall.
+ * @param autogroup whether the kernel divides CPU time between sessions first (sched_autogroup). Only then does a
+ * low-priority program in its own session cause a slowdown
  */
 export function judgeInterference(
   rounds: readonly Round[],
@@ -111,7 +111,10 @@ function comparedWithAlone(
   })
 }
 
-/** @param again the apparent slowdown of the repeated baseline, which estimates the noise */
+/**
+ * Reports the slowdowns under one condition, with their verdicts.
+ * @param noise the apparent slowdown of a second baseline measurement
+ */
 function conditionReport(
   rounds: readonly Round[],
   condition: Exclude<Condition, 'alone'>,
@@ -144,7 +147,9 @@ function median(samples: readonly number[]): number {
   return quantile(samples, 0.5)
 }
 
-/** All medians must pass. A 99th percentile rests on few samples, so it can fail a condition but need not pass. */
+/**
+ * Combines the rows' verdicts. Every median must pass; a 99th percentile, which has few samples, must only not fail.
+ */
 function verdictOfRows(rows: readonly SlowdownRow[]): Verdict {
   const judged = rows.filter(({ statistic, verdict }) => statistic === 'median' || verdict === 'fail')
   return combineVerdicts(judged.map(({ verdict }) => verdict))

@@ -39,6 +39,7 @@ export class SimulatedUser {
   }
 
   /**
+   * Connects the simulated user to an agent.
    * @param agent the pid of the agent whose input watcher receives the simulated input
    * @param stoppedPids processes that must be resumed if this process is killed
    */

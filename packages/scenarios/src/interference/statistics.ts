@@ -13,7 +13,7 @@ export type Verdict = 'pass' | 'fail' | 'inconclusive'
 
 const RESAMPLES = 2000
 const TAIL_PROBABILITY = 0.025
-/** The comparisons that decide a verdict: six workloads, median and 99th percentile, two conditions. */
+/** Number of comparisons behind a verdict: six workloads, two statistics and two conditions. */
 const COMPARISONS = 24
 const SLOWEST = 0.01
 
@@ -24,8 +24,8 @@ export function quantile(values: readonly number[], share: number): number {
 
 /**
  * Estimates the slowdown by a bootstrap over paired rounds. Pairing cancels slow drift.
- * @param alone the baseline, one value for each round
- * @param beside the values under load, for the same rounds
+ * @param baseline one value for each round, without load
+ * @param loaded the values under load, for the same rounds
  */
 export function slowdown(alone: readonly number[], beside: readonly number[], random: Random): Slowdown {
   const logs = alone.map((value, round) => Math.log((beside[round] ?? Number.NaN) / value))
@@ -35,7 +35,7 @@ export function slowdown(alone: readonly number[], beside: readonly number[], ra
   return slowdownFrom(mean(logs), means)
 }
 
-/** @param resampled logarithms of the ratio */
+/** Builds a slowdown with its confidence interval from an estimate and its bootstrap samples, all as log ratios. */
 function slowdownFrom(middle: number, resampled: readonly number[]): Slowdown {
   const at = (share: number): number => Math.expm1(quantile(resampled, share))
   return {
@@ -48,8 +48,8 @@ function slowdownFrom(middle: number, resampled: readonly number[]): Slowdown {
 
 /**
  * Like {@link slowdown}, for the 99th percentile. Samples are pooled, because a single round has too few.
- * @param alone the baseline samples of each round
- * @param beside the samples under load, for the same rounds
+ * @param baseline the samples of each round, without load
+ * @param loaded the samples under load, for the same rounds
  */
 export function p99Slowdown(
   alone: readonly (readonly number[])[],
@@ -85,7 +85,11 @@ function weightedP99(rounds: readonly (readonly number[])[]): (weights: readonly
   }
 }
 
-/** @param again the apparent slowdown of the repeated baseline. Nothing passes if its interval is wider than half the limit. */
+/**
+ * Judges a slowdown against a limit.
+ * @param noise the apparent slowdown of a second baseline measurement. Nothing passes if its confidence interval is
+ * wider than half the limit
+ */
 export function verdictOf({ least, high }: Slowdown, again: Slowdown, limit: number): Verdict {
   if (least > Math.max(limit, again.high)) return 'fail'
   return high < limit && again.high - again.low <= limit / 2 ? 'pass' : 'inconclusive'

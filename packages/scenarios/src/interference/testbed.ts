@@ -14,7 +14,7 @@ import { SimulatedUser } from './simulated-user.ts'
 
 /** Time for caches and CPU frequencies to adapt to a new condition. */
 const SETTLE: Milliseconds = 300
-/** How long to wait for tasks to start, and to resume. On an overloaded machine they do neither, which the report shows. */
+/** How long to wait for tasks to start or resume. If an overloaded machine takes longer, the report shows it. */
 const START_TIMEOUT: Milliseconds = 30_000
 const RESUME_TIMEOUT: Milliseconds = 2000
 const POLL: Milliseconds = 50
@@ -23,14 +23,14 @@ const INPUT_INTERVAL: Milliseconds = 1000
 /** How long after a `returning` measurement the user counts as away again. */
 const AWAY_MARGIN: Milliseconds = 200
 const NICEST = 19
-/** A busy loop for the controls. It ends by itself in case it is never killed. */
+/** Source of the busy loop that the control conditions run. It ends by itself in case it is never killed. */
 const HOG = 'for (const end = Date.now() + 30_000; Date.now() < end; );'
 /** Rules with the limits disabled. `FREEZE_RULES` adds a memory limit that can never be met. */
 const UNLIMITED_RULES = 'metered: work\nprocessor: off\nnetwork: off\nbattery: off\ntemperature: off\n'
 const FREEZE_RULES = `${UNLIMITED_RULES}memory: 0 %`
 /** An empty rules file selects the default rules. */
 const DEFAULTS = ''
-/** Counting primes up to here takes hours. */
+/** The range in which the tasks count primes. It takes hours, so they outlast the measurement. */
 const FIRST = 10n ** 11n
 const LAST = 10n ** 12n
 
@@ -263,7 +263,10 @@ async function submitPrimes({ client }: FleetAgent, slots: number, purpose: stri
   })
 }
 
-/** @param before CPU times of the volunteer and the foreground process; empty if the system does not provide them */
+/**
+ * Computes the CPU percentages of the agent and of unrelated processes between two readings. Each reading has the ticks
+ * of the volunteer and of the foreground process, or is empty if the system does not report them.
+ */
 function sharesOf(
   before: readonly CpuTicks[],
   after: readonly CpuTicks[],

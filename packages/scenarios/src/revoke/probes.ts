@@ -2,9 +2,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ControlClient } from '@askee/client'
 
-/** Interval between two samples of CPU use. An endless task computes throughout it. */
+/** Interval between two samples of CPU use. */
 const WINDOW_MS = 60
-/** Timeout of a probe. A busy machine may not schedule a task for a while. */
+/** Timeout of a probe. It is generous, because a busy machine may not schedule a task for a while. */
 const TIMEOUT_MS = 5_000
 
 /** Files of blocks and compiled code below an agent's directory. */
@@ -46,8 +46,8 @@ export async function busyProcesses(root: number): Promise<number[] | null> {
 }
 
 /**
- * Counts the processes that keep using CPU time. It samples until none does or a few seconds have passed: an endless
- * task never idles, while a process that was just started for another task soon does.
+ * Counts the processes that keep using CPU time. It samples for up to a few seconds, to distinguish an endless task,
+ * which never idles, from a newly started runner, which soon does.
  */
 export async function countStillBusy(pids: readonly number[]): Promise<number> {
   const deadline = performance.now() + TIMEOUT_MS

@@ -3,18 +3,18 @@ import { AskeeError } from '@askee/core'
 /** The measurements of one revocation during a task. Times are in milliseconds. */
 export interface RevocationRound {
   readonly worker: string
-  /** From the command to the end of the last process, as the agent measured it. */
+  /** Time from the revoke command until the last process ended, as the agent measured it. */
   readonly killMs: number
-  /** From the command until every node refuses the token, measured externally. */
+  /** Time from the revoke command until every node refuses the token, measured externally. */
   readonly meshMs: number
-  /** From the command to the erasure of the last block. */
+  /** Time from the revoke command until the last block was erased. */
   readonly eraseMs: number
-  /** Files of blocks and compiled code on the worker's disk, before and after. */
+  /** Number of block and compiled code files on the worker's disk, before and after the revocation. */
   readonly filesBefore: number
   readonly filesAfter: number
   /** Number of files in the worker's directory that contain part of the task's input. */
   readonly traces: number
-  /** The task's busy processes according to the operating system, before and after; null if it cannot list them. */
+  /** Number of the task's busy processes before and after the revocation; null if the system cannot list them. */
   readonly processesBefore: number | null
   readonly processesAfter: number | null
   /** Number of nodes that accepted the token before the revocation. */
@@ -39,7 +39,7 @@ export interface RevocationReport {
   readonly killMs: Quantiles
   readonly meshMs: Quantiles
   readonly eraseMs: Quantiles
-  /** The most files, input traces and processes that any revocation left behind. */
+  /** The highest numbers of files, input traces and processes that any revocation left behind. */
   readonly leftFiles: number
   readonly leftTraces: number
   readonly leftProcesses: number | null
@@ -47,7 +47,7 @@ export interface RevocationReport {
   /** Reassigned leases, counted by the reason that the requester saw. */
   readonly lostLeases: Readonly<Record<string, number>>
   readonly accused: number
-  /** Positive controls: the minimum that the same probes found just before each revocation. */
+  /** Positive controls: the lowest counts that the same probes found just before a revocation. */
   readonly control: {
     readonly files: number
     readonly processes: number | null
@@ -58,10 +58,10 @@ export interface RevocationReport {
   readonly wallSeconds: number
 }
 
-/** The time limits of CON-5. */
+/** The time limits that requirement CON-5 sets for killing a task and for informing all nodes. */
 const LIMITS = { killMs: 100, meshMs: 30_000 }
 
-/** Evaluates all rounds. A probe that found nothing before a revocation cannot prove that nothing is left after it. */
+/** Evaluates all rounds. To pass, each probe must also have found something before the revocation, as a control. */
 export function judgeRevocations(
   setting: { nodes: number; executor: string; load: number; wallSeconds: number },
   rounds: readonly RevocationRound[],
@@ -116,7 +116,7 @@ export function failuresOf(report: Omit<RevocationReport, 'passed'>): string[] {
   return conditions.flatMap(([isMet, failure]) => (isMet ? [] : [failure]))
 }
 
-/** The error for an interrupted simulation. It summarizes the finished rounds, but gives no verdict. */
+/** Creates the error for an interrupted simulation. It summarizes the finished rounds, but gives no verdict. */
 export function interruptedAfter(rounds: readonly RevocationRound[], asked: number): AskeeError {
   const kill = quantiles(rounds.map(({ killMs }) => killMs))
   const mesh = quantiles(rounds.map(({ meshMs }) => meshMs))

@@ -23,7 +23,7 @@ const ENDLESS = Uint8Array.from([
 const INPUT_BYTES = 64 * 1024
 /** A plaintext prefix of every input, which the probes search for on disk. */
 const MARK = randomBytes(24)
-/** More tasks than all workers accept at once, so that a worker with a new consent finds work. */
+/** Tasks per node. It exceeds what a worker accepts at once, so that a worker with a new consent finds work. */
 const TASKS_PER_NODE = 24
 /** Maximum number of rounds in which the task ended before its revocation. */
 const MAX_IDLE = 6
@@ -119,7 +119,10 @@ async function submitEndless(requester: FleetAgent, nodes: number, purpose: stri
   return id
 }
 
-/** Returns null if the task ended just before the revocation, which happens when a busy machine loses leases. */
+/**
+ * Revokes one consent during a task and measures the effects. Returns null if the task ended first, which happens when
+ * a busy machine loses leases.
+ */
 async function revokeOnce(
   worker: FleetAgent,
   nodes: readonly FleetAgent[],

@@ -1,4 +1,4 @@
-// Does with files what programs do, and prints all that it sees: native and as a task it must print the same.
+// Exercises common file operations and prints their results, which must be the same natively and as a task.
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -55,7 +55,7 @@ int main(int argc, char **argv) {
   rewind(stdin);
   printf("first again: %s", fgets(text, sizeof text, stdin));
 
-  // What came with the task.
+  // Input files.
   list(".");
   list("data");
   show("data/numbers.txt");
@@ -70,7 +70,7 @@ int main(int argc, char **argv) {
   say("a file as a folder", open("data/numbers.txt/x", O_RDONLY));
   say("a folder to write", open("data", O_WRONLY));
 
-  // What the program makes.
+  // Files that the program creates.
   say("mkdir", mkdir("made", 0755));
   say("mkdir twice", mkdir("made", 0755));
   int file = open("made/a.bin", O_RDWR | O_CREAT | O_EXCL, 0644);
@@ -151,13 +151,13 @@ int main(int argc, char **argv) {
   truncate("result.txt", 3);
   say("modified", stat("made/hard", &about) == 0 && about.st_mtime > 3);
 
-  // Memory that grows while files lie in it.
+  // Memory growth while in-memory files exist.
   char *large[40];
   for (int i = 0; i < 40; i++) memset(large[i] = malloc(300000), i, 300000);
   long total = 0;
   for (int i = 0; i < 40; i++) total += large[i][i * 7000];
   say("memory", total);
-  // What was printed before is not written yet.
+  // Earlier output is still buffered.
   printf("of many: %g\n", largest(sum));
   show("made/a.bin");
   fprintf(stderr, "to standard error\n");

@@ -7,16 +7,13 @@ import type { ProgramFile, ProgramOutput } from '../../src/index.ts'
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url))
 
-/**
- * PATH without npm binaries: clang would otherwise run their JavaScript wasm-opt, which is far slower than clang
- * itself.
- */
+/** PATH without npm's binaries, so that clang does not run npm's very slow JavaScript build of wasm-opt. */
 const PATH = (process.env.PATH ?? '')
   .split(delimiter)
   .filter((folder) => !folder.includes('node_modules'))
   .join(delimiter)
 
-/** A compiler that makes a program for this machine and one for WASI out of the same source. */
+/** The commands that compile the same source natively and for WASI. */
 interface Compiler {
   /** Command and arguments; `OUT` and `SOURCE` are replaced. */
   readonly native: readonly string[]
@@ -48,7 +45,7 @@ function rust(): Compiler {
   return { native: [rustc, ...options], wasi: [rustc, '--target', target, ...options] }
 }
 
-/** Finds the first rustc that has the WASI target. One from rustup may shadow the system's. */
+/** Finds the first rustc on the PATH that has the WASI target, which one from rustup may lack. */
 export function rustForWasi(): { readonly rustc: string; readonly target: string } | undefined {
   for (const rustc of ['rustc', '/usr/bin/rustc']) {
     // Older versions call the target wasm32-wasi.
@@ -62,7 +59,7 @@ export function rustForWasi(): { readonly rustc: string; readonly target: string
 }
 
 export interface BothForms {
-  /** Path of the program for this machine. */
+  /** Path of the native executable. */
   readonly native: string
   readonly wasi: Uint8Array
   remove(): void
@@ -91,7 +88,7 @@ export function compileBoth(source: string): BothForms | undefined {
   return undefined
 }
 
-/** Returns false if the compiler is missing. */
+/** Compiles a test program for one target. Returns false if the compiler is missing. */
 function compile(source: string, target: 'native' | 'wasi', output: string): boolean {
   const compiler = COMPILERS[source.split('.').at(-1) ?? ''] as Compiler
   const [command = '', ...args] = compiler[target].map(

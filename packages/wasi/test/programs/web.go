@@ -1,4 +1,4 @@
-// Serves words as JSON and asks for them itself: what it needs of a network is within the program.
+// Serves words as JSON and requests them itself, so its network traffic stays inside the program.
 package main
 
 import (
@@ -32,7 +32,7 @@ func main() {
 	}
 	go http.Serve(listener, nil)
 	show(http.Get("http://" + listener.Addr().String() + "/words/xxx"))
-	// Others, outside of the program.
+	// Addresses outside the program.
 	for _, address := range os.Args[2:] {
 		show(http.Get(address))
 	}

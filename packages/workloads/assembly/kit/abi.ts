@@ -1,6 +1,6 @@
 /**
- * The four functions that a task may import. There is nothing else: no clock, no entropy, no files, no network.
- * Pointers are offsets into the task's own memory; a range that does not lie inside it traps.
+ * The four functions that a task may import. Tasks have no clock, entropy, files or network. Pointers are offsets into
+ * the task's own memory, and a range outside it traps.
  */
 
 /** Returns the size of the input in bytes. */
@@ -8,7 +8,7 @@
 @external('askee', 'input_size')
 export declare function inputSize(): i32
 
-/** Copies up to `len` bytes of the input from `offset` on to `dst`; returns how many were copied. */
+/** Copies up to `len` bytes of the input, starting at `offset`, to `dst`. Returns how many were copied. */
 // @ts-ignore: decorator
 @external('askee', 'input_read')
 export declare function inputRead(dst: usize, offset: i32, len: i32): i32

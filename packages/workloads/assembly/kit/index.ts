@@ -1,13 +1,13 @@
 /**
- * The Askee task kit: everything a task needs to take its input and give its output.
+ * The Askee task kit: everything that a task needs to read its input and write its output.
  *
  * A task exports either
- *   `run(): void`   does all the work in one call, or
- *   `step(): i32`   does some milliseconds of work and returns 1 as long as there is more to do, 0 at the end.
+ *   `run(): void`, which does all the work in one call, or
+ *   `step(): i32`, which does a few milliseconds of work and returns 1 while there is more to do, 0 at the end.
  * Between two steps a task can be stopped, moved to another machine and resumed: keep the state in top-level
  * variables and objects, never in local variables of `step`.
  *
- * The same module and the same input give the same output on every machine. Nothing in here can break that.
+ * The same module and the same input give the same output on every machine.
  */
 export { Random } from './random'
 export { Reader } from './reader'

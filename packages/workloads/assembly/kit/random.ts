@@ -1,6 +1,6 @@
 /**
- * Random numbers that are the same on every machine: give each task a seed of its own in its input. Not for secrets.
- * SplitMix64, https://prng.di.unimi.it/splitmix64.c
+ * A deterministic random number generator (SplitMix64, https://prng.di.unimi.it/splitmix64.c). Give each task its own
+ * seed in its input. Do not use it for secrets.
  */
 export class Random {
   private state: u64

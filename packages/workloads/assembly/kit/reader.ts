@@ -1,14 +1,13 @@
 import { inputRead, inputSize } from './abi'
 
 /**
- * Reads the input from front to back. All numbers are little-endian. Reading past the end traps (`unreachable`):
- * a malformed input gives the same trap on every node, and so an answer that can be voted on.
+ * Reads the task's input sequentially. All numbers are little-endian. Reading past the end traps (`unreachable`), so a
+ * malformed input gives the same result on every node.
  */
 export class Reader {
   private bytes: StaticArray<u8>
   private position: i32 = 0
 
-  /** A reader over the whole input of this task. */
   constructor() {
     const size = inputSize()
     this.bytes = new StaticArray<u8>(size)
@@ -36,7 +35,7 @@ export class Reader {
     return load<f64>(this.take(8))
   }
 
-  /** The next `length` bytes as text in UTF-8; without a length, all that is left. */
+  /** Reads the next `length` bytes as UTF-8 text. The default is all remaining bytes. */
   text(length: i32 = this.remaining): string {
     return String.UTF8.decodeUnsafe(this.take(length), length)
   }
@@ -51,7 +50,7 @@ export class Reader {
     return String.UTF8.decodeUnsafe(start, length)
   }
 
-  /** The next `length` bytes, copied. */
+  /** Reads the next `length` bytes into a new array. */
   byteArray(length: i32): StaticArray<u8> {
     const from = this.take(length)
     const out = new StaticArray<u8>(length)
@@ -59,7 +58,7 @@ export class Reader {
     return out
   }
 
-  /** The next `length` doubles, copied. */
+  /** Reads the next `length` doubles into a new array. */
   f64Array(length: i32): StaticArray<f64> {
     if (<u32>length > <u32>(this.remaining / 8)) unreachable()
     const from = this.take(length * 8)

@@ -8,7 +8,7 @@ export class Writer {
   private bytes: StaticArray<u8>
   private length: i32 = 0
 
-  /** `capacity` in bytes; writing more traps (`unreachable`). */
+  /** @param capacity the buffer size in bytes. Writing more traps (`unreachable`) */
   constructor(capacity: i32) {
     this.bytes = new StaticArray<u8>(capacity)
   }
@@ -34,7 +34,7 @@ export class Writer {
     memory.copy(this.take(length), address, length)
   }
 
-  /** Appends everything collected to the output of the task and starts over. */
+  /** Appends the buffered bytes to the task's output, and empties the buffer. */
   flush(): void {
     outputWrite(changetype<usize>(this.bytes), this.length)
     this.length = 0

@@ -1,8 +1,10 @@
 const LOG2_E: f64 = 1.4426950408889634
-/** ln 2 in two parts; the first has 21 trailing zero bits, so that its product with a small integer is exact. */
+/**
+ * ln 2 is split into a high and a low part. The high part has 21 trailing zero bits, so its small multiples are exact.
+ */
 const LN2_HIGH: f64 = 0.6931471803691238
 const LN2_LOW: f64 = 1.9082149292705877e-10
-/** Below this e^x is smaller than every normal double. */
+/** For x below this value, e^x is smaller than every normal double. */
 const SMALLEST: f64 = -708
 
 /** 1 / k! for k from 13 down to 0. */
@@ -13,9 +15,9 @@ const COEFFICIENTS: StaticArray<f64> = [
 ]
 
 /**
- * e^x for x ≤ 0, relative error below 4e-16; 0 below −708. Written out in additions and multiplications in a stated order
- * so that any language gives the same bits, which no library promises for its own exp.
- * Reduction to |r| ≤ ln 2 / 2 and Taylor series: W. J. Cody, W. Waite, Software Manual for the Elementary Functions, 1980.
+ * Computes e^x for x ≤ 0 with a relative error below 4e-16, or 0 below −708. Unlike a library's exp, it uses a fixed
+ * order of operations, so that any language can reproduce its bits. It reduces x to |r| ≤ ln 2 / 2 and sums a Taylor
+ * series (W. J. Cody, W. Waite, Software Manual for the Elementary Functions, 1980).
  */
 export function expOfNegative(x: f64): f64 {
   if (x < SMALLEST) return 0

@@ -10,11 +10,11 @@ function multiplyAdd(factor: u64, from: usize, to: usize, carry: u64): u64 {
 
 /** Arithmetic modulo the Mersenne number 2^p − 1, on 32-bit limbs, least significant first. */
 export class MersenneResidue {
-  /** Between 0 and 2^p − 2. */
+  /** The current value, between 0 and 2^p − 2. */
   private limbs: StaticArray<u32>
   /** Double-width buffer for the square. */
   private wide: StaticArray<u32>
-  /** Bits of the topmost limb that belong to the number: 1 to 31, as p is odd. */
+  /** Number of bits in use in the top limb: 1 to 31, because p is odd. */
   private topBits: u32
 
   /** `p` is odd and at least 3; `value` is taken modulo 2^p − 1. */
@@ -34,13 +34,13 @@ export class MersenneResidue {
     return true
   }
 
-  /** The value modulo 2^64: what programs that hunt for Mersenne primes call res64. */
+  /** The low 64 bits of the value, which Mersenne prime searches call res64. */
   get low64(): u64 {
     const limbs = this.limbs
     return limbs.length == 1 ? <u64>limbs[0] : <u64>limbs[0] | (<u64>limbs[1] << 32)
   }
 
-  /** x becomes x². Schoolbook: each product of two different limbs once, doubled, plus the squares. */
+  /** Squares the value by schoolbook multiplication, computing each product of two different limbs only once. */
   square(): void {
     const x = this.limbs
     const out = this.wide
@@ -77,7 +77,6 @@ export class MersenneResidue {
     this.reduce()
   }
 
-  /** x becomes x − 2. */
   subtractTwo(): void {
     // A borrow out of the top means x was 0 or 1: adding 2^p − 1 is masking to p bits and taking 1 away.
     if (this.subtract(2)) {
@@ -86,7 +85,9 @@ export class MersenneResidue {
     }
   }
 
-  /** limbs = wide modulo 2^p − 1. As 2^p is 1, the bits from p on are simply added to those below. */
+  /**
+   * Reduces `wide` modulo 2^p − 1 into `limbs`. Since 2^p ≡ 1, the bits from position p up are added to the low bits.
+   */
   private reduce(): void {
     const wide = this.wide
     const limbs = this.limbs
@@ -130,7 +131,7 @@ export class MersenneResidue {
     unchecked((this.limbs[top] &= (1 << this.topBits) - 1))
   }
 
-  /** Whether the limbs hold 2^p − 1, which is 0. */
+  /** Whether the limbs hold 2^p − 1, which is congruent to 0. */
   private isAllOnes(): bool {
     const limbs = this.limbs
     const top = limbs.length - 1

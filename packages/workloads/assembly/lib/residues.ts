@@ -41,7 +41,7 @@ export function multiply(aLow: u64, aHigh: u64, bLow: u64, bHigh: u64): u64 {
   return t0 - modulusLow
 }
 
-/** |a − b|. */
+/** Returns the absolute difference |a − b| of two 128-bit numbers. */
 export function distance(aLow: u64, aHigh: u64, bLow: u64, bHigh: u64): u64 {
   if (aHigh > bHigh || (aHigh == bHigh && aLow >= bLow)) {
     high = aHigh - bHigh - u64(aLow < bLow)
@@ -75,7 +75,7 @@ export function gcdWithModulus(low: u64, highWord: u64): u64 {
   return bLow
 }
 
-/** a · b + c + d, which always fits into two words. */
+/** Returns a · b + c + d, which always fits in two 64-bit words. */
 function product(a: u64, b: u64, c: u64, d: u64): u64 {
   const a0 = a & 0xffffffff
   const a1 = a >> 32

@@ -3,18 +3,18 @@
  * which fits a first-level cache, plus the primes up to the square root of the end of the range.
  */
 
-/** Odd numbers in one segment, one byte each. */
+/** Number of odd numbers in one segment. Each takes one byte. */
 export const SEGMENT: i32 = 1 << 15
 
-/** Largest end of a range: keeps the table of base primes below 630 kB. */
+/** The largest supported end of a range. It keeps the table of base primes below 630 kB. */
 export const LARGEST_END: u64 = 1_000_000_000_000
 
 export class Sieve {
-  /** After `next()`: 1 where the odd number `base + 2·index` is composite. */
+  /** Flags of the segment that `next` sieved: 1 where the odd number `base + 2·index` is composite. */
   readonly composite: StaticArray<u8> = new StaticArray<u8>(SEGMENT)
   /** The odd number that index 0 stands for. */
   base: u64
-  /** The base primes, odd, ascending. */
+  /** The odd primes up to the square root of the range's end, ascending. */
   private primes: StaticArray<u32>
   /** For each base prime, the index of its next odd multiple in the next segment. */
   private offsets: StaticArray<u32>
@@ -39,7 +39,7 @@ export class Sieve {
     this.offsets = offsets
   }
 
-  /** Marks the composites of the coming segment and returns its base. */
+  /** Sieves the next segment, and returns its first odd number. */
   next(): u64 {
     const primes = this.primes
     const offsets = this.offsets

@@ -10,7 +10,7 @@ export type ProteinPair = readonly [ProteinName, ProteinName]
 const GAP_OPEN = 20
 const GAP_EXTEND = 1
 
-/** Scores that `water` of EMBOSS 6.6.0 gives for the same pairs. */
+/** Summary of the scores that `water` of EMBOSS 6.6.0 gives for all protein pairs. */
 const ALL_PAIRS = '36 scores, sum 2288.0, sha256 2bf264ae2b1fe8fc'
 const ANSWERS: Readonly<Record<WorkloadSize, string>> = {
   small: '6 scores, sum 610.5, sha256 a353081395678a37',
@@ -48,7 +48,7 @@ function* plan(tasks: readonly (readonly ProteinPair[])[]): Plan {
   return summary(scores)
 }
 
-/** Scores as `water` prints them, in the order of `proteinPairsOf`, in one line: how many, their sum, and a digest. */
+/** Summarizes alignment scores in one line: their count, their sum and a digest. */
 export function summary(scores: readonly string[]): string {
   const sum = scores.reduce((total, score) => total + Number(score), 0)
   return `${scores.length} scores, sum ${sum.toFixed(1)}, sha256 ${digestOf(utf8(scores.join('\n'))).slice(0, 16)}`

@@ -51,7 +51,7 @@ export function summary(histogram: ReadonlyMap<string, number>): string {
   return `${words} words, ${histogram.size} different, sha256 ${digest}`
 }
 
-/** About equal parts, cut at spaces so that no word is divided. */
+/** Splits a text into parts of about equal length, at spaces so that no word is divided. */
 function shardsOf(text: string, parts: number): readonly string[] {
   const cuts = Array.from({ length: parts - 1 }, (_, i) =>
     text.indexOf(' ', Math.floor((text.length * (i + 1)) / parts)),

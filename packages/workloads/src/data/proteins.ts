@@ -1,4 +1,4 @@
-/** Proteins by UniProt entry name, as published there (CC BY 4.0; sequences are facts). */
+/** Protein sequences by UniProt entry name, as published by UniProt (CC BY 4.0). */
 export const PROTEINS = {
   /** P69905, human haemoglobin alpha. */
   HBA_HUMAN:

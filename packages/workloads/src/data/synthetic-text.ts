@@ -1,11 +1,11 @@
-/** log2 of the vocabulary size, which is a power of two so that ranks can be drawn by octave. */
+/** log2 of the vocabulary size. The size is a power of two, so that word ranks can be drawn by their bit length. */
 const RANK_BITS = 13
 const CONSONANTS = 'bdfghklmnprstvz'
 const VOWELS = 'aeiou'
 
 /**
- * About `length` bytes of English-looking text without meaning, the same for the same seed on every machine. How often
- * words occur follows Zipf's law roughly (each octave of ranks is equally likely), as in human languages.
+ * Generates about `length` bytes of meaningless English-looking text, deterministically from the seed. Word frequencies
+ * roughly follow Zipf's law, as in human languages.
  */
 export function syntheticText(length: number, seed: number): string {
   const below = xorshift(seed)
@@ -27,7 +27,7 @@ function drawRank(below: (bound: number) => number): number {
   return 2 ** octave + below(2 ** octave)
 }
 
-/** The frequent words are the short ones. */
+/** Returns the word with this frequency rank. More frequent words are shorter. */
 function wordOfRank(rank: number): string {
   const syllables = CONSONANTS.length * VOWELS.length
   let word = ''
@@ -39,7 +39,7 @@ function wordOfRank(rank: number): string {
   return word
 }
 
-/** G. Marsaglia, Xorshift RNGs, 2003: 32 bits. For test data only. */
+/** Creates a 32-bit xorshift generator (G. Marsaglia, Xorshift RNGs, 2003). It is only for test data. */
 function xorshift(seed: number): (bound: number) => number {
   let state = seed >>> 0 || 1
   return (bound) => {

@@ -3,7 +3,7 @@ import { splitItems } from '../ranges.ts'
 import { InputWriter, sumOfCounts } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
-/** Solutions for 8, 12, 15 queens: OEIS A000170. */
+/** Campaign sizes. The answers are the numbers of solutions for 8, 12 and 15 queens (OEIS A000170). */
 const SIZES: Readonly<Record<WorkloadSize, { queens: number; tasks: number; answer: string }>> = {
   small: { queens: 8, tasks: 4, answer: '92' },
   default: { queens: 12, tasks: 6, answer: '14200' },

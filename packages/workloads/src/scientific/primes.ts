@@ -9,14 +9,14 @@ interface Bound {
   readonly answer: string
 }
 
-/** Counts below 10^6, 10^8, 10^9: OEIS A006880. */
+/** Campaign sizes. The answers are the numbers of primes below 10^6, 10^8 and 10^9 (OEIS A006880). */
 const PRIMES: Readonly<Record<WorkloadSize, Bound>> = {
   small: { bound: 1e6, tasks: 4, answer: '78498' },
   default: { bound: 1e8, tasks: 16, answer: '5761455' },
   full: { bound: 1e9, tasks: 64, answer: '50847534' },
 }
 
-/** Pairs below 10^6, 10^8, 10^9: OEIS A007508. */
+/** Campaign sizes. The answers are the numbers of twin prime pairs below 10^6, 10^8 and 10^9 (OEIS A007508). */
 const TWIN_PRIMES: Readonly<Record<WorkloadSize, Bound>> = {
   small: { bound: 1e6, tasks: 4, answer: '8169' },
   default: { bound: 1e8, tasks: 8, answer: '440312' },

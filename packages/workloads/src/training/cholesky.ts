@@ -1,7 +1,7 @@
 /**
- * Solves A x = b for a symmetric positive definite A, given by its lower triangle row by row, by Cholesky
- * decomposition (G. H. Golub, C. F. Van Loan, Matrix Computations, 4.2). Additions, multiplications, divisions and square
- * roots alone, in a fixed order: the same bits on every machine.
+ * Solves A x = b by Cholesky decomposition (G. H. Golub, C. F. Van Loan, Matrix Computations, 4.2). A is symmetric
+ * positive definite, and given as its lower triangle, row by row. The operations are exactly rounded and in a fixed
+ * order, so every machine gives the same bits.
  * @returns undefined when A is not positive definite
  */
 export function solvePositiveDefinite(

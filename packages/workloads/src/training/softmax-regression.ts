@@ -55,7 +55,7 @@ export function trainingOf(size: WorkloadSize): Training {
   return TRAININGS[size]
 }
 
-/** Newton's method on the whole data set: each round every shard is a task that adds up gradient and Hessian. */
+/** Trains by Newton's method. In each round, one task per shard sums the gradient and the Hessian of its samples. */
 export function* train(samples: readonly Sample[], { shards, ridge, gradientNorm }: Training): Plan {
   const parts = splitItems(samples, shards)
   const weights = new Float64Array(IRIS_CLASSES * (samples[0]!.features.length + 1))
@@ -112,7 +112,7 @@ function norm(vector: Float64Array): number {
   return Math.sqrt(sum)
 }
 
-/** The error for divergence, which on this data means that an accepted output was wrong. */
+/** Creates the error for a training that diverged, which on this data means that an accepted output was wrong. */
 function diverged(rounds: number): AskeeError<'workloads/bad-output'> {
   return new AskeeError('workloads/bad-output', `training did not converge within ${rounds} rounds`, {
     rounds,

@@ -1,19 +1,18 @@
 const view = new DataView(new ArrayBuffer(8))
 
-/** 2^k from its bits: exact, which Math.pow does not promise. */
+/** Builds 2^k from its bits, because Math.pow is not guaranteed to be exact. */
 function powerOfTwo(k: number): number {
   view.setBigUint64(0, BigInt(k + 1023) << 52n)
   return view.getFloat64(0)
 }
 
-/** 1 / k! */
 function inverseFactorial(k: number): number {
   let factorial = 1
   for (let i = 2; i <= k; i++) factorial *= i
   return 1 / factorial
 }
 
-/** e^x for x ≤ 0 as `assembly/lib/exp.ts` specifies it, operation by operation. */
+/** Computes e^x for x ≤ 0 with the same operations, in the same order, as `assembly/lib/exp.ts`. */
 export function expOfNegative(x: number): number {
   if (x < -708) return 0
   const k = Math.floor(x * Math.LOG2E + 0.5)

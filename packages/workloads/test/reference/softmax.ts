@@ -3,7 +3,7 @@ import type { Sample } from '../../src/data/iris.ts'
 export interface Sums {
   readonly correct: number
   readonly gradient: number[]
-  /** Lower triangle, row by row. */
+  /** The Hessian's lower triangle, row by row. */
   readonly hessian: number[]
 }
 

@@ -1,4 +1,6 @@
-/** What `water` of EMBOSS 6.6.0 printed for these pairs (gap open 10, gap extend 0.5, EBLOSUM62), in the order of `proteinPairsOf`. */
+/**
+ * The scores from `water` of EMBOSS 6.6.0 (gap open 10, gap extend 0.5, EBLOSUM62), in the order of `proteinPairsOf`.
+ */
 export const WATER_SCORES: readonly (readonly [string, string, string])[] = [
   ['HBA_HUMAN', 'HBB_HUMAN', '293.5'],
   ['HBA_HUMAN', 'MYG_HUMAN', '128.5'],
