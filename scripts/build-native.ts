@@ -19,14 +19,10 @@ const flags = new Set(process.argv.slice(2))
 const SUFFIX = process.platform === 'win32' ? '.exe' : ''
 const isFirstBuild = !existsSync(join(WORKSPACE, `target/release/askee-runner${SUFFIX}`))
 const withRunner = !flags.has('--warden') || !isFirstBuild
-/**
- * Flags for static linking, because on Linux the runner starts in an empty root, and Windows lacks vcruntime140.dll.
- */
+/** Flags for static linking: on Linux the runner starts in an empty root, and Windows lacks vcruntime140.dll. */
 const STATIC = process.platform === 'darwin' ? [] : ['--', '-C', 'target-feature=+crt-static']
 
-/**
- * Cargo's environment. A warden-only build is unoptimized: a user is waiting, and the warden mostly makes system calls.
- */
+/** Cargo's environment. A warden-only build is unoptimized: a user is waiting, and it mostly makes system calls. */
 const environment = withRunner ? process.env : { ...process.env, CARGO_PROFILE_RELEASE_OPT_LEVEL: '0' }
 
 const BUILD_ARGS = ['rustc', '--release', '--locked', '--offline']

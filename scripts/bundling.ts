@@ -6,7 +6,7 @@ import { type OutputAsset, type OutputChunk, type Plugin, rolldown } from 'rolld
 
 export const ROOT = fileURLToPath(new URL('../', import.meta.url))
 /** Packages that cannot be bundled, because they load files, such as native addons, relative to their own location. */
-export const APART: readonly string[] = [
+export const UNBUNDLED_PACKAGES: readonly string[] = [
   'better-sqlite3-multiple-ciphers',
   '@napi-rs/keyring',
   'pino',
@@ -22,7 +22,7 @@ export function bundlePrograms(
   programs: Readonly<Record<string, string>>,
   onSource: (path: string) => void = () => undefined,
 ): Promise<readonly (OutputChunk | OutputAsset)[]> {
-  return bundleWith(programs, [apart(), inPlace(onSource)])
+  return bundleWithPlugins(programs, [externalizeUnbundled(), pinSourceUrls(onSource)])
 }
 
 /** Lists the entry files of all programs, as named by the `run('…')` calls in `apps/…/bin`. */
@@ -40,14 +40,14 @@ export function programPaths(): string[] {
  * Bundles programs with the given rolldown plugins.
  * @param programs the entry file for each bundle name, which gets the suffix `.mjs`
  */
-export async function bundleWith(
+export async function bundleWithPlugins(
   programs: Readonly<Record<string, string>>,
   plugins: Plugin[],
 ): Promise<readonly (OutputChunk | OutputAsset)[]> {
   const build = await rolldown({
     input: Object.fromEntries(Object.entries(programs).map(([name, path]) => [name, join(ROOT, path)])),
     platform: 'node',
-    plugins: [quickHttp(), ...plugins],
+    plugins: [httpShim(), ...plugins],
     logLevel: 'warn',
   })
   const { output } = await build.generate({
@@ -67,7 +67,7 @@ export async function bundleWith(
  * Replaces `node:http` with a shim that omits its lazily loaded exports. Importing the real module triggers their
  * getters, which costs 50 ms of CPU time at every start.
  */
-function quickHttp(): Plugin {
+function httpShim(): Plugin {
   const id = '\0http'
   const names = Object.entries(Object.getOwnPropertyDescriptors(http)).flatMap(([name, { get }]) =>
     get === undefined ? [name] : [],
@@ -86,11 +86,11 @@ function quickHttp(): Plugin {
   }
 }
 
-function apart(): Plugin {
+function externalizeUnbundled(): Plugin {
   return {
     name: 'apart',
     resolveId: {
-      filter: { id: APART.map((name) => new RegExp(`^${name}$`)) },
+      filter: { id: UNBUNDLED_PACKAGES.map((name) => new RegExp(`^${name}$`)) },
       async handler(source, importer) {
         const resolved = await this.resolve(source, importer, { skipSelf: true })
         return resolved === null ? null : { id: pathToFileURL(resolved.id).href, external: true }
@@ -100,7 +100,7 @@ function apart(): Plugin {
 }
 
 /** Rewrites `import.meta.url` in each module to the URL of its source file, and reports each source file. */
-function inPlace(onSource: (path: string) => void): Plugin {
+function pinSourceUrls(onSource: (path: string) => void): Plugin {
   return {
     name: 'in place',
     load: {

@@ -9,7 +9,7 @@ import { ROOT } from './bundling.ts'
 import { npm } from './npm.ts'
 import { CHOSEN_BY_NPM, createShrinkwrap } from './third-party.ts'
 
-const { STAGE } = await import('./package.ts')
+const { STAGING_FOLDER: STAGE } = await import('./package.ts')
 
 const FOLDER = join(STAGE, 'package')
 const { version, license, type, engines } = manifestOf('.')

@@ -7,35 +7,35 @@ import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, sep } from 'node:path'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
-import { APART, bundleWith, programPaths, ROOT } from './bundling.ts'
-import { CHOSEN_BY_NPM, noticesOf, packagesOf, withDependencies } from './third-party.ts'
+import { bundleWithPlugins, programPaths, ROOT, UNBUNDLED_PACKAGES } from './bundling.ts'
+import { CHOSEN_BY_NPM, collectLicenseNotices, findOwningPackages, withDependencies } from './third-party.ts'
 
 /** The staging folder. Its name has the process id, because two builds may run at the same time. */
-export const STAGE = join(ROOT, `dist/packing-${process.pid}`)
-const OUT = join(STAGE, 'package/lib')
-const BESIDE = /new URL\(\s*(['"`])(.+?)\1,\s*import\.meta\.url,?\s*\)/g
+export const STAGING_FOLDER = join(ROOT, `dist/packing-${process.pid}`)
+const OUT = join(STAGING_FOLDER, 'package/lib')
+const ASSET_URL = /new URL\(\s*(['"`])(.+?)\1,\s*import\.meta\.url,?\s*\)/g
 const IN_WORKSPACE = /^(?:apps|packages)\/[^/]+\/./
 /** Matches the sources and intermediate files of a native addon, which the package does not need. */
 const NATIVE_SOURCES = /[\\/](?:deps|src|includes|obj\.target)$/
 
 const assets = new Set(['apps/cli/bin'])
-rmSync(STAGE, { recursive: true, force: true })
-process.once('exit', () => rmSync(STAGE, { recursive: true, force: true }))
+rmSync(STAGING_FOLDER, { recursive: true, force: true })
+process.once('exit', () => rmSync(STAGING_FOLDER, { recursive: true, force: true }))
 const programs = programPaths().map((path) => [bundled(path).replace(/\.mjs$/, ''), path])
-const output = await bundleWith(Object.fromEntries(programs), [apart(), relocatable()])
+const output = await bundleWithPlugins(Object.fromEntries(programs), [externalizeUnbundled(), relocatable()])
 const chunks = output.filter((file) => file.type === 'chunk')
 for (const { fileName, code } of chunks) write(`program/${fileName}`, code)
 for (const path of assets) copy(path)
-const dependencies = withDependencies(APART.filter((name) => !(name in CHOSEN_BY_NPM)))
+const dependencies = withDependencies(UNBUNDLED_PACKAGES.filter((name) => !(name in CHOSEN_BY_NPM)))
 for (const path of dependencies) copyDependency(path)
-const bundledPackages = packagesOf(chunks.flatMap(({ moduleIds }) => moduleIds))
-write('THIRD-PARTY-LICENSES', noticesOf([...bundledPackages, ...dependencies]))
+const bundledPackages = findOwningPackages(chunks.flatMap(({ moduleIds }) => moduleIds))
+write('THIRD-PARTY-LICENSES', collectLicenseNotices([...bundledPackages, ...dependencies]))
 copyNative()
 
-function apart(): Plugin {
+function externalizeUnbundled(): Plugin {
   return {
     name: 'apart',
-    resolveId: (source) => (APART.includes(source) ? { id: source, external: true } : null),
+    resolveId: (source) => (UNBUNDLED_PACKAGES.includes(source) ? { id: source, external: true } : null),
   }
 }
 
@@ -50,20 +50,20 @@ function relocatable(): Plugin {
       if (!isAbsolute(id) || !code.includes('import.meta.url')) return null
       const path = inCheckout(id)
       // Some packages read their own version.
-      for (const folder of packagesOf([id])) copy(`${relative(ROOT, folder)}/package.json`)
-      const withAssets = code.replace(BESIDE, (whole, _quote, named: string) => {
-        const beside = inCheckout(join(dirname(id), named))
-        if (!IN_WORKSPACE.test(beside)) return whole
+      for (const folder of findOwningPackages([id])) copy(`${relative(ROOT, folder)}/package.json`)
+      const withAssets = code.replace(ASSET_URL, (whole, _quote, named: string) => {
+        const asset = inCheckout(join(dirname(id), named))
+        if (!IN_WORKSPACE.test(asset)) return whole
         // Bundle worker threads, because Node does not run TypeScript from installed packages.
-        if (beside.endsWith('.ts')) {
-          return `new URL(import.meta.ROLLUP_FILE_URL_${this.emitFile({ type: 'chunk', id: join(ROOT, beside) })})`
+        if (asset.endsWith('.ts')) {
+          return `new URL(import.meta.ROLLUP_FILE_URL_${this.emitFile({ type: 'chunk', id: join(ROOT, asset) })})`
         }
         // For a computed file name, include its whole folder.
-        assets.add(beside.replace(/\/[^/]*\$\{.*$/, ''))
+        assets.add(asset.replace(/\/[^/]*\$\{.*$/, ''))
         return whole
       })
-      const place = `new URL(${JSON.stringify(`../${path}`)}, import.meta.url).href`
-      return withAssets.replaceAll('import.meta.url', () => place)
+      const url = `new URL(${JSON.stringify(`../${path}`)}, import.meta.url).href`
+      return withAssets.replaceAll('import.meta.url', () => url)
     },
   }
 }

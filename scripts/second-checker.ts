@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import type { Verdict } from './tlc.ts'
+import type { ModelCheckResult } from './tlc.ts'
 
 const run = promisify(execFile)
 
@@ -33,7 +33,7 @@ export async function checkWithSecondChecker(
   folder: string,
   module: string,
   config: string,
-): Promise<Verdict> {
+): Promise<ModelCheckResult> {
   const { stdout } = await run(
     PROGRAM,
     [`${module}.tla`, '--config', `${config}.cfg`, '--allow-deadlock', '--json'],

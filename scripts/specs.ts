@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { checkWithSecondChecker, prepareSecondChecker } from './second-checker.ts'
-import { checkModel, prepareTlc, type Verdict } from './tlc.ts'
+import { checkModel, type ModelCheckResult, prepareTlc } from './tlc.ts'
 
 const SPECS = fileURLToPath(new URL('../specs/tla/', import.meta.url))
 
@@ -61,7 +61,7 @@ async function runSecondChecker(): Promise<boolean> {
 
 async function checkModels(
   checker: string,
-  check: (folder: string, module: string, config: string) => Promise<Verdict>,
+  check: (folder: string, module: string, config: string) => Promise<ModelCheckResult>,
 ): Promise<boolean> {
   let passed = true
   for (const { config, module, states } of models) {

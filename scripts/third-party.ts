@@ -32,7 +32,7 @@ export function createShrinkwrap(manifest: Readonly<Record<string, unknown>>): o
 }
 
 /** Returns the directories of the packages in node_modules that contain the given files. */
-export function packagesOf(files: readonly string[]): string[] {
+export function findOwningPackages(files: readonly string[]): string[] {
   const folders = files.flatMap(
     (path) => /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+(?=[\\/])/.exec(path)?.[0] ?? [],
   )
@@ -61,7 +61,7 @@ export function withDependencies(names: readonly string[]): string[] {
 }
 
 /** Concatenates the names and license texts of packages. */
-export function noticesOf(folders: readonly string[]): string {
+export function collectLicenseNotices(folders: readonly string[]): string {
   return [...new Set(folders)].sort().map(noticeOf).join('\n')
 }
 

@@ -23,7 +23,7 @@ function node(self: string, time: VirtualTime): Markers {
 }
 
 /** Opens a session and returns the message codec of each end. */
-function forms(
+function openCodecs(
   a: Markers,
   b: Markers,
   nameOfA: string,
@@ -47,10 +47,10 @@ function exchange([a, b]: readonly [MessageEncoding, MessageEncoding], time: Vir
 export async function partnersForms(): Promise<readonly [MessageEncoding, MessageEncoding]> {
   const time = new VirtualTime(Date.now() - 2 * DAY)
   const [a, b] = [node('alice', time), node('bob', time)]
-  const first = forms(a, b, 'alice', 'bob')
+  const first = openCodecs(a, b, 'alice', 'bob')
   for (let seq = 1; seq < 5; seq++) exchange(first, time, seq)
   await time.advance(2 * DAY)
-  return forms(a, b, 'alice', 'bob')
+  return openCodecs(a, b, 'alice', 'bob')
 }
 
 /** Measures the memory, in megabytes, that one node needs to track this many active partners. */
@@ -65,7 +65,7 @@ export async function measurePartners(partners: number): Promise<number> {
   const before = process.memoryUsage()
   const held: MessageEncoding[] = []
   for (let i = 0; i < partners; i++) {
-    const [form, theirs] = forms(own, other, `own ${i}`, `partner ${i}`)
+    const [form, theirs] = openCodecs(own, other, `own ${i}`, `partner ${i}`)
     for (let seq = 1; seq < 8; seq++) exchange([form, theirs], time, seq)
     held.push(form)
   }
@@ -88,7 +88,7 @@ const BATCHES = 10
 export async function measureGrouping(partners: number): Promise<{ mixed: number; unprepared: number }> {
   const time = new VirtualTime()
   const [own, other] = [node('own', time), node('other', time)]
-  const pairs = Array.from({ length: partners }, (_, i) => forms(own, other, `own ${i}`, `partner ${i}`))
+  const pairs = Array.from({ length: partners }, (_, i) => openCodecs(own, other, `own ${i}`, `partner ${i}`))
   for (let seq = 1; seq < 8; seq++) for (const pair of pairs) exchange(pair, time, seq)
   await time.advance(2 * DAY)
   const content = { typ: 'batch', checkpoint: undefined, body: new Uint8Array(1024) }
@@ -109,7 +109,7 @@ export async function measureGrouping(partners: number): Promise<{ mixed: number
       const before = process.cpuUsage()
       for (const { form, sender, header, bytes } of written) {
         const reader =
-          how === 'unprepared' ? forms(own, other, `own ${sender}`, `partner ${sender}`)[0] : form
+          how === 'unprepared' ? openCodecs(own, other, `own ${sender}`, `partner ${sender}`)[0] : form
         reader.read(header, bytes)
       }
       const { user, system } = process.cpuUsage(before)

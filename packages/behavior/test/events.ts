@@ -3,7 +3,7 @@ import type { BehavioralEvent } from '../src/monitor/index.ts'
 
 export const MINUTE = 60_000
 export const DAY = 24 * 60 * MINUTE
-export const START = Date.UTC(2026, 0, 5)
+export const START_TIME = Date.UTC(2026, 0, 5)
 
 /** A site's event rate, and the relative frequency of each event type. */
 export interface TrafficPattern {

@@ -2,17 +2,17 @@ import { utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { FRAME_KINDS } from '@askee/keys'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { threshold, verify } from '../src/markers/evidence.ts'
+import { alarmThreshold, verifyStyle } from '../src/markers/evidence.ts'
 import { Ratchet } from '../src/markers/ratchet.ts'
 import { readSections, writeSections } from '../src/markers/sections.ts'
-import { MODES, styleOf } from '../src/markers/style.ts'
+import { MARKER_MODES, styleOf } from '../src/markers/style.ts'
 import { DAY } from './events.ts'
-import { type Disk, type Speaker, speaker, talk } from './pair.ts'
+import { type FakeDisk, type MarkerTestNode, speaker, talk } from './pair.ts'
 
 let time: VirtualTime
-let disk: Disk
-let alice: Speaker
-let bob: Speaker
+let disk: FakeDisk
+let alice: MarkerTestNode
+let bob: MarkerTestNode
 
 beforeEach(async () => {
   time = new VirtualTime()
@@ -31,7 +31,7 @@ async function becomePartners(): Promise<void> {
 }
 
 /** Counts the messages sent until the first alarm. */
-function messagesToAlarm(at: Speaker, send: () => unknown, maxMessages = 50): number {
+function messagesToAlarm(at: MarkerTestNode, send: () => unknown, maxMessages = 50): number {
   for (let i = 1; i <= maxMessages; i++) {
     send()
     if (at.markers.counts().alarms > 0) return i
@@ -40,7 +40,7 @@ function messagesToAlarm(at: Speaker, send: () => unknown, maxMessages = 50): nu
 }
 
 describe('markers in messages', () => {
-  it.each(MODES)('BEH-1 BEH-3 survive encoding and decoding in %s mode', (mode) => {
+  it.each(MARKER_MODES)('BEH-1 BEH-3 survive encoding and decoding in %s mode', (mode) => {
     const ratchet = new Ratchet(new Uint8Array(32).fill(7), 64)
     for (let seq = 1; seq < 1000; seq++) {
       const style = styleOf(ratchet.at(seq) as Uint8Array, mode)
@@ -71,7 +71,7 @@ describe('markers in messages', () => {
     const ts = 1_790_000_000_123
     const header = { kind: FRAME_KINDS.request, seq: 1, ts, checkpoint: false }
     const content = { typ: 'test', checkpoint: undefined, body: utf8('') }
-    const given = (mode: (typeof MODES)[number], patience: number, formality: number): number => {
+    const given = (mode: (typeof MARKER_MODES)[number], patience: number, formality: number): number => {
       const style = {
         order: [4, 0, 1, 2, 3, 5, 6, 7],
         padding: 0,
@@ -100,11 +100,11 @@ describe('markers in messages', () => {
   it('BEH-2 score a message half by its section order and half by its other markers', () => {
     const right = styleOf(new Uint8Array([0, 0, 1, 2, 3, 0, 0, 0]), 'normal')
     const wrong = { ...right, order: right.order.toReversed() }
-    expect(verify(right, right, 'normal')).toEqual({ score: 1, evidence: -3 })
-    expect(verify(right, wrong, 'normal')).toEqual({ score: 0.5, evidence: 3 })
-    expect(verify(right, wrong, 'stealth').evidence).toBe(3)
-    expect(threshold('normal')).toBeCloseTo(17.3, 1)
-    expect(threshold('attacked')).toBeLessThan(12)
+    expect(verifyStyle(right, right, 'normal')).toEqual({ score: 1, evidence: -3 })
+    expect(verifyStyle(right, wrong, 'normal')).toEqual({ score: 0.5, evidence: 3 })
+    expect(verifyStyle(right, wrong, 'stealth').evidence).toBe(3)
+    expect(alarmThreshold('normal')).toBeCloseTo(17.3, 1)
+    expect(alarmThreshold('attacked')).toBeLessThan(12)
   })
 
   it('BEH-6 raise alarms only after the first day of a partnership', async () => {

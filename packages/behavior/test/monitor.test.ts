@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { createMonitor, isLearning, isSilent, monitorStateSchema } from '../src/monitor/index.ts'
 import { behaviorTier } from '../src/monitor/tiers.ts'
-import { DAY, eventsOf, MINUTE, SHOP, START } from './events.ts'
+import { DAY, eventsOf, MINUTE, SHOP, START_TIME } from './events.ts'
 
 function monitorOf(events: ReturnType<typeof eventsOf>, init = {}) {
   const monitor = createMonitor(init)
@@ -15,15 +15,15 @@ function monitorOf(events: ReturnType<typeof eventsOf>, init = {}) {
 
 describe('the monitor', () => {
   it('MON-1 starts the profile of a new agent in the learning state', () => {
-    const monitor = monitorOf(eventsOf('shop', START, START + 30 * MINUTE, () => SHOP))
+    const monitor = monitorOf(eventsOf('shop', START_TIME, START_TIME + 30 * MINUTE, () => SHOP))
     const [profile] = monitor.profiles()
     expect(profile).toMatchObject({ agent: 'shop', tier: 1, episodes: [] })
     expect(profile && isLearning(profile)).toBe(true)
   })
 
   it('MON-1 resumes from saved state with identical results', () => {
-    const events = eventsOf('shop', START, START + DAY, (at) =>
-      at > START + 0.9 * DAY ? { perMinute: 200, types: { login_failed: 1 } } : SHOP,
+    const events = eventsOf('shop', START_TIME, START_TIME + DAY, (at) =>
+      at > START_TIME + 0.9 * DAY ? { perMinute: 200, types: { login_failed: 1 } } : SHOP,
     )
     const whole = monitorOf(events)
     const half = monitorOf(events.slice(0, 7000))
@@ -36,9 +36,9 @@ describe('the monitor', () => {
   })
 
   it('MON-2 detects a flood of failed logins and reports the evidence', () => {
-    const attack = START + 2 * DAY
+    const attack = START_TIME + 2 * DAY
     const events = [
-      ...eventsOf('shop', START, attack, () => SHOP),
+      ...eventsOf('shop', START_TIME, attack, () => SHOP),
       ...eventsOf('shop', attack, attack + 20 * MINUTE, () => ({
         perMinute: 100,
         types: { login_failed: 1 },
@@ -55,9 +55,9 @@ describe('the monitor', () => {
   })
 
   it('MON-2 detects an attack despite a future-dated event', () => {
-    const attack = START + 2 * DAY
+    const attack = START_TIME + 2 * DAY
     const end = attack + 20 * MINUTE
-    const monitor = monitorOf(eventsOf('shop', START, attack, () => SHOP))
+    const monitor = monitorOf(eventsOf('shop', START_TIME, attack, () => SHOP))
     monitor.record({ agent: 'shop', type: 'page_view', at: attack + DAY, failed: false })
     monitor.judge(attack)
     const flood = eventsOf('shop', attack + MINUTE, end, () => ({
@@ -77,10 +77,11 @@ describe('the monitor', () => {
     })
     const found = [1, 2, 3, 4, 5].flatMap((seed) =>
       (
-        monitorOf(eventsOf('shop', START, START + 10 * DAY, pattern, seed)).profiles()[0]?.episodes ?? []
+        monitorOf(eventsOf('shop', START_TIME, START_TIME + 10 * DAY, pattern, seed)).profiles()[0]
+          ?.episodes ?? []
       ).filter(
         // The first day is needed to learn the difference between day and night.
-        ({ since }) => since > START + DAY,
+        ({ since }) => since > START_TIME + DAY,
       ),
     )
     expect(found).toEqual([])
@@ -88,8 +89,11 @@ describe('the monitor', () => {
 
   it('MON-2 applies the configured weights', () => {
     const events = [
-      ...eventsOf('shop', START, START + DAY, () => SHOP),
-      ...eventsOf('shop', START + DAY, START + DAY + 9 * MINUTE, () => ({ ...SHOP, perMinute: 80 })),
+      ...eventsOf('shop', START_TIME, START_TIME + DAY, () => SHOP),
+      ...eventsOf('shop', START_TIME + DAY, START_TIME + DAY + 9 * MINUTE, () => ({
+        ...SHOP,
+        perMinute: 80,
+      })),
     ]
     // The event rate is 40 % of the score by default.
     expect(monitorOf(events).profiles()[0]?.tier).toBe(1)
@@ -101,11 +105,11 @@ describe('the monitor', () => {
   })
 
   it('MON-3 lowers the risk tier by one for each half hour without anomalies', () => {
-    const attack = START + DAY
+    const attack = START_TIME + DAY
     const end = attack + 10 * MINUTE
     const tierAfter = (minutes: number) =>
       monitorOf([
-        ...eventsOf('shop', START, attack, () => SHOP),
+        ...eventsOf('shop', START_TIME, attack, () => SHOP),
         ...eventsOf('shop', attack, end, () => ({ perMinute: 100, types: { login_failed: 1 } })),
         ...eventsOf('shop', end, end + minutes * MINUTE, () => SHOP),
       ]).profiles()[0]?.tier
@@ -113,7 +117,7 @@ describe('the monitor', () => {
   })
 
   it('MON-5 raises the score to an external forecast unless the forecast fails', () => {
-    const events = eventsOf('shop', START, START + DAY, () => SHOP)
+    const events = eventsOf('shop', START_TIME, START_TIME + DAY, () => SHOP)
     const tierWith = (prognose: () => number) => monitorOf(events, { prognose }).profiles()[0]?.tier
     const broken = (): number => {
       throw new Error('no forecast today')
@@ -122,16 +126,16 @@ describe('the monitor', () => {
   })
 
   it('MON-1 reports an agent as silent after an hour without events', () => {
-    const [profile] = monitorOf(eventsOf('shop', START, START + DAY, () => SHOP)).profiles()
+    const [profile] = monitorOf(eventsOf('shop', START_TIME, START_TIME + DAY, () => SHOP)).profiles()
     if (profile === undefined) throw new Error('expected a profile')
-    expect(isSilent(profile, START + DAY + 50 * MINUTE)).toBe(false)
-    expect(isSilent(profile, START + DAY + 70 * MINUTE)).toBe(true)
+    expect(isSilent(profile, START_TIME + DAY + 50 * MINUTE)).toBe(false)
+    expect(isSilent(profile, START_TIME + DAY + 70 * MINUTE)).toBe(true)
   })
 
   it('MON-1 bounds the number of distinct event types', () => {
     const monitor = createMonitor()
     for (let i = 0; i < 5000; i++) {
-      monitor.record({ agent: '__proto__', type: `type ${i}`, at: START + i, failed: false })
+      monitor.record({ agent: '__proto__', type: `type ${i}`, at: START_TIME + i, failed: false })
     }
     monitor.judge()
     const [profile] = monitor.profiles()

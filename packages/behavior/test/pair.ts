@@ -4,11 +4,11 @@ import { type EncodingContext, FRAME_KINDS, type FrameContent, type MessageEncod
 import { createMarkers, type Markers, type MarkersPolicy } from '../src/index.ts'
 
 /** A node's persistent state, which a test can copy. */
-export interface Disk {
+export interface FakeDisk {
   kept: Parameters<Parameters<typeof createMarkers>[0]['memory']['write']>[0] | undefined
 }
 
-export interface Speaker {
+export interface MarkerTestNode {
   readonly id: NodeId
   readonly markers: Markers
 }
@@ -17,14 +17,14 @@ export interface Speaker {
 export async function speaker(
   id: string,
   time: VirtualTime,
-  disk: Disk = { kept: undefined },
+  disk: FakeDisk = { kept: undefined },
   {
     seed = 1,
     policy = 'watch' as MarkersPolicy,
     isKnown = (): boolean => true,
     manner: traits = { paranoia: 0.5, patience: 0.5, formality: 0.5 },
   } = {},
-): Promise<Speaker> {
+): Promise<MarkerTestNode> {
   const markers = createMarkers(
     {
       self: id as NodeId,
@@ -48,7 +48,7 @@ export async function speaker(
 }
 
 /** Both ends of a session that `from` opens to `to`. */
-export interface Talk {
+export interface MarkerTestSession {
   /** Sends a request and its response, and returns the text that arrived. */
   ask(text?: string): string
   readonly forms: readonly [MessageEncoding, MessageEncoding]
@@ -57,11 +57,11 @@ export interface Talk {
 let sessions = 0
 
 export function talk(
-  from: Speaker,
-  to: Speaker,
+  from: MarkerTestNode,
+  to: MarkerTestNode,
   time: VirtualTime,
   { layers = 'single' as EncodingContext['layers'], isMutual = true, as = from.id } = {},
-): Talk {
+): MarkerTestSession {
   const secret = seededRandom(1000 + sessions++).bytes(32)
   const session = { conv: 'compute', layers, secret, isMutual }
   const own = from.markers.formOf({ ...session, peer: to.id, role: 'initiator' })

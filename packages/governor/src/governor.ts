@@ -14,7 +14,7 @@ import type {
 export interface GovernorComponents {
   readonly clock: Clock
   /** Persistent store for the user's override. `write` throws if the write fails. */
-  readonly memory: { read(): UserOverride | null; write(wish: UserOverride | null): void }
+  readonly memory: { read(): UserOverride | null; write(override: UserOverride | null): void }
   /** Called synchronously to enforce which work may run. */
   readonly admit: (work: AdmittedWork) => void
 }
@@ -65,9 +65,9 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
     // Persist last, because the write can fail.
     for (const effect of effects) if (effect.type === 'remember') remember(effect.wish, event)
   }
-  const remember = (wish: UserOverride | null, { type }: GovernorEvent): void => {
+  const remember = (override: UserOverride | null, { type }: GovernorEvent): void => {
     try {
-      memory.write(wish)
+      memory.write(override)
     } catch (error) {
       // A change caused by time alone, such as the end of a pause, is derived again after a restart.
       if (type !== 'Look' && type !== 'Report' && type !== 'Run') throw error

@@ -11,23 +11,23 @@ export const HISTORY_RETENTION_MS: Milliseconds = 8 * 24 * 3_600_000
 /** Merges two readings, keeping the value of each signal that is least favorable to work. */
 export function worstSignals(before: Signals | undefined, next: Signals): Signals {
   if (before === undefined) return next
-  const most = (a: number | null, b: number | null): number | null =>
+  const maximum = (a: number | null, b: number | null): number | null =>
     a === null || b === null ? (a ?? b) : Math.max(a, b)
   return {
     at: next.at,
     input: next.input,
-    processor: most(before.processor, next.processor),
-    network: most(before.network, next.network),
-    memory: most(before.memory, next.memory),
-    battery: leastCharge(before.battery, next.battery),
-    temperature: most(before.temperature, next.temperature),
+    processor: maximum(before.processor, next.processor),
+    network: maximum(before.network, next.network),
+    memory: maximum(before.memory, next.memory),
+    battery: lowestCharge(before.battery, next.battery),
+    temperature: maximum(before.temperature, next.temperature),
     metered: before.metered || next.metered ? true : (next.metered ?? before.metered),
     programs:
       next.programs === null ? before.programs : [...new Set([...(before.programs ?? []), ...next.programs])],
   }
 }
 
-function leastCharge(a: Signals['battery'], b: Signals['battery']): Signals['battery'] {
+function lowestCharge(a: Signals['battery'], b: Signals['battery']): Signals['battery'] {
   if (typeof a === 'number' && typeof b === 'number') return Math.min(a, b)
   return typeof a === 'number' ? a : (b ?? a)
 }

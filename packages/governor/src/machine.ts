@@ -43,19 +43,21 @@ export function step(state: GovernorState, event: GovernorEvent): GovernorStep {
 }
 
 /** Returns the user's override after an event. A new override replaces the previous one. */
-function nextOverride(wish: UserOverride | null, event: GovernorEvent): UserOverride | null {
+function nextOverride(override: UserOverride | null, event: GovernorEvent): UserOverride | null {
   const { now } = event
   if (event.type === 'Pause') return { type: 'pause', since: now, until: event.until }
   if (event.type === 'Finish') {
-    const anyway = wish === null ? null : anywayUntil(wish, now)
+    const anyway = override === null ? null : anywayUntil(override, now)
     return { type: 'finish', since: now, ...(anyway === null ? {} : { anyway }) }
   }
   if (event.type === 'RunAnyway') return { type: 'run', since: now, until: event.until }
   if (event.type === 'Resume') return null
-  if (wish === null || wish.type === 'finish' || wish.until === null) return wish
-  if (now >= wish.until) return null
+  if (override === null || override.type === 'finish' || override.until === null) return override
+  if (now >= override.until) return null
   // Setting the clock back must not extend the override.
-  return now < wish.since ? { ...wish, since: now, until: now + wish.until - wish.since } : wish
+  return now < override.since
+    ? { ...override, since: now, until: now + override.until - override.since }
+    : override
 }
 
 function nextReports(

@@ -74,9 +74,10 @@ function defaultReason({ running, turned }: Pick<GovernorState, 'running' | 'tur
 }
 
 /** When the run-anyway override ends; null if none is active. */
-export function anywayUntil(wish: UserOverride, now: Timestamp): Timestamp | null {
-  const until = wish.type === 'run' ? wish.until : wish.type === 'finish' ? wish.anyway : undefined
-  return until !== undefined && wish.since <= now && now < until ? until : null
+export function anywayUntil(override: UserOverride, now: Timestamp): Timestamp | null {
+  const until =
+    override.type === 'run' ? override.until : override.type === 'finish' ? override.anyway : undefined
+  return until !== undefined && override.since <= now && now < until ? until : null
 }
 
 function overrideReasons(

@@ -119,7 +119,7 @@ describe('rule evaluation', () => {
     const none = { until: null, measured: null, threshold: null, action: 'stop' } as const
     const revoked = fc.constantFrom([], [{ ...none, code: 'consent/none' }])
     const stopped = fc.constantFrom([], [{ ...none, code: 'stop/paranoid' }])
-    const wish = fc.constantFrom(null, 'pause' as const, 'finish' as const, 'run' as const)
+    const override = fc.constantFrom(null, 'pause' as const, 'finish' as const, 'run' as const)
     const running = fc.constantFrom(0, 2)
     fc.assert(
       fc.property(
@@ -127,9 +127,9 @@ describe('rule evaluation', () => {
         rules,
         revoked,
         stopped,
-        wish,
+        override,
         running,
-        (signals, rules, consent, stop, wish, running) => {
+        (signals, rules, consent, stop, override, running) => {
           const judged = evaluateRules(observe(undefined, signals, rules), rules, NOON)
           const now = NOON
           const given = {
@@ -137,7 +137,7 @@ describe('rule evaluation', () => {
             finish: { type: 'finish', since: now },
             run: { type: 'run', since: now, until: now + MINUTE },
           } as const
-          let state = initialGovernor(wish === null ? null : given[wish], now)
+          let state = initialGovernor(override === null ? null : given[override], now)
           for (const [source, reasons] of [
             ['consent', consent],
             ['stop', stop],
@@ -152,10 +152,10 @@ describe('rule evaluation', () => {
           const highest = [
             [consent.length > 0, 'unused', 'consent'],
             [stop.length > 0, 'paused', 'stop'],
-            [wish === 'pause', 'paused', 'person'],
-            [wish === 'finish', running > 0 ? 'finishing' : 'paused', 'person'],
+            [override === 'pause', 'paused', 'person'],
+            [override === 'finish', running > 0 ? 'finishing' : 'paused', 'person'],
             [judged.safety.length > 0, 'waiting', 'safety'],
-            [objecting && wish !== 'run', 'waiting', 'rules'],
+            [objecting && override !== 'run', 'waiting', 'rules'],
             [running === 0, 'waiting', undefined],
             [true, 'working', undefined],
           ].find(([isSo]) => isSo)

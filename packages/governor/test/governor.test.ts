@@ -2,15 +2,15 @@ import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { createGovernor, type UserOverride } from '../src/index.ts'
 
-function setup(write: (wish: UserOverride | null) => void = () => {}) {
+function setup(write: (override: UserOverride | null) => void = () => {}) {
   const clock = new VirtualTime()
   const admitted: string[] = []
   let kept: UserOverride | null = null
   const memory = {
     read: () => kept,
-    write: (wish: UserOverride | null) => {
-      write(wish)
-      kept = wish
+    write: (override: UserOverride | null) => {
+      write(override)
+      kept = override
     },
   }
   const open = () => createGovernor({ clock, memory, admit: (work) => void admitted.push(work) })

@@ -10,7 +10,7 @@ import {
   verifyAnnouncement,
 } from '../src/index.ts'
 
-export interface KeepingFigures {
+export interface RelationshipStoreFigures {
   /** Number of personalities that map back to the right node. */
   readonly kept: number
   /** CPU milliseconds to create, announce, verify and store one personality. */
@@ -23,13 +23,13 @@ export interface KeepingFigures {
 
 const INTERACTIONS = 50_000
 /** One in this many interactions is with a random partner instead of an active one. */
-const OTHERS = 20
+const RANDOM_PARTNER_ONE_IN = 20
 
 /**
  * Measures one agent that stores `count` relationships.
  * @param active number of active partners; less than the cache's capacity
  */
-export function measureKeeping(count: number, active: number): KeepingFigures {
+export function measureKeeping(count: number, active: number): RelationshipStoreFigures {
   const time = new VirtualTime()
   const relationships = createRelationships({
     database: openDatabase(':memory:', PERSONALITY_MIGRATIONS),
@@ -54,7 +54,7 @@ export function measureKeeping(count: number, active: number): KeepingFigures {
     each: (user + system) / 1000 / count,
     hits: hitsOf(
       relationships,
-      () => nodes[systemRandom.below(systemRandom.below(OTHERS) === 0 ? count : active)],
+      () => nodes[systemRandom.below(systemRandom.below(RANDOM_PARTNER_ONE_IN) === 0 ? count : active)],
     ),
     scattered: hitsOf(relationships, () => nodes[systemRandom.below(count)]),
   }

@@ -9,10 +9,10 @@ import {
   type PartnerRecollection,
   signAnnouncement,
 } from '../src/index.ts'
-import { idOf, setupRelationships } from './support.ts'
+import { setupRelationships, toNodeId } from './support.ts'
 
 const recollection = (interactions: number, isProven = true): PartnerRecollection => ({
-  partner: idOf('somebody'),
+  partner: toNodeId('somebody'),
   interactions,
   isProven,
 })
@@ -38,7 +38,7 @@ describe('recovery from a loss', () => {
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const events: AuditEvent[] = []
     const agent = async (name: string, genesis: Genesis) => {
-      const mesh = network.node(idOf(name), { topics: new Map() })
+      const mesh = network.node(toNodeId(name), { topics: new Map() })
       await mesh.start()
       const { relationships } = setupRelationships(time)
       const announcement = (to: NodeId) => signAnnouncement(genesis, mesh.self, to)

@@ -10,7 +10,7 @@ import {
   trustOf,
   verifyAnnouncement,
 } from '../src/index.ts'
-import { idOf, setupRelationships } from './support.ts'
+import { setupRelationships, toNodeId } from './support.ts'
 
 const DAY = 86_400_000
 
@@ -26,7 +26,7 @@ function code(act: () => unknown): string | undefined {
 describe('relationships', () => {
   it('PER-5 derive familiarity from meetings, and trust from right and wrong results', () => {
     const { time, relationships } = setupRelationships()
-    const anna = idOf('anna')
+    const anna = toNodeId('anna')
     const now = () => relationships.get(anna) as NonNullable<ReturnType<typeof relationships.get>>
     relationships.observe(anna, 'finished')
     expect(trustOf(now(), time.now())).toBe(0.5)
@@ -45,7 +45,7 @@ describe('relationships', () => {
   it('PER-1 PER-5 scale penalties by the paranoia and patience traits', () => {
     const trustAfter = (what: 'late' | 'wrong', paranoia: number, patience: number): number => {
       const { time, relationships } = setupRelationships(undefined, { paranoia, patience })
-      const anna = idOf('anna')
+      const anna = toNodeId('anna')
       for (let i = 0; i < 40; i += 1) relationships.observe(anna, 'right')
       relationships.observe(anna, what)
       return trustOf(relationships.get(anna) as NonNullable<ReturnType<typeof relationships.get>>, time.now())
@@ -61,30 +61,30 @@ describe('relationships', () => {
     await relationships.start()
     const genesis = createGenesis(systemRandom, time.now())
     const announced = (node: string) =>
-      verifyAnnouncement(signAnnouncement(genesis, idOf(node), idOf('self')))
-    relationships.observe(idOf('old'), 'right')
+      verifyAnnouncement(signAnnouncement(genesis, toNodeId(node), toNodeId('self')))
+    relationships.observe(toNodeId('old'), 'right')
     relationships.recognise(announced('old'))
     await time.advance(5000)
-    relationships.observe(idOf('new'), 'wrong')
+    relationships.observe(toNodeId('new'), 'wrong')
     await time.advance(5000)
     relationships.recognise(announced('new'))
-    relationships.observe(idOf('stranger'), 'asked')
+    relationships.observe(toNodeId('stranger'), 'asked')
     await relationships.stop()
-    expect(open().history(idOf('stranger'))).toMatchObject([{ interaction: 'asked' }])
+    expect(open().history(toNodeId('stranger'))).toMatchObject([{ interaction: 'asked' }])
   })
 
   it('PER-5 keep their bounded history across a restart', async () => {
     const { time, relationships, open } = setupRelationships()
     await relationships.start()
     for (let i = 0; i < 1100; i += 1) {
-      relationships.observe(idOf('anna'), 'asked')
-      relationships.observe(idOf('bert'), i === 0 ? 'declined' : 'late')
+      relationships.observe(toNodeId('anna'), 'asked')
+      relationships.observe(toNodeId('bert'), i === 0 ? 'declined' : 'late')
       await time.advance(5000)
     }
     await relationships.stop()
     const again = open()
-    expect(again.get(idOf('anna'))?.counts).toEqual({ asked: 1100 })
-    const history = again.history(idOf('anna'))
+    expect(again.get(toNodeId('anna'))?.counts).toEqual({ asked: 1100 })
+    const history = again.history(toNodeId('anna'))
     expect(history.length).toBeGreaterThan(500)
     expect(history.length).toBeLessThanOrEqual(1000)
     expect(history.every(({ at }, i) => i === 0 || at > (history[i - 1]?.at ?? 0))).toBe(true)
@@ -102,21 +102,21 @@ describe('relationships', () => {
   it('PER-5 are deleted after 90 days without contact', async () => {
     const { time, relationships } = setupRelationships()
     await relationships.start()
-    relationships.observe(idOf('anna'), 'asked')
+    relationships.observe(toNodeId('anna'), 'asked')
     await time.advance(89 * DAY)
-    relationships.observe(idOf('bert'), 'asked')
+    relationships.observe(toNodeId('bert'), 'asked')
     await time.advance(3 * DAY)
     expect(relationships.recent(9).map(({ partner }) => partner)).toEqual(['bert'])
-    expect(relationships.history(idOf('anna'))).toEqual([])
+    expect(relationships.history(toNodeId('anna'))).toEqual([])
     await relationships.stop()
   })
 
   it('PER-6 follow a personality to a new node only if it signed the move', () => {
     const { time, relationships } = setupRelationships()
     const genesis = createGenesis(systemRandom, time.now())
-    const [old, next] = [idOf('old'), idOf('next')]
+    const [old, next] = [toNodeId('old'), toNodeId('next')]
     const announcementOf = (who: Genesis, node: typeof old) =>
-      verifyAnnouncement(signAnnouncement(who, node, idOf('here')))
+      verifyAnnouncement(signAnnouncement(who, node, toNodeId('here')))
     for (let i = 0; i < 6; i += 1) relationships.observe(old, 'right')
     relationships.recognise(announcementOf(genesis, old))
     const moved = { ...genesis, since: time.now() + 1000 }
@@ -131,8 +131,8 @@ describe('relationships', () => {
     // A thief of the old machine replays the earlier announcement.
     relationships.recognise(announcementOf(genesis, old))
     expect(relationships.get(next)?.counts.right).toBe(6)
-    relationships.recognise(announcementOf(createGenesis(systemRandom, time.now() + 5000), idOf('thief')))
-    expect(relationships.get(idOf('thief'))).toBeUndefined()
+    relationships.recognise(announcementOf(createGenesis(systemRandom, time.now() + 5000), toNodeId('thief')))
+    expect(relationships.get(toNodeId('thief'))).toBeUndefined()
   })
 
   it('PER-4 have a cache hit rate above 90 % under a Zipf distribution', () => {
@@ -147,7 +147,7 @@ describe('relationships', () => {
     for (let i = 0; i < 20_000; i += 1) {
       const drawn = (random.below(2 ** 32) / 2 ** 32) * all
       const partner = sums.findIndex((sum) => sum >= drawn)
-      relationships.observe(idOf(`partner-${partner}`), 'asked')
+      relationships.observe(toNodeId(`partner-${partner}`), 'asked')
     }
     const { hot, warm, cold } = relationships.use()
     expect((hot + warm) / (hot + warm + cold)).toBeGreaterThan(0.9)

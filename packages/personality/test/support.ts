@@ -3,7 +3,7 @@ import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { createRelationships, PERSONALITY_MIGRATIONS } from '../src/index.ts'
 
-export const idOf = (name: string): NodeId => name as NodeId
+export const toNodeId = (name: string): NodeId => name as NodeId
 
 /** Creates an in-memory relationship store on a virtual clock. */
 export function setupRelationships(

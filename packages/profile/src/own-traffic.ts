@@ -6,13 +6,13 @@ import { networkInterfaces } from 'node:os'
 const CHANNELS = ['net.client.socket', 'net.server.socket'] as const
 
 /** Bytes that the TCP connections of this process carried to and from other machines. */
-export interface OwnTraffic {
+export interface OwnTrafficCounter {
   bytes(): number
   close(): void
 }
 
 /** Counts the bytes of connections opened from now on. Socket counters are read on demand, so there is no cost per byte. */
-export function countOwnTraffic(): OwnTraffic {
+export function countOwnTraffic(): OwnTrafficCounter {
   const open = new Set<Socket>()
   let ended = 0
   const add = (socket: Socket): void => {

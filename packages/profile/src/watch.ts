@@ -2,9 +2,9 @@ import type { Clock, Timers } from '@askee/core'
 import { type InputReading, watchUserInput } from './input/input-watch.ts'
 import {
   type CpuTicks,
-  memoryOfTree,
   otherCpuPercent,
   otherMemoryPercent,
+  processTreeMemory,
   readCpuTicks,
 } from './linux/load.ts'
 import { createMeteredReader } from './linux/metered.ts'
@@ -54,7 +54,7 @@ export function createSignalWatch(components: SignalWatchComponents): SignalWatc
         ...known,
         processor: last && ticks ? otherCpuPercent(last, ticks) : null,
         network: traffic.read(at),
-        memory: otherMemoryPercent(memoryOfTree(process.pid)),
+        memory: otherMemoryPercent(processTreeMemory(process.pid)),
         battery: readBattery(),
         temperature: readTemperature(),
         metered: await metered.read(),

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { afterEach, describe, expect, it } from 'vitest'
-import { memoryOfTree, otherCpuPercent, otherMemoryPercent, readCpuTicks } from '../src/linux/load.ts'
+import { otherCpuPercent, otherMemoryPercent, processTreeMemory, readCpuTicks } from '../src/linux/load.ts'
 
 const MIB = 1024 ** 2
 const children: ChildProcess[] = []
@@ -21,12 +21,12 @@ async function start(code: string): Promise<void> {
 
 describe.skipIf(process.platform !== 'linux')('the load of other programs', () => {
   it('GOV-1 excludes the memory of our tasks', async () => {
-    const before = memoryOfTree(process.pid)
+    const before = processTreeMemory(process.pid)
     await start(
       `globalThis.much = Buffer.alloc(${300 * MIB}, 1); console.log('has it'); process.stdin.on('end', () => process.exit()).resume()`,
     )
-    expect(memoryOfTree(process.pid) - before).toBeGreaterThan(290 * MIB)
-    const [all, others] = [otherMemoryPercent(0), otherMemoryPercent(memoryOfTree(process.pid))]
+    expect(processTreeMemory(process.pid) - before).toBeGreaterThan(290 * MIB)
+    const [all, others] = [otherMemoryPercent(0), otherMemoryPercent(processTreeMemory(process.pid))]
     expect(all).toBeGreaterThan(others as number)
   })
 

@@ -3,14 +3,14 @@ import { dirname, join } from 'node:path'
 import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId } from '@askee/core'
 import { signerOf } from '@askee/keys'
 import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
-import { folderTarget, keyOfFolder } from './folder-target.ts'
+import { folderTarget, keyIdFromFolderName } from './folder-target.ts'
 import {
   GENERATIONS_CURSOR,
   HOSTING_LIMITS,
   HOSTING_PROTOCOL,
   type HostingOperation,
-  isTicket,
-  MAX_NAMES,
+  isValidTicket,
+  MAX_NAMES_PER_MESSAGE,
   requestSchema,
 } from './protocol.ts'
 import { isControlRecord } from './target.ts'
@@ -77,7 +77,8 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
     // Unknown peers are rejected before the signature is verified.
     const owner = ownerOf(key, from)
     const quota = owner === undefined ? undefined : quotas.get(owner)
-    if (owner === undefined || quota === undefined || !isTicket(ticket, from, mesh.self)) throw notHosted()
+    if (owner === undefined || quota === undefined || !isValidTicket(ticket, from, mesh.self))
+      throw notHosted()
     if (act.do === 'sees-owner') {
       return Uint8Array.from(owner !== from && mesh.peers().includes(owner) ? [1] : [])
     }
@@ -117,20 +118,20 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
 
 async function execute(
   act: Exclude<HostingOperation, { do: 'sees-owner' }>,
-  place: ReturnType<typeof folderTarget>,
+  target: ReturnType<typeof folderTarget>,
   quota: Quota,
 ): Promise<Uint8Array> {
   const nothing = new Uint8Array(0)
   switch (act.do) {
     case 'list': {
-      const all = await (act.after < GENERATIONS_CURSOR ? place.list() : place.generations())
+      const all = await (act.after < GENERATIONS_CURSOR ? target.list() : target.generations())
       const names = [...all].filter((name) => name > act.after)
-      return encode(names.sort().slice(0, MAX_NAMES))
+      return encode(names.sort().slice(0, MAX_NAMES_PER_MESSAGE))
     }
     case 'get':
-      return (await place.get(act.name)) ?? nothing
+      return (await target.get(act.name)) ?? nothing
     case 'put': {
-      const path = place.pathOf(act.name)
+      const path = target.pathOf(act.name)
       const replaced = await diskBytesOf(path, quota.allocationUnit)
       // A control record never creates a directory.
       const directories = isControlRecord(act.name) ? [] : missingDirectories(path, quota.directories)
@@ -144,7 +145,7 @@ async function execute(
       // Reserve the space before writing, because puts run concurrently.
       quota.bytes += more + directoryBytes
       for (const directory of directories) quota.directories.add(directory)
-      await place.put(act.name, act.bytes).catch((error: unknown) => {
+      await target.put(act.name, act.bytes).catch((error: unknown) => {
         quota.bytes -= more
         throw error
       })
@@ -152,8 +153,8 @@ async function execute(
     }
     case 'remove':
       for (const name of act.names) {
-        const bytes = await diskBytesOf(place.pathOf(name), quota.allocationUnit)
-        await place.remove([name])
+        const bytes = await diskBytesOf(target.pathOf(name), quota.allocationUnit)
+        await target.remove([name])
         quota.bytes -= bytes
       }
       return nothing
@@ -170,7 +171,12 @@ async function contentsOf(folder: string): Promise<Omit<Quota, 'maxBytes'>> {
     if (entry.isDirectory()) directories.add(path)
     bytes += entry.isDirectory() ? fileDiskBytes(1, allocationUnit) : await diskBytesOf(path, allocationUnit)
   }
-  return { bytes, keys: new Set((await readdir(folder)).map(keyOfFolder)), directories, allocationUnit }
+  return {
+    bytes,
+    keys: new Set((await readdir(folder)).map(keyIdFromFolderName)),
+    directories,
+    allocationUnit,
+  }
 }
 
 /** The disk space of a file, or 0 if it does not exist. */

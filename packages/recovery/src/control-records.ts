@@ -29,7 +29,7 @@ const leaseRecordSchema = z.strictObject({
 export type LeaseRecord = z.output<typeof leaseRecordSchema>
 
 const dismissalSchema = z.strictObject({ appointment: z.string().max(64) })
-const presenceSchema = z.strictObject({ name: z.string().max(255), at: z.number().min(0) })
+const heartbeatSchema = z.strictObject({ name: z.string().max(255), at: z.number().min(0) })
 /** The last heartbeat of a standby. */
 export interface StandbyHeartbeat {
   readonly name: string
@@ -51,11 +51,11 @@ export interface StoredLeaseRecord {
  * @throws AskeeError `recovery/place`
  */
 export async function writeLeaseRecord(
-  place: BackupTarget,
+  target: BackupTarget,
   sealing: BackupSealing,
   word: LeaseRecord,
 ): Promise<string> {
-  return write(place, sealing, CONTROL_RECORDS.word, word)
+  return write(target, sealing, CONTROL_RECORDS.word, word)
 }
 
 /**
@@ -64,54 +64,58 @@ export async function writeLeaseRecord(
  * @throws AskeeError `recovery/place`
  */
 export async function readLeaseRecord(
-  place: BackupTarget,
+  target: BackupTarget,
   sealing: BackupSealing,
 ): Promise<StoredLeaseRecord | undefined> {
-  const object = await place.get(CONTROL_RECORDS.word)
+  const object = await target.get(CONTROL_RECORDS.word)
   if (object === undefined) return undefined
   const word = await open(sealing, CONTROL_RECORDS.word, object, leaseRecordSchema)
-  const dismissal = await find(place, sealing, CONTROL_RECORDS.dismissal, dismissalSchema)
+  const dismissal = await find(target, sealing, CONTROL_RECORDS.dismissal, dismissalSchema)
   return { word, mark: fingerprintOf(object), dismissed: dismissal?.appointment }
 }
 
 /** Records a dismissal, after which no standby takes over under that appointment. */
-export async function writeDismissal(place: BackupTarget, sealing: BackupSealing, id: string): Promise<void> {
-  await write(place, sealing, CONTROL_RECORDS.dismissal, { appointment: id })
+export async function writeDismissal(
+  target: BackupTarget,
+  sealing: BackupSealing,
+  id: string,
+): Promise<void> {
+  await write(target, sealing, CONTROL_RECORDS.dismissal, { appointment: id })
 }
 
 export async function writeHeartbeat(
-  place: BackupTarget,
+  target: BackupTarget,
   sealing: BackupSealing,
   presence: StandbyHeartbeat,
 ): Promise<void> {
-  await write(place, sealing, CONTROL_RECORDS.presence, presence)
+  await write(target, sealing, CONTROL_RECORDS.presence, presence)
 }
 
 export async function readHeartbeat(
-  place: BackupTarget,
+  target: BackupTarget,
   sealing: BackupSealing,
 ): Promise<StandbyHeartbeat | undefined> {
-  return find(place, sealing, CONTROL_RECORDS.presence, presenceSchema)
+  return find(target, sealing, CONTROL_RECORDS.presence, heartbeatSchema)
 }
 
 async function write(
-  place: BackupTarget,
+  target: BackupTarget,
   sealing: BackupSealing,
   name: string,
   value: object,
 ): Promise<string> {
   const object = await sealing.seal(name, encode(value))
-  await place.put(name, object)
+  await target.put(name, object)
   return fingerprintOf(object)
 }
 
 async function find<S extends z.ZodType>(
-  place: BackupTarget,
+  target: BackupTarget,
   sealing: BackupSealing,
   name: string,
   schema: S,
 ): Promise<z.output<S> | undefined> {
-  const object = await place.get(name)
+  const object = await target.get(name)
   return object === undefined ? undefined : open(sealing, name, object, schema)
 }
 

@@ -9,10 +9,10 @@ import {
 import type { Machine } from './generation.ts'
 import {
   isMajority,
+  type LeaseObservation,
+  type LeaseObservations,
   type LeaseTerms,
   nextElectionStep,
-  type Observation,
-  type Observations,
 } from './lease.ts'
 import type { BackupSealing } from './sealing.ts'
 import type { BackupTarget } from './target.ts'
@@ -35,22 +35,22 @@ export interface ElectionInit {
  * @throws AskeeError `recovery/place` if no target is reachable
  */
 export async function findAppointment(
-  places: readonly BackupTarget[],
+  targets: readonly BackupTarget[],
   sealing: BackupSealing,
 ): Promise<Appointment | undefined> {
   const found: { readonly word: LeaseRecord; readonly name: string }[] = []
   const dismissed = new Set<string | undefined>()
   const problems: unknown[] = []
-  for (const place of places) {
+  for (const target of targets) {
     try {
-      const one = await readLeaseRecord(place, sealing)
+      const one = await readLeaseRecord(target, sealing)
       dismissed.add(one?.dismissed)
-      if (one?.word !== undefined) found.push({ word: one.word, name: place.name })
+      if (one?.word !== undefined) found.push({ word: one.word, name: target.name })
     } catch (error) {
       problems.push(error)
     }
   }
-  if (places.length > 0 && problems.length === places.length) throw problems[0]
+  if (targets.length > 0 && problems.length === targets.length) throw problems[0]
   // A target that was offline for a while may hold only an older appointment.
   const [newest] = found
     .map(({ word }) => word.appointment)
@@ -82,34 +82,34 @@ async function contend(init: ElectionInit, machine: Machine | undefined): Promis
   const terms: LeaseTerms = { lease: appointment.lease, places: places.length }
   /** Timeout for the response of a target. */
   const responseTimeout = appointment.lease / 4
-  const ask = async <T>(work: (place: BackupTarget, at: number) => Promise<T>): Promise<Map<number, T>> => {
+  const ask = async <T>(work: (target: BackupTarget, at: number) => Promise<T>): Promise<Map<number, T>> => {
     const answers = new Map<number, T>()
-    const asked = places.map(async (place, at) => {
-      answers.set(at, await work(place, at))
+    const asked = places.map(async (target, at) => {
+      answers.set(at, await work(target, at))
     })
-    await settled(asked, timers, responseTimeout)
+    await settleWithin(asked, timers, responseTimeout)
     // Copy the map, so that late responses are ignored.
     return new Map(answers)
   }
-  let observations: Observations = new Map()
+  let observations: LeaseObservations = new Map()
   let own: ReadonlyMap<number, string> = new Map()
   for (;;) {
     signal.throwIfAborted()
     const began = awake()
-    const records = await ask(async (place) => ({
-      found: await readLeaseRecord(place, sealing),
+    const records = await ask(async (target) => ({
+      found: await readLeaseRecord(target, sealing),
       since: awake(),
     }))
-    const found = new Map<number, Observation>()
+    const found = new Map<number, LeaseObservation>()
     let dismissed = 0
     let replaced = 0
     for (const [at, { found: one, since }] of records) {
       // A target without a record may be an unmounted disk, so it is no evidence about the primary.
       if (one === undefined) continue
       // Check this first, because a machine that took over may have ended the appointment since.
-      if (machine !== undefined) assertNoOther(one, machine, observations.get(at))
+      if (machine !== undefined) assertNoOtherPrimary(one, machine, observations.get(at))
       if (one.dismissed === appointment.id) dismissed++
-      else if (isOfAnother(one, appointment, machine)) replaced++
+      else if (isFromOtherAppointment(one, appointment, machine)) replaced++
       else found.set(at, { mark: one.mark, since })
     }
     if (isMajority(dismissed, terms)) throw new AskeeError('recovery/dismissed', 'the standby was dismissed')
@@ -124,8 +124,8 @@ async function contend(init: ElectionInit, machine: Machine | undefined): Promis
     if (decision.step === 'live') return began + appointment.lease
     if (machine === undefined && decision.step !== 'wait') return began
     if (decision.step === 'ask' && machine !== undefined) {
-      own = await ask((place, at) =>
-        writeLeaseRecord(place, sealing, { appointment, at, machine, isNode: false }),
+      own = await ask((target, at) =>
+        writeLeaseRecord(target, sealing, { appointment, at, machine, isNode: false }),
       )
       // Poll again at once, so that this machine's timer for the record starts before that of any other observer.
       continue
@@ -135,7 +135,7 @@ async function contend(init: ElectionInit, machine: Machine | undefined): Promis
 }
 
 /** Whether another machine wrote the lease record under a different appointment. */
-function isOfAnother(
+function isFromOtherAppointment(
   { word }: StoredLeaseRecord,
   { id }: Appointment,
   machine: Machine | undefined,
@@ -143,25 +143,27 @@ function isOfAnother(
   return word !== undefined && word.appointment.id !== id && word.machine.id !== machine?.id
 }
 
-/**
- * Throws if the record shows that another machine is primary: one that was restored later, or that keeps renewing it.
- */
-function assertNoOther(
+/** Throws if the record shows that another machine is primary: it was restored later, or keeps renewing it. */
+function assertNoOtherPrimary(
   { word, mark }: StoredLeaseRecord,
   machine: Machine,
-  before: Observation | undefined,
+  before: LeaseObservation | undefined,
 ): void {
   if (word === undefined || !word.isNode || word.machine.id === machine.id) return
-  const goesOn = before !== undefined && before.mark !== mark
+  const isRenewing = before !== undefined && before.mark !== mark
   const { since } = word.machine
-  if (since <= machine.since && !goesOn) return
+  if (since <= machine.since && !isRenewing) return
   throw new AskeeError('recovery/elsewhere', 'this node now runs on another machine', { since })
 }
 
 /** Resolves when all promises have settled, or when the timeout expires. */
-async function settled(work: readonly Promise<unknown>[], timers: Timers, span: Milliseconds): Promise<void> {
+async function settleWithin(
+  work: readonly Promise<unknown>[],
+  timers: Timers,
+  timeout: Milliseconds,
+): Promise<void> {
   await new Promise<void>((resolve) => {
-    const cancel = timers.after(span, resolve)
+    const cancel = timers.after(timeout, resolve)
     void Promise.allSettled(work).then(() => {
       cancel()
       resolve()

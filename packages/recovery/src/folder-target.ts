@@ -1,17 +1,23 @@
 import { mkdir, open, readdir, readFile, rename, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileErrorReason, type NodeId } from '@askee/core'
-import { type BackupTarget, generationTime, isControlRecord, PIECE_NAME, targetError } from './target.ts'
+import {
+  type BackupTarget,
+  generationTime,
+  isControlRecord,
+  PIECE_NAME_PATTERN,
+  targetError,
+} from './target.ts'
 
 const PREFIX = 'askee-'
 
 /** Extracts the recovery key ID from the name of a backup folder. */
-export function keyOfFolder(name: string): NodeId {
+export function keyIdFromFolderName(name: string): NodeId {
   return name.slice(PREFIX.length) as NodeId
 }
 
 /** The name of the folder that holds the backups of one recovery key. */
-export function ownFolderName(owner: string): string {
+export function backupFolderName(owner: string): string {
   return `${PREFIX}${owner}`
 }
 
@@ -27,9 +33,9 @@ export interface FolderTarget extends BackupTarget {
  * @param owner the recovery key ID; several owners can share a folder
  */
 export function folderTarget(folder: string, owner: string): FolderTarget {
-  const own = join(folder, ownFolderName(owner))
+  const own = join(folder, backupFolderName(owner))
   const pathOf = (name: string): string =>
-    PIECE_NAME.test(name) ? join(own, name.slice(0, 2), name) : join(own, name)
+    PIECE_NAME_PATTERN.test(name) ? join(own, name.slice(0, 2), name) : join(own, name)
   const within = async <T>(work: () => Promise<T>): Promise<T> => {
     try {
       return await work()
@@ -41,7 +47,9 @@ export function folderTarget(folder: string, owner: string): FolderTarget {
     if (!(await stat(folder)).isDirectory()) throw new Error('it is not a folder')
     const entries = (await readdir(own, { recursive, withFileTypes: true }).catch(ignoreMissing)) ?? []
     const files = entries.filter((entry) => entry.isFile()).map(({ name }) => name)
-    return new Set(files.filter((name) => PIECE_NAME.test(name) || generationTime(name) !== undefined))
+    return new Set(
+      files.filter((name) => PIECE_NAME_PATTERN.test(name) || generationTime(name) !== undefined),
+    )
   }
   return {
     name: folder,

@@ -53,21 +53,21 @@ export function* pieceNames(pieces: Uint8Array): Generator<string> {
   for (let at = 0; at < pieces.byteLength; at += NAME_BYTES) yield toHex(pieces.subarray(at, at + NAME_BYTES))
 }
 
-export function packNames(all: readonly string[]): Uint8Array {
+export function packPieceNames(all: readonly string[]): Uint8Array {
   return fromHex(all.join(''))
 }
 
-export function encodeContents(entries: readonly BackupEntry[]): Uint8Array {
+export function encodeTableOfContents(entries: readonly BackupEntry[]): Uint8Array {
   return encode(entries)
 }
 
-export function encodeHead(
+export function encodeGenerationHeader(
   about: Pick<Generation, 'node' | 'machine' | 'at'>,
   contents: readonly string[],
 ): Uint8Array {
   const { node, machine, at } = about
   const { id, since } = machine
-  const head = encode({ v: 1, node, machine: { id, since }, at, contents: packNames(contents) })
+  const head = encode({ v: 1, node, machine: { id, since }, at, contents: packPieceNames(contents) })
   if (head.byteLength <= PIECE_BYTES) return head
   throw new AskeeError('recovery/too-large', 'there is more to back up than one backup can hold')
 }
@@ -82,17 +82,17 @@ export function generationTimes(names: Iterable<string>): Timestamp[] {
  * @throws AskeeError `recovery/damaged`, `recovery/place`
  */
 export async function readPiece(
-  place: BackupTarget,
+  target: BackupTarget,
   sealing: BackupSealing,
   name: string,
 ): Promise<Uint8Array> {
-  const object = await place.get(name)
-  if (object === undefined) throw damagedError(place, `${name} is missing`)
-  if (object.byteLength > MAX_OBJECT_BYTES) throw damagedError(place, `${name} is too large`)
+  const object = await target.get(name)
+  if (object === undefined) throw damagedError(target, `${name} is missing`)
+  if (object.byteLength > MAX_OBJECT_BYTES) throw damagedError(target, `${name} is too large`)
   try {
     return await sealing.open(name, object)
   } catch (cause) {
-    throw damagedError(place, `${name} was changed`, cause)
+    throw damagedError(target, `${name} was changed`, cause)
   }
 }
 
@@ -100,17 +100,17 @@ export async function readPiece(
  * Reads the header of a generation.
  * @throws AskeeError `recovery/damaged`, `recovery/place`
  */
-export async function readHead(
-  place: BackupTarget,
+export async function readGenerationHeader(
+  target: BackupTarget,
   sealing: BackupSealing,
   at: Timestamp,
 ): Promise<z.output<typeof HEAD>> {
   const name = generationName(at)
-  const head = await readPiece(place, sealing, name)
+  const head = await readPiece(target, sealing, name)
   try {
     return decode(head, HEAD, PIECE_BYTES)
   } catch (cause) {
-    throw notUnderstood(place, name, cause)
+    throw notUnderstood(target, name, cause)
   }
 }
 
@@ -119,33 +119,33 @@ export async function readHead(
  * @throws AskeeError `recovery/damaged`, `recovery/place`
  */
 export async function readGeneration(
-  place: BackupTarget,
+  target: BackupTarget,
   sealing: BackupSealing,
   at: Timestamp,
 ): Promise<Generation> {
-  const { node, machine, contents } = await readHead(place, sealing, at)
+  const { node, machine, contents } = await readGenerationHeader(target, sealing, at)
   const own = [...pieceNames(contents)]
   const parts: Uint8Array[] = []
-  for (const piece of own) parts.push(await readPiece(place, sealing, piece))
+  for (const piece of own) parts.push(await readPiece(target, sealing, piece))
   const pieces = new Set(own)
   try {
     const entries = decode(new Uint8Array(Buffer.concat(parts)), CONTENTS, MAX_CONTENTS_BYTES)
     for (const entry of entries) for (const piece of pieceNames(entry.pieces)) pieces.add(piece)
     return { node: node as NodeId, machine, at, entries, pieces }
   } catch (cause) {
-    throw notUnderstood(place, generationName(at), cause)
+    throw notUnderstood(target, generationName(at), cause)
   }
 }
 
-function notUnderstood(place: BackupTarget, name: string, cause: unknown): AskeeError {
+function notUnderstood(target: BackupTarget, name: string, cause: unknown): AskeeError {
   return damagedError(
-    place,
+    target,
     `${name} cannot be understood: a newer version of Askee may have written it`,
     cause,
   )
 }
 
-export function damagedError(place: BackupTarget, what: string, cause?: unknown): AskeeError {
-  const text = `${place.name} does not return the backup intact: ${what}`
-  return new AskeeError('recovery/damaged', text, { place: place.name }, { cause })
+export function damagedError(target: BackupTarget, what: string, cause?: unknown): AskeeError {
+  const text = `${target.name} does not return the backup intact: ${what}`
+  return new AskeeError('recovery/damaged', text, { place: target.name }, { cause })
 }

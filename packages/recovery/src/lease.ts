@@ -16,13 +16,13 @@ export interface LeaseTerms {
  * The fingerprint of a target's lease record, and when it was first observed. Every write has a different
  * fingerprint.
  */
-export interface Observation {
+export interface LeaseObservation {
   readonly mark: string
   readonly since: Milliseconds
 }
 
 /** Observations by target index. */
-export type Observations = ReadonlyMap<number, Observation>
+export type LeaseObservations = ReadonlyMap<number, LeaseObservation>
 
 /** The lease plus a safety margin for 1 % clock drift and for clock granularity. */
 export function expiryTimeout({ lease }: LeaseTerms): Milliseconds {
@@ -33,11 +33,11 @@ export function isMajority(count: number, { places }: LeaseTerms): boolean {
   return 2 * count > places
 }
 
-export interface Poll {
+export interface LeasePoll {
   /** The time before the first target was queried. */
   readonly began: Milliseconds
   /** The responses, each with its arrival time. */
-  readonly found: Observations
+  readonly found: LeaseObservations
 }
 
 /**
@@ -62,20 +62,20 @@ const CLAIM_DELAY_LEASES = 1.4
  */
 export function nextElectionStep(
   terms: LeaseTerms,
-  known: Observations,
-  { began, found }: Poll,
+  known: LeaseObservations,
+  { began, found }: LeasePoll,
   own: ReadonlyMap<number, string>,
-): { readonly observations: Observations; readonly step: ElectionStep } {
+): { readonly observations: LeaseObservations; readonly step: ElectionStep } {
   // The timer restarts for a target that did not respond, so that the primary has a full lease to renew there after
   // an outage.
-  const observations = new Map<number, Observation>()
+  const observations = new Map<number, LeaseObservation>()
   for (const [at, observation] of found) {
     const before = known.get(at)
     observations.set(at, before?.mark === observation.mark ? before : observation)
   }
   const quietFor = (span: Milliseconds) => [...observations].filter(([, { since }]) => began - since >= span)
   const quiet = quietFor(expiryTimeout(terms))
-  const isOwn = ([at, { mark }]: readonly [number, Observation]): boolean => own.get(at) === mark
+  const isOwn = ([at, { mark }]: readonly [number, LeaseObservation]): boolean => own.get(at) === mark
   if (!isMajority(quiet.length, terms)) return { observations, step: 'wait' }
   if (isMajority(quiet.filter(isOwn).length, terms)) return { observations, step: 'live' }
   return {
@@ -84,9 +84,7 @@ export function nextElectionStep(
   }
 }
 
-/**
- * Returns the lease's expiry after a renewal. The lease is extended only if a majority accepted the renewal in time.
- */
+/** Returns the lease's expiry after a renewal. It is extended only if a majority accepted the renewal in time. */
 export function renewedLeaseExpiry(
   terms: LeaseTerms,
   until: Milliseconds,

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { shellQuote } from '@askee/core'
-import { ownFolderName } from './folder-target.ts'
+import { backupFolderName } from './folder-target.ts'
 import { generationTime, targetError } from './target.ts'
 
 /**
@@ -13,7 +13,7 @@ import { generationTime, targetError } from './target.ts'
  * @throws AskeeError `recovery/place` if the inner folder was renamed or belongs to another key
  */
 export async function locateBackupFolder(folder: string, owner: string): Promise<string> {
-  const own = ownFolderName(owner)
+  const own = backupFolderName(owner)
   const names = await namesIn(folder)
   if (names.includes(own)) return folder
   for (let inner = folder; inner !== dirname(inner); inner = dirname(inner)) {

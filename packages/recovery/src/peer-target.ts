@@ -15,7 +15,7 @@ import {
   GENERATIONS_CURSOR,
   HOSTING_PROTOCOL,
   type HostingOperation,
-  MAX_NAMES,
+  MAX_NAMES_PER_MESSAGE,
   namesSchema,
   signTicket,
 } from './protocol.ts'
@@ -35,32 +35,32 @@ export interface PeerTargetComponents {
 const MAX_OBJECTS = 2_000_000
 
 /** Extracts the node ID from a target's name, which is an ID or a multiaddr. Returns undefined for a folder. */
-export function nodeOfTarget(place: string): NodeId | undefined {
-  return /(?:^|\/p2p\/)(12D3KooW[1-9A-HJ-NP-Za-km-z]{44})$/.exec(place)?.[1] as NodeId | undefined
+export function nodeOfTarget(target: string): NodeId | undefined {
+  return /(?:^|\/p2p\/)(12D3KooW[1-9A-HJ-NP-Za-km-z]{44})$/.exec(target)?.[1] as NodeId | undefined
 }
 
 /**
  * A backup target on a peer whose user agreed to host this node's backups.
- * @param place the peer's ID, or a multiaddr that ends with it
+ * @param target the peer's ID, or a multiaddr that ends with it
  * @param signal aborts all requests
  */
 export function peerTarget(
   { mesh, clock, timers }: PeerTargetComponents,
-  place: string,
+  target: string,
   key: Identity,
   signal?: AbortSignal,
 ): BackupTarget {
-  const node = nodeOfTarget(place)
-  if (node === undefined) throw targetError(place, 'is neither a node nor its address')
+  const node = nodeOfTarget(target)
+  if (node === undefined) throw targetError(target, 'is neither a node nor its address')
   const ticket = signTicket(key, mesh.self, node)
   const ask = async (act: HostingOperation): Promise<Uint8Array> => {
     try {
       // If the address is outdated, the request finds the peer by its ID.
-      if (place !== node && !mesh.peers().includes(node)) await mesh.dial(place, signal).catch(() => {})
+      if (target !== node && !mesh.peers().includes(node)) await mesh.dial(target, signal).catch(() => {})
       const options = { timeout: TIMEOUT, maxResponseBytes: MAX_OBJECT_BYTES, ...(signal && { signal }) }
       return await mesh.request(node, HOSTING_PROTOCOL, encode({ ticket, act }), options)
     } catch (error) {
-      throw targetError(place, refusalText(error, mesh.self), error)
+      throw targetError(target, refusalText(error, mesh.self), error)
     }
   }
   const names = async (first: string): Promise<ReadonlySet<string>> => {
@@ -71,12 +71,12 @@ export function peerTarget(
       const last = page.at(-1)
       // Stop if the page is out of order, or a faulty peer would be queried for ever.
       if (last === undefined || last <= after) return all
-      if (all.size > MAX_OBJECTS) throw targetError(place, 'lists more pieces than it can hold')
+      if (all.size > MAX_OBJECTS) throw targetError(target, 'lists more pieces than it can hold')
       after = last
     }
   }
   return {
-    name: place,
+    name: target,
     list: () => names(''),
     generations: () => names(GENERATIONS_CURSOR),
     async get(name) {
@@ -90,8 +90,8 @@ export function peerTarget(
       await timers.sleep(clock.monotonic() - began, signal)
     },
     async remove(names) {
-      for (let at = 0; at < names.length; at += MAX_NAMES) {
-        await ask({ do: 'remove', names: names.slice(at, at + MAX_NAMES) })
+      for (let at = 0; at < names.length; at += MAX_NAMES_PER_MESSAGE) {
+        await ask({ do: 'remove', names: names.slice(at, at + MAX_NAMES_PER_MESSAGE) })
       }
     },
     seesOwner: async () => (await ask({ do: 'sees-owner' })).byteLength > 0,

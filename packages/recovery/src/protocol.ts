@@ -2,7 +2,7 @@ import type { NodeId, ProtocolLimits, ProtocolName } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { MAX_OBJECT_BYTES } from './sealing.ts'
-import { CONTROL_RECORDS, generationTime, PIECE_NAME } from './target.ts'
+import { CONTROL_RECORDS, generationTime, PIECE_NAME_PATTERN } from './target.ts'
 
 /** The protocol for storing backups on a peer. */
 export const HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
@@ -10,7 +10,7 @@ export const HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
 /** A list cursor that sorts after all piece names and before all generation names. */
 export const GENERATIONS_CURSOR = 'g'
 /** Maximum number of names in one message, about 128 KiB. */
-export const MAX_NAMES = 1900
+export const MAX_NAMES_PER_MESSAGE = 1900
 const MAX_TICKET_BYTES = 512
 
 /** Limits of the hosting protocol. The rate is generous, because writes are sequential and restores should be fast. */
@@ -26,7 +26,7 @@ const name = z
   .string()
   .max(64)
   .refine(
-    (text) => PIECE_NAME.test(text) || generationTime(text) !== undefined,
+    (text) => PIECE_NAME_PATTERN.test(text) || generationTime(text) !== undefined,
     'expected the name of an object',
   )
 const objectName = z.union([name, z.enum(CONTROL_RECORDS)])
@@ -44,14 +44,14 @@ export const requestSchema = z.strictObject({
       name: objectName,
       bytes: bytes.refine((b) => b.byteLength <= MAX_OBJECT_BYTES),
     }),
-    z.strictObject({ do: z.literal('remove'), names: z.array(name).max(MAX_NAMES) }),
+    z.strictObject({ do: z.literal('remove'), names: z.array(name).max(MAX_NAMES_PER_MESSAGE) }),
     /** Asks whether the backed-up node is connected to the host. */
     z.strictObject({ do: z.literal('sees-owner') }),
   ]),
 })
 export type HostingOperation = z.input<typeof requestSchema>['act']
 
-export const namesSchema = z.array(name).max(MAX_NAMES)
+export const namesSchema = z.array(name).max(MAX_NAMES_PER_MESSAGE)
 
 const TICKET = 'askee/backup-access/1'
 const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })
@@ -65,7 +65,7 @@ export function signTicket(key: Identity, from: NodeId, to: NodeId): Uint8Array 
  * Whether an access ticket was issued for the sender `from` at the host `to`.
  * @throws AskeeError if the ticket is malformed or its signature is invalid
  */
-export function isTicket(ticket: Uint8Array, from: NodeId, to: NodeId): boolean {
+export function isValidTicket(ticket: Uint8Array, from: NodeId, to: NodeId): boolean {
   const { value } = verifyDocument(ticket, TICKET, ticketSchema, { maxBytes: MAX_TICKET_BYTES })
   return value.from === from && value.to === to
 }

@@ -6,7 +6,7 @@ import {
   generationTimes,
   pieceNames,
   readGeneration,
-  readHead,
+  readGenerationHeader,
   readPiece,
 } from './generation.ts'
 import type { BackupSealing } from './sealing.ts'
@@ -26,14 +26,14 @@ export interface FoundBackup {
  * @throws AskeeError `recovery/nothing` if there is none, with the problem of each target
  */
 export async function findNewestBackup(
-  places: readonly BackupTarget[],
+  targets: readonly BackupTarget[],
   sealing: BackupSealing,
 ): Promise<FoundBackup> {
   const problems: string[] = []
   const times = new Map<BackupTarget, readonly Timestamp[]>()
-  for (const place of places) {
+  for (const target of targets) {
     try {
-      times.set(place, generationTimes(await place.list()))
+      times.set(target, generationTimes(await target.list()))
     } catch (error) {
       problems.push(textOf(error))
     }
@@ -72,46 +72,46 @@ export async function* readEntry(
   { places }: Pick<FoundBackup, 'places'>,
   sealing: BackupSealing,
   entry: BackupEntry,
-  onDamage: (place: BackupTarget, piece: string, error: AskeeError) => void = () => {},
+  onDamage: (target: BackupTarget, piece: string, error: AskeeError) => void = () => {},
 ): AsyncGenerator<Uint8Array> {
   for (const name of pieceNames(entry.pieces)) yield await readAnywhere(places, sealing, name, onDamage)
 }
 
 /** Reads a target's newest backup completely and returns the names of missing or damaged pieces. */
-export async function findDamage(place: BackupTarget, sealing: BackupSealing): Promise<string[]> {
+export async function findDamage(target: BackupTarget, sealing: BackupSealing): Promise<string[]> {
   const wrong: string[] = []
   const look = async (names: Iterable<string>): Promise<void> => {
     for (const name of names) {
-      await readAnywhere([place], sealing, name, () => wrong.push(name)).catch((error: unknown) => {
+      await readAnywhere([target], sealing, name, () => wrong.push(name)).catch((error: unknown) => {
         if (errorCode(error) !== 'recovery/damaged') throw error
       })
     }
   }
-  const [newest] = generationTimes(await place.generations())
+  const [newest] = generationTimes(await target.generations())
   if (newest === undefined) return wrong
-  const { contents } = await readHead(place, sealing, newest)
+  const { contents } = await readGenerationHeader(target, sealing, newest)
   // Check the table of contents first, because it lists all other pieces.
   await look(pieceNames(contents))
-  if (wrong.length === 0) await look((await readGeneration(place, sealing, newest)).pieces)
+  if (wrong.length === 0) await look((await readGeneration(target, sealing, newest)).pieces)
   return wrong
 }
 
 async function readAnywhere(
-  places: readonly BackupTarget[],
+  targets: readonly BackupTarget[],
   sealing: BackupSealing,
   name: string,
-  onDamage: (place: BackupTarget, piece: string, error: AskeeError) => void,
+  onDamage: (target: BackupTarget, piece: string, error: AskeeError) => void,
 ): Promise<Uint8Array> {
   let last: unknown
-  for (const place of places) {
+  for (const target of targets) {
     try {
-      const piece = await readPiece(place, sealing, name)
+      const piece = await readPiece(target, sealing, name)
       // An authentic piece with the wrong hash can only come from a bug in Askee.
       if (sealing.nameOf(piece) === name) return piece
-      throw damagedError(place, `${name} has different content`)
+      throw damagedError(target, `${name} has different content`)
     } catch (error) {
       last = error
-      if (error instanceof AskeeError) onDamage(place, name, error)
+      if (error instanceof AskeeError) onDamage(target, name, error)
     }
   }
   throw last

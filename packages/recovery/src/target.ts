@@ -21,7 +21,7 @@ export interface BackupTarget {
 }
 
 /** Matches the name of a piece, which is a keyed hash of its content. Generations are named by their creation time. */
-export const PIECE_NAME = /^[0-9a-f]{64}$/
+export const PIECE_NAME_PATTERN = /^[0-9a-f]{64}$/
 const GENERATION_NAME = /^generation-(\d{15})$/
 
 /** Names of the control records for failover (`control-records.ts`). They belong to no backup and are never listed. */

@@ -2,13 +2,13 @@ import { AskeeError, errorCode, type NodeId, type Timestamp } from '@askee/core'
 import { splitStream } from '@askee/store'
 import {
   type BackupEntry,
-  encodeContents,
-  encodeHead,
+  encodeGenerationHeader,
+  encodeTableOfContents,
   generationTimes,
   type Machine,
-  packNames,
+  packPieceNames,
   readGeneration,
-  readHead,
+  readGenerationHeader,
 } from './generation.ts'
 import { isOverQuota } from './peer-target.ts'
 import { retainedGenerations } from './retention.ts'
@@ -101,17 +101,17 @@ export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
       }
     }
     const pieces = await keepPieces(counted())
-    entries.push({ name: source.name, bytes: size, pieces: packNames(pieces) })
+    entries.push({ name: source.name, bytes: size, pieces: packPieceNames(pieces) })
     bytes += size
   }
-  const contents = await keepPieces(splitStream([encodeContents(entries)], PIECE_BYTES))
+  const contents = await keepPieces(splitStream([encodeTableOfContents(entries)], PIECE_BYTES))
   // Check again, because the upload may have taken days. If the node was restored elsewhere meanwhile, pruning would
   // delete its pieces.
   await assertNotSuperseded(init)
   const times = generationTimes(existing)
   // Later than every existing generation, even if the clock was set back.
   const at = Math.max(init.at, (times[0] ?? 0) + 1)
-  await keep(generationName(at), encodeHead({ node, machine, at }, contents))
+  await keep(generationName(at), encodeGenerationHeader({ node, machine, at }, contents))
   const unreadable = await prune(init, existing, retainedGenerations(generationTimes(existing)), used)
   return { at, bytes, sent, unreadable }
 }
@@ -128,7 +128,7 @@ export async function assertNotSuperseded({
 }: Pick<WriteInit, 'place' | 'sealing' | 'machine'>): Promise<Timestamp | undefined> {
   const [newest] = generationTimes(await place.generations())
   if (newest === undefined) return undefined
-  const head = await readHead(place, sealing, newest).catch((error: unknown) => {
+  const head = await readGenerationHeader(place, sealing, newest).catch((error: unknown) => {
     // A damaged header identifies no machine; the next generation will.
     if (errorCode(error) === 'recovery/damaged') return undefined
     throw error

@@ -58,28 +58,28 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
   const [holder, owner, stranger] = [await newNode(), await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map())
-  const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   const bytes = systemRandom.bytes(300_000)
   const refused = (why: string) =>
     expect.objectContaining({ code: 'recovery/place', message: expect.stringContaining(why) })
-  await expect(write(owner, place, bytes)).rejects.toEqual(refused(`askee recovery keep-for ${owner.self}`))
+  await expect(write(owner, target, bytes)).rejects.toEqual(refused(`askee recovery keep-for ${owner.self}`))
   await host.allow(owner.self, 200_000)
-  await expect(write(owner, place, bytes)).rejects.toEqual(refused('no more room'))
+  await expect(write(owner, target, bytes)).rejects.toEqual(refused('no more room'))
   await host.allow(owner.self, 400_000)
-  await write(owner, place, bytes)
+  await write(owner, target, bytes)
   const held = host.list()[0]?.bytes ?? 0
   expect(held).toBeGreaterThanOrEqual(allocatedBytes(join(folder, owner.self)))
   expect(held).toBeLessThan(350_000)
-  expect(await place.seesOwner()).toBe(false)
+  expect(await target.seesOwner()).toBe(false)
 
-  expect([...(await place.generations())]).toEqual([expect.stringMatching(/^generation-/)])
+  expect([...(await target.generations())]).toEqual([expect.stringMatching(/^generation-/)])
 
   // The host's address has changed.
   const moved = `/ip4/192.0.2.1/tcp/1/p2p/${holder.self}`
   const apart = decorate(owner, { peers: () => [] })
   await expect(apart.dial(moved)).rejects.toMatchObject({ code: 'mesh/unreachable' })
   const lookedUp = peerTarget({ mesh: apart, clock, timers: systemTimers }, moved, key)
-  expect(await lookedUp.generations()).toEqual(await place.generations())
+  expect(await lookedUp.generations()).toEqual(await target.generations())
 
   // Another node with the key can read but not write, and learns that the owner is online.
   const visitor = peerTarget({ mesh: stranger, clock, timers: systemTimers }, holder.self, key)
@@ -103,21 +103,21 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
   const again = createBackupHost({ mesh: holder, folder })
   await again.start(new Map([[owner.self, 400_000]]))
   expect(again.list()).toEqual([{ node: owner.self, bytes: held, maxBytes: 400_000 }])
-  expect(await visitor.list()).toEqual(await place.list())
-  await place.remove([...(await place.list())])
+  expect(await visitor.list()).toEqual(await target.list())
+  await target.remove([...(await target.list())])
   // Only empty directories remain.
   expect(again.list()[0]?.bytes).toBeLessThan(held - 300_000)
   // The other node may write a control record, as a standby does.
   await visitor.put('word', bytes.subarray(0, 9))
-  expect(await place.get('word')).toEqual(bytes.subarray(0, 9))
-  expect(await place.list()).toEqual(new Set())
+  expect(await target.get('word')).toEqual(bytes.subarray(0, 9))
+  expect(await target.list()).toEqual(new Set())
   // That works even over quota, because the primary's lease depends on it.
   await again.allow(owner.self, 1)
   await visitor.put('word', bytes.subarray(0, 99))
-  await expect(place.put(name!, bytes.subarray(0, 99))).rejects.toEqual(refused('no more room'))
+  await expect(target.put(name!, bytes.subarray(0, 99))).rejects.toEqual(refused('no more room'))
   await again.allow(owner.self, 0)
   expect([again.list(), existsSync(join(folder, owner.self))]).toEqual([[], false])
-  await expect(place.list()).rejects.toEqual(refused('keeps nothing'))
+  await expect(target.list()).rejects.toEqual(refused('keeps nothing'))
 })
 
 it('REC-1 keeps the disk usage correct when uploads race with a quota change or an erasure', async () => {
@@ -125,13 +125,13 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map())
   await host.allow(owner.self, 1e9)
-  const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   /** Starts as many concurrent uploads as allowed, and resolves after the first, while the others are in progress. */
   const putMany = async (): Promise<{ readonly all: Promise<unknown> }> => {
     const begun = Promise.withResolvers<void>()
     const putTen = async (): Promise<void> => {
       for (let i = 0; i < 10; i++) {
-        await place.put(toHex(systemRandom.bytes(32)), systemRandom.bytes(100_000))
+        await target.put(toHex(systemRandom.bytes(32)), systemRandom.bytes(100_000))
         begun.resolve()
       }
     }
@@ -159,9 +159,9 @@ it.each([0, 1])('REC-1 limits hosted objects of %i bytes by the disk space that 
   const [holder, owner] = [await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map([[owner.self, 100_000]]))
-  const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   const fill = async (): Promise<void> => {
-    for (let i = 0; i < 100; i++) await place.put(toHex(systemRandom.bytes(32)), new Uint8Array(length))
+    for (let i = 0; i < 100; i++) await target.put(toHex(systemRandom.bytes(32)), new Uint8Array(length))
   }
   await expect(fill()).rejects.toThrow('no more room')
   expect(allocatedBytes(join(folder, owner.self))).toBeLessThanOrEqual(100_000)
@@ -172,16 +172,16 @@ it('REC-1 prunes only expired generations to make space when the quota is used u
   const [holder, owner] = [await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map([[owner.self, 10_000_000]]))
-  const place = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   const first = systemRandom.bytes(300_000)
-  for (let day = 0; day < 7; day++) await write(owner, place, day === 0 ? first : Uint8Array.of(day), day)
+  for (let day = 0; day < 7; day++) await write(owner, target, day === 0 ? first : Uint8Array.of(day), day)
   await host.allow(owner.self, (host.list()[0]?.bytes ?? 0) - 10_000)
   // One piece is already stored, but only the expiring generation refers to it.
   const bytes = Buffer.concat([first.subarray(0, 131_072), systemRandom.bytes(1000)])
-  await write(owner, place, bytes, 7)
-  await expect(write(owner, place, systemRandom.bytes(600_000), 7)).rejects.toThrow('no more room')
-  expect((await place.generations()).size).toBe(7)
-  const found = await findNewestBackup([place], sealing)
+  await write(owner, target, bytes, 7)
+  await expect(write(owner, target, systemRandom.bytes(600_000), 7)).rejects.toThrow('no more room')
+  expect((await target.generations()).size).toBe(7)
+  const found = await findNewestBackup([target], sealing)
   const pieces = await Array.fromAsync(readEntry(found, sealing, found.generation.entries[0]!))
   expect(Buffer.concat(pieces).equals(bytes)).toBe(true)
 })

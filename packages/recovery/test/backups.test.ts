@@ -62,20 +62,20 @@ function objects(at = folder): string[] {
 
 describe('backups', () => {
   it('REC-1 round-trips files through encrypted, deduplicated pieces', async () => {
-    const place = folderTarget(folder, key.id)
+    const target = folderTarget(folder, key.id)
     const large = systemRandom.bytes(700_000)
     const text = utf8('a purpose that nobody else may read. '.repeat(1000))
-    const first = await write(place, 1 * DAY, source('large', large), source('text', text), source('empty'))
+    const first = await write(target, 1 * DAY, source('large', large), source('text', text), source('empty'))
     expect(first).toMatchObject({ at: DAY, bytes: large.byteLength + text.byteLength })
     // The random bytes do not compress; the text does.
     expect(first.sent).toBeLessThan(large.byteLength + 2500)
 
     large[300_000]! ^= 1
-    const second = await write(place, DAY, source('large', large), source('text', text), source('empty'))
+    const second = await write(target, DAY, source('large', large), source('text', text), source('empty'))
     expect(second.at).toBe(DAY + 1)
     expect(second.sent).toBeLessThan(140_000)
 
-    const found = await findNewestBackup([place], sealing)
+    const found = await findNewestBackup([target], sealing)
     expect([found.generation.at, found.generation.node, found.problems]).toEqual([second.at, NODE, []])
     expect(await read(found, 'large')).toEqual(Buffer.from(large))
     expect(await read(found, 'text')).toEqual(Buffer.from(text))
@@ -84,14 +84,14 @@ describe('backups', () => {
   })
 
   it('REC-1 prunes everything but the newest backup of each of the last seven days', async () => {
-    const place = folderTarget(folder, key.id)
+    const target = folderTarget(folder, key.id)
     for (let day = 1; day <= 9; day++) {
-      await write(place, day * DAY, source('daily', utf8(`morning of ${day}`)))
-      await write(place, day * DAY + 1000, source('daily', utf8(`evening of ${day}`)))
+      await write(target, day * DAY, source('daily', utf8(`morning of ${day}`)))
+      await write(target, day * DAY + 1000, source('daily', utf8(`evening of ${day}`)))
     }
     // For each of seven days: a generation, its table of contents and one piece.
     expect(objects()).toHaveLength(7 * 3)
-    expect((await read(await findNewestBackup([place], sealing), 'daily')).toString()).toBe('evening of 9')
+    expect((await read(await findNewestBackup([target], sealing), 'daily')).toString()).toBe('evening of 9')
   })
 
   it('REC-1 falls back to another target when one is damaged or outdated', async () => {
@@ -124,7 +124,7 @@ describe('backups', () => {
       expect(await findDamage(one, sealing)).toEqual([name])
       const damage: string[] = []
       const both = await findNewestBackup([one, two], sealing)
-      const text = await read(both, 'text', (place) => damage.push(place.name))
+      const text = await read(both, 'text', (target) => damage.push(target.name))
       expect([text.toString(), damage]).toEqual(['new', [one.name]])
     }
     // The table of contents is a piece too.
@@ -137,8 +137,8 @@ describe('backups', () => {
     await write(one, 3 * DAY, source('text', utf8('new')))
     const newer = await findNewestBackup([one, two], sealing)
     expect([newer.generation.at, (await read(newer, 'text')).toString()]).toEqual([3 * DAY, 'new'])
-    const stranger = backupSealing(createIdentity(systemRandom), systemRandom)
-    await expect(findNewestBackup([one], stranger)).rejects.toMatchObject({ code: 'recovery/nothing' })
+    const otherPeer = backupSealing(createIdentity(systemRandom), systemRandom)
+    await expect(findNewestBackup([one], otherPeer)).rejects.toMatchObject({ code: 'recovery/nothing' })
   })
   it('REC-1 lets only the most recently restored machine write, whichever clock is ahead', async () => {
     const place = folderTarget(folder, key.id)

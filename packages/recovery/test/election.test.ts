@@ -18,17 +18,17 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const key = createIdentity(systemRandom)
 const sealing = backupSealing(key, systemRandom)
-const place = folderTarget(folder, key.id)
+const target = folderTarget(folder, key.id)
 mkdirSync(join(folder, `askee-${key.id}`))
 const appointment = { id: 'first', at: 1, lease: 60_000, places: [folder] }
 const lost = { id: 'lost', since: 1 }
 const standby = { id: 'standby', since: 2 }
 
-const returnOfTheLost = () =>
+const resumeFormerPrimary = () =>
   acquireLease(
     {
       appointment,
-      places: [place],
+      places: [target],
       sealing,
       awake: () => performance.now(),
       timers: systemTimers,
@@ -38,37 +38,37 @@ const returnOfTheLost = () =>
   )
 
 it('REC-1 stops a former primary from resuming after its successor ended or renewed the appointment', async () => {
-  await writeLeaseRecord(place, sealing, { appointment, at: 0, machine: lost, isNode: true })
-  await writeDismissal(place, sealing, 'first')
-  await expect(returnOfTheLost()).rejects.toMatchObject({ code: 'recovery/dismissed' })
+  await writeLeaseRecord(target, sealing, { appointment, at: 0, machine: lost, isNode: true })
+  await writeDismissal(target, sealing, 'first')
+  await expect(resumeFormerPrimary()).rejects.toMatchObject({ code: 'recovery/dismissed' })
 
-  await writeLeaseRecord(place, sealing, { appointment, at: 0, machine: standby, isNode: true })
-  await expect(returnOfTheLost()).rejects.toMatchObject({ code: 'recovery/elsewhere' })
+  await writeLeaseRecord(target, sealing, { appointment, at: 0, machine: standby, isNode: true })
+  await expect(resumeFormerPrimary()).rejects.toMatchObject({ code: 'recovery/elsewhere' })
 
   const second = { ...appointment, id: 'second' }
-  await writeLeaseRecord(place, sealing, { appointment: second, at: 0, machine: standby, isNode: true })
-  await writeDismissal(place, sealing, 'none')
-  await expect(returnOfTheLost()).rejects.toMatchObject({ code: 'recovery/elsewhere' })
+  await writeLeaseRecord(target, sealing, { appointment: second, at: 0, machine: standby, isNode: true })
+  await writeDismissal(target, sealing, 'none')
+  await expect(resumeFormerPrimary()).rejects.toMatchObject({ code: 'recovery/elsewhere' })
   // The successor's own standby claims the lease.
-  await writeLeaseRecord(place, sealing, {
+  await writeLeaseRecord(target, sealing, {
     appointment: second,
     at: 0,
     machine: { id: 'third', since: 3 },
     isNode: false,
   })
-  await expect(returnOfTheLost()).rejects.toMatchObject({ code: 'recovery/replaced' })
+  await expect(resumeFormerPrimary()).rejects.toMatchObject({ code: 'recovery/replaced' })
 })
 
 it('REC-1 uses the newest appointment when one target still holds an older one', async () => {
-  const places = ['a', 'b', 'away'].map((name) => {
+  const targets = ['a', 'b', 'away'].map((name) => {
     mkdirSync(join(folder, name, `askee-${key.id}`), { recursive: true })
     return folderTarget(join(folder, name), key.id)
   })
-  const names = places.map(({ name }) => name)
+  const names = targets.map(({ name }) => name)
   const [old, dismissed, newest] = [1, 2, 3].map((at) => ({ id: `${at}`, at, lease: 60_000, places: names }))
   const appoint = async (appointment: typeof old, ...at: number[]) => {
     for (const i of at) {
-      await writeLeaseRecord(places[i]!, sealing, {
+      await writeLeaseRecord(targets[i]!, sealing, {
         appointment: appointment!,
         at: i,
         machine: lost,
@@ -78,15 +78,15 @@ it('REC-1 uses the newest appointment when one target still holds an older one',
   }
   await appoint(old, 0, 1, 2)
   await appoint(dismissed, 0, 1)
-  await writeDismissal(places[0]!, sealing, '1')
+  await writeDismissal(targets[0]!, sealing, '1')
   await appoint(newest, 0, 1)
-  await writeDismissal(places[0]!, sealing, '2')
+  await writeDismissal(targets[0]!, sealing, '2')
   // The order of the targets does not matter.
-  expect(await findAppointment(places, sealing)).toEqual(newest)
-  expect(await findAppointment(places.toReversed(), sealing)).toEqual(newest)
+  expect(await findAppointment(targets, sealing)).toEqual(newest)
+  expect(await findAppointment(targets.toReversed(), sealing)).toEqual(newest)
 
   // A dismissal on one target applies to all.
   await appoint(newest, 2)
-  await writeDismissal(places[1]!, sealing, '3')
-  expect(await findAppointment(places, sealing)).toBeUndefined()
+  await writeDismissal(targets[1]!, sealing, '3')
+  expect(await findAppointment(targets, sealing)).toBeUndefined()
 })

@@ -3,10 +3,10 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   isMajority,
+  type LeaseObservation,
+  type LeaseObservations,
   type LeaseTerms,
   nextElectionStep,
-  type Observation,
-  type Observations,
   renewedLeaseExpiry,
 } from '../src/lease.ts'
 
@@ -23,11 +23,11 @@ interface World {
   /** Probability that a write or a response is delayed by up to two lease periods. */
   readonly late: number
   /** How often each machine is suspended. */
-  readonly naps: number
+  readonly suspensions: number
   /** How often each machine loses its connection to all targets. */
-  readonly cuts: number
+  readonly disconnections: number
   /** How often a machine claims the lease prematurely. */
-  readonly hasty: number
+  readonly earlyClaims: number
 }
 
 /** A simulation of machines that compete for the lease over a network that delays and loses messages. */
@@ -57,9 +57,7 @@ class Simulation {
     this.#events.push({ at: this.now + delay, run })
   }
 
-  /**
-   * Simulates a request: runs `act` at the target, then `answer` at the sender. Either message may be delayed or lost.
-   */
+  /** Simulates a request: runs `act` at the target, then `answer` at the sender. Messages may be late or lost. */
   send<T>(late: number, act: () => T, answer: (value: T) => void): void {
     const delay = (): number => this.chance() * (this.chance() < late ? 2 * LEASE : 1)
     if (this.chance() < this.world.lost) return
@@ -92,7 +90,7 @@ class Machine {
   readonly #rate: number
   readonly #offset: number
   #until = Number.NEGATIVE_INFINITY
-  #sights: Observations = new Map()
+  #sights: LeaseObservations = new Map()
   #own = new Map<number, string>()
   #words = 0
   #wakes = 0
@@ -109,11 +107,11 @@ class Machine {
     const often = (times: number, run: (span: number) => void): void => {
       for (let i = 0; i < times; i++) mess.after(mess.chance() * END, () => run(3 * LEASE * mess.chance()))
     }
-    often(mess.world.naps, (span) => this.#sleep(span))
-    often(mess.world.cuts, (span) => {
+    often(mess.world.suspensions, (span) => this.#sleep(span))
+    often(mess.world.disconnections, (span) => {
       this.#cutUntil = mess.now + span
     })
-    often(mess.world.hasty, () => {
+    often(mess.world.earlyClaims, () => {
       this.#isHasty = true
     })
     mess.after(mess.chance() * 10, () => this.#turn())
@@ -180,7 +178,7 @@ class Machine {
 
   #look(): void {
     const began = this.clock()
-    const found = new Map<number, Observation>()
+    const found = new Map<number, LeaseObservation>()
     this.#mess.words.forEach((_, at) => {
       const read = (): string => this.#mess.words[at] as string
       this.#send(0, read, (mark) => found.set(at, { mark, since: this.clock() }))

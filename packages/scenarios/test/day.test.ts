@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { allowedWorkTime } from '../src/day/expected.ts'
 import { formatDay } from '../src/day/report.ts'
 import { simulateDay } from '../src/day/scenario.ts'
-import { DAY, generateDay, HOUR, RULES } from '../src/day/script.ts'
+import { DAY, generateDay, HOUR, OWNER_RULES } from '../src/day/script.ts'
 
 const report = simulateDay(1)
 
@@ -20,7 +20,7 @@ describe('the day scenario', () => {
     })
     fc.assert(
       fc.property(fc.nat(4_294_967_295), rules, (seed, own) => {
-        const { computedHours, expectedHours, passed } = simulateDay(seed, { ...RULES, ...own })
+        const { computedHours, expectedHours, passed } = simulateDay(seed, { ...OWNER_RULES, ...own })
         expect([passed, computedHours]).toEqual([true, expect.closeTo(expectedHours, 1)])
       }),
       { numRuns: cases(3, 10) },
@@ -55,10 +55,10 @@ describe('the day scenario', () => {
       hot: { from: at(12.5), to: at(13.5) },
     } as const
     // 0-8, 12:10-12:30, 17:10-18:30 (the battery is at 30 %), 23:01-24.
-    expect(allowedWorkTime(day, RULES) / 60_000).toBeCloseTo(480 + 20 + 80 + 59)
+    expect(allowedWorkTime(day, OWNER_RULES) / 60_000).toBeCloseTo(480 + 20 + 80 + 59)
   })
 
-  it('CLI-1 reports a failure when the governor's working time differs from the expected time', () => {
+  it("CLI-1 reports a failure when the governor's working time differs from the expected time", () => {
     expect(formatDay(report)).toMatch(/\ncomputes +█{16}.*\nin use .*\n/)
     expect(formatDay(report)).toMatch(/They agree\.$/)
     expect(formatDay({ ...report, passed: false })).toMatch(/They do NOT agree\.$/)

@@ -3,9 +3,7 @@ import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
 /** Time from the exposure of a coalition member until it returns with a new identity. */
 export const RENAME_DELAY: Milliseconds = 60_000
 
-/**
- * What the coalition knows about its requester's state. This is exact, so the coalition is stronger than a real one.
- */
+/** What the coalition knows about its requester's state. It is exact, unlike what real attackers know. */
 export interface CoalitionView {
   /** Returns the nodes that hold a replica of the task, or whose finished replica still counts. */
   holdersOf(campaign: CampaignId, task: number): readonly NodeId[]

@@ -9,7 +9,7 @@ import type { LeaseId, Milliseconds } from '@askee/core'
 import { CHECKPOINT_BYTES } from './long-tasks.ts'
 
 /** A requester's in-memory downloads of checkpoints that replicas agree on. The real `CheckpointVotes` selects them. */
-export class Downloads {
+export class CheckpointDownloads {
   readonly #votes = new CheckpointVotes()
   readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: ReportedCheckpoint }>()
 

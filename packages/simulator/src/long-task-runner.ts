@@ -8,11 +8,11 @@ import type { Digest, Milliseconds } from '@askee/core'
 import {
   CHECKPOINT_BYTES,
   CHECKPOINT_COST,
+  CHECKPOINT_TRANSFER_TIME,
   CPU_SHARE,
   type DonatedTime,
   FUEL_RATE,
   type LongTasksInit,
-  TRANSFER_TIME,
 } from './long-tasks.ts'
 
 const POLICY = resolveWorkerInit({})
@@ -63,7 +63,7 @@ export class LongTaskRunner {
     const local = this.#saved.get(keyOf(lease)) ?? { fuel: 0, cpuTime: 0 }
     if (offered === undefined || offered.fuel <= local.fuel)
       return this.#plan(lease, local.fuel, local.cpuTime)
-    return TRANSFER_TIME + this.#plan(lease, Number(offered.fuel), offered.cpuTime)
+    return CHECKPOINT_TRANSFER_TIME + this.#plan(lease, Number(offered.fuel), offered.cpuTime)
   }
 
   /**

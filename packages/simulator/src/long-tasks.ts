@@ -17,7 +17,7 @@ export const CHECKPOINT_BYTES = 64 * 1024 ** 2
 /** CPU time to write a checkpoint and start the next process. */
 export const CHECKPOINT_COST: Milliseconds = 1000
 /** Time to transfer a checkpoint at a default invitation's 10 Mbit/s. */
-export const TRANSFER_TIME: Milliseconds = CHECKPOINT_BYTES / 1250
+export const CHECKPOINT_TRANSFER_TIME: Milliseconds = CHECKPOINT_BYTES / 1250
 
 /** A fuel range of a task that one machine computed. */
 interface Stretch {

@@ -38,7 +38,7 @@ const SEEDS = 2 ** 32
  * A campaign gets one task per volunteer for each such period of the run's length, so that several campaigns finish.
  * `MAX_TASKS_EACH` keeps a campaign within an hour or two.
  */
-const CAMPAIGN: Milliseconds = 1_200_000
+const PERIOD_PER_TASK: Milliseconds = 1_200_000
 const MAX_TASKS_EACH = 10
 
 /** All nodes of a simulation and the network between them. */
@@ -63,7 +63,7 @@ export class VirtualMesh {
     const conducts = Array.from(isFaulty, (is) =>
       is === 1 ? (faults[given++ % faults.length] ?? null) : null,
     )
-    const tasksEach = longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(faultsEnd / CAMPAIGN))
+    const tasksEach = longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(faultsEnd / PERIOD_PER_TASK))
     const massRevocationAt = faultsEnd * (0.4 + 0.2 * random.unit())
     this.groups = Array.from({ length: Math.ceil(nodes / GROUP_SIZE) }, (_, i) => {
       const journal = i % KILLED_ONE_IN === 0 ? 'kept' : 'none'

@@ -17,9 +17,7 @@ export const REGIONS: readonly Region[] = [
   { share: 0.05, zone: 2 },
 ]
 
-/**
- * One-way latency between regions in milliseconds: half a typical round trip between large cities, plus the last mile.
- */
+/** One-way latency between regions in milliseconds: half a typical round trip between cities, plus the last mile. */
 const LATENCY: readonly (readonly Milliseconds[])[] = [
   [18, 55, 95, 105, 75],
   [55, 25, 85, 75, 120],

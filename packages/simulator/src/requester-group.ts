@@ -15,10 +15,10 @@ import {
   type Envelope,
   EVENT_KINDS,
   type EventKind,
-  indexOf,
   type Message,
+  type NodeEnvironment,
   type NodeIndex,
-  type World,
+  parseNodeIndex,
 } from './world.ts'
 
 /** Timeout of a request. */
@@ -65,7 +65,7 @@ export interface SharedState {
 }
 
 /** A requester and the volunteers that consented to help it. Each group has its own event queue, for cache locality. */
-export class RequesterGroup implements World {
+export class RequesterGroup implements NodeEnvironment {
   now: Milliseconds = 0
   readonly random: SeededRandom
   readonly faultsEnd: Milliseconds
@@ -162,7 +162,7 @@ export class RequesterGroup implements World {
   exposed(node: NodeId): void {
     // Only the first accusation under a name has an effect.
     if (this.#coalition.members.has(node) && !this.#shared.checker.accusedNodes.has(node))
-      this.schedule(RENAME_DELAY, EVENT_KINDS.renamed, indexOf(node))
+      this.schedule(RENAME_DELAY, EVENT_KINDS.renamed, parseNodeIndex(node))
     this.#shared.checker.accused(node)
   }
 

@@ -3,7 +3,7 @@ import { type CoordinatorEffect, toCampaignEvent } from '@askee/compute/machines
 import { type CampaignId, type NodeId, type TaskId, utf8 } from '@askee/core'
 import type { Router } from '@askee/routing'
 import { createMemoryTrust } from '@askee/trust'
-import { START_TIME, type World } from './world.ts'
+import { type NodeEnvironment, START_TIME } from './world.ts'
 
 export interface RequesterTrust extends TrustComponents {
   readonly routes: Router
@@ -12,7 +12,7 @@ export interface RequesterTrust extends TrustComponents {
 }
 
 /** Creates one requester's trust store, with the agent's real rules and an in-memory table. */
-export function createRequesterTrust(world: World): RequesterTrust {
+export function createRequesterTrust(world: NodeEnvironment): RequesterTrust {
   const trust = createMemoryTrust({ now: () => Math.floor(START_TIME + world.now) })
   // In the simulation, a signed document is represented by its signer's id.
   const signerOf = (document: Uint8Array): NodeId => Buffer.from(document).toString() as NodeId

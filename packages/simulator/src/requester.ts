@@ -28,37 +28,37 @@ import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@aske
 import type { CampaignRouter } from '@askee/routing'
 import type { CoalitionView } from './coalition.ts'
 import { type Commit, SimulatedDisk } from './disk.ts'
-import { Downloads } from './downloads.ts'
+import { CheckpointDownloads } from './downloads.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
-import { TRANSFER_TIME } from './long-tasks.ts'
+import { CHECKPOINT_TRANSFER_TIME } from './long-tasks.ts'
 import { MessageBatch } from './message-batch.ts'
-import { refereeRun } from './referee.ts'
+import { simulateRefereeRun } from './referee.ts'
 import { createRequesterTrust, type RequesterTrust } from './requester-trust.ts'
-import { HEARTBEAT, timeLimit } from './simulated-worker.ts'
+import { HEARTBEAT_INTERVAL, taskTimeLimit } from './simulated-worker.ts'
 import {
   type Envelope,
   EVENT_KINDS,
   type EventKind,
-  indexOf,
   type Message,
+  type NodeEnvironment,
   type NodeIndex,
+  parseNodeIndex,
   START_TIME,
-  type World,
 } from './world.ts'
 
 const { policy, retryFor } = resolveRequesterInit({ journal: '' })
 /** Events within this time are processed as a batch. The real requester waits 5 ms, but tasks here take minutes. */
-const TURN: Milliseconds = 250
+const BATCH_WINDOW: Milliseconds = 250
 /** A volunteer counts as unreachable after this long without a message: five heartbeats, as in the real requester. */
-const SILENCE: Milliseconds = 5 * HEARTBEAT
+const SILENCE_TIMEOUT: Milliseconds = 5 * HEARTBEAT_INTERVAL
 /** Interval between checks for timeouts. */
-const SWEEP: Milliseconds = 10_000
+const SWEEP_INTERVAL: Milliseconds = 10_000
 /** The campaign is announced again after this many sweeps. */
 const ANNOUNCE_EVERY = 30
 /** Mean duration of a group commit. */
-const DISK: Milliseconds = 8
+const COMMIT_DURATION: Milliseconds = 8
 /** Minimum time until a killed process restarts. */
-const RESTART: Milliseconds = 5000
+const RESTART_DELAY: Milliseconds = 5000
 const LONGEST_CAMPAIGN: Milliseconds = 48 * 3_600_000
 
 type Timeless = CoordinatorEvent extends infer E ? (E extends unknown ? Omit<E, 'now'> : never) : never
@@ -85,7 +85,7 @@ export class Requester implements CoalitionView {
   /** Number of times that a task was decided. */
   decisions = 0
   readonly #init: RequesterInit
-  readonly #world: World
+  readonly #world: NodeEnvironment
   readonly #checker: InvariantChecker
   readonly #trust: RequesterTrust
   readonly #revoked = new Set<string>()
@@ -93,7 +93,7 @@ export class Requester implements CoalitionView {
   #state!: CoordinatorState
   #liveness!: LivenessState
   #campaignRoutes!: CampaignRouter
-  #downloads = new Downloads()
+  #downloads = new CheckpointDownloads()
   #pending: CoordinatorEvent[] = []
   #isTurnDue = false
   readonly #disk = new SimulatedDisk()
@@ -102,7 +102,7 @@ export class Requester implements CoalitionView {
   /** The event that will end the referee's current run. A crash loses it. */
   #refereeing: Timeless | null = null
 
-  constructor(world: World, checker: InvariantChecker, init: RequesterInit) {
+  constructor(world: NodeEnvironment, checker: InvariantChecker, init: RequesterInit) {
     this.#world = world
     this.#checker = checker
     this.#init = init
@@ -113,7 +113,7 @@ export class Requester implements CoalitionView {
 
   begin(): void {
     this.#open()
-    this.#world.schedule(this.#world.random.unit() * SWEEP, EVENT_KINDS.sweep, this.#init.nodeIndex)
+    this.#world.schedule(this.#world.random.unit() * SWEEP_INTERVAL, EVENT_KINDS.sweep, this.#init.nodeIndex)
   }
 
   get isOn(): boolean {
@@ -206,7 +206,7 @@ export class Requester implements CoalitionView {
     this.#disk.crash(random)
     this.#pending = []
     this.#refereeing = null
-    this.#world.schedule(RESTART + random.wait(RESTART), EVENT_KINDS.crash, this.#init.nodeIndex)
+    this.#world.schedule(RESTART_DELAY + random.wait(RESTART_DELAY), EVENT_KINDS.crash, this.#init.nodeIndex)
   }
 
   #restart(): void {
@@ -215,8 +215,8 @@ export class Requester implements CoalitionView {
     const config = this.#state.config
     this.#state = runToEnd(restoreState(config, [this.#disk.records()]))
     this.#checker.restored(this.#state)
-    this.#downloads = new Downloads()
-    this.#liveness = initialLiveness(SILENCE)
+    this.#downloads = new CheckpointDownloads()
+    this.#liveness = initialLiveness(SILENCE_TIMEOUT)
     this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
     const { now } = this.#world
     for (const { id, node, stage, away } of this.#state.leases.values()) {
@@ -225,7 +225,7 @@ export class Requester implements CoalitionView {
     }
     this.#feed({ type: 'resumed' })
     this.#announceAll()
-    this.#world.schedule(SWEEP, EVENT_KINDS.sweep, this.#init.nodeIndex)
+    this.#world.schedule(SWEEP_INTERVAL, EVENT_KINDS.sweep, this.#init.nodeIndex)
   }
 
   #now(): Timestamp {
@@ -245,7 +245,7 @@ export class Requester implements CoalitionView {
         base: { deadline: this.#now() + LONGEST_CAMPAIGN, hasLessMemory: false },
       }),
       minReputation: 0,
-      wallTime: timeLimit(this.#world),
+      wallTime: taskTimeLimit(this.#world),
       ...(assurance === 'adaptive' && {
         adaptive: { secret: this.#world.random.hex(), provisional: 1000 },
       }),
@@ -254,10 +254,10 @@ export class Requester implements CoalitionView {
       policy,
     }
     this.#state = initialState(config)
-    this.#liveness = initialLiveness(SILENCE)
+    this.#liveness = initialLiveness(SILENCE_TIMEOUT)
     this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
     this.#disk.clear()
-    this.#downloads = new Downloads()
+    this.#downloads = new CheckpointDownloads()
     this.#announceAll()
   }
 
@@ -355,7 +355,7 @@ export class Requester implements CoalitionView {
     if (lease?.node !== node) return
     this.#feed({ type: 'advanced', node, lease: id, cpuTime: reached.cpuTime, fuel: `${reached.fuel}` })
     if (isSaved && this.#downloads.report(this.#state, lease, reached, this.#world.now)) {
-      this.#world.schedule(TRANSFER_TIME, EVENT_KINDS.downloaded, this.#init.nodeIndex, envelope)
+      this.#world.schedule(CHECKPOINT_TRANSFER_TIME, EVENT_KINDS.downloaded, this.#init.nodeIndex, envelope)
     }
   }
 
@@ -384,7 +384,7 @@ export class Requester implements CoalitionView {
     this.#pending.push({ ...event, now: this.#now() } as CoordinatorEvent)
     if (this.#isTurnDue || this.#disk.isWriting) return
     this.#isTurnDue = true
-    this.#world.schedule(TURN, EVENT_KINDS.turn, this.#init.nodeIndex)
+    this.#world.schedule(BATCH_WINDOW, EVENT_KINDS.turn, this.#init.nodeIndex)
   }
 
   /** Like the real requester's loop: applies the pending events, writes the changes, then executes the effects. */
@@ -414,7 +414,12 @@ export class Requester implements CoalitionView {
     }
     const commit: Commit = { records: recordsOf(this.#state, changes), effects }
     this.#disk.begin(commit)
-    this.#world.schedule(this.#world.random.wait(DISK), EVENT_KINDS.written, this.#init.nodeIndex, commit)
+    this.#world.schedule(
+      this.#world.random.wait(COMMIT_DURATION),
+      EVENT_KINDS.written,
+      this.#init.nodeIndex,
+      commit,
+    )
   }
 
   #written(commit: Commit): void {
@@ -446,14 +451,14 @@ export class Requester implements CoalitionView {
       else if (effect.type === 'referee') this.#referee(effect)
       else if (effect.type === 'finished') isOver = true
     }
-    for (const [node, message] of outgoing.messages()) this.#send(indexOf(node), message)
+    for (const [node, message] of outgoing.messages()) this.#send(parseNodeIndex(node), message)
     if (!isOver) return
     this.#checker.ended(this.#state, now)
     if (now < this.#world.faultsEnd) this.#open()
   }
 
   #referee(effect: CoordinatorEffect & { type: 'referee' }): void {
-    const { takes, event } = refereeRun(this.#world, effect)
+    const { takes, event } = simulateRefereeRun(this.#world, effect)
     this.#refereeing = event
     this.#world.schedule(takes, EVENT_KINDS.refereed, this.#init.nodeIndex, event)
   }
@@ -464,6 +469,6 @@ export class Requester implements CoalitionView {
     if (losses.length > 0) this.#feed({ type: 'lost', losses })
     this.#feed({ type: 'sweep' })
     if (++this.#sweeps % ANNOUNCE_EVERY === 0) this.#announceAll()
-    this.#world.schedule(SWEEP, EVENT_KINDS.sweep, this.#init.nodeIndex)
+    this.#world.schedule(SWEEP_INTERVAL, EVENT_KINDS.sweep, this.#init.nodeIndex)
   }
 }

@@ -32,9 +32,7 @@ export interface MeshReport {
   readonly replicasPerTask: number
   /** Started replicas per task, in campaigns that ended in the last quarter of the run. */
   readonly replicasAtEnd: number
-  /**
-   * Replicas per task that produced no result, because their machines left or were in use or unreachable for too long.
-   */
+  /** Replicas per task that gave no result, because their machines were unavailable for too long. */
   readonly lostPerTask: number
   /** Number of nodes that returned a wrong result, and how many of them were caught. */
   readonly liars: number

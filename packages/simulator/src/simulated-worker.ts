@@ -28,20 +28,26 @@ import {
 import type { GovernorState } from '@askee/governor'
 import type { FaultKind } from './fault-kinds.ts'
 import type { LongTaskRunner } from './long-task-runner.ts'
-import { correctResult, isComputing, resultOf, sharedLie, taskDuration } from './task-results.ts'
-import { type Envelope, EVENT_KINDS, type Message, type NodeIndex, type World } from './world.ts'
+import {
+  collusionResult,
+  correctResult,
+  reallyComputes,
+  reportedResult,
+  taskDuration,
+} from './task-results.ts'
+import { type Envelope, EVENT_KINDS, type Message, type NodeEnvironment, type NodeIndex } from './world.ts'
 
 type Admitted = GovernorState['verdict']['admitted']
 
 /** The time limit that campaigns set for a task. */
-export function timeLimit({ longTasks }: World): Milliseconds {
+export function taskTimeLimit({ longTasks }: NodeEnvironment): Milliseconds {
   return longTasks === undefined ? 600_000 : 3 * longTasks.cpuTime
 }
 /** The heartbeat interval. It is five times the real one to save events, since it matters only for silent machines. */
-export const HEARTBEAT: Milliseconds = 5000
+export const HEARTBEAT_INTERVAL: Milliseconds = 5000
 /** How long after the start of a task a node with the fault `crasher` goes down. */
 const CRASH_AFTER: Milliseconds = 40
-export const FUEL = 1_000_000n as Fuel
+export const TASK_FUEL = 1_000_000n as Fuel
 const MODULE = digestOf(utf8('module'))
 const { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout } = resolveWorkerInit({})
 const WORKER = { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout }
@@ -56,7 +62,7 @@ export interface RunningTask {
 }
 
 /** The interface through which a worker reaches its volunteer's consent and governor. */
-export interface Owner {
+export interface WorkerHost {
   readonly id: NodeId
   readonly fault: FaultKind | null
   /** The runner of long tasks; null unless they are simulated. */
@@ -80,8 +86,8 @@ export interface Owner {
  * time.
  */
 export class SimulatedWorker {
-  readonly #world: World
-  readonly #owner: Owner
+  readonly #world: NodeEnvironment
+  readonly #owner: WorkerHost
   readonly #nodeIndex: NodeIndex
   readonly #requester: NodeIndex
   readonly #requesterId: NodeId
@@ -94,7 +100,7 @@ export class SimulatedWorker {
   /** Identifies the next scheduled heartbeat; null if there is none. */
   #nextBeat: object | null = null
 
-  constructor(world: World, owner: Owner, nodeIndex: NodeIndex, requester: NodeIndex) {
+  constructor(world: NodeEnvironment, owner: WorkerHost, nodeIndex: NodeIndex, requester: NodeIndex) {
     this.#world = world
     this.#owner = owner
     this.#nodeIndex = nodeIndex
@@ -136,20 +142,20 @@ export class SimulatedWorker {
     if (!this.#isComplete(run, campaign)) return
     const { fault, id } = this.#owner
     const conspires = fault === 'coalition' && this.#world.coalitionLies(campaign, task)
-    const output = conspires ? sharedLie(task) : resultOf(fault, id, task, this.#answers++)
+    const output = conspires ? collusionResult(task) : reportedResult(fault, id, task, this.#answers++)
     this.#owner.computes(campaign, 'done')
     const input = correctResult(task)
     if (output !== input) this.#owner.lied(campaign, output)
-    const claim = claimDigest({ module: MODULE, input, output, trap: null, fuel: FUEL })
+    const claim = claimDigest({ module: MODULE, input, output, trap: null, fuel: TASK_FUEL })
     this.#held.set(lease, { output, claim })
     this.#stop()
-    this.#step({ type: 'computed', now: this.#owner.now(), lease, outputBytes: 8, fuel: FUEL })
+    this.#step({ type: 'computed', now: this.#owner.now(), lease, outputBytes: 8, fuel: TASK_FUEL })
   }
 
   /** Resumes the leases that have a checkpoint, after a restart. */
   resume(leases: readonly WorkerLease[]): void {
     for (const { id: lease, campaign, consent, deadline, task } of leases) {
-      const offered = [{ lease, task, expiresIn: timeLimit(this.#world) }]
+      const offered = [{ lease, task, expiresIn: taskTimeLimit(this.#world) }]
       const refusals = this.#take({ type: 'assign', campaign, consent, deadline, leases: offered })
       if (refusals.length > 0) this.#owner.longRunner?.release(lease, 'refused')
     }
@@ -161,12 +167,10 @@ export class SimulatedWorker {
     if (run !== null) this.#owner.longRunner?.interrupt(run.left || run.ends - this.#world.now, how)
   }
 
-  /**
-   * Whether the task is complete. If a long task has only reached a checkpoint, this reports it and schedules the rest.
-   */
+  /** Whether the task is complete. A long task that only reached a checkpoint reports it and continues. */
   #isComplete(run: RunningTask, campaign: CampaignId): boolean {
     const { longRunner, fault } = this.#owner
-    if (longRunner === null || !isComputing(fault)) return true
+    if (longRunner === null || !reallyComputes(fault)) return true
     const { report: reached, next } = longRunner.advance()
     const isSaved = next !== null && this.#world.longTasks?.checkpoints === 'on'
     this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved })
@@ -183,7 +187,7 @@ export class SimulatedWorker {
     this.#nextBeat = null
     const now = this.#owner.now()
     const isFrozen = this.#owner.admitted === 'frozen'
-    if (isFrozen) this.#step({ type: 'slept', now, span: HEARTBEAT })
+    if (isFrozen) this.#step({ type: 'slept', now, span: HEARTBEAT_INTERVAL })
     this.#step({ type: 'sweep', now })
     if (this.#owner.fault !== 'silent') {
       const frozen = isFrozen ? this.#run?.lease : undefined
@@ -224,7 +228,7 @@ export class SimulatedWorker {
   #keepBeating(): void {
     if (this.#nextBeat !== null || this.#state.leases.size === 0) return
     this.#nextBeat = {}
-    this.#world.schedule(HEARTBEAT, EVENT_KINDS.beat, this.#nodeIndex, this.#nextBeat)
+    this.#world.schedule(HEARTBEAT_INTERVAL, EVENT_KINDS.beat, this.#nodeIndex, this.#nextBeat)
   }
 
   #send(message: Message, since?: Milliseconds): void {
@@ -296,7 +300,7 @@ export class SimulatedWorker {
       refusal: this.#owner.admitted === 'all' ? this.#owner.refusal(consent) : NOT_NOW,
       disk: { room: 1e9, each: 0 },
       module: MODULE,
-      wallTime: timeLimit(this.#world),
+      wallTime: taskTimeLimit(this.#world),
       outputBytes: 64,
       leases: leases.map((lease) => ({ ...lease, inputBytes: 8 })),
     })
@@ -310,7 +314,7 @@ export class SimulatedWorker {
     const { now, random } = this.#world
     const { longRunner, fault } = this.#owner
     const takes =
-      longRunner !== null && isComputing(fault)
+      longRunner !== null && reallyComputes(fault)
         ? longRunner.begin(this.#state.leases.get(lease) as WorkerLease, this.#offered.get(lease))
         : taskDuration(fault, random)
     const run: RunningTask = { lease, ends: now + takes, left: 0 }
@@ -345,7 +349,7 @@ export class SimulatedWorker {
     const reveals = (asked?.leases ?? []).flatMap((lease): Reveal[] => {
       const held = this.#held.get(lease)
       if (held === undefined) return []
-      const vote = { output: held.output, trap: null, fuel: `${FUEL}` }
+      const vote = { output: held.output, trap: null, fuel: `${TASK_FUEL}` }
       return [{ lease, vote, claim: held.claim, nonce: lease + lease }]
     })
     const lost = (asked?.unknown ?? []).map((lease) => ({ lease, code: 'unknown-to-worker' }))

@@ -3,7 +3,7 @@ import { type FaultKind, liesAfterEarningTrust, SLOW_NODE_DELAY } from './fault-
 import type { SeededRandom } from './random.ts'
 
 /** Median duration of a task on an honest machine. */
-const TASK: Milliseconds = 120_000
+const MEDIAN_TASK_DURATION: Milliseconds = 120_000
 const TASK_SPREAD = 0.4
 /** Time that a liar takes to invent a result. A `copier` first spends a second trying to steal one. */
 const INVENTING: Milliseconds = 5
@@ -17,7 +17,7 @@ export function correctResult(task: number): Digest {
 }
 
 /** Whether a node with this fault really computes its tasks. */
-export function isComputing(fault: FaultKind | null): boolean {
+export function reallyComputes(fault: FaultKind | null): boolean {
   return fault !== 'silent' && !INVENTORS.has(fault)
 }
 
@@ -26,11 +26,11 @@ export function taskDuration(fault: FaultKind | null, random: SeededRandom): Mil
   if (fault === 'silent') return Number.POSITIVE_INFINITY
   if (fault === 'copier') return STEALING
   if (fault === 'liar' || fault === 'colluder') return INVENTING
-  return random.logNormal(TASK, TASK_SPREAD) + (fault === 'slow' ? SLOW_NODE_DELAY : 0)
+  return random.logNormal(MEDIAN_TASK_DURATION, TASK_SPREAD) + (fault === 'slow' ? SLOW_NODE_DELAY : 0)
 }
 
 /** The wrong result on which nodes agree when they lie together. */
-export function sharedLie(task: number): Digest {
+export function collusionResult(task: number): Digest {
   return `not ${correctResult(task)}` as Digest
 }
 
@@ -38,9 +38,9 @@ export function sharedLie(task: number): Digest {
  * The result that a node with this fault returns.
  * @param before the number of results it has already returned
  */
-export function resultOf(fault: FaultKind | null, node: NodeId, task: number, before: number): Digest {
+export function reportedResult(fault: FaultKind | null, node: NodeId, task: number, before: number): Digest {
   const right = correctResult(task)
   if (!INVENTORS.has(fault) && !liesAfterEarningTrust(fault, before)) return right
   const isTogether = fault === 'colluder' || fault === 'conspirator'
-  return isTogether ? sharedLie(task) : (`${right} by ${node}` as Digest)
+  return isTogether ? collusionResult(task) : (`${right} by ${node}` as Digest)
 }

@@ -6,22 +6,22 @@ import type { FaultKind } from './fault-kinds.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import { LongTaskRunner } from './long-task-runner.ts'
 import {
-  activity,
   grantConsent,
   offlineDuration,
   onlineDuration,
   ownerActiveDuration,
+  relativeActivity,
   timeUntilOwnerActive,
 } from './owner-model.ts'
-import { type Owner, type RunningTask, SimulatedWorker } from './simulated-worker.ts'
+import { type RunningTask, SimulatedWorker, type WorkerHost } from './simulated-worker.ts'
 import {
   type Envelope,
   EVENT_KINDS,
   type EventKind,
   type Message,
+  type NodeEnvironment,
   type NodeIndex,
   START_TIME,
-  type World,
 } from './world.ts'
 
 /** Delay before a revocation is published. As in `packages/consent`, the work is killed first. */
@@ -63,11 +63,11 @@ export interface VolunteerInit {
 }
 
 /** A volunteer for one requester, with the real consent, governor and worker state machines. */
-export class Volunteer implements Owner {
+export class Volunteer implements WorkerHost {
   id: NodeId
   readonly longRunner: LongTaskRunner | null
   readonly #init: VolunteerInit
-  readonly #world: World
+  readonly #world: NodeEnvironment
   readonly #checker: InvariantChecker
   #consent: ConsentState
   #grants = 0
@@ -82,7 +82,7 @@ export class Volunteer implements Owner {
   #asleepSince: Milliseconds | null = null
   #unsent: Envelope[] = []
 
-  constructor(world: World, checker: InvariantChecker, init: VolunteerInit) {
+  constructor(world: NodeEnvironment, checker: InvariantChecker, init: VolunteerInit) {
     this.#world = world
     this.#checker = checker
     this.#init = init
@@ -110,7 +110,7 @@ export class Volunteer implements Owner {
     return this.#isOn
   }
 
-  get admitted(): Owner['admitted'] {
+  get admitted(): WorkerHost['admitted'] {
     return this.#governor.verdict.admitted
   }
 
@@ -195,7 +195,7 @@ export class Volunteer implements Owner {
   begin(): void {
     const { random } = this.#world
     const { zone } = this.#init
-    if (random.happens(zone === null ? 0.5 : 0.7 * activity(0, zone))) this.#switchOn()
+    if (random.happens(zone === null ? 0.5 : 0.7 * relativeActivity(0, zone))) this.#switchOn()
     else this.#schedule(offlineDuration(random, 0, zone), EVENT_KINDS.switched)
   }
 

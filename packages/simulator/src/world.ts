@@ -7,7 +7,7 @@ import type { SeededRandom } from './random.ts'
 export type NodeIndex = number
 
 /** Extracts a volunteer's index from its id, which is `n`, the index, and a suffix after a change of identity. */
-export function indexOf(node: NodeId): NodeIndex {
+export function parseNodeIndex(node: NodeId): NodeIndex {
   return Number.parseInt(node.slice(1), 10)
 }
 
@@ -96,7 +96,7 @@ export interface Envelope {
 }
 
 /** The virtual clock, timers, network and randomness of a simulated node. */
-export interface World {
+export interface NodeEnvironment {
   /** Time since the start of the run. */
   readonly now: Milliseconds
   readonly random: SeededRandom

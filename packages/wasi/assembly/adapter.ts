@@ -5,12 +5,14 @@
  */
 import { inputRead, inputSize, programStart } from './abi'
 import { initDescriptors } from './descriptors'
-import { addFixedEntry, displace, find, initDirectories, NODE, reveal, root, setName } from './directory'
+import {
+  addFixedEntry, displaceEntry, ENTRY_INODE, findEntry, initDirectories, rootDirectory, setName, unhideEntry,
+} from './directory'
 import { OK } from './errno'
 import { createRoot } from './image'
-import { allocateOrTrap, base, get, get64, initMemory, set, set64 } from './memory'
-import { createNode, DIRECTORY, IN_INPUT, typeOf } from './nodes'
-import { initOutput, plain, writeEnd } from './output'
+import { allocateOrTrap, getField, getField64, heapBase, initMemory, setField, setField64 } from './memory'
+import { createInode, IN_INPUT, inodeType, TYPE_DIRECTORY } from './nodes'
+import { finishOutput, initOutput, isPlainMode } from './output'
 import { seedRandom } from './random'
 import { openStandardFiles } from './standard-files'
 
@@ -63,16 +65,16 @@ export function run_plain(): void {
   initMemory()
   initOutput(true)
   header = allocateOrTrap(FIRST_ENTRY + 8)
-  set(header, ARGUMENTS, 1)
-  set(header, ARGUMENTS + 4, FIRST_ENTRY)
-  set(header, ARGUMENTS + 8, 8)
+  setField(header, ARGUMENTS, 1)
+  setField(header, ARGUMENTS + 4, FIRST_ENTRY)
+  setField(header, ARGUMENTS + 8, 8)
   // "program" and a final NUL.
-  set64(header, FIRST_ENTRY, 0x006d_6172_676f_7270)
-  set(header, STDIN + 4, inputSize())
+  setField64(header, FIRST_ENTRY, 0x006d_6172_676f_7270)
+  setField(header, STDIN + 4, inputSize())
   const sample = allocateOrTrap(SEED_SAMPLE_BYTES)
-  const sampled = inputRead(base + sample, 0, SEED_SAMPLE_BYTES)
+  const sampled = inputRead(heapBase + sample, 0, SEED_SAMPLE_BYTES)
   let seed: u64 = inputSize()
-  for (let at = 0; at < sampled; at++) seed = (seed ^ load<u8>(base + sample + at)) * 0x100_0000_01b3
+  for (let at = 0; at < sampled; at++) seed = (seed ^ load<u8>(heapBase + sample + at)) * 0x100_0000_01b3
   seedRandom(seed)
   start()
 }
@@ -82,12 +84,12 @@ export function run_described(): void {
   initMemory()
   initOutput(false)
   header = allocateOrTrap(4)
-  if (inputRead(base + header, 0, 4) != 4) unreachable()
+  if (inputRead(heapBase + header, 0, 4) != 4) unreachable()
   const bytes = headerField(HEADER_LENGTH)
   if (bytes < FIRST_ENTRY || bytes > <u32>inputSize()) unreachable()
   header = allocateOrTrap(bytes)
-  inputRead(base + header, 0, bytes)
-  seedRandom(get64(header, SEED))
+  inputRead(heapBase + header, 0, bytes)
+  seedRandom(getField64(header, SEED))
   start()
 }
 
@@ -97,8 +99,8 @@ function start(): void {
   addInputFiles()
   openStandardFiles(headerField(STDIN), headerField(STDIN + 4))
   programStart()
-  if (plain && exitCode != 0) unreachable()
-  writeEnd(exitCode)
+  if (isPlainMode && exitCode != 0) unreachable()
+  finishOutput(exitCode)
 }
 
 /**
@@ -107,25 +109,26 @@ function start(): void {
  */
 function addInputFiles(): void {
   const count = headerField(ENTRIES)
-  const nodes = allocateOrTrap(count * 4 + 4)
-  set(nodes, 0, root)
+  const inodes = allocateOrTrap(count * 4 + 4)
+  setField(inodes, 0, rootDirectory)
   for (let index: u32 = 0; index < count; index++) {
     const at = FIRST_ENTRY + index * ENTRY_BYTES
-    const parent = get(nodes, headerField(at) * 4)
+    const parent = getField(inodes, headerField(at) * 4)
     const type = headerField(at + 12)
-    setName(base + header + headerField(at + 4), headerField(at + 8))
-    let entry = find(parent)
-    if (entry != 0 && type == DIRECTORY && typeOf(get(entry, NODE)) == DIRECTORY) reveal(entry)
+    setName(heapBase + header + headerField(at + 4), headerField(at + 8))
+    let entry = findEntry(parent)
+    if (entry != 0 && type == TYPE_DIRECTORY && inodeType(getField(entry, ENTRY_INODE)) == TYPE_DIRECTORY)
+      unhideEntry(entry)
     else {
-      if (entry != 0) displace(entry)
-      entry = addFixedEntry(parent, createNode(type, IN_INPUT, headerField(at + 16), headerField(at + 20)), 0)
+      if (entry != 0) displaceEntry(entry)
+      entry = addFixedEntry(parent, createInode(type, IN_INPUT, headerField(at + 16), headerField(at + 20)), 0)
     }
-    set(nodes, index * 4 + 4, get(entry, NODE))
+    setField(inodes, index * 4 + 4, getField(entry, ENTRY_INODE))
   }
 }
 
 function headerField(offset: u32): u32 {
-  return get(header, offset)
+  return getField(header, offset)
 }
 
 export function proc_exit(code: i32): void {
@@ -164,12 +167,10 @@ function listSizes(which: u32, count: u32, bytes: u32): i32 {
   return OK
 }
 
-/**
- * Copies the arguments or the environment to the program: consecutive NUL-terminated strings, and a pointer to each.
- */
+/** Copies the arguments or the environment to the program: NUL-terminated strings, and a pointer to each. */
 function list(which: u32, pointers: u32, texts: u32): i32 {
   const count = headerField(which)
-  memory.copy(texts, base + header + headerField(which + 4), headerField(which + 8))
+  memory.copy(texts, heapBase + header + headerField(which + 4), headerField(which + 8))
   let at = texts
   for (let index: u32 = 0; index < count; index++) {
     store<u32>(pointers + index * 4, at)

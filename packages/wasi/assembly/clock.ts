@@ -4,7 +4,7 @@ import { INVAL, OK } from './errno'
  * The time of every clock, in nanoseconds. It starts at midnight of 1 January 2000, UTC, and each read advances it by
  * `TICK`. Sleeping returns at once and advances it too.
  */
-export let now: u64 = 946_684_800_000_000_000
+export let clockTime: u64 = 946_684_800_000_000_000
 /** The timestamp of the files that come with the task. */
 export const START_TIME: u64 = 946_684_800_000_000_000
 const TICK: u64 = 1000
@@ -14,8 +14,8 @@ const SUBSCRIPTION_BYTES: u32 = 48
 const EVENT_BYTES: u32 = 32
 
 export function clock_time_get(_clock: i32, _precision: u64, result: u32): i32 {
-  now += TICK
-  store<u64>(result, now)
+  clockTime += TICK
+  store<u64>(result, clockTime)
   return OK
 }
 
@@ -28,12 +28,12 @@ export function clock_res_get(_clock: i32, result: u32): i32 {
 export function poll_oneoff(subscriptions: u32, events: u32, count: u32, result: u32): i32 {
   if (count == 0) return INVAL
   // Relative timeouts count from the start of the call.
-  const begin = now
+  const begin = clockTime
   let first: u64 = u64.MAX_VALUE
   for (let index: u32 = 0; index < count; index++) {
     first = min(first, dueTime(subscriptions + index * SUBSCRIPTION_BYTES, begin))
   }
-  if (first > now) now = first
+  if (first > clockTime) clockTime = first
   let ready: u32 = 0
   for (let index: u32 = 0; index < count; index++) {
     const subscription = subscriptions + index * SUBSCRIPTION_BYTES

@@ -3,8 +3,8 @@
  * entries in creation order. Functions take the file name from `nameBuffer`, which `setName` fills.
  */
 import { findInImage, loadFromImage } from './image'
-import { allocateBlock, allocateOrTrap, base, freeBlock, get, set } from './memory'
-import { addLinks, DIRECTORY, IN_IMAGE, release, retain, sourceOf, typeOf } from './nodes'
+import { allocateBlock, allocateOrTrap, freeBlock, getField, heapBase, setField } from './memory'
+import { addLinks, IN_IMAGE, inodeSource, inodeType, releaseInode, retainInode, TYPE_DIRECTORY } from './nodes'
 
 export const MAX_NAME_BYTES: u32 = 1024
 
@@ -22,51 +22,51 @@ const IS_LOADED: u32 = 20
 /** Field offsets in a directory entry. */
 const NEXT_IN_BUCKET: u32 = 0
 const HASH: u32 = 4
-export const PARENT: u32 = 8
-export const NODE: u32 = 12
-const PREVIOUS: u32 = 16
-export const NEXT: u32 = 20
+export const ENTRY_PARENT: u32 = 8
+export const ENTRY_INODE: u32 = 12
+const ENTRY_PREVIOUS: u32 = 16
+export const ENTRY_NEXT: u32 = 20
 /** Offset of the entry's `fd_readdir` cookie, which does not change when other entries are removed. */
-export const COOKIE: u32 = 24
-export const FLAGS: u32 = 28
-export const NAME_LENGTH: u32 = 32
-export const NAME: u32 = 36
+export const ENTRY_COOKIE: u32 = 24
+export const ENTRY_FLAGS: u32 = 28
+export const ENTRY_NAME_LENGTH: u32 = 32
+export const ENTRY_NAME: u32 = 36
 
 /** Flag for an entry that is left out of listings and of the task's output. */
-export const HIDDEN: u32 = 1
+export const FLAG_HIDDEN: u32 = 1
 /** Flag for an entry that came with the task, and cannot be removed or renamed. */
-export const FIXED: u32 = 2
+export const FLAG_FIXED: u32 = 2
 /** The cookie of a directory's first entry. Cookies 0 and 1 belong to `.` and `..`. */
 const FIRST_COOKIE: u32 = 2
 
-export let root: u32 = 0
+export let rootDirectory: u32 = 0
 /** Holds the file name that the next lookup or insertion uses. */
-export let name: u32 = 0
+export let nameBuffer: u32 = 0
 export let nameLength: u32 = 0
 
 let buckets: u32 = 0
 let bucketCount: u32 = 0
 let entryCount: u32 = 0
 
-export function initDirectories(rootNode: u32): void {
-  root = rootNode
-  retain(root)
-  addLinks(root, 1)
-  name = allocateOrTrap(MAX_NAME_BYTES)
+export function initDirectories(rootInode: u32): void {
+  rootDirectory = rootInode
+  retainInode(rootDirectory)
+  addLinks(rootDirectory, 1)
+  nameBuffer = allocateOrTrap(MAX_NAME_BYTES)
   bucketCount = 64
   buckets = allocateOrTrap(bucketCount * 4)
 }
 
 export function setName(address: u32, length: u32): void {
   if (length > MAX_NAME_BYTES) unreachable()
-  memory.copy(base + name, address, length)
+  memory.copy(heapBase + nameBuffer, address, length)
   nameLength = length
 }
 
 /** Hashes the name in `nameBuffer` with FNV-1a, seeded with the directory. */
 function hashOfName(directory: u32): u32 {
   let hash = directory
-  for (let at: u32 = 0; at < nameLength; at++) hash = (hash ^ load<u8>(base + name + at)) * 0x0100_0193
+  for (let at: u32 = 0; at < nameLength; at++) hash = (hash ^ load<u8>(heapBase + nameBuffer + at)) * 0x0100_0193
   return hash ^ (hash >> 16)
 }
 
@@ -75,65 +75,65 @@ function bucketOf(hash: u32): u32 {
 }
 
 /** Looks up the name in `nameBuffer` without reading the image. Returns the entry, or 0 if there is none. */
-export function findLoaded(directory: u32): u32 {
-  let entry = get(bucketOf(hashOfName(directory)), 0)
-  for (; entry != 0; entry = get(entry, NEXT_IN_BUCKET)) {
-    if (get(entry, PARENT) != directory || get(entry, NAME_LENGTH) != nameLength) continue
-    if (memory.compare(base + entry + NAME, base + name, nameLength) == 0) break
+export function findLoadedEntry(directory: u32): u32 {
+  let entry = getField(bucketOf(hashOfName(directory)), 0)
+  for (; entry != 0; entry = getField(entry, NEXT_IN_BUCKET)) {
+    if (getField(entry, ENTRY_PARENT) != directory || getField(entry, ENTRY_NAME_LENGTH) != nameLength) continue
+    if (memory.compare(heapBase + entry + ENTRY_NAME, heapBase + nameBuffer, nameLength) == 0) break
   }
   return entry
 }
 
 /** Looks up the name in `nameBuffer` in a directory. Returns the entry, or 0 if there is none. */
-export function find(directory: u32): u32 {
-  const entry = findLoaded(directory)
+export function findEntry(directory: u32): u32 {
+  const entry = findLoadedEntry(directory)
   return entry == 0 && hasUnloadedEntries(directory) ? findInImage(directory) : entry
 }
 
 function hasUnloadedEntries(directory: u32): bool {
-  return sourceOf(directory) == IN_IMAGE && get(directory, IS_LOADED) == 0
+  return inodeSource(directory) == IN_IMAGE && getField(directory, IS_LOADED) == 0
 }
 
 /** Adds an inode to a directory under the name in `nameBuffer`. Returns the entry, or 0 if memory is exhausted. */
-export function addEntry(directory: u32, node: u32, flags: u32): u32 {
-  const entry = allocateBlock(NAME + nameLength)
+export function addEntry(directory: u32, inode: u32, flags: u32): u32 {
+  const entry = allocateBlock(ENTRY_NAME + nameLength)
   if (entry == 0) return 0
   if (++entryCount > bucketCount) doubleBuckets()
-  set(entry, HASH, hashOfName(directory))
+  setField(entry, HASH, hashOfName(directory))
   insertIntoBucket(entry)
-  set(entry, PARENT, directory)
-  set(entry, NODE, node)
-  set(entry, FLAGS, flags)
-  set(entry, NAME_LENGTH, nameLength)
-  memory.copy(base + entry + NAME, base + name, nameLength)
+  setField(entry, ENTRY_PARENT, directory)
+  setField(entry, ENTRY_INODE, inode)
+  setField(entry, ENTRY_FLAGS, flags)
+  setField(entry, ENTRY_NAME_LENGTH, nameLength)
+  memory.copy(heapBase + entry + ENTRY_NAME, heapBase + nameBuffer, nameLength)
 
-  const last = get(directory, LAST)
-  set(entry, PREVIOUS, last)
-  set(entry, NEXT, 0)
-  if (last == 0) set(directory, FIRST, entry)
-  else set(last, NEXT, entry)
-  set(directory, LAST, entry)
-  const cookie = max(get(directory, LAST_COOKIE) + 1, FIRST_COOKIE)
-  set(directory, LAST_COOKIE, cookie)
-  set(entry, COOKIE, cookie)
+  const last = getField(directory, LAST)
+  setField(entry, ENTRY_PREVIOUS, last)
+  setField(entry, ENTRY_NEXT, 0)
+  if (last == 0) setField(directory, FIRST, entry)
+  else setField(last, ENTRY_NEXT, entry)
+  setField(directory, LAST, entry)
+  const cookie = max(getField(directory, LAST_COOKIE) + 1, FIRST_COOKIE)
+  setField(directory, LAST_COOKIE, cookie)
+  setField(entry, ENTRY_COOKIE, cookie)
 
-  retain(node)
-  addLinks(node, 1)
-  if (typeOf(node) == DIRECTORY) set(node, OWN_ENTRY, entry)
+  retainInode(inode)
+  addLinks(inode, 1)
+  if (inodeType(inode) == TYPE_DIRECTORY) setField(inode, OWN_ENTRY, entry)
   return entry
 }
 
 /** Adds an entry that the program cannot remove or rename. Traps if memory is exhausted. */
-export function addFixedEntry(directory: u32, node: u32, flags: u32): u32 {
-  const entry = node == 0 ? 0 : addEntry(directory, node, flags | FIXED)
+export function addFixedEntry(directory: u32, inode: u32, flags: u32): u32 {
+  const entry = inode == 0 ? 0 : addEntry(directory, inode, flags | FLAG_FIXED)
   if (entry == 0) unreachable()
   return entry
 }
 
 function insertIntoBucket(entry: u32): void {
-  const bucket = bucketOf(get(entry, HASH))
-  set(entry, NEXT_IN_BUCKET, get(bucket, 0))
-  set(bucket, 0, entry)
+  const bucket = bucketOf(getField(entry, HASH))
+  setField(entry, NEXT_IN_BUCKET, getField(bucket, 0))
+  setField(bucket, 0, entry)
 }
 
 /** Doubles the hash table. If memory is exhausted, the old table stays in use. */
@@ -142,13 +142,13 @@ function doubleBuckets(): void {
   const oldBytes = bucketCount * 4
   const larger = allocateBlock(oldBytes * 2)
   if (larger == 0) return
-  memory.fill(base + larger, 0, oldBytes * 2)
+  memory.fill(heapBase + larger, 0, oldBytes * 2)
   buckets = larger
   bucketCount *= 2
   for (let at: u32 = 0; at < oldBytes; at += 4) {
-    let entry = get(old, at)
+    let entry = getField(old, at)
     while (entry != 0) {
-      const next = get(entry, NEXT_IN_BUCKET)
+      const next = getField(entry, NEXT_IN_BUCKET)
       insertIntoBucket(entry)
       entry = next
     }
@@ -158,65 +158,66 @@ function doubleBuckets(): void {
 
 export function removeEntry(entry: u32): void {
   // NEXT_IN_BUCKET is at offset 0, so a bucket can stand in for the entry before its first.
-  let before = bucketOf(get(entry, HASH))
-  while (get(before, NEXT_IN_BUCKET) != entry) before = get(before, NEXT_IN_BUCKET)
-  set(before, NEXT_IN_BUCKET, get(entry, NEXT_IN_BUCKET))
+  let before = bucketOf(getField(entry, HASH))
+  while (getField(before, NEXT_IN_BUCKET) != entry) before = getField(before, NEXT_IN_BUCKET)
+  setField(before, NEXT_IN_BUCKET, getField(entry, NEXT_IN_BUCKET))
   entryCount--
 
-  const directory = get(entry, PARENT)
-  const previous = get(entry, PREVIOUS)
-  const next = get(entry, NEXT)
-  if (previous == 0) set(directory, FIRST, next)
-  else set(previous, NEXT, next)
-  if (next == 0) set(directory, LAST, previous)
-  else set(next, PREVIOUS, previous)
-  if (get(directory, CURSOR) == entry) set(directory, CURSOR, previous)
+  const directory = getField(entry, ENTRY_PARENT)
+  const previous = getField(entry, ENTRY_PREVIOUS)
+  const next = getField(entry, ENTRY_NEXT)
+  if (previous == 0) setField(directory, FIRST, next)
+  else setField(previous, ENTRY_NEXT, next)
+  if (next == 0) setField(directory, LAST, previous)
+  else setField(next, ENTRY_PREVIOUS, previous)
+  if (getField(directory, CURSOR) == entry) setField(directory, CURSOR, previous)
 
-  const node = get(entry, NODE)
-  if (typeOf(node) == DIRECTORY && get(node, OWN_ENTRY) == entry) set(node, OWN_ENTRY, 0)
-  addLinks(node, -1)
-  release(node)
-  freeBlock(entry, NAME + get(entry, NAME_LENGTH))
+  const inode = getField(entry, ENTRY_INODE)
+  if (inodeType(inode) == TYPE_DIRECTORY && getField(inode, OWN_ENTRY) == entry) setField(inode, OWN_ENTRY, 0)
+  addLinks(inode, -1)
+  releaseInode(inode)
+  freeBlock(entry, ENTRY_NAME + getField(entry, ENTRY_NAME_LENGTH))
 }
 
 /** Removes an entry that may have children, such as the hidden /tmp, so that a new file can take its name. */
-export function displace(entry: u32): void {
+export function displaceEntry(entry: u32): void {
   // Keep the inode, because its children still refer to it.
-  retain(get(entry, NODE))
+  retainInode(getField(entry, ENTRY_INODE))
   removeEntry(entry)
 }
 
 export function isHiddenDirectory(entry: u32): bool {
-  return entry != 0 && (get(entry, FLAGS) & HIDDEN) != 0 && typeOf(get(entry, NODE)) == DIRECTORY
+  return entry != 0 && (getField(entry, ENTRY_FLAGS) & FLAG_HIDDEN) != 0 &&
+    inodeType(getField(entry, ENTRY_INODE)) == TYPE_DIRECTORY
 }
 
-export function reveal(entry: u32): void {
-  set(entry, FLAGS, get(entry, FLAGS) & ~HIDDEN)
+export function unhideEntry(entry: u32): void {
+  setField(entry, ENTRY_FLAGS, getField(entry, ENTRY_FLAGS) & ~FLAG_HIDDEN)
 }
 
-export function ownEntry(directory: u32): u32 {
-  return get(directory, OWN_ENTRY)
+export function entryInParent(directory: u32): u32 {
+  return getField(directory, OWN_ENTRY)
 }
 
 /** Returns a directory's parent. The root and removed directories are their own parents. */
-export function parentOf(directory: u32): u32 {
-  return ownEntry(directory) == 0 ? directory : get(ownEntry(directory), PARENT)
+export function parentDirectory(directory: u32): u32 {
+  return entryInParent(directory) == 0 ? directory : getField(entryInParent(directory), ENTRY_PARENT)
 }
 
 /** Returns a directory's first entry, without loading any from the image. */
 export function firstEntry(directory: u32): u32 {
-  return get(directory, FIRST)
+  return getField(directory, FIRST)
 }
 
 /** Returns a directory's first entry whose cookie is at least `cookie`, or 0 if there is none. */
 export function seekEntry(directory: u32, cookie: u64): u32 {
   if (hasUnloadedEntries(directory)) {
     loadFromImage(directory)
-    set(directory, IS_LOADED, 1)
+    setField(directory, IS_LOADED, 1)
   }
-  let entry = get(directory, CURSOR)
-  if (entry == 0 || get(entry, COOKIE) > cookie) entry = get(directory, FIRST)
-  while (entry != 0 && get(entry, COOKIE) < cookie) entry = get(entry, NEXT)
-  set(directory, CURSOR, entry)
+  let entry = getField(directory, CURSOR)
+  if (entry == 0 || getField(entry, ENTRY_COOKIE) > cookie) entry = getField(directory, FIRST)
+  while (entry != 0 && getField(entry, ENTRY_COOKIE) < cookie) entry = getField(entry, ENTRY_NEXT)
+  setField(directory, CURSOR, entry)
   return entry
 }

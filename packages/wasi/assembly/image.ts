@@ -3,9 +3,11 @@
  * entry only when the program looks it up or lists its directory.
  */
 import { sharedRead } from './abi'
-import { addFixedEntry, findLoaded, HIDDEN, MAX_NAME_BYTES, name, nameLength, setName } from './directory'
-import { allocateOrTrap, base, get, get64 } from './memory'
-import { createNode, DIRECTORY, FILE, IN_IMAGE, IN_INPUT, START, sizeOf } from './nodes'
+import {
+  addFixedEntry, findLoadedEntry, FLAG_HIDDEN, MAX_NAME_BYTES, nameBuffer, nameLength, setName,
+} from './directory'
+import { allocateOrTrap, getField, getField64, heapBase } from './memory'
+import { createInode, IN_IMAGE, IN_INPUT, INODE_START, inodeSize, TYPE_DIRECTORY, TYPE_FILE } from './nodes'
 
 /** Whether this build supports shared files. If not, it omits the import `shared_read`, which older nodes reject. */
 // @ts-expect-error: defined by scripts/compile.ts
@@ -37,41 +39,40 @@ export function readImage(address: u32, offset: u64, length: u32): void {
 export function createRoot(): u32 {
   if (HAS_IMAGE) {
     record = allocateOrTrap(RECORD_BYTES + MAX_NAME_BYTES)
-    if (sharedRead(base + record, 0, 8) != 0) {
-      if (get64(record, 0) != MAGIC) unreachable()
+    if (sharedRead(heapBase + record, 0, 8) != 0) {
+      if (getField64(record, 0) != MAGIC) unreachable()
       readRecord(0)
-      return nodeOfRecord()
+      return inodeFromRecord()
     }
   }
-  return createNode(DIRECTORY, IN_INPUT)
+  return createInode(TYPE_DIRECTORY, IN_INPUT)
 }
 
 function readRecord(number: u64): void {
-  readImage(base + record, FIRST_RECORD + number * RECORD_BYTES, RECORD_BYTES)
-  recordNameLength = load<u16>(base + record + RECORD_NAME_LENGTH)
+  readImage(heapBase + record, FIRST_RECORD + number * RECORD_BYTES, RECORD_BYTES)
+  recordNameLength = load<u16>(heapBase + record + RECORD_NAME_LENGTH)
   if (recordNameLength > MAX_NAME_BYTES) unreachable()
-  readImage(base + record + RECORD_BYTES, get(record, RECORD_NAME), recordNameLength)
+  readImage(heapBase + record + RECORD_BYTES, getField(record, RECORD_NAME), recordNameLength)
 }
 
-function nodeOfRecord(): u32 {
-  const type = load<u8>(base + record + RECORD_TYPE) == DIRECTORY ? DIRECTORY : FILE
-  return createNode(type, IN_IMAGE, get64(record, RECORD_START), get64(record, RECORD_SIZE))
+function inodeFromRecord(): u32 {
+  const type = load<u8>(heapBase + record + RECORD_TYPE) == TYPE_DIRECTORY ? TYPE_DIRECTORY : TYPE_FILE
+  return createInode(type, IN_IMAGE, getField64(record, RECORD_START), getField64(record, RECORD_SIZE))
 }
 
 function addRecord(directory: u32): u32 {
-  return addFixedEntry(directory, nodeOfRecord(), load<u8>(base + record + RECORD_HIDDEN) != 0 ? HIDDEN : 0)
+  return addFixedEntry(directory, inodeFromRecord(), load<u8>(heapBase + record + RECORD_HIDDEN) != 0 ? FLAG_HIDDEN : 0)
 }
 
-/**
- * Searches a directory of the image for the name in `nameBuffer`. Returns a new entry, or 0 if there is no such file.
- */
+/** Searches a directory of the image for the name in `nameBuffer`. Returns a new entry, or 0 if it is missing. */
 export function findInImage(directory: u32): u32 {
-  let low = get64(directory, START)
-  let high = low + sizeOf(directory)
+  let low = getField64(directory, INODE_START)
+  let high = low + inodeSize(directory)
   while (low < high) {
     const middle = (low + high) / 2
     readRecord(middle)
-    let order = memory.compare(base + name, base + record + RECORD_BYTES, min(nameLength, recordNameLength))
+    let order =
+      memory.compare(heapBase + nameBuffer, heapBase + record + RECORD_BYTES, min(nameLength, recordNameLength))
     if (order == 0) order = <i32>nameLength - <i32>recordNameLength
     if (order == 0) return addRecord(directory)
     if (order < 0) high = middle
@@ -82,9 +83,9 @@ export function findInImage(directory: u32): u32 {
 
 /** Creates entries for all of a directory's children in the image that have none yet. */
 export function loadFromImage(directory: u32): void {
-  for (let index: u64 = 0; index < sizeOf(directory); index++) {
-    readRecord(get64(directory, START) + index)
-    setName(base + record + RECORD_BYTES, recordNameLength)
-    if (findLoaded(directory) == 0) addRecord(directory)
+  for (let index: u64 = 0; index < inodeSize(directory); index++) {
+    readRecord(getField64(directory, INODE_START) + index)
+    setName(heapBase + record + RECORD_BYTES, recordNameLength)
+    if (findLoadedEntry(directory) == 0) addRecord(directory)
   }
 }

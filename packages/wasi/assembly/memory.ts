@@ -11,7 +11,7 @@ const GAP_DIVISOR: u32 = 8
 /** Memory grows by at least its size divided by this, because V8 collects garbage at every memory.grow. */
 const GROWTH_DIVISOR: u32 = 16
 
-export let base: u32 = 0
+export let heapBase: u32 = 0
 let pages: u32 = 0
 let gapPages: u32 = 0
 let used: u32 = 0
@@ -31,7 +31,7 @@ function grow(more: u32): bool {
 
 /** Sets up the adapter's heap. It must be called before any allocation. */
 export function initMemory(): void {
-  base = memory.size() * PAGE
+  heapBase = memory.size() * PAGE
   used = FREE_LIST_BYTES
   allocateOrTrap(0)
 }
@@ -71,33 +71,33 @@ export function blockSize(bytes: u32): u32 {
 /** Allocates a block with undefined content. Returns 0 if the task's memory is exhausted. */
 export function allocateBlock(bytes: u32): u32 {
   const list = sizeClass(bytes) * 4
-  const first = get(list, 0)
+  const first = getField(list, 0)
   if (first == 0) return allocate(blockSize(bytes))
-  set(list, 0, get(first, 0))
+  setField(list, 0, getField(first, 0))
   return first
 }
 
 export function freeBlock(block: u32, bytes: u32): void {
   const list = sizeClass(bytes) * 4
-  set(block, 0, get(list, 0))
-  set(list, 0, block)
+  setField(block, 0, getField(list, 0))
+  setField(list, 0, block)
 }
 
 /** Reads a field of a record in the adapter's memory. */
-export function get(record: u32, field: u32): u32 {
-  return load<u32>(base + record + field)
+export function getField(record: u32, field: u32): u32 {
+  return load<u32>(heapBase + record + field)
 }
 
-export function set(record: u32, field: u32, value: u32): void {
-  store<u32>(base + record + field, value)
+export function setField(record: u32, field: u32, value: u32): void {
+  store<u32>(heapBase + record + field, value)
 }
 
-export function get64(record: u32, field: u32): u64 {
-  return load<u64>(base + record + field)
+export function getField64(record: u32, field: u32): u64 {
+  return load<u64>(heapBase + record + field)
 }
 
-export function set64(record: u32, field: u32, value: u64): void {
-  store<u64>(base + record + field, value)
+export function setField64(record: u32, field: u32, value: u64): void {
+  store<u64>(heapBase + record + field, value)
 }
 
 /** Replaces memory.size in the program. */
@@ -119,9 +119,9 @@ export function memory_grow(more: u32): i32 {
   grow(missing + gapPages)
   const bytes = pages * PAGE
   const distance = (missing + gapPages) * PAGE
-  memory.copy(base + distance, base, bytes)
-  memory.fill(base, 0, min(distance, bytes))
-  base += distance
+  memory.copy(heapBase + distance, heapBase, bytes)
+  memory.fill(heapBase, 0, min(distance, bytes))
+  heapBase += distance
   return before
 }
 
@@ -129,9 +129,7 @@ export function memory_grow(more: u32): i32 {
 const STACK_PAGES: i32 = 128
 let hasGrown: bool = false
 
-/**
- * Replaces memory.size in a program whose stack was moved. It hides the stack, so that malloc does not use it as heap.
- */
+/** Replaces memory.size in a program whose stack was moved. It hides the stack, so that malloc does not use it. */
 export function memory_size_below_stack(): i32 {
   return memory_size() - (hasGrown ? 0 : STACK_PAGES)
 }

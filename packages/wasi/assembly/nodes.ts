@@ -1,15 +1,15 @@
 /** Inodes for files, directories, symbolic links, devices and streams. directory.ts maps names to them. */
-import { now, START_TIME } from './clock'
-import { CONTENT_BYTES, freeContent } from './content'
+import { clockTime, START_TIME } from './clock'
+import { CONTENT_FIELDS_BYTES, freeContent } from './content'
 import { INVAL, OK } from './errno'
-import { allocateBlock, base, freeBlock, get, get64, set, set64 } from './memory'
+import { allocateBlock, freeBlock, getField, getField64, heapBase, setField, setField64 } from './memory'
 
 /** The WASI file type numbers. */
-export const STREAM: u32 = 0
-export const DEVICE: u32 = 2
-export const DIRECTORY: u32 = 3
-export const FILE: u32 = 4
-export const SYMLINK: u32 = 7
+export const TYPE_STREAM: u32 = 0
+export const TYPE_DEVICE: u32 = 2
+export const TYPE_DIRECTORY: u32 = 3
+export const TYPE_FILE: u32 = 4
+export const TYPE_SYMLINK: u32 = 7
 
 /** The possible sources of an inode's content. Only content in memory can be modified. */
 export const IN_MEMORY: u32 = 0
@@ -22,73 +22,73 @@ export const STDOUT: u32 = 6
 export const STDERR: u32 = 7
 
 /** Field offsets in an inode. The fields of content.ts, or of directory.ts for a directory, come before these. */
-const TYPE: u32 = CONTENT_BYTES
+const TYPE: u32 = CONTENT_FIELDS_BYTES
 const SOURCE: u32 = TYPE + 4
 const LINKS: u32 = TYPE + 8
 /** Offset of the reference count: the directory entries and open files that refer to the inode. */
 const REFERENCES: u32 = TYPE + 12
 const NUMBER: u32 = TYPE + 16
 /** Offset of the field with the file size, or with the number of children for a directory of the image. */
-export const SIZE: u32 = TYPE + 24
+export const INODE_SIZE: u32 = TYPE + 24
 /** Offset of the field that locates a file's bytes in the input or image, or a directory's first child in the index. */
-export const START: u32 = TYPE + 32
+export const INODE_START: u32 = TYPE + 32
 const ACCESSED: u32 = TYPE + 40
 const MODIFIED: u32 = TYPE + 48
 const CHANGED: u32 = TYPE + 56
-const NODE_BYTES: u32 = TYPE + 64
+const INODE_BYTES: u32 = TYPE + 64
 
 let lastNumber: u64 = 0
 
 /** Creates an inode with a reference count of zero. Returns 0 if memory is exhausted. */
-export function createNode(type: u32, source: u32, start: u64 = 0, size: u64 = 0): u32 {
-  const node = allocateBlock(NODE_BYTES)
-  if (node == 0) return 0
-  memory.fill(base + node, 0, NODE_BYTES)
-  set(node, TYPE, type)
-  set(node, SOURCE, source)
-  set64(node, NUMBER, ++lastNumber)
-  set64(node, START, start)
-  set64(node, SIZE, size)
-  const time = source == IN_MEMORY ? now : START_TIME
-  for (let field = ACCESSED; field <= CHANGED; field += 8) set64(node, field, time)
-  return node
+export function createInode(type: u32, source: u32, start: u64 = 0, size: u64 = 0): u32 {
+  const inode = allocateBlock(INODE_BYTES)
+  if (inode == 0) return 0
+  memory.fill(heapBase + inode, 0, INODE_BYTES)
+  setField(inode, TYPE, type)
+  setField(inode, SOURCE, source)
+  setField64(inode, NUMBER, ++lastNumber)
+  setField64(inode, INODE_START, start)
+  setField64(inode, INODE_SIZE, size)
+  const time = source == IN_MEMORY ? clockTime : START_TIME
+  for (let field = ACCESSED; field <= CHANGED; field += 8) setField64(inode, field, time)
+  return inode
 }
 
-export function typeOf(node: u32): u32 {
-  return get(node, TYPE)
+export function inodeType(inode: u32): u32 {
+  return getField(inode, TYPE)
 }
 
-export function sourceOf(node: u32): u32 {
-  return get(node, SOURCE)
+export function inodeSource(inode: u32): u32 {
+  return getField(inode, SOURCE)
 }
 
-export function sizeOf(node: u32): u64 {
-  return get64(node, SIZE)
+export function inodeSize(inode: u32): u64 {
+  return getField64(inode, INODE_SIZE)
 }
 
-export function numberOf(node: u32): u64 {
-  return get64(node, NUMBER)
+export function inodeNumber(inode: u32): u64 {
+  return getField64(inode, NUMBER)
 }
 
-export function retain(node: u32): void {
-  set(node, REFERENCES, get(node, REFERENCES) + 1)
+export function retainInode(inode: u32): void {
+  setField(inode, REFERENCES, getField(inode, REFERENCES) + 1)
 }
 
 /** Decrements an inode's reference count, and frees the inode when the count reaches zero. */
-export function release(node: u32): void {
-  set(node, REFERENCES, get(node, REFERENCES) - 1)
-  if (get(node, REFERENCES) != 0) return
-  if (typeOf(node) != DIRECTORY) freeContent(node)
-  freeBlock(node, NODE_BYTES)
+export function releaseInode(inode: u32): void {
+  setField(inode, REFERENCES, getField(inode, REFERENCES) - 1)
+  if (getField(inode, REFERENCES) != 0) return
+  if (inodeType(inode) != TYPE_DIRECTORY) freeContent(inode)
+  freeBlock(inode, INODE_BYTES)
 }
 
-export function addLinks(node: u32, count: i32): void {
-  set(node, LINKS, get(node, LINKS) + count)
+export function addLinks(inode: u32, count: i32): void {
+  setField(inode, LINKS, getField(inode, LINKS) + count)
 }
 
-export function markModified(node: u32): void {
-  set64(node, MODIFIED, now)
-  set64(node, CHANGED, now)
+export function markModified(inode: u32): void {
+  setField64(inode, MODIFIED, clockTime)
+  setField64(inode, CHANGED, clockTime)
 }
 
 const SET_ACCESSED: i32 = 1
@@ -96,23 +96,23 @@ const SET_ACCESSED_NOW: i32 = 2
 const SET_MODIFIED: i32 = 4
 const SET_MODIFIED_NOW: i32 = 8
 
-export function setTimes(node: u32, accessed: u64, modified: u64, flags: i32): i32 {
+export function setTimes(inode: u32, accessed: u64, modified: u64, flags: i32): i32 {
   // A time and "now" exclude each other.
   if ((flags & (flags >> 1) & (SET_ACCESSED | SET_MODIFIED)) != 0) return INVAL
-  if ((flags & SET_ACCESSED) != 0) set64(node, ACCESSED, accessed)
-  if ((flags & SET_ACCESSED_NOW) != 0) set64(node, ACCESSED, now)
-  if ((flags & SET_MODIFIED) != 0) set64(node, MODIFIED, modified)
-  if ((flags & SET_MODIFIED_NOW) != 0) set64(node, MODIFIED, now)
-  set64(node, CHANGED, now)
+  if ((flags & SET_ACCESSED) != 0) setField64(inode, ACCESSED, accessed)
+  if ((flags & SET_ACCESSED_NOW) != 0) setField64(inode, ACCESSED, clockTime)
+  if ((flags & SET_MODIFIED) != 0) setField64(inode, MODIFIED, modified)
+  if ((flags & SET_MODIFIED_NOW) != 0) setField64(inode, MODIFIED, clockTime)
+  setField64(inode, CHANGED, clockTime)
   return OK
 }
 
 /** Writes a WASI `filestat`. */
-export function writeStat(node: u32, result: u32): void {
+export function writeStat(inode: u32, result: u32): void {
   store<u64>(result, 0)
-  store<u64>(result + 8, numberOf(node))
-  store<u64>(result + 16, typeOf(node))
-  store<u64>(result + 24, get(node, LINKS))
-  store<u64>(result + 32, typeOf(node) == DIRECTORY ? 0 : sizeOf(node))
-  memory.copy(result + 40, base + node + ACCESSED, 24)
+  store<u64>(result + 8, inodeNumber(inode))
+  store<u64>(result + 16, inodeType(inode))
+  store<u64>(result + 24, getField(inode, LINKS))
+  store<u64>(result + 32, inodeType(inode) == TYPE_DIRECTORY ? 0 : inodeSize(inode))
+  memory.copy(result + 40, heapBase + inode + ACCESSED, 24)
 }

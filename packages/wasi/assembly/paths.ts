@@ -1,52 +1,23 @@
 /** The WASI calls on paths. */
-import { duplicate, freeDescriptor, hasRight, open, RIGHT_TRUNCATE, RIGHT_WRITE } from './descriptors'
 import {
-  addEntry,
-  displace,
-  FIXED,
-  FLAGS,
-  firstEntry,
-  isHiddenDirectory,
-  ownEntry,
-  PARENT,
-  parentOf,
-  removeEntry,
-  reveal,
-  root,
+  duplicateDescriptor, hasRight, lowestUnusedDescriptor, openDescriptor, RIGHT_TRUNCATE, RIGHT_WRITE,
+} from './descriptors'
+import {
+  addEntry, displaceEntry, ENTRY_FLAGS, ENTRY_PARENT, entryInParent, firstEntry, FLAG_FIXED, isHiddenDirectory,
+  parentDirectory, removeEntry, rootDirectory, unhideEntry,
 } from './directory'
 import {
-  EXIST,
-  INVAL,
-  ISDIR,
-  LOOP,
-  MFILE,
-  NAMETOOLONG,
-  NOENT,
-  NOSPC,
-  NOTCAPABLE,
-  NOTDIR,
-  NOTEMPTY,
-  OK,
-  PERM,
-  ROFS,
+  EXIST, INVAL, ISDIR, LOOP, MFILE, NAMETOOLONG, NOENT, NOSPC, NOTCAPABLE, NOTDIR, NOTEMPTY, OK, PERM, ROFS,
 } from './errno'
-import { readNode, resizeNode, writeNode } from './io'
-import { get } from './memory'
+import { readInode, resizeInode, writeInode } from './io'
+import { getField } from './memory'
 import {
-  createNode,
-  DIRECTORY,
-  FILE,
-  IN_MEMORY,
-  markModified,
-  release,
-  retain,
-  SYMLINK,
-  setTimes,
-  sourceOf,
-  typeOf,
-  writeStat,
+  createInode, IN_MEMORY, inodeSource, inodeType, markModified, releaseInode, retainInode, setTimes, TYPE_DIRECTORY,
+  TYPE_FILE, TYPE_SYMLINK, writeStat,
 } from './nodes'
-import { found, foundEntry, foundIn, needsDirectory, resolve, resolveExisting, SLASH } from './resolve'
+import {
+  needsDirectory, resolvedEntry, resolvedInode, resolvedParent, resolvePath, resolvePathOrFail, SLASH,
+} from './resolve'
 
 const FOLLOW_SYMLINK: i32 = 1
 /** A nonstandard lookup flag that makes `path_open` duplicate its descriptor. `askee cc` implements `dup` with it. */
@@ -64,23 +35,23 @@ function follows(lookup: i32): bool {
 
 /** Whether a new file may be created at the resolved path: nothing is there, or only a hidden directory. */
 function isVacant(): bool {
-  return found == 0 || (isHiddenDirectory(foundEntry) && !needsDirectory)
+  return resolvedInode == 0 || (isHiddenDirectory(resolvedEntry) && !needsDirectory)
 }
 
 /** Links an inode at the resolved path, replacing any entry. On failure, the inode is freed if it has no references. */
-function link(node: u32): i32 {
-  if (node == 0) return NOSPC
-  retain(node)
+function link(inode: u32): i32 {
+  if (inode == 0) return NOSPC
+  retainInode(inode)
   let error = OK
-  const isRemoved = foundIn != root && ownEntry(foundIn) == 0
-  if (isRemoved || (needsDirectory && typeOf(node) != DIRECTORY)) error = NOENT
-  else if (addEntry(foundIn, node, 0) == 0) error = NOSPC
+  const isRemoved = resolvedParent != rootDirectory && entryInParent(resolvedParent) == 0
+  if (isRemoved || (needsDirectory && inodeType(inode) != TYPE_DIRECTORY)) error = NOENT
+  else if (addEntry(resolvedParent, inode, 0) == 0) error = NOSPC
   else {
-    if (isHiddenDirectory(foundEntry)) displace(foundEntry)
-    else if (foundEntry != 0) removeEntry(foundEntry)
-    markModified(foundIn)
+    if (isHiddenDirectory(resolvedEntry)) displaceEntry(resolvedEntry)
+    else if (resolvedEntry != 0) removeEntry(resolvedEntry)
+    markModified(resolvedParent)
   }
-  release(node)
+  releaseInode(inode)
   return error
 }
 
@@ -95,39 +66,39 @@ export function path_open(
   flags: i32,
   result: u32,
 ): i32 {
-  if (lookup == DUPLICATE) return duplicate(from, result)
+  if (lookup == DUPLICATE) return duplicateDescriptor(from, result)
   const creates = (how & O_CREATE) != 0
   const isExclusive = creates && (how & O_EXCLUSIVE) != 0
   const truncates = (how & O_TRUNCATE) != 0
-  let error = resolve(from, path, length, follows(lookup) && !isExclusive)
+  let error = resolvePath(from, path, length, follows(lookup) && !isExclusive)
   if (error != OK) return error
   if (truncates && !hasRight(from, RIGHT_TRUNCATE)) return NOTCAPABLE
-  const fd = freeDescriptor()
+  const fd = lowestUnusedDescriptor()
   if (fd < 0) return MFILE
-  let node = found
+  let inode = resolvedInode
   if (creates && isVacant()) {
     if ((how & O_DIRECTORY) != 0) return INVAL
-    node = createNode(FILE, IN_MEMORY)
-    error = link(node)
+    inode = createInode(TYPE_FILE, IN_MEMORY)
+    error = link(inode)
     if (error != OK) return error
   } else {
-    if (node == 0) return NOENT
+    if (inode == 0) return NOENT
     if (isExclusive) return EXIST
-    const type = typeOf(node)
+    const type = inodeType(inode)
     const writes = truncates || (rights & RIGHT_WRITE) != 0
-    if (type == SYMLINK) return LOOP
-    if (type == DIRECTORY && writes) return ISDIR
-    if (type != DIRECTORY && (how & O_DIRECTORY) != 0) return NOTDIR
-    if (type == FILE && writes && sourceOf(node) != IN_MEMORY) return ROFS
-    if (type == FILE && truncates) resizeNode(node, 0)
+    if (type == TYPE_SYMLINK) return LOOP
+    if (type == TYPE_DIRECTORY && writes) return ISDIR
+    if (type != TYPE_DIRECTORY && (how & O_DIRECTORY) != 0) return NOTDIR
+    if (type == TYPE_FILE && writes && inodeSource(inode) != IN_MEMORY) return ROFS
+    if (type == TYPE_FILE && truncates) resizeInode(inode, 0)
   }
   store<i32>(result, fd)
-  return open(fd, node, flags, rights)
+  return openDescriptor(fd, inode, flags, rights)
 }
 
 export function path_filestat_get(from: i32, lookup: i32, path: u32, length: u32, result: u32): i32 {
-  const error = resolveExisting(from, path, length, follows(lookup))
-  if (error == OK) writeStat(found, result)
+  const error = resolvePathOrFail(from, path, length, follows(lookup))
+  if (error == OK) writeStat(resolvedInode, result)
   return error
 }
 
@@ -140,17 +111,17 @@ export function path_filestat_set_times(
   modified: u64,
   flags: i32,
 ): i32 {
-  const error = resolveExisting(from, path, length, follows(lookup))
-  return error == OK ? setTimes(found, accessed, modified, flags) : error
+  const error = resolvePathOrFail(from, path, length, follows(lookup))
+  return error == OK ? setTimes(resolvedInode, accessed, modified, flags) : error
 }
 
 /** Creates a directory. If a hidden one such as `tmp` has that name, it becomes visible and part of the output. */
 export function path_create_directory(from: i32, path: u32, length: u32): i32 {
-  const error = resolve(from, path, length, false)
+  const error = resolvePath(from, path, length, false)
   if (error != OK) return error
-  if (found == 0) return link(createNode(DIRECTORY, IN_MEMORY))
-  if (!isHiddenDirectory(foundEntry)) return EXIST
-  reveal(foundEntry)
+  if (resolvedInode == 0) return link(createInode(TYPE_DIRECTORY, IN_MEMORY))
+  if (!isHiddenDirectory(resolvedEntry)) return EXIST
+  unhideEntry(resolvedEntry)
   return OK
 }
 
@@ -163,37 +134,38 @@ export function path_unlink_file(from: i32, path: u32, length: u32): i32 {
 }
 
 function remove(from: i32, path: u32, length: u32, isDirectory: bool): i32 {
-  let error = resolveExisting(from, path, length, false)
+  let error = resolvePathOrFail(from, path, length, false)
   if (error == OK) error = checkRemovable(isDirectory)
   if (error != OK) return error
-  removeEntry(foundEntry)
-  markModified(foundIn)
+  removeEntry(resolvedEntry)
+  markModified(resolvedParent)
   return OK
 }
 
 /** Returns OK if the resolved file or directory can be removed, and otherwise the WASI error number. */
 function checkRemovable(isDirectory: bool): i32 {
-  if ((typeOf(found) == DIRECTORY) != isDirectory) return isDirectory ? NOTDIR : ISDIR
-  if (foundEntry == 0) return INVAL
-  if ((get(foundEntry, FLAGS) & FIXED) != 0) return ROFS
-  return isDirectory && firstEntry(found) != 0 ? NOTEMPTY : OK
+  if ((inodeType(resolvedInode) == TYPE_DIRECTORY) != isDirectory) return isDirectory ? NOTDIR : ISDIR
+  if (resolvedEntry == 0) return INVAL
+  if ((getField(resolvedEntry, ENTRY_FLAGS) & FLAG_FIXED) != 0) return ROFS
+  return isDirectory && firstEntry(resolvedInode) != 0 ? NOTEMPTY : OK
 }
 
 export function path_rename(from: i32, path: u32, length: u32, to: i32, newPath: u32, newLength: u32): i32 {
-  let error = resolveExisting(from, path, length, false)
+  let error = resolvePathOrFail(from, path, length, false)
   if (error != OK) return error
-  const entry = foundEntry
-  const node = found
-  error = resolve(to, newPath, newLength, false)
+  const entry = resolvedEntry
+  const inode = resolvedInode
+  error = resolvePath(to, newPath, newLength, false)
   if (error != OK) return error
   if (entry == 0) return INVAL
-  if (found == node) return OK
-  if ((get(entry, FLAGS) & FIXED) != 0) return ROFS
-  for (let above = foundIn; above != parentOf(above); above = parentOf(above)) if (above == node) return INVAL
-  if (!isVacant()) error = checkRemovable(typeOf(node) == DIRECTORY)
-  if (error == OK) error = link(node)
+  if (resolvedInode == inode) return OK
+  if ((getField(entry, ENTRY_FLAGS) & FLAG_FIXED) != 0) return ROFS
+  for (let above = resolvedParent; above != parentDirectory(above); above = parentDirectory(above))
+    if (above == inode) return INVAL
+  if (!isVacant()) error = checkRemovable(inodeType(inode) == TYPE_DIRECTORY)
+  if (error == OK) error = link(inode)
   if (error != OK) return error
-  markModified(get(entry, PARENT))
+  markModified(getField(entry, ENTRY_PARENT))
   removeEntry(entry)
   return OK
 }
@@ -207,13 +179,13 @@ export function path_link(
   newPath: u32,
   newLength: u32,
 ): i32 {
-  let error = resolveExisting(from, path, length, follows(lookup))
+  let error = resolvePathOrFail(from, path, length, follows(lookup))
   if (error != OK) return error
-  const node = found
-  if (typeOf(node) == DIRECTORY) return PERM
-  error = resolve(to, newPath, newLength, false)
+  const inode = resolvedInode
+  if (inodeType(inode) == TYPE_DIRECTORY) return PERM
+  error = resolvePath(to, newPath, newLength, false)
   if (error != OK) return error
-  return isVacant() ? link(node) : EXIST
+  return isVacant() ? link(inode) : EXIST
 }
 
 /** Creates a symbolic link. WASI allows only relative targets. */
@@ -221,22 +193,22 @@ export function path_symlink(target: u32, targetLength: u32, from: i32, path: u3
   if (targetLength == 0) return NOENT
   if (targetLength > MAX_PATH_BYTES) return NAMETOOLONG
   if (load<u8>(target) == SLASH) return PERM
-  let error = resolve(from, path, length, false)
+  let error = resolvePath(from, path, length, false)
   if (error != OK) return error
   if (!isVacant()) return EXIST
-  const node = createNode(SYMLINK, IN_MEMORY)
-  if (node == 0) return NOSPC
-  retain(node)
-  error = writeNode(node, 0, target, targetLength)
-  if (error == OK) error = link(node)
-  release(node)
+  const inode = createInode(TYPE_SYMLINK, IN_MEMORY)
+  if (inode == 0) return NOSPC
+  retainInode(inode)
+  error = writeInode(inode, 0, target, targetLength)
+  if (error == OK) error = link(inode)
+  releaseInode(inode)
   return error
 }
 
 export function path_readlink(from: i32, path: u32, length: u32, buffer: u32, bufferLength: u32, result: u32): i32 {
-  const error = resolveExisting(from, path, length, false)
+  const error = resolvePathOrFail(from, path, length, false)
   if (error != OK) return error
-  if (typeOf(found) != SYMLINK) return INVAL
-  store<u32>(result, readNode(found, 0, buffer, bufferLength))
+  if (inodeType(resolvedInode) != TYPE_SYMLINK) return INVAL
+  store<u32>(result, readInode(resolvedInode, 0, buffer, bufferLength))
   return OK
 }

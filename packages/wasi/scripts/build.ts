@@ -5,22 +5,29 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
-import { ADAPTERS, COMPILED, compileAdapters, DIGEST, PACKAGE, sourceDigest } from './compile.ts'
+import {
+  ADAPTER_FILES,
+  COMPILED_FOLDER,
+  compileAdapters,
+  DIGEST_FILE,
+  PACKAGE_FOLDER,
+  sourceDigest,
+} from './compile.ts'
 
-const BUILD = join(PACKAGE, 'build')
+const BUILD = join(PACKAGE_FOLDER, 'build')
 
 if (process.argv.includes('--keep')) await keepAdapter()
 else await makeWhenChanged(BUILD, makeAdapter)
 
 async function makeAdapter(): Promise<readonly string[]> {
   mkdirSync(BUILD, { recursive: true })
-  if (readFileSync(DIGEST, 'utf8').trim() === sourceDigest())
-    for (const name of ADAPTERS) cpSync(join(COMPILED, name), join(BUILD, name))
+  if (readFileSync(DIGEST_FILE, 'utf8').trim() === sourceDigest())
+    for (const name of ADAPTER_FILES) cpSync(join(COMPILED_FOLDER, name), join(BUILD, name))
   else await compileAdapters(BUILD)
-  return ['assembly', 'compiled', 'scripts'].flatMap((folder) => allBelow(join(PACKAGE, folder)))
+  return ['assembly', 'compiled', 'scripts'].flatMap((folder) => allBelow(join(PACKAGE_FOLDER, folder)))
 }
 
 async function keepAdapter(): Promise<void> {
-  await compileAdapters(COMPILED)
-  writeFileSync(DIGEST, `${sourceDigest()}\n`)
+  await compileAdapters(COMPILED_FOLDER)
+  writeFileSync(DIGEST_FILE, `${sourceDigest()}\n`)
 }

@@ -3,15 +3,15 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-export const PACKAGE: string = fileURLToPath(new URL('..', import.meta.url))
+export const PACKAGE_FOLDER: string = fileURLToPath(new URL('..', import.meta.url))
 /** Folder of the compiled adapters, checked in so that a build with unchanged sources needs no compiler. */
-export const COMPILED: string = join(PACKAGE, 'compiled')
+export const COMPILED_FOLDER: string = join(PACKAGE_FOLDER, 'compiled')
 /** File names of the two builds of the adapter: without and with support for shared files. */
-export const ADAPTERS: readonly string[] = ['adapter.wasm', 'adapter-shared.wasm']
+export const ADAPTER_FILES: readonly string[] = ['adapter.wasm', 'adapter-shared.wasm']
 /** File with the digest of the sources from which the adapter was compiled. */
-export const DIGEST: string = join(PACKAGE, 'compiled/sources.sha256')
+export const DIGEST_FILE: string = join(PACKAGE_FOLDER, 'compiled/sources.sha256')
 
-const SOURCES = join(PACKAGE, 'assembly')
+const SOURCES = join(PACKAGE_FOLDER, 'assembly')
 const OPTIONS = [
   ...['--optimizeLevel', '3'],
   ...['--shrinkLevel', '1'],
@@ -27,15 +27,15 @@ const OPTIONS = [
 export async function compileAdapters(folder: string): Promise<void> {
   // Imported lazily, because loading it takes a second.
   const { main: compile } = await import('assemblyscript/asc')
-  for (const [shared, name] of ADAPTERS.entries()) {
-    const files = ['assembly/adapter.ts', '--outFile', relative(PACKAGE, join(folder, name))]
+  for (const [shared, name] of ADAPTER_FILES.entries()) {
+    const files = ['assembly/adapter.ts', '--outFile', relative(PACKAGE_FOLDER, join(folder, name))]
     const { error, stderr } = await compile([
       ...files,
       ...OPTIONS,
       '--use',
       `SHARED=${shared}`,
       '--baseDir',
-      PACKAGE,
+      PACKAGE_FOLDER,
     ])
     if (error) throw new Error(`the adapter does not compile:\n${stderr.toString()}`, { cause: error })
   }
@@ -43,7 +43,7 @@ export async function compileAdapters(folder: string): Promise<void> {
 
 /** Returns a digest of everything that affects the compiled adapter. */
 export function sourceDigest(): string {
-  const { devDependencies } = JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8'))
+  const { devDependencies } = JSON.parse(readFileSync(join(PACKAGE_FOLDER, 'package.json'), 'utf8'))
   const hash = createHash('sha256').update(JSON.stringify([devDependencies.assemblyscript, OPTIONS]))
   for (const name of readdirSync(SOURCES).sort()) {
     // Normalize line endings, which Git may have converted.

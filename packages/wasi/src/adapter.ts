@@ -19,7 +19,7 @@ const STACK_DIVISOR = 4
  * `plain`: the task's input and output are the program's stdin and stdout. `described`: they use the formats of
  * `encodeProgramInput` and `readOutput`.
  */
-export type InputForm = 'plain' | 'described'
+export type InputFormat = 'plain' | 'described'
 
 const STACK_WARNING =
   'The stack of this program may have only 64 KiB. Larger local variables or deep recursion would overwrite its other data and give wrong ' +
@@ -33,12 +33,12 @@ const STACK_WARNING =
 export async function linkAdapter(
   program: Uint8Array,
   memoryBytes: number,
-  input: InputForm,
+  input: InputFormat,
   shared: boolean,
 ): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
-  const hasRoom = STACK_PAGES <= maxPages / STACK_DIVISOR
-  const moved = hasRoom ? withStackAbove(program, STACK_PAGES) : undefined
+  const stackFits = STACK_PAGES <= maxPages / STACK_DIVISOR
+  const moved = stackFits ? withStackAbove(program, STACK_PAGES) : undefined
   const memory =
     moved === undefined
       ? { size: 'memory_size', grow: 'memory_grow' }

@@ -1,5 +1,5 @@
 import { AskeeError, utf8 } from '@askee/core'
-import { isInnerPath } from './input.ts'
+import { isContainedPath } from './input.ts'
 
 /** One of a campaign's shared files. */
 export interface ImageFile {
@@ -118,7 +118,7 @@ function buildTree(files: readonly ImageFile[]): Entry {
     }
     const isAbsolute = path.startsWith('/')
     const inner = isAbsolute ? path.slice(1) : path
-    if (!isInnerPath(inner)) refuse('a path without ".", ".." or a backslash')
+    if (!isContainedPath(inner)) refuse('a path without ".", ".." or a backslash')
     if (!Number.isSafeInteger(size) || size < 0) refuse('a size in whole bytes')
     if (sameAs !== undefined && (sameAs >= position || files[sameAs]?.size !== size))
       refuse('`sameAs` to name an earlier file of the same size')

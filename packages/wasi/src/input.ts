@@ -76,7 +76,7 @@ export function encodeProgramInput({ args, env = {}, stdin, files = [], seed }: 
 }
 
 /** Whether a relative path stays inside its base directory on every operating system. */
-export function isInnerPath(path: string): boolean {
+export function isContainedPath(path: string): boolean {
   return path.split('/').every((part) => !['', '.', '..'].includes(part) && !/[\0\\]/.test(part))
 }
 
@@ -95,7 +95,7 @@ function entriesOf(files: readonly ProgramFile[]): Entry[] {
   }
   for (const { path, bytes } of files) {
     const parts = path.split('/')
-    if (!isInnerPath(path)) {
+    if (!isContainedPath(path)) {
       const text = `expected a path inside of the program's folder and without a backslash, received ${path}: rename the file`
       throw new AskeeError('wasi/input', text)
     }

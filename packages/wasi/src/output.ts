@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { AskeeError } from '@askee/core'
-import { isInnerPath, type ProgramFile } from './input.ts'
+import { isContainedPath, type ProgramFile } from './input.ts'
 
 /** The streams, files and exit code that a program produced. */
 export interface ProgramOutput {
@@ -63,13 +63,11 @@ function fileOf(record: Uint8Array): ProgramFile {
   const length = new DataView(record.buffer, record.byteOffset).getUint32(0, true)
   if (length > record.byteLength - 4) throw badOutput()
   const path = pathOf(Buffer.from(record.subarray(4, 4 + length)))
-  if (!isInnerPath(path)) throw badOutput()
+  if (!isContainedPath(path)) throw badOutput()
   return { path, bytes: record.subarray(4 + length) }
 }
 
-/**
- * Decodes a file name, which may be any bytes. Invalid UTF-8 and foreign path separators are percent-encoded (`%5C`).
- */
+/** Decodes a raw file name. Invalid UTF-8 and foreign path separators are percent-encoded (`%5C`). */
 function pathOf(name: Buffer): string {
   const [encoding, strange] = isUtf8(name)
     ? (['utf8', /[\0\\]/g] as const)

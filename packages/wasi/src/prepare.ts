@@ -8,14 +8,14 @@ import {
   withDeepStack,
   withMemoryMaximum,
 } from '@askee/wasm'
-import { type InputForm, linkAdapter, WASI_MODULE } from './adapter.ts'
+import { type InputFormat, linkAdapter, WASI_MODULE } from './adapter.ts'
 import { reasonsToRefuse } from './reasons.ts'
 
 export interface PrepareOptions {
   /** The task's memory limit. It becomes the maximum of a module that declares none. */
   readonly memoryBytes: number
   /** Input and output format of a WASI program. Default `plain`. */
-  readonly input?: InputForm
+  readonly input?: InputFormat
   /** Whether a WASI program mounts the campaign's shared files (`layoutImage`). Older nodes reject such tasks. */
   readonly shared?: boolean
   /** `deep` allows eight times the default call depth; WASI programs always get it. Older nodes reject such tasks. */

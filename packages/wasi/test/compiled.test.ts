@@ -1,12 +1,15 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { ADAPTERS, COMPILED, DIGEST, sourceDigest } from '../scripts/compile.ts'
+import { ADAPTER_FILES, COMPILED_FOLDER, DIGEST_FILE, sourceDigest } from '../scripts/compile.ts'
 
-it.each(ADAPTERS)('WSM-2 the checked-in %s matches the source digest and is the one in use', async (name) => {
-  const kept = await readFile(join(COMPILED, name))
-  const renew = 'changed sources: run npm run compile -w @askee/wasi'
-  expect((await readFile(DIGEST, 'utf8')).trim(), renew).toBe(sourceDigest())
-  const built = await readFile(new URL(`../build/${name}`, import.meta.url))
-  expect(built.equals(kept), 'run npm run build').toBe(true)
-})
+it.each(ADAPTER_FILES)(
+  'WSM-2 the checked-in %s matches the source digest and is the one in use',
+  async (name) => {
+    const kept = await readFile(join(COMPILED_FOLDER, name))
+    const renew = 'changed sources: run npm run compile -w @askee/wasi'
+    expect((await readFile(DIGEST_FILE, 'utf8')).trim(), renew).toBe(sourceDigest())
+    const built = await readFile(new URL(`../build/${name}`, import.meta.url))
+    expect(built.equals(kept), 'run npm run build').toBe(true)
+  },
+)

@@ -5,7 +5,7 @@
  * the answer is fixed.
  */
 import { Random, Reader, writeText } from './kit'
-import { PRIME, readMatrix, readRows } from './lib/matrix'
+import { PRIME, readMatrix, readRowCount } from './lib/matrix'
 import { sha256 } from './lib/sha256'
 
 const VECTORS = 4
@@ -16,7 +16,7 @@ export function run(): void {
   const seed = sha256(changetype<usize>(bytes), bytes.length)
   const input = new Reader()
   input.u32()
-  const rows = readRows(input)
+  const rows = readRowCount(input)
   const left = readMatrix(input, rows)
   const right = readMatrix(input, rows)
   writeText(input.remaining == 4 * rows * rows && isProduct(left, right, input, rows, seed) ? 'right' : 'wrong')

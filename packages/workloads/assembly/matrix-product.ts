@@ -3,7 +3,7 @@
  * Input: u32 rows (up to 256), then both matrices row by row as u32. Output: the product in the same form.
  */
 import { DONE, MORE, Reader, Writer } from './kit'
-import { PRIME, readMatrix, readRows } from './lib/matrix'
+import { PRIME, readMatrix, readRowCount } from './lib/matrix'
 
 /** Enough multiplications to keep one call of `step` busy for a few milliseconds. */
 const PRODUCTS_PER_STEP = 1_000_000
@@ -24,7 +24,7 @@ export function step(): i32 {
 
 function start(): void {
   const input = new Reader()
-  const count = readRows(input)
+  const count = readRowCount(input)
   left = readMatrix(input, count)
   right = readMatrix(input, count)
   output = new Writer(4 * count * count)

@@ -3,7 +3,7 @@
  * Input: u64 lo, u64 hi. Output: the count in decimal digits.
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
-import { LARGEST_END, SEGMENT, Sieve } from './lib/sieve'
+import { MAX_RANGE_END, SEGMENT_LENGTH, Sieve } from './lib/sieve'
 
 /** Enough sieve segments to keep one call of `step` busy for a few milliseconds. */
 const SEGMENTS_PER_STEP = 64
@@ -25,7 +25,7 @@ function start(): void {
   const input = new Reader()
   const lo = input.u64()
   hi = input.u64()
-  require(lo <= hi && hi <= LARGEST_END)
+  require(lo <= hi && hi <= MAX_RANGE_END)
   if (lo <= 2 && hi > 2) count = 1 // the only even prime
   sieve = new Sieve(max<u64>(lo, 3), hi)
 }
@@ -33,7 +33,7 @@ function start(): void {
 function countSegment(primes: Sieve): void {
   const base = primes.next()
   const flags = primes.composite
-  const end = <i32>min<u64>(SEGMENT, (hi - base + 1) >> 1)
+  const end = <i32>min<u64>(SEGMENT_LENGTH, (hi - base + 1) >> 1)
   let found = end
   let i = 0
   // Flags are 0 or 1, so the popcount of eight of them is the number of composites.

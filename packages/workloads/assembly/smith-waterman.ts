@@ -6,7 +6,7 @@
  * Output: one line a pair, the score with one decimal.
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
-import { encodeResidues, PADDING, scoreRow } from './lib/blosum62'
+import { encodeResidues, PADDING_RESIDUE, scoreRow } from './lib/blosum62'
 
 /** Enough cells of the alignment matrix to keep one call of `step` busy for a few milliseconds. */
 const CELLS_PER_STEP = 1_000_000
@@ -74,7 +74,7 @@ function nextPair(): void {
   row = 0
   best = 0
   const whole = b.length & -BLOCK
-  memory.fill(changetype<usize>(tail), PADDING, BLOCK)
+  memory.fill(changetype<usize>(tail), PADDING_RESIDUE, BLOCK)
   memory.copy(changetype<usize>(tail), changetype<usize>(b) + whole, b.length - whole)
   const columns = (b.length + BLOCK - 1) & -BLOCK
   if (above.length < columns) {

@@ -3,7 +3,7 @@
  * detection (BIT 20, 1980). It takes about n^(1/4) iterations. Input and output: decimal digits.
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
-import { gcdWithModulus, distance, high, multiply, setModulus } from './lib/residues'
+import { gcdWithModulus, absoluteDifference, resultHigh, montgomeryMultiply, setModulus } from './lib/residues'
 
 /** Enough iterations to keep one call of `step` busy for a few milliseconds. */
 const ITERATIONS_PER_STEP = 20_000
@@ -42,8 +42,8 @@ export function step(): i32 {
     iterate()
     if (now.iteration % gcdInterval != 0) continue
     const low = gcdWithModulus(productLow, productHigh)
-    if (low == numberLow && high == numberHigh) retry()
-    else if (low != 1 || high != 0) return found(low, high)
+    if (low == numberLow && resultHigh == numberHigh) retry()
+    else if (low != 1 || resultHigh != 0) return found(low, resultHigh)
     else copy(now, before)
   }
   return MORE
@@ -56,18 +56,16 @@ function iterate(): void {
     now.nextMark *= 2
   }
   now.iteration++
-  const square = multiply(now.low, now.high, now.low, now.high)
+  const square = montgomeryMultiply(now.low, now.high, now.low, now.high)
   // The sum is below 2^121 and need not be reduced.
   now.low = square + increment
-  now.high = high + u64(now.low < square)
-  const apart = distance(now.low, now.high, now.markLow, now.markHigh)
-  productLow = multiply(productLow, productHigh, apart, high)
-  productHigh = high
+  now.high = resultHigh + u64(now.low < square)
+  const apart = absoluteDifference(now.low, now.high, now.markLow, now.markHigh)
+  productLow = montgomeryMultiply(productLow, productHigh, apart, resultHigh)
+  productHigh = resultHigh
 }
 
-/**
- * Handles a gcd equal to the whole number: replays the last batch one iteration at a time, or starts a new sequence.
- */
+/** Handles a gcd equal to the whole number: replays the last batch step by step, or starts a new sequence. */
 function retry(): void {
   if (gcdInterval == 1) {
     increment++

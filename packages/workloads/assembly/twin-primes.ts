@@ -3,7 +3,7 @@
  * Input: u64 lo, u64 hi. Output: the count in decimal digits.
  */
 import { DONE, MORE, Reader, require, writeText } from './kit'
-import { LARGEST_END, SEGMENT, Sieve } from './lib/sieve'
+import { MAX_RANGE_END, SEGMENT_LENGTH, Sieve } from './lib/sieve'
 
 /** Enough sieve segments to keep one call of `step` busy for a few milliseconds. */
 const SEGMENTS_PER_STEP = 64
@@ -28,7 +28,7 @@ function start(): void {
   const input = new Reader()
   const lo = input.u64()
   const hi = input.u64()
-  require(lo <= hi && hi < LARGEST_END - 2)
+  require(lo <= hi && hi < MAX_RANGE_END - 2)
   end = lo < hi ? hi + 2 : 0
   sieve = new Sieve(max<u64>(lo, 3), hi + 2)
 }
@@ -36,7 +36,7 @@ function start(): void {
 function countSegment(primes: Sieve): void {
   const base = primes.next()
   const flags = changetype<usize>(primes.composite)
-  const length = <i32>min<u64>(SEGMENT, (end - base + 1) >> 1)
+  const length = <i32>min<u64>(SEGMENT_LENGTH, (end - base + 1) >> 1)
   let found = previousIsPrime & (1 ^ <i32>load<u8>(flags))
   let i = 1
   // A flag is 0 or 1. Eight at a time: both of a pair are prime where neither flag is set.

@@ -9,7 +9,7 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
 import { MODULES } from '../src/index.ts'
-import { COMPILED, DIGESTS, sharedSources, sourceDigest } from './compiled.ts'
+import { COMPILED_FOLDER, DIGESTS_FILE, sharedSources, sourceDigest } from './compiled.ts'
 
 const PACKAGE = fileURLToPath(new URL('..', import.meta.url))
 const SOURCES = join(PACKAGE, 'assembly')
@@ -20,7 +20,7 @@ const keep = process.argv.includes('--keep')
 const sources = (await readdir(SOURCES)).filter((file) => file.endsWith('.ts')).sort()
 const pages = new Map([...MODULES].map(([name, bytes]) => [name, bytes / PAGE_BYTES]))
 const shared = await sharedSources()
-const kept: Record<string, string> = keep ? {} : JSON.parse(await readFile(DIGESTS, 'utf8'))
+const kept: Record<string, string> = keep ? {} : JSON.parse(await readFile(DIGESTS_FILE, 'utf8'))
 const failures: string[] = []
 if (keep) await makeAll()
 else await makeWhenChanged(BUILD, makeAll)
@@ -38,7 +38,7 @@ async function makeAll(): Promise<readonly string[]> {
     }
   }
   if (failures.length > 0) await writeFile(join(BUILD, 'failed.txt'), failures.join('\n'))
-  if (keep) await writeFile(DIGESTS, `${JSON.stringify(kept, null, 2)}\n`)
+  if (keep) await writeFile(DIGESTS_FILE, `${JSON.stringify(kept, null, 2)}\n`)
   const folders = ['assembly', 'compiled', 'scripts', 'src'].map((folder) => join(PACKAGE, folder))
   return [join(PACKAGE, 'package.json'), ...folders.flatMap(allBelow)]
 }
@@ -46,7 +46,7 @@ async function makeAll(): Promise<readonly string[]> {
 async function make(name: string, source: string, output: string): Promise<void> {
   const maximum = pages.get(name)
   const digest = maximum === undefined ? null : await sourceDigest(source, maximum, shared)
-  const copy = join(COMPILED, `${name}.wasm`)
+  const copy = join(COMPILED_FOLDER, `${name}.wasm`)
   if (digest !== null && kept[name] === digest) return copyFile(copy, output)
   // The compiler takes a second to load.
   const { compileTask } = await import('./compile.ts')

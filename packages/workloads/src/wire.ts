@@ -43,7 +43,7 @@ export class InputWriter {
 }
 
 /** Creates the error for an accepted output that a correct task cannot produce. */
-export function badOutput(expected: string, output: Uint8Array): AskeeError<'workloads/bad-output'> {
+export function badOutputError(expected: string, output: Uint8Array): AskeeError<'workloads/bad-output'> {
   return new AskeeError(
     'workloads/bad-output',
     `expected ${expected}, received ${output.byteLength} bytes of something else`,
@@ -59,7 +59,7 @@ export function matchTextOutputs(
 ): readonly RegExpExecArray[] {
   return outputs.map((output) => {
     const match = pattern.exec(decode(output, expected))
-    if (match === null) throw badOutput(expected, output)
+    if (match === null) throw badOutputError(expected, output)
     return match
   })
 }
@@ -75,7 +75,7 @@ export function sumOfCounts(outputs: readonly Uint8Array[]): string {
 /** Decodes a binary output that must hold exactly `count` doubles after `offset` bytes. */
 export function readDoubles(output: Uint8Array, offset: number, count: number): Float64Array {
   if (output.byteLength !== offset + 8 * count) {
-    throw badOutput(`${offset} bytes and ${count} doubles`, output)
+    throw badOutputError(`${offset} bytes and ${count} doubles`, output)
   }
   const view = new DataView(output.buffer, output.byteOffset, output.byteLength)
   return Float64Array.from({ length: count }, (_, i) => view.getFloat64(offset + 8 * i, true))

@@ -13,9 +13,7 @@ export type WorkloadSize = 'small' | 'default' | 'full'
 
 /** Per-task resource limits for a campaign, sufficient at every workload size. */
 export interface ResourceHint {
-  /**
-   * The fuel limit: more than twice what any of the workload's tasks uses under version 1 of the instrumentation pass.
-   */
+  /** The fuel limit: more than twice what any of its tasks uses under version 1 of the instrumentation pass. */
   readonly fuel: Fuel
   /** The maximum memory that the module declares. */
   readonly memoryBytes: number

@@ -3,14 +3,14 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { loadModule } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
-import { runBytes, runModule } from './host.ts'
+import { runModule, runModuleBytes } from './host.ts'
 
 const PRIME = 2n ** 31n - 1n
 
 /** Runs a checker on an answer and returns its verdict. */
 async function verdict(checker: string, input: Uint8Array, answer: Uint8Array): Promise<string> {
   const asked = new InputWriter().u32(input.byteLength).bytes(input).bytes(answer).finish()
-  return fromUtf8(runBytes(await loadModule(checker), asked).output)
+  return fromUtf8(runModuleBytes(await loadModule(checker), asked).output)
 }
 
 function matrixInput(rows: number, values: readonly number[]): Uint8Array {

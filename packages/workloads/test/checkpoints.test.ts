@@ -5,7 +5,7 @@ import { syntheticText } from '../src/data/synthetic-text.ts'
 import { loadModule, WORKLOADS, type WorkloadSize } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
 import { exportGlobals } from './export-globals.ts'
-import { runBytes } from './host.ts'
+import { runModuleBytes } from './host.ts'
 
 /** Inputs that take several steps, for workloads whose own tasks finish in one. */
 const LARGER: Readonly<Record<string, Uint8Array>> = {
@@ -20,9 +20,9 @@ describe.each([...WORKLOADS.values()])('$name', ({ name, moduleName, plan }) => 
     const bytes = exportGlobals(await loadModule(moduleName))
     const first = plan(SIZE[name] ?? 'default').next().value as readonly Uint8Array[]
     const input = LARGER[name] ?? first.at(-1)!
-    const whole = runBytes(bytes, input)
+    const whole = runModuleBytes(bytes, input)
     expect(whole.steps).toBeGreaterThan(1)
-    const moved = runBytes(bytes, input, { moveAfterEachStep: true })
+    const moved = runModuleBytes(bytes, input, { moveAfterEachStep: true })
     expect(moved.steps).toBe(whole.steps)
     expect(Buffer.from(moved.output)).toEqual(Buffer.from(whole.output))
   })

@@ -4,9 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { compileTask } from '../scripts/compile.ts'
 
 const ASSEMBLY = fileURLToPath(new URL('../assembly', import.meta.url))
-/**
- * A scratch folder inside the package: imports must be relative, and Windows may keep its temp folder on another drive.
- */
+/** A scratch folder inside the package: imports must be relative, and Windows' temp may be on another drive. */
 const SCRATCH = fileURLToPath(new URL('../dist', import.meta.url))
 /** Matches a task's relative imports of the kit and libraries. */
 const IMPORT = /'\.\/(kit|lib\/\w+)'/g

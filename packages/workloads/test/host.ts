@@ -10,14 +10,14 @@ export interface HostRun {
 
 /** Runs a workload's module from its first step to its last. */
 export async function runModule(moduleName: string, input: Uint8Array): Promise<HostRun> {
-  return runBytes(await loadModule(moduleName), input)
+  return runModuleBytes(await loadModule(moduleName), input)
 }
 
 /**
  * Runs a module on a minimal host: plain V8, with no instrumentation and no limits. With `moveAfterEachStep`, memory
  * and exported globals are copied to a fresh instance after every step.
  */
-export function runBytes(
+export function runModuleBytes(
   bytes: Uint8Array,
   input: Uint8Array,
   options?: { readonly moveAfterEachStep: true },
@@ -43,7 +43,7 @@ export function runBytes(
     },
   }
   const instantiate = () =>
-    new WebAssembly.Instance(compile(bytes), { askee }).exports as unknown as TaskExports
+    new WebAssembly.Instance(compileCached(bytes), { askee }).exports as unknown as TaskExports
   task = instantiate()
   let steps = 1
   if (task.run !== undefined) {
@@ -71,7 +71,7 @@ function globalsOf(task: TaskExports): Map<string, { value: number | bigint }> {
 const modules = new Map<string, WasmModule>()
 
 /** Compiles a WebAssembly module, and caches the result. */
-export function compile(bytes: Uint8Array): WasmModule {
+export function compileCached(bytes: Uint8Array): WasmModule {
   const key = Buffer.from(bytes).toString('latin1')
   const module = modules.get(key) ?? new WebAssembly.Module(bytes)
   modules.set(key, module)

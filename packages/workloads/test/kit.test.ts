@@ -4,14 +4,14 @@ import { fromUtf8, utf8 } from '@askee/core'
 import { expect, it } from 'vitest'
 import { InputWriter } from '../src/wire.ts'
 import { compileSource } from './compile-source.ts'
-import { runBytes } from './host.ts'
+import { runModuleBytes } from './host.ts'
 
 it('CMP-1 the example task in the README computes the right sum', async () => {
   const readme = await readFile(new URL('../README.md', import.meta.url), 'utf8')
   const source = /```ts\n(\/\/ assembly[^`]*)```/.exec(readme)![1]!
   const input = new InputWriter().u32(3).u32(4).u32(0xffff_ffff).finish()
   const sum = 3n * 3n + 4n * 4n + 0xffff_ffffn * 0xffff_ffffn
-  expect(fromUtf8(runBytes(await compileSource(source), input).output)).toBe(sum.toString())
+  expect(fromUtf8(runModuleBytes(await compileSource(source), input).output)).toBe(sum.toString())
 })
 
 it('WSM-1 the kit reads and writes every type with bounds checks', async () => {
@@ -55,11 +55,11 @@ it('WSM-1 the kit reads and writes every type with bounds checks', async () => {
     .bytes(Uint8Array.of(7, 8, 9))
     .bytes(utf8('…end'))
     .finish()
-  const run = runBytes(task, input(32))
+  const run = runModuleBytes(task, input(32))
   expect(Buffer.from(run.output)).toEqual(Buffer.from(expected))
   expect(run).toMatchObject({ steps: 3, log: ['grüße 3'] })
   for (const wrong of [input(31), input(32).slice(0, -1), Uint8Array.of(...input(32), 0)]) {
-    expect(() => runBytes(task, wrong)).toThrow('unreachable')
+    expect(() => runModuleBytes(task, wrong)).toThrow('unreachable')
   }
 })
 
@@ -72,7 +72,7 @@ it('WSM-1 the kit reads lines ending in LF, CRLF or the end of the input', async
       while (input.remaining > 0) writeText('|' + input.line())
       return DONE
     }`)
-  const text = (input: string) => fromUtf8(runBytes(task, utf8(input)).output)
+  const text = (input: string) => fromUtf8(runModuleBytes(task, utf8(input)).output)
   expect(text('grüße\r\n\nabcd\nrest\nof it')).toBe('grüße||abc|d|rest\nof it')
   expect(text('one\ntwo\r\n123')).toBe('one|two|123||')
 })
@@ -90,7 +90,7 @@ it('WSM-6 the kit draws the same random numbers from the same seed', async () =>
       output.flush()
       return DONE
     }`)
-  const { output } = runBytes(task, new InputWriter().u64(1_234_567).finish())
+  const { output } = runModuleBytes(task, new InputWriter().u64(1_234_567).finish())
   const view = new DataView(output.buffer, output.byteOffset)
   // Outputs of the reference implementation for this seed.
   expect(view.getBigUint64(0, true)).toBe(6_457_827_717_110_365_317n)
@@ -118,6 +118,6 @@ it('CMP-7 the kit’s SHA-256 matches Node’s at all padding boundaries', async
   for (const length of [0, 1, 55, 56, 63, 64, 65, 119, 120, 1000]) {
     const bytes = Uint8Array.from({ length }, (_, i) => i * 7)
     const expected = createHash('sha256').update(bytes).digest('hex')
-    expect(Buffer.from(runBytes(module, bytes).output).toString('hex')).toBe(expected)
+    expect(Buffer.from(runModuleBytes(module, bytes).output).toString('hex')).toBe(expected)
   }
 })

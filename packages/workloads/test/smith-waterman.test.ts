@@ -2,16 +2,19 @@ import { fromUtf8, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PROTEINS } from '../src/data/proteins.ts'
-import { proteinPairsOf, summary } from '../src/data-processing/smith-waterman.ts'
+import { proteinPairsPerTask, summarizeScores } from '../src/data-processing/smith-waterman.ts'
 import { WORKLOADS } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
 import { runModule } from './host.ts'
-import { localScore, RESIDUES, waterMissing, waterScore } from './reference/smith-waterman.ts'
-import { WATER_SCORES } from './reference/water-scores.ts'
+import {
+  localAlignmentScore,
+  RESIDUES,
+  runEmbossWater,
+  whyEmbossIsMissing,
+} from './reference/smith-waterman.ts'
+import { EMBOSS_WATER_SCORES } from './reference/water-scores.ts'
 
-/**
- * Runs the task on protein pairs and returns their scores. The gap costs `open` and `extend` are in half score units.
- */
+/** Runs the task on protein pairs and returns their scores. The gap costs are in half score units. */
 async function scores(
   pairs: readonly (readonly [string, string])[],
   open = 20,
@@ -28,14 +31,14 @@ const residues = fc.string({ unit: fc.constantFrom(...RESIDUES), minLength: 1, m
 
 describe('smith-waterman', () => {
   it('SIM-1 reproduces the recorded scores of EMBOSS water', async () => {
-    const pairs = proteinPairsOf('default').flat()
-    expect(pairs).toEqual(WATER_SCORES.map(([a, b]) => [a, b]))
-    const recorded = WATER_SCORES.map(([, , score]) => score)
+    const pairs = proteinPairsPerTask('default').flat()
+    expect(pairs).toEqual(EMBOSS_WATER_SCORES.map(([a, b]) => [a, b]))
+    const recorded = EMBOSS_WATER_SCORES.map(([, , score]) => score)
     expect(await scores(pairs.map(([a, b]) => [PROTEINS[a], PROTEINS[b]]))).toEqual(recorded)
-    expect(WORKLOADS.get('smith-waterman')?.expected('default')).toBe(summary(recorded))
+    expect(WORKLOADS.get('smith-waterman')?.expected('default')).toBe(summarizeScores(recorded))
   })
 
-  const missing = waterMissing()
+  const missing = whyEmbossIsMissing()
   if (missing !== undefined) console.warn(`skipped: ${missing}`)
 
   it.skipIf(missing !== undefined)('SIM-1 matches the scores of the installed EMBOSS water', async () => {
@@ -50,7 +53,7 @@ describe('smith-waterman', () => {
       [RASH_HUMAN.slice(0, 50) + HBA_HUMAN.slice(20, 45) + RASH_HUMAN.slice(50), RASH_HUMAN],
     ] as [string, string][]
     const pairs = [...gapped, ...random]
-    const fromWater = pairs.map(([a, b]) => waterScore(a, b))
+    const fromWater = pairs.map(([a, b]) => runEmbossWater(a, b))
     expect(await scores(pairs)).toEqual(fromWater)
   })
 
@@ -59,7 +62,7 @@ describe('smith-waterman', () => {
     await fc.assert(
       fc.asyncProperty(pairs, fc.nat(24), fc.nat(24), async (several, one, other) => {
         const [extend, open] = [Math.min(one, other), Math.max(one, other)]
-        const expected = several.map(([a, b]) => localScore(a, b, open / 2, extend / 2).toFixed(1))
+        const expected = several.map(([a, b]) => localAlignmentScore(a, b, open / 2, extend / 2).toFixed(1))
         expect(await scores(several, open, extend)).toEqual(expected)
       }),
       { numRuns: 60 },

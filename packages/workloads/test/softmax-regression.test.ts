@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest'
 import { irisSamples, type Sample } from '../src/data/iris.ts'
 import { runPlan, WORKLOADS } from '../src/index.ts'
 import { solvePositiveDefinite } from '../src/training/cholesky.ts'
-import { train, trainingOf } from '../src/training/softmax-regression.ts'
+import { train, trainingParameters } from '../src/training/softmax-regression.ts'
 import { InputWriter, readDoubles } from '../src/wire.ts'
 import { runModule } from './host.ts'
 import { expOfNegative } from './reference/exp.ts'
-import { lossSums } from './reference/softmax.ts'
+import { sumLossDerivatives } from './reference/softmax.ts'
 
 const FEATURES = 4
 const CLASSES = 3
@@ -30,7 +30,7 @@ function parseInput(input: Uint8Array): { samples: Sample[]; weights: number[] }
 /** Computes a task's output with the TypeScript reference implementation. */
 function referenceTask(input: Uint8Array): Uint8Array {
   const { samples, weights } = parseInput(input)
-  const { correct, gradient, hessian } = lossSums(samples, weights, CLASSES, expOfNegative)
+  const { correct, gradient, hessian } = sumLossDerivatives(samples, weights, CLASSES, expOfNegative)
   return new InputWriter().u32(correct).f64s(gradient).f64s(hessian).finish()
 }
 
@@ -38,7 +38,7 @@ describe('softmax-regression', () => {
   it.each(['small', 'default', 'full'] as const)(
     'SIM-1 the expected answer matches single-process training bit for bit at size %s',
     async (size) => {
-      const answer = await runPlan(train(irisSamples(), trainingOf(size)), async (inputs) =>
+      const answer = await runPlan(train(irisSamples(), trainingParameters(size)), async (inputs) =>
         inputs.map(referenceTask),
       )
       expect(WORKLOADS.get('softmax-regression')?.expected(size)).toBe(answer)
@@ -65,13 +65,13 @@ describe('softmax-regression', () => {
 
   it('SIM-1 converges to weights at which an independently computed gradient vanishes', async () => {
     for (const size of ['small', 'default', 'full'] as const) {
-      const { ridge, gradientNorm } = trainingOf(size)
+      const { ridge, gradientNorm } = trainingParameters(size)
       let weights: number[] = []
-      await runPlan(train(irisSamples(), trainingOf(size)), async (inputs) => {
+      await runPlan(train(irisSamples(), trainingParameters(size)), async (inputs) => {
         weights = parseInput(inputs[0]!).weights
         return inputs.map(referenceTask)
       })
-      const { gradient, correct } = lossSums(irisSamples(), weights, CLASSES, Math.exp)
+      const { gradient, correct } = sumLossDerivatives(irisSamples(), weights, CLASSES, Math.exp)
       const whole = gradient.map((value, i) => value / 150 + ridge * weights[i]!)
       expect(Math.hypot(...whole)).toBeLessThan(2 * gradientNorm)
       expect(correct / 150).toBeGreaterThanOrEqual(0.96)
@@ -81,14 +81,14 @@ describe('softmax-regression', () => {
   it('SIM-1 the reference gradient and Hessian match finite differences', () => {
     const samples = irisSamples().slice(0, 30)
     const at = Array.from({ length: WEIGHTS }, (_, i) => Math.sin(i))
-    const { gradient, hessian } = lossSums(samples, at, CLASSES, Math.exp)
+    const { gradient, hessian } = sumLossDerivatives(samples, at, CLASSES, Math.exp)
     const nudged = (i: number, by: number) => at.map((value, k) => (k === i ? value + by : value))
     const h = 1e-5
     for (let i = 0; i < WEIGHTS; i++) {
       const slope = (loss(samples, nudged(i, h)) - loss(samples, nudged(i, -h))) / (2 * h)
       expect(gradient[i]).toBeCloseTo(slope, 5)
-      const up = lossSums(samples, nudged(i, h), CLASSES, Math.exp).gradient
-      const down = lossSums(samples, nudged(i, -h), CLASSES, Math.exp).gradient
+      const up = sumLossDerivatives(samples, nudged(i, h), CLASSES, Math.exp).gradient
+      const down = sumLossDerivatives(samples, nudged(i, -h), CLASSES, Math.exp).gradient
       for (let j = 0; j <= i; j++) {
         expect(hessian[(i * (i + 1)) / 2 + j]).toBeCloseTo((up[j]! - down[j]!) / (2 * h), 4)
       }
@@ -96,7 +96,7 @@ describe('softmax-regression', () => {
   })
 
   it('CMP-1 fails with an error code when wrong results keep the training from converging', () => {
-    const plan = train(irisSamples(), trainingOf('small'))
+    const plan = train(irisSamples(), trainingParameters('small'))
     let turn = plan.next()
     const wrong = (input: Uint8Array) => {
       const output = referenceTask(input)
@@ -158,7 +158,7 @@ it('SIM-1 the shard gradients sum to the gradient of the whole data set', () => 
   const outputs = first.map((input) =>
     readDoubles(referenceTask(input), 4, WEIGHTS + (WEIGHTS * (WEIGHTS + 1)) / 2),
   )
-  const total = lossSums(irisSamples(), new Array(WEIGHTS).fill(0), CLASSES, Math.exp).gradient
+  const total = sumLossDerivatives(irisSamples(), new Array(WEIGHTS).fill(0), CLASSES, Math.exp).gradient
   for (let i = 0; i < WEIGHTS; i++) {
     expect(outputs.reduce((sum, output) => sum + output[i]!, 0)).toBeCloseTo(total[i]!, 9)
   }

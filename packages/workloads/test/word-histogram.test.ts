@@ -2,7 +2,7 @@ import { fromUtf8, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { syntheticText } from '../src/data/synthetic-text.ts'
-import { summary, textOf } from '../src/data-processing/word-histogram.ts'
+import { generateCampaignText, summarizeHistogram } from '../src/data-processing/word-histogram.ts'
 import { WORKLOADS } from '../src/index.ts'
 import { runModule } from './host.ts'
 
@@ -17,7 +17,9 @@ describe('word-histogram', () => {
   it.each(['small', 'default', 'full'] as const)(
     'SIM-1 the expected answer matches a single-process count at size %s',
     (size) => {
-      expect(WORKLOADS.get('word-histogram')?.expected(size)).toBe(summary(histogram(textOf(size))))
+      expect(WORKLOADS.get('word-histogram')?.expected(size)).toBe(
+        summarizeHistogram(histogram(generateCampaignText(size))),
+      )
     },
   )
 

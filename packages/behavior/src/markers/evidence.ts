@@ -16,7 +16,7 @@ const MARKER_ERROR_RATE = 0.001
 const MAX_EVIDENCE = 3
 
 /** Compares a message's style with the style expected of the partner. */
-export function verify(expected: MessageStyle, seen: MessageStyle, mode: Mode): Verification {
+export function verifyStyle(expected: MessageStyle, seen: MessageStyle, mode: Mode): Verification {
   const inPlace =
     expected.order.filter((section, i) => seen.order[i] === section).length / expected.order.length
   const isOrder = inPlace === 1
@@ -55,6 +55,6 @@ export function updateCusum(suspicion: number, evidence: number): number {
   return Math.max(0, suspicion + evidence)
 }
 
-export function threshold(mode: Mode): number {
+export function alarmThreshold(mode: Mode): number {
   return Math.log(BETWEEN_ALARMS[mode])
 }

@@ -15,13 +15,13 @@ import { z } from 'zod'
 import { createMonitor } from '../monitor/monitor.ts'
 import type { AnomalyEpisode, Tier } from '../monitor/records.ts'
 import { UNUSUAL_SCORE_THRESHOLD } from './evidence.ts'
-import { impostorError, MarkedForm, type SharedEvidence } from './marked-form.ts'
+import { impostorError, MarkerCodec, type SharedEvidence } from './marker-codec.ts'
 import {
   type AlarmCause,
   isSilentSinceAlarm,
   newPartner,
   type Partner,
-  type Phase,
+  type PartnershipPhase,
   partnerSchema,
   phaseOf,
   resetSecret,
@@ -57,7 +57,7 @@ export type MarkersPolicy = 'watch' | 'enforce'
 
 export interface PartnerStatus {
   readonly peer: NodeId
-  readonly phase: Phase
+  readonly phase: PartnershipPhase
   readonly since: Timestamp | null
   readonly alarm: { readonly at: Timestamp; readonly cause: AlarmCause } | null
   /** The current episode of unusual message types or rates, if any. It raises no alarm, because workloads vary. */
@@ -185,7 +185,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
       const evidence = shared.get(peer) ?? emptyEvidence()
       partners.set(peer, partner)
       shared.set(peer, evidence)
-      return new MarkedForm(
+      return new MarkerCodec(
         {
           partner,
           makesSecret: self < peer,

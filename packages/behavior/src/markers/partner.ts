@@ -37,13 +37,13 @@ export type Partner = z.output<typeof partnerSchema>
  * - `baseline`: the first day with a secret, without alarms
  * - `active`: impostors raise alarms
  */
-export type Phase = 'genesis' | 'baseline' | 'active'
+export type PartnershipPhase = 'genesis' | 'baseline' | 'active'
 
 export function newPartner(peer: string): Partner {
   return { peer, secret: null, since: null, right: 0, alarm: null, tokens: [] }
 }
 
-export function phaseOf({ since }: Pick<Partner, 'since'>, now: Timestamp): Phase {
+export function phaseOf({ since }: Pick<Partner, 'since'>, now: Timestamp): PartnershipPhase {
   if (since === null) return 'genesis'
   return now - since < BASELINE_PERIOD ? 'baseline' : 'active'
 }

@@ -4,9 +4,9 @@ import type { EncodingContext } from '@askee/keys'
 import { STYLE_BYTES } from './style.ts'
 
 /** Messages per key. Each key derives the next and is then discarded, which gives forward secrecy. */
-const EPOCH = 256
+const MESSAGES_PER_KEY = 256
 const KEY_BYTES = 32
-const ZEROS = new Uint8Array(KEY_BYTES + EPOCH * STYLE_BYTES)
+const ZEROS = new Uint8Array(KEY_BYTES + MESSAGES_PER_KEY * STYLE_BYTES)
 const NO_NONCE = new Uint8Array(16)
 
 /**
@@ -18,9 +18,7 @@ export function firstKey(session: Uint8Array, pair: Uint8Array, role: EncodingCo
   return new Uint8Array(hkdfSync('sha256', concat(session, pair), '', label, KEY_BYTES))
 }
 
-/**
- * Yields the secret style bytes for each message in one direction, from a stream cipher with ratcheting keys.
- */
+/** Yields the secret style bytes for each message in one direction, from a stream cipher with ratcheting keys. */
 export class Ratchet {
   readonly #window: number
   readonly #epochs = new Map<number, Uint8Array>()
@@ -35,9 +33,9 @@ export class Ratchet {
 
   /** Returns a message's style bytes, or undefined if `seq` is behind the window. Skipping ahead takes linear time. */
   at(seq: number): Uint8Array | undefined {
-    const epoch = Math.floor(seq / EPOCH)
+    const epoch = Math.floor(seq / MESSAGES_PER_KEY)
     while (this.#next <= epoch) this.#advance()
-    const at = (seq % EPOCH) * STYLE_BYTES
+    const at = (seq % MESSAGES_PER_KEY) * STYLE_BYTES
     return this.#epochs.get(epoch)?.subarray(at, at + STYLE_BYTES)
   }
 
@@ -46,7 +44,7 @@ export class Ratchet {
     const stream = createCipheriv('aes-256-ctr', this.#key, NO_NONCE).update(ZEROS)
     this.#key = Uint8Array.from(stream.subarray(0, KEY_BYTES))
     this.#epochs.set(this.#next, Uint8Array.from(stream.subarray(KEY_BYTES)))
-    this.#epochs.delete(this.#next - Math.ceil(this.#window / EPOCH) - 1)
+    this.#epochs.delete(this.#next - Math.ceil(this.#window / MESSAGES_PER_KEY) - 1)
     this.#next++
   }
 }

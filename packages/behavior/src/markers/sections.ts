@@ -1,6 +1,6 @@
 import { AskeeError, concat, fromUtf8, type Timestamp, utf8 } from '@askee/core'
 import type { FrameContent, FrameMetadata } from '@askee/keys'
-import { type MessageStyle, MODES, type Mode, PADDINGS, SECTION_COUNT } from './style.ts'
+import { MARKER_MODES, type MessageStyle, type Mode, PADDINGS, SECTION_COUNT } from './style.ts'
 import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
 /**
@@ -36,7 +36,7 @@ export function writeSections(
     checkpoint?.leaves ?? EMPTY,
     body,
     timeBytes(ts, style, mode, traits),
-    Uint8Array.of(MODES.indexOf(mode)),
+    Uint8Array.of(MARKER_MODES.indexOf(mode)),
     told,
     new Uint8Array(PADDINGS[style.padding] ?? 0),
   ]
@@ -74,7 +74,7 @@ export function readSections(
     at = end
   }
   const [typ, document, leaves, body, time, modeByte, told, filling] = sections
-  const mode = MODES[modeByte?.[0] ?? MODES.length]
+  const mode = MARKER_MODES[modeByte?.[0] ?? MARKER_MODES.length]
   const padding = PADDINGS.indexOf(filling?.byteLength as (typeof PADDINGS)[number])
   const isComplete = order.length === SECTION_COUNT && time?.byteLength === TIME_BYTES
   if (!isComplete || (typ?.byteLength ?? 0) > MAX_TYPE_BYTES || mode === undefined || padding < 0) {

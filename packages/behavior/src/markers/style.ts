@@ -1,8 +1,6 @@
-/**
- * Marker modes. A node uses `attacked` after detecting an impostor. In `stealth`, padding and timestamps do not vary.
- */
-export const MODES = ['normal', 'attacked', 'stealth'] as const
-export type Mode = (typeof MODES)[number]
+/** Marker modes. A node uses `attacked` after detecting an impostor. In `stealth`, padding and times are fixed. */
+export const MARKER_MODES = ['normal', 'attacked', 'stealth'] as const
+export type Mode = (typeof MARKER_MODES)[number]
 
 /** Sections per message. Their order is the strongest marker, with 40,320 possibilities. */
 export const SECTION_COUNT = 8
@@ -25,9 +23,7 @@ export interface MessageStyle {
 /** Secret bytes needed for one message's style. */
 export const STYLE_BYTES = 8
 
-/**
- * Derives a message style from secret bytes. In stealth mode only the section order varies, which observers cannot see.
- */
+/** Derives a message style from secret bytes. Stealth mode varies only the order, which observers cannot see. */
 export function styleOf(secret: Uint8Array, mode: Mode): MessageStyle {
   const view = new DataView(secret.buffer, secret.byteOffset, STYLE_BYTES)
   const order = permutation(view.getUint32(0) % ORDER_COUNT)

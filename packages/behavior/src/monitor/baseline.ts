@@ -1,8 +1,8 @@
-import type { Baseline, Surprise, TypeCount } from './records.ts'
-import { EMPTY_STATS, surprise, surpriseOf, updateStats } from './running-stats.ts'
-import { addCount, mixtureOf, type WindowSum } from './window.ts'
+import type { AnomalyScores, Baseline, TypeCount } from './records.ts'
+import { EMPTY_STATS, scoreDeviation, scoreProbability, updateStats } from './running-stats.ts'
+import { addCount, estimateEntropy, type WindowSum } from './window.ts'
 
-export const NO_BASELINE: Baseline = {
+export const EMPTY_BASELINE: Baseline = {
   rate: EMPTY_STATS,
   mixture: EMPTY_STATS,
   failures: EMPTY_STATS,
@@ -26,14 +26,16 @@ const DECAY = 1 / 2016
 /** Caps the events learned from one window at this multiple of the expected count, so that a flood cannot dominate. */
 const MAX_WINDOW_WEIGHT = 3
 
-export function scoreWindow(baseline: Baseline, window: WindowSum, weights: Weights): Surprise {
+export function scoreWindow(baseline: Baseline, window: WindowSum, weights: Weights): AnomalyScores {
   if (baseline.rate.count < WARMUP_WINDOWS) return { score: 0, rate: 0, mixture: 0, failures: 0 }
   const seen = measured(baseline, window)
-  const rate = surprise(baseline.rate, seen.rate, 1)
-  const mixture = window.events === 0 ? 0 : surprise(baseline.mixture, seen.mixture, seen.mixtureNoise)
-  const failing = seen.failures > 0 ? surprise(baseline.failures, seen.failures, seen.failureNoise) : 0
+  const rate = scoreDeviation(baseline.rate, seen.rate, 1)
+  const mixture = window.events === 0 ? 0 : scoreDeviation(baseline.mixture, seen.mixture, seen.mixtureNoise)
+  const failing = seen.failures > 0 ? scoreDeviation(baseline.failures, seen.failures, seen.failureNoise) : 0
   const novelty =
-    newTypes(baseline, window).length === 0 ? 0 : surpriseOf((baseline.novel + 1) / (baseline.rate.count + 2))
+    newTypes(baseline, window).length === 0
+      ? 0
+      : scoreProbability((baseline.novel + 1) / (baseline.rate.count + 2))
   const failures = Math.max(failing, novelty)
   const all = weights.rate + weights.mixture + weights.failures
   const sum = weights.rate * rate + weights.mixture * mixture + weights.failures * failures
@@ -70,22 +72,22 @@ export function newTypes({ types }: Baseline, window: WindowSum): readonly strin
 }
 
 function measured(baseline: Baseline, { events, failed, types }: WindowSum) {
-  const known = mixtureOf(baseline.types)
+  const known = estimateEntropy(baseline.types)
   const failureRate = expectedFailureRate(baseline)
   const sampleSize = Math.max(1, events)
   return {
     rate: 2 * Math.sqrt(events + 3 / 8),
-    mixture: mixtureOf(types).entropy - known.entropy,
+    mixture: estimateEntropy(types).entropy - known.entropy,
     // The second term covers the entropy estimate's bias in small samples.
     mixtureNoise:
       known.variance / sampleSize + (Math.max(0, baseline.types.length - 1) / (2 * sampleSize)) ** 2 + 1e-4,
-    failures: angleOf(failed, events) - angleOf(failureRate * events, events),
+    failures: arcsineTransform(failed, events) - arcsineTransform(failureRate * events, events),
     failureNoise: 1 / (events + 1 / 2),
   }
 }
 
 /** The arcsine transform, which stabilizes the variance of a proportion (F. J. Anscombe, 1948). */
-function angleOf(part: number, all: number): number {
+function arcsineTransform(part: number, all: number): number {
   return 2 * Math.asin(Math.sqrt((part + 3 / 8) / (all + 3 / 4)))
 }
 

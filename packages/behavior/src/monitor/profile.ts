@@ -1,23 +1,21 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import {
+  EMPTY_BASELINE,
   expectedEvents,
   expectedFailureRate,
   learnWindow,
-  NO_BASELINE,
   newTypes,
   scoreWindow,
   WARMUP_WINDOWS,
   type Weights,
 } from './baseline.ts'
-import type { AgentBehavioralProfile, BehavioralEvent, Evidence, Surprise, Tier } from './records.ts'
+import type { AgentBehavioralProfile, AnomalyScores, BehavioralEvent, Evidence, Tier } from './records.ts'
 import { behaviorTier } from './tiers.ts'
-import { addCount, stepAt, sumOf, type WindowSum } from './window.ts'
+import { addCount, findOrInsertStep, sumWindow, type WindowSum } from './window.ts'
 
 /** Steps per window. The window slides by one step at a time. */
 export const WINDOW_STEPS = 5
-/**
- * The risk tier drops by one after this many window steps without an anomaly: half an hour, with five-minute windows.
- */
+/** The risk tier drops by one after this many window steps without an anomaly (half an hour by default). */
 const CALM_STEPS = 30
 /** Gaps in the events that exceed this many window steps are not evaluated: a day, with five-minute windows. */
 const LONG_PAUSE = 1440
@@ -44,7 +42,7 @@ export function newProfile(agent: string, at: Timestamp, step: Milliseconds): Ag
     last: at,
     events: 0,
     pause: 0,
-    baseline: NO_BASELINE,
+    baseline: EMPTY_BASELINE,
     tier: 1,
     oddAt: 0,
     episodes: [],
@@ -66,7 +64,7 @@ export function recordEvent(
     profile.judged = number - 1
   }
   profile.first = Math.min(profile.first, at)
-  addCount(stepAt(profile.steps, number).types, type, 1, failed ? 1 : 0)
+  addCount(findOrInsertStep(profile.steps, number).types, type, 1, failed ? 1 : 0)
   if (profile.steps.length > MAX_STEPS) profile.judged = profile.steps.shift()?.at ?? number
   profile.events++
   if (at > profile.last) {
@@ -77,9 +75,7 @@ export function recordEvent(
   return true
 }
 
-/**
- * Evaluates all windows up to the last event, but not past `now`. An incomplete last window is scored provisionally.
- */
+/** Evaluates all windows up to the last event, but not past `now`. An incomplete window's score is provisional. */
 export function evaluateWindows(
   profile: AgentBehavioralProfile,
   options: EvaluationOptions,
@@ -94,7 +90,7 @@ export function evaluateWindows(
     const next = steps[from]?.at ?? at
     if (next - at > LONG_PAUSE) at = next - 1
     while ((steps[to]?.at ?? current + 1) <= at) to++
-    const window = sumOf(steps.slice(from, to))
+    const window = sumWindow(steps.slice(from, to))
     evaluateWindow(profile, window, at, options)
     if (at === current) break
     if (at % WINDOW_STEPS === WINDOW_STEPS - 1) profile.baseline = learnWindow(profile.baseline, window)
@@ -156,7 +152,7 @@ function forecastScore(profile: AgentBehavioralProfile, prognose: EvaluationOpti
 function evidenceOf(
   baseline: AgentBehavioralProfile['baseline'],
   window: WindowSum,
-  found: Surprise,
+  found: AnomalyScores,
 ): Evidence {
   const baselineEvents = baseline.types.reduce((sum, one) => sum + one.events, 0)
   const shares = window.types.map(({ type, events }) => ({

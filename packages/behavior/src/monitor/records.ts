@@ -47,7 +47,7 @@ const surprise = {
   /** Score for failures and previously unseen types. */
   failures: share,
 }
-export type Surprise = Readonly<Record<keyof typeof surprise, number>>
+export type AnomalyScores = Readonly<Record<keyof typeof surprise, number>>
 
 /** Why a window was anomalous: its measurements beside the baseline's. */
 const evidence = z.object({
@@ -80,7 +80,7 @@ export type AnomalyEpisode = z.output<typeof episode>
 
 /** The events of one window step. `at` is the step's index since the Unix epoch. */
 const step = z.object({ at: z.int(), types: z.array(typeCount) })
-export type Step = z.output<typeof step>
+export type WindowStep = z.output<typeof step>
 
 /** One agent's baseline and current anomalies, as serializable data. */
 export const profileSchema = z.object({

@@ -30,7 +30,7 @@ export function updateStats(stats: RunningStats, value: number, noise: number): 
 const DECADES = 4
 
 /** Maps a probability p to a score from 0 to 1: min(1, −log₁₀ p ÷ 4). */
-export function surpriseOf(chance: number): number {
+export function scoreProbability(chance: number): number {
   return Math.min(1, Math.max(0, -Math.log10(chance) / DECADES))
 }
 
@@ -38,14 +38,18 @@ export function surpriseOf(chance: number): number {
  * Scores a value from 0 to 1 by its two-sided tail probability under Student's t-distribution.
  * @param noise the value's sampling variance
  */
-export function surprise({ count, mean, variance }: RunningStats, value: number, noise: number): number {
+export function scoreDeviation(
+  { count, mean, variance }: RunningStats,
+  value: number,
+  noise: number,
+): number {
   if (count < 2) return 0
   const distance = Math.abs(value - mean) / Math.sqrt(Math.max(variance, noise) * (1 + 1 / count))
-  return surpriseOf(tailProbability(normalOf(distance, count - 1)))
+  return scoreProbability(tailProbability(studentToNormal(distance, count - 1)))
 }
 
 /** Converts Student's t to the equivalent normal deviate (D. L. Wallace, 1959), within a few percent. */
-function normalOf(t: number, freedom: number): number {
+function studentToNormal(t: number, freedom: number): number {
   return ((8 * freedom + 1) / (8 * freedom + 3)) * Math.sqrt(freedom * Math.log1p((t * t) / freedom))
 }
 

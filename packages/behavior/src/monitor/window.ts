@@ -1,7 +1,7 @@
-import type { Step, TypeCount } from './records.ts'
+import type { TypeCount, WindowStep } from './records.ts'
 
 /** Maximum number of distinct event types, so that invented names cannot exhaust memory. */
-export const MAX_TYPES = 200
+export const MAX_EVENT_TYPES = 200
 const OTHERS = '(others)'
 
 export function addCount(types: TypeCount[], type: string, events: number, failed: number): void {
@@ -9,16 +9,16 @@ export function addCount(types: TypeCount[], type: string, events: number, faile
   if (known !== undefined) {
     known.events += events
     known.failed += failed
-  } else if (types.length < MAX_TYPES || type === OTHERS) types.push({ type, events, failed })
+  } else if (types.length < MAX_EVENT_TYPES || type === OTHERS) types.push({ type, events, failed })
   else addCount(types, OTHERS, events, failed)
 }
 
 /** Finds the step with this index, inserting it in order if it is missing. */
-export function stepAt(steps: Step[], at: number): Step {
+export function findOrInsertStep(steps: WindowStep[], at: number): WindowStep {
   let [low, high] = [0, steps.length]
   while (low < high) {
     const middle = (low + high) >> 1
-    if ((steps[middle] as Step).at < at) low = middle + 1
+    if ((steps[middle] as WindowStep).at < at) low = middle + 1
     else high = middle
   }
   const found = steps[low]
@@ -35,7 +35,7 @@ export interface WindowSum {
   readonly types: readonly TypeCount[]
 }
 
-export function sumOf(steps: readonly Step[]): WindowSum {
+export function sumWindow(steps: readonly WindowStep[]): WindowSum {
   const types: TypeCount[] = []
   for (const step of steps)
     for (const { type, events, failed } of step.types) addCount(types, type, events, failed)
@@ -44,14 +44,14 @@ export function sumOf(steps: readonly Step[]): WindowSum {
 }
 
 /** The entropy of a distribution of event types. */
-export interface Mixture {
+export interface TypeEntropy {
   /** Shannon entropy in nats, with the small-sample correction of G. A. Miller (1955). */
   readonly entropy: number
   /** Variance of the entropy estimate for one event. Divide by n for n events. */
   readonly variance: number
 }
 
-export function mixtureOf(types: readonly Pick<TypeCount, 'events'>[]): Mixture {
+export function estimateEntropy(types: readonly Pick<TypeCount, 'events'>[]): TypeEntropy {
   const total = types.reduce((sum, { events }) => sum + events, 0)
   if (total === 0) return { entropy: 0, variance: 0 }
   let [entropy, square] = [0, 0]

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { timeOf } from './time.ts'
+import { parseTimestamp } from './time.ts'
 
 const MAX_NAME = 200
 const name = z
@@ -27,7 +27,7 @@ const FIRST_HTTP_ERROR = 400
  * @param source the default if the event names none
  * @returns the event, or the reason why it is invalid
  */
-export function eventOf(value: unknown, source: string, now: Timestamp): BehavioralEvent | string {
+export function parseEvent(value: unknown, source: string, now: Timestamp): BehavioralEvent | string {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     return 'an event is an object like {"type":"login","source":"shop","timestamp":"2026-12-20T10:00:05Z"}'
   }
@@ -40,7 +40,7 @@ export function eventOf(value: unknown, source: string, now: Timestamp): Behavio
       : `its "${field}" is invalid: expected a string of at most ${field === 'timestamp' ? 64 : MAX_NAME} characters, or a number`
   }
   const { type, timestamp, data } = read.data
-  const at = timeOf(timestamp, now)
+  const at = parseTimestamp(timestamp, now)
   if (typeof at === 'string') return at
   return { agent: read.data.source ?? source, type, at, failed: FAILED_TYPE.test(type) || hasFailed(data) }
 }

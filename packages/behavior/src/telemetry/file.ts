@@ -4,8 +4,8 @@ import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
 import type { BehavioralEvent } from '../monitor/records.ts'
 import { firstInvalidLine, isJsonLines, readDocument, readLine } from './content.ts'
-import { eventOf } from './event.ts'
-import { type Encoding, encodingOf, endOfLines, textOf } from './text.ts'
+import { parseEvent } from './event.ts'
+import { decodeText, detectEncoding, type Encoding, endOfLastLine } from './text.ts'
 
 /** The read position in one file. */
 export const fileStateSchema = z.object({
@@ -53,15 +53,15 @@ const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
  * Reads the events added to a file since the last read.
  * @param known returns the earlier read position for a file id
  */
-export async function readFile(
+export async function readNewEvents(
   reader: FileReader,
   file: FileHandle,
   known: (id: string) => FileState | undefined,
 ): Promise<FileState | undefined> {
   const { size, mtimeMs } = await file.stat()
   const head = await readBytes(file, 0, Math.min(size, HEAD_BYTES))
-  const encoding = encodingOf(head)
-  const start = textOf(head.subarray(0, endOfLines(head, encoding) || head.byteLength), encoding)
+  const encoding = detectEncoding(head)
+  const start = decodeText(head.subarray(0, endOfLastLine(head, encoding) || head.byteLength), encoding)
   const first = /\S[^\r\n]*/.exec(start.replace(/^\uFEFF/, ''))?.[0].trimEnd()
   if (first === undefined) return undefined
   const isDocument = !isJsonLines(start)
@@ -75,7 +75,7 @@ export async function readFile(
     reader.onError({ line: 0, why: 'it is too large to be read as a whole. Write one event per line' })
     return { ...state, version }
   }
-  return { ...readNewEntries(reader, textOf(await readBytes(file, 0, size), encoding), state), version }
+  return { ...readNewEntries(reader, decodeText(await readBytes(file, 0, size), encoding), state), version }
 }
 
 async function readLines(
@@ -91,13 +91,13 @@ async function readLines(
     if (bytes.byteLength === 0) break
     const isLast = position + bytes.byteLength >= size
     // A line longer than one chunk is treated as invalid.
-    const end = endOfLines(bytes, encoding) || (isLast ? 0 : bytes.byteLength)
-    const texts = textOf(bytes.subarray(0, end), encoding).split('\n')
+    const end = endOfLastLine(bytes, encoding) || (isLast ? 0 : bytes.byteLength)
+    const texts = decodeText(bytes.subarray(0, end), encoding).split('\n')
     for (const [i, text] of texts.entries()) takeLine(reader, text, lines + i + 1)
     position += end
     lines += texts.length - 1
     if (!isLast) continue
-    const rest = textOf(bytes.subarray(end), encoding)
+    const rest = decodeText(bytes.subarray(end), encoding)
     // Leave an incomplete last line for the next read.
     if (readLine(rest).why !== undefined) break
     takeLine(reader, rest, lines + 1)
@@ -109,7 +109,7 @@ async function readLines(
 function takeLine({ source, now, onEvent, onError }: FileReader, text: string, line: number): void {
   const { values, why } = readLine(text)
   for (const value of values) {
-    const event = eventOf(value, source, now)
+    const event = parseEvent(value, source, now)
     if (typeof event === 'string') onError({ line, why: event })
     else onEvent(event)
   }
@@ -127,7 +127,7 @@ function readNewEntries(
   let { newest, atNewest } = state
   let counted = state.atNewest
   for (const [i, value] of values.entries()) {
-    const event = eventOf(value, source, now)
+    const event = parseEvent(value, source, now)
     if (typeof event === 'string') {
       onError({ line: 0, why: `entry ${i + 1}: ${event}` })
       continue

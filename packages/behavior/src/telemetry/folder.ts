@@ -2,7 +2,7 @@ import { open, readdir, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { fileError, fileErrorReason, type Timestamp } from '@askee/core'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { DOCUMENT_ID, type FileState, type ParseError, readFile } from './file.ts'
+import { DOCUMENT_ID, type FileState, type ParseError, readNewEvents } from './file.ts'
 
 /** The parse errors in one file. */
 export interface FileErrors {
@@ -56,7 +56,7 @@ export async function readFolder(
     try {
       const file = await open(path, 'r')
       try {
-        const state = await readFile({ path, source, now, onEvent, onError }, file, find)
+        const state = await readNewEvents({ path, source, now, onEvent, onError }, file, find)
         if (state !== undefined) {
           files.set(path, state)
           if (!logs.has(state.id)) logs.set(state.id, state)

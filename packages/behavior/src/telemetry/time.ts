@@ -22,7 +22,7 @@ const YEAR_LAST = new RegExp(String.raw`^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?:[T
  * @param now times more than a day after this are rejected
  * @returns the time, or the reason why it is invalid
  */
-export function timeOf(value: number | string, now: Timestamp): Timestamp | string {
+export function parseTimestamp(value: number | string, now: Timestamp): Timestamp | string {
   const text = String(value).trim()
   const time = /^\d+(?:[.,]\d+)?$/.test(text) ? unixTime(Number(text.replace(',', '.'))) : dateOf(text)
   if (typeof time === 'string') return time

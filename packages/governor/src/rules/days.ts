@@ -127,7 +127,7 @@ function parseClock(text: string): number | undefined {
 }
 
 /** Repeats the daily spans on the given days, wrapping from Sunday to Monday. */
-export function onDays(days: readonly number[], times: readonly Span[]): readonly Span[] {
+export function repeatOnDays(days: readonly number[], times: readonly Span[]): readonly Span[] {
   return days.flatMap((day) =>
     times.flatMap(({ from, to }) => {
       const [begin, end] = [day * DAY + from, day * DAY + to]

@@ -1,5 +1,5 @@
 import { AskeeError } from '@askee/core'
-import { onDays, parseDays, parseTimes } from './days.ts'
+import { parseDays, parseTimes, repeatOnDays } from './days.ts'
 import { DAY, HOUR, isTwelveHourRange, mergeSpans, type Span, WEEK } from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
 import { type Ambiguity, SETTINGS } from './settings.ts'
@@ -120,7 +120,7 @@ function parseLine(content: string, ambiguity: Ambiguity): ParsedLine | string {
   if (typeof days === 'string') return `"${days}" is not a day. Write for instance Monday or Mon.`
   const times = parseTimes(right, ambiguity)
   if (typeof times === 'string') return times
-  return { names: days.map((day) => `day ${day}`), hours: onDays(days, times) }
+  return { names: days.map((day) => `day ${day}`), hours: repeatOnDays(days, times) }
 }
 
 function settingOf(text: string): (typeof SETTINGS)[number] | undefined {

@@ -38,7 +38,7 @@ export interface OwnPersonalityComponents
 }
 
 /** The data that was recovered from fragments after a loss. */
-export interface Recalled {
+export interface RecoveredFragments {
   readonly life: Partial<Pick<Genesis, 'birth' | 'place'>>
   readonly relationships: readonly Relationship[]
 }
@@ -60,7 +60,7 @@ export interface OwnPersonality {
    * Fetches the fragments that peers still store.
    * @throws AskeeError `personality/alive` if the personality is active on another node
    */
-  recall(): Promise<Recalled>
+  recall(): Promise<RecoveredFragments>
   start(): Promise<void>
   stop(): Promise<void>
 }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import type { Milliseconds, Timers } from '@askee/core'
 import type { MessageBus } from '@jellybrick/dbus-next'
 
-export interface BusCall {
+export interface DBusCall {
   readonly destination: string
   readonly path: string
   readonly interface: string
@@ -29,7 +29,7 @@ export class Bus {
   }
 
   /** Returns the reply body; null if the bus or the service is unavailable. */
-  call(call: BusCall): Promise<readonly unknown[] | null> {
+  call(call: DBusCall): Promise<readonly unknown[] | null> {
     return new Promise((resolve) => {
       const end = (body: readonly unknown[] | null): void => {
         cancel()
@@ -49,7 +49,7 @@ export class Bus {
     this.#reset()
   }
 
-  async #send(call: BusCall): Promise<readonly unknown[] | null> {
+  async #send(call: DBusCall): Promise<readonly unknown[] | null> {
     if (!isAvailable(this.#kind)) return null
     // Imported lazily: it is slow to load, and servers do not need it.
     const library = await import('@jellybrick/dbus-next')

@@ -4,7 +4,7 @@ import { listDirectory } from '../linux/files.ts'
 import type { Bus } from './bus.ts'
 
 /** This user's graphical session on Linux: the path of its Wayland socket, or the name of its X display. */
-export interface Desktop {
+export interface DesktopSession {
   readonly kind: 'wayland' | 'x11'
   readonly address: string
 }
@@ -20,7 +20,7 @@ const X_SOCKETS = '/tmp/.X11-unix'
  * environment is not enough: a systemd unit starts before the desktop and outlives it.
  * @param bus the session bus
  */
-export async function findDesktop(bus: Bus): Promise<Desktop | null> {
+export async function findDesktop(bus: Bus): Promise<DesktopSession | null> {
   const own = desktopIn(process.env)
   if (own !== null) return own
   // Wayland sockets are found without systemd, so servers need not ask it.
@@ -39,7 +39,7 @@ export async function findDesktop(bus: Bus): Promise<Desktop | null> {
  * Returns the session that the variables name. Wayland takes precedence, because XWayland sees only input to X
  * programs.
  */
-function desktopIn({ WAYLAND_DISPLAY, DISPLAY = '', XAUTHORITY }: Environment): Desktop | null {
+function desktopIn({ WAYLAND_DISPLAY, DISPLAY = '', XAUTHORITY }: Environment): DesktopSession | null {
   if (WAYLAND_DISPLAY) {
     const address = resolve(process.env.XDG_RUNTIME_DIR ?? '/', WAYLAND_DISPLAY)
     if (existsSync(address)) return { kind: 'wayland', address }
@@ -49,10 +49,8 @@ function desktopIn({ WAYLAND_DISPLAY, DISPLAY = '', XAUTHORITY }: Environment): 
   return isRunning && (!XAUTHORITY || existsSync(XAUTHORITY)) ? { kind: 'x11', address: DISPLAY } : null
 }
 
-/**
- * Finds a Wayland socket without systemd. It takes the newest, because a crashed compositor leaves its socket behind.
- */
-function newestWayland(): Desktop | null {
+/** Finds a Wayland socket without systemd. It takes the newest, because crashed compositors leave theirs behind. */
+function newestWayland(): DesktopSession | null {
   const folder = process.env.XDG_RUNTIME_DIR
   if (!folder) return null
   const created = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0

@@ -1,25 +1,25 @@
 import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
 import { systemSensors } from '../system/index.ts'
-import type { Input, InputAdapter } from './adapter.ts'
+import type { InputAdapter, LastInput } from './adapter.ts'
 import { Bus } from './bus.ts'
-import { type Desktop, findDesktop } from './desktop.ts'
+import { type DesktopSession, findDesktop } from './desktop.ts'
 import { gnomeInput } from './gnome.ts'
-import { logindInput } from './logind.ts'
+import { createLogindInputAdapter } from './logind.ts'
 import { waylandInput } from './wayland.ts'
-import { x11Input } from './x11.ts'
+import { createX11InputAdapter } from './x11.ts'
 
 export interface InputReading {
   readonly input: Timestamp | 'nobody' | null
   /** Each adapter's reading, for `askee profile`. */
-  readonly adapters: readonly { readonly name: string; readonly input: Input }[]
+  readonly adapters: readonly { readonly name: string; readonly input: LastInput }[]
 }
 
-export interface InputWatchComponents {
+export interface InputMonitorComponents {
   readonly clock: Clock
   readonly timers: Timers
 }
 
-export interface InputWatch {
+export interface InputMonitor {
   read(now: Timestamp): Promise<InputReading>
   close(): void
 }
@@ -28,7 +28,7 @@ export interface InputWatch {
 const WAYLAND_THRESHOLD: Milliseconds = 5000
 
 /** Watches the time of the last user input across all adapters. */
-export function watchUserInput(components: InputWatchComponents): InputWatch {
+export function watchUserInput(components: InputMonitorComponents): InputMonitor {
   if (systemSensors === null) return watchLinuxInput(components)
   const name = process.platform === 'win32' ? 'GetLastInputInfo' : 'iohid'
   return {
@@ -41,21 +41,19 @@ export function watchUserInput(components: InputWatchComponents): InputWatch {
   }
 }
 
-/**
- * Watches input on Linux. Each reading finds the desktop again, because the user logs in and out while the agent runs.
- */
-function watchLinuxInput(components: InputWatchComponents): InputWatch {
+/** Watches input on Linux. Each reading finds the desktop again, because the user may log in and out. */
+function watchLinuxInput(components: InputMonitorComponents): InputMonitor {
   const { timers } = components
   const bus = new Bus('session', timers)
-  const logind = logindInput(new Bus('system', timers))
-  let current: Desktop | null = null
+  const logind = createLogindInputAdapter(new Bus('system', timers))
+  let current: DesktopSession | null = null
   let adapters: readonly InputAdapter[] = []
   let isClosed = false
-  const switchTo = (desktop: Desktop | null): void => {
+  const switchTo = (desktop: DesktopSession | null): void => {
     for (const adapter of adapters) adapter.close()
     current = desktop
     if (desktop === null) adapters = []
-    else if (desktop.kind === 'x11') adapters = [x11Input(desktop.address, timers)]
+    else if (desktop.kind === 'x11') adapters = [createX11InputAdapter(desktop.address, timers)]
     else adapters = [gnomeInput(bus), waylandInput(components, desktop.address, WAYLAND_THRESHOLD)]
   }
   return {
@@ -82,7 +80,7 @@ function watchLinuxInput(components: InputWatchComponents): InputWatch {
 }
 
 /** The latest input that any adapter reports; `nobody` on a machine without a screen. */
-function latest(inputs: readonly Input[], hasScreen: boolean): InputReading['input'] {
+function latest(inputs: readonly LastInput[], hasScreen: boolean): InputReading['input'] {
   const times = inputs.filter((input) => typeof input === 'number')
   if (times.length > 0) return Math.max(...times)
   if (inputs.includes(null)) return null

@@ -24,7 +24,7 @@ const sessionSchema = z.tuple([
 type Session = z.output<typeof sessionSchema>[0]
 
 /** Reads the activity of local sessions from systemd-logind. SSH sessions do not count. */
-export function logindInput(bus: Bus): InputAdapter {
+export function createLogindInputAdapter(bus: Bus): InputAdapter {
   const properties = async (path: string): Promise<Session | null> => {
     const answer = await bus.call({
       destination: SERVICE,
@@ -62,9 +62,7 @@ function isAtScreen({ Type, Class, State, Seat }: Session): boolean {
   return Type.value === 'tty' ? Seat.value[0] !== '' : ['x11', 'wayland', 'mir'].includes(Type.value)
 }
 
-/**
- * Returns a session's last input time. `IdleHint=false` counts as unknown, because some desktops never set the hint.
- */
+/** Returns a session's last input time. `IdleHint=false` counts as unknown, because some desktops never set it. */
 function inputOf({ Type, TTY, IdleHint, IdleSinceHint }: Session): Timestamp | null {
   if (Type.value === 'tty') return lastTerminalInput(`/dev/${TTY.value}`)
   return IdleHint.value ? Math.floor(Number(IdleSinceHint.value) / 1000) : null

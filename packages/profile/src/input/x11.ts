@@ -1,6 +1,6 @@
 import type { Milliseconds, Timers, Timestamp } from '@askee/core'
 import type { ScreenSaver, XClient, XDisplay } from 'x11'
-import type { Input, InputAdapter } from './adapter.ts'
+import type { InputAdapter, LastInput } from './adapter.ts'
 
 interface Screen {
   readonly client: XClient
@@ -11,14 +11,12 @@ interface Screen {
 /** A server that does not answer within this time is considered hung. */
 const TIMEOUT: Milliseconds = 3000
 
-/**
- * Reads the idle time from the X server, including input from remote desktops. Under Wayland it would miss some input.
- */
-export function x11Input(display: string, timers: Timers): InputAdapter {
+/** Reads the idle time from the X server, including input from remote desktops. Under Wayland it misses some input. */
+export function createX11InputAdapter(display: string, timers: Timers): InputAdapter {
   let screen: ReturnType<typeof connect> | null = null
   let client: XClient | undefined
 
-  const ask = async (now: Timestamp): Promise<Input> => {
+  const ask = async (now: Timestamp): Promise<LastInput> => {
     screen ??= connect(
       display,
       (made) => {
@@ -51,7 +49,7 @@ export function x11Input(display: string, timers: Timers): InputAdapter {
           screen = null
           resolve(null)
         })
-        const answer = (input: Input): void => {
+        const answer = (input: LastInput): void => {
           cancel()
           resolve(input)
         }
@@ -66,9 +64,7 @@ export function x11Input(display: string, timers: Timers): InputAdapter {
   }
 }
 
-/**
- * Connects to an X server. Returns `absent` if there is none or it is XWayland, and null if it cannot report idle time.
- */
+/** Connects to an X server. Returns `absent` if there is none or it is XWayland, and null if it has no idle timer. */
 async function connect(
   display: string,
   onMade: (client: XClient) => void,

@@ -53,10 +53,10 @@ export function otherCpuPercent(before: CpuTicks, after: CpuTicks): number | nul
 }
 
 /** Resident anonymous memory of a process and its descendants, in bytes. */
-export function memoryOfTree(pid: number): number {
+export function processTreeMemory(pid: number): number {
   const status = readKernelFile(`/proc/${pid}/status`) ?? ''
   const own = Number(/^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1] ?? 0) * 1024
-  return childrenOf(pid).reduce((sum, child) => sum + memoryOfTree(child), own)
+  return childrenOf(pid).reduce((sum, child) => sum + processTreeMemory(child), own)
 }
 
 /** Percentage of the memory that other programs use, which is all that is neither available nor ours. */

@@ -4,9 +4,7 @@ import { readKernelFile } from './files.ts'
 
 /** Header bytes per packet: Ethernet 14, IPv6 40, TCP with timestamps 32. */
 const HEADER_BYTES = 86
-/**
- * Fraction added to our own traffic for bytes that we cannot count: retransmissions, and WebRTC headers (about 6 %).
- */
+/** Fraction added to our own traffic for uncounted bytes: retransmissions, and WebRTC headers (about 6 %). */
 const OWN_OVERHEAD = 0.1
 
 export interface TrafficComponents {
@@ -14,14 +12,14 @@ export interface TrafficComponents {
   readonly datagrams: () => number
 }
 
-export interface TrafficWatch {
+export interface TrafficMonitor {
   /** Mbit/s sent and received by other programs, excluding loopback; null until the third reading. */
   read(at: Timestamp): number | null
   close(): void
 }
 
 /** Measures network traffic other than our own. */
-export function watchTraffic({ datagrams }: TrafficComponents): TrafficWatch {
+export function watchTraffic({ datagrams }: TrafficComponents): TrafficMonitor {
   const own = countOwnTraffic()
   let last: { readonly at: Timestamp; readonly all: number; readonly own: number } | null = null
   let before: number | null = null

@@ -16,9 +16,7 @@ interface CoreFoundation {
   release(value: Reference): void
 }
 
-/**
- * Creates the macOS sensors. Temperature and metered networks stay unknown, because they have no public C interface.
- */
+/** Creates the macOS sensors. Temperature and metered networks stay unknown, for lack of a public C interface. */
 export function macosSensors(load: LoadLibrary): SystemSensors {
   const idleTime = bindOnce(() => bindIdleTime(load))
   const battery = bindOnce(() => bindBattery(load))

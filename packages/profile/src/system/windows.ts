@@ -6,9 +6,7 @@ const SERVICE_SESSION = 0
 const AC_ONLINE = 1
 const NO_BATTERY = 128
 const UNKNOWN = 255
-/**
- * Whether the network is metered, indexed by NL_NETWORK_CONNECTIVITY_COST_HINT: unknown, unrestricted, fixed, variable.
- */
+/** Whether a network is metered, by NL_NETWORK_CONNECTIVITY_COST_HINT: unknown, unrestricted, fixed, variable. */
 const IS_METERED = [null, false, true, true]
 const THERMAL_ZONES = '\\Thermal Zone Information(*)\\Temperature'
 const PDH_FMT_LONG = 0x100

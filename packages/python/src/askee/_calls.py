@@ -114,7 +114,7 @@ class Calls:
             return None
         current = self._rounds[0]
         if current.campaign is None:
-            results = self._run_here(current.batches[0])
+            results = self._run_locally(current.batches[0])
             del current.batches[0]
             if not current.batches:
                 self._rounds.popleft()
@@ -205,7 +205,7 @@ class Calls:
         seed = hashlib.sha256(f"{batch.items[0].index},".encode() + batch.parcel.pickled).digest()[:8]
         return describe_input([*self._runtime.args, SCRIPT], batch.parcel.pickled, own, seed, self._runtime.env)
 
-    def _run_here(self, batch: _Batch) -> list[Result]:
+    def _run_locally(self, batch: _Batch) -> list[Result]:
         if self._is_cancelled:
             return _failures(batch, "cancelled")
         options = self._options

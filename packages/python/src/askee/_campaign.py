@@ -13,7 +13,7 @@ from ._agent import Agent
 from ._errors import AskeeError, TaskFailed
 from ._inputs import Input
 from ._limits import Limits, duration_text
-from ._program import Ending, read_output
+from ._program import ProgramOutput, read_output
 from ._progress import Progress
 
 _LOG = logging.getLogger("askee")
@@ -101,7 +101,7 @@ class Campaign(Iterator[Result]):
         #: Counts the results that the iterator gives, and is redrawn while it waits.
         self.progress: Progress | None = None
         self._given: set[int] = set()
-        self._held: weakref.WeakValueDictionary[int, Result] = weakref.WeakValueDictionary()
+        self._yielded: weakref.WeakValueDictionary[int, Result] = weakref.WeakValueDictionary()
         self._corrected: set[tuple[int, str | None]] = set()
         self._is_over = False
         self._results: Iterator[Result] | None = None
@@ -127,11 +127,11 @@ class Campaign(Iterator[Result]):
                 if result is None:
                     raise StopIteration
                 if len(self._given) > given:
-                    self._held[result.index] = result
+                    self._yielded[result.index] = result
                     if self.progress is not None:
                         self.progress.update(done=1)
                     return result
-                self._held.get(result.index, result)._correct(result)
+                self._yielded.get(result.index, result)._correct(result)
         finally:
             if self.progress is not None:
                 self.progress.clear()
@@ -190,7 +190,7 @@ class Campaign(Iterator[Result]):
         )
         trap = line["trap"]
         try:
-            ending = read_output(output) if self._is_program else Ending(output, exit_code=0)
+            ending = read_output(output) if self._is_program else ProgramOutput(output, exit_code=0)
         except AskeeError as malformed:
             # With f = 0 a single volunteer can send anything. That must not cost the other results.
             return Result(index, given, error=str(malformed))
@@ -242,8 +242,8 @@ class Campaign(Iterator[Result]):
         yield text
 
 
-def _exit_text(ending: Ending) -> str | None:
+def _exit_text(ending: ProgramOutput) -> str | None:
     if ending.exit_code == 0:
         return None
-    said = ending.stderr.decode(errors="replace").strip()[-500:]
-    return f"the program ended with exit code {ending.exit_code}" + (f": {said}" if said else "")
+    stderr = ending.stderr.decode(errors="replace").strip()[-500:]
+    return f"the program ended with exit code {ending.exit_code}" + (f": {stderr}" if stderr else "")

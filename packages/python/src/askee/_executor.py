@@ -126,7 +126,7 @@ class Executor(concurrent.futures.Executor):
         try:
             if self._is_cancelled:
                 calls.cancel("its executor was shut down")
-            while (results := _through_restarts(calls)) is not None:
+            while (results := _next_results_with_retry(calls)) is not None:
                 for result in results:
                     future = futures[result.index]
                     if future.done():
@@ -146,7 +146,7 @@ class Executor(concurrent.futures.Executor):
                 self._running.discard(calls)
 
 
-def _through_restarts(calls: Calls) -> list[Result] | None:
+def _next_results_with_retry(calls: Calls) -> list[Result] | None:
     """Waits for the next results, and retries while the agent restarts, because its campaigns survive a restart."""
     end = None
     while True:

@@ -82,21 +82,21 @@ def _parse(text: str, filename: str, line: int, span: tuple[int, int] | None = N
     return statement.body[0] if isinstance(statement, ast.If) else statement
 
 
-def make_function(place: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]) -> Any:
+def make_function(location: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]) -> Any:
     """
     Compiles a `def` or a lambda without evaluating its decorators and defaults. `fill_function` completes it.
 
-    :param place: the source text and its location, as the arguments of `_parse`
+    :param location: the source text and its location, as the arguments of `_parse`
     :param owner: the name of the enclosing class, for mangling private names
     :param free: the names of the variables that it takes from enclosing functions
     """
-    statement = _parse(*place)
+    statement = _parse(*location)
     name = getattr(statement, "name", "<lambda>")
     # Without `global`, a recursive function would find its own name in the wrapper.
     declaration = f"global {name}" if name.isidentifier() and name not in free else "pass"
     outer: Any = ast.parse(f"def _({', '.join(free)}):\n {f'class {owner}: pass' if owner else declaration}")
     (outer.body[0].body[0] if owner else outer.body[0]).body.append(statement)
-    code = compile(outer, place[1], "exec", dont_inherit=True)
+    code = compile(outer, location[1], "exec", dont_inherit=True)
     for wanted in ("_", *([owner] if owner else []), name):
         inner = [one for one in code.co_consts if isinstance(one, types.CodeType)]
         generic = [one for one in inner if one.co_name == f"<generic parameters of {wanted}>"]

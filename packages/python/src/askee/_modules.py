@@ -135,8 +135,8 @@ def _roots_of(top: str) -> list[Path]:
         return []
     if spec is None:
         return []
-    places = spec.submodule_search_locations or ([spec.origin] if spec.has_location and spec.origin else [])
-    return [Path(place) for place in places]
+    locations = spec.submodule_search_locations or ([spec.origin] if spec.has_location and spec.origin else [])
+    return [Path(location) for location in locations]
 
 
 def _is_module(root: Path) -> bool:

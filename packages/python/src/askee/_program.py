@@ -16,7 +16,7 @@ _EXIT, _STDOUT, _STDERR, _FILE = range(4)
 
 
 @dataclass
-class Ending:
+class ProgramOutput:
     stdout: bytes = b""
     stderr: bytes = b""
     files: dict[str, bytes] = field(default_factory=dict)
@@ -60,9 +60,9 @@ def _raw(text: str) -> bytes:
     return text.encode(errors="surrogateescape")
 
 
-def read_output(output: bytes) -> Ending:
+def read_output(output: bytes) -> ProgramOutput:
     """Decodes a program's output: records of a kind, a length and a payload. A trap may have truncated the last one."""
-    ending = Ending()
+    ending = ProgramOutput()
     stdout, stderr = [], []
     at = 0
     while at + 5 <= len(output):

@@ -14,7 +14,7 @@ MAX_TASKS = 100_000
 #: The limits of a default consent in earlier versions.
 BASELINE = Allowance(256, 3600)
 #: The limits of a default invitation.
-_USUAL = Allowance(2048, 8 * 3600)
+_DEFAULT_ALLOWANCE = Allowance(2048, 8 * 3600)
 _KIND_HOURS = {"ml-training": 24, "data-processing": 8, "scientific-compute": 48}
 #: Without a deadline, a campaign ends after this long without progress.
 _STALL_MINUTES = 7 * 24 * 60
@@ -60,8 +60,8 @@ class CampaignOptions:
         seconds = default_seconds if self.seconds is None else self.seconds
         fuel = int(seconds * FUEL_PER_SECOND if self.fuel is None else self.fuel)
         # Adaptive campaigns rely on a single volunteer only for outputs up to 1 MiB.
-        usual = 1024 if self.assurance == "adaptive" else default_output_kb
-        return Limits(memory_mb, seconds, fuel, usual if self.output_kb is None else self.output_kb, work.invited)
+        default = 1024 if self.assurance == "adaptive" else default_output_kb
+        return Limits(memory_mb, seconds, fuel, default if self.output_kb is None else self.output_kb, work.invited)
 
     def request(self, work: InvitedWork, module: str, limits: Limits, is_older_agent: bool = False) -> dict[str, Any]:
         """Builds the body of a campaign request, without its inputs."""
@@ -94,6 +94,6 @@ class CampaignOptions:
 def default_allowance(work: InvitedWork) -> Allowance:
     """Returns a task's default memory and CPU time: those of the invitation, capped at the maximum for this kind of work."""
     if work.invited is None:
-        return _USUAL
+        return _DEFAULT_ALLOWANCE
     seconds = min(work.invited.seconds, _KIND_HOURS[work.kind] * 3600)
     return Allowance(min(work.invited.memory_mb, MAX_MEMORY_MB), seconds)

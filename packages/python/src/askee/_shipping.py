@@ -168,8 +168,8 @@ class _Pickler(pickle.Pickler):
                 warnings.warn(f"{function.__name__}: {text}", stacklevel=2)
         owner = ["", *function.__qualname__.split(".")][-2]
         free = list(code.co_freevars)
-        place = source.text, source.filename, source.line, source.span
-        args = place, owner if owner.isidentifier() else None, free, self._scope(function.__globals__)
+        location = source.text, source.filename, source.line, source.span
+        args = location, owner if owner.isidentifier() else None, free, self._scope(function.__globals__)
         return _guest.make_function, args, state, None, None, _guest.fill_function
 
     def _class(self, kind: Any) -> Any:

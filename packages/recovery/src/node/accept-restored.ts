@@ -173,9 +173,7 @@ function acceptDatabase(
   }
 }
 
-/**
- * Accepts restored keys. They may include keys destroyed since, so all rotating keys are replaced and revoked as lost.
- */
+/** Accepts restored keys. Some may have been destroyed since, so all rotating keys are replaced and revoked as lost. */
 async function acceptKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
   await restartChains(keyStore, systemClock.now())
   takeOlderKeys()

@@ -4,7 +4,7 @@ import type { BackupState } from './backup-state.ts'
 
 const DAY: Milliseconds = 86_400_000
 /** Time without a backup after which a target raises an alarm. It allows for a disk that is unplugged for a weekend. */
-const LATE: Milliseconds = 3 * DAY
+const MAX_BACKUP_AGE: Milliseconds = 3 * DAY
 
 /** Alarms for backup targets that failed a restore drill or have no recent backup. */
 export function backupAlarms({ places }: Pick<BackupState, 'places'>, now: Timestamp): string[] {
@@ -13,24 +13,24 @@ export function backupAlarms({ places }: Pick<BackupState, 'places'>, now: Times
       return [`nothing could be restored from ${place}: ${drill.problem}`]
     }
     const days = Math.floor((now - (last?.at ?? since)) / DAY)
-    if (days * DAY < LATE) return []
+    if (days * DAY < MAX_BACKUP_AGE) return []
     return [`no backup at ${place} for ${days} days${problem === null ? '' : `: ${problem}`}`]
   })
 }
 
 /** How long a standby may be silent before an alarm. It sends a heartbeat every five minutes. */
-const AWAY: Milliseconds = 3_600_000
+const MAX_STANDBY_SILENCE: Milliseconds = 3_600_000
 
 /** Alarms for an appointed standby that has not been seen recently. */
 export function standbyAlarms(standby: RecoveryView['standby'], now: Timestamp): string[] {
   if (standby === null) return []
   const { seen } = standby
   if (seen === null) {
-    const places = standby.places.map(shellQuote).join(' ')
+    const targets = standby.places.map(shellQuote).join(' ')
     return [
-      `no standby has been seen yet. Start one on another machine: askee recovery standby ${places} --key-file FILE`,
+      `no standby has been seen yet. Start one on another machine: askee recovery standby ${targets} --key-file FILE`,
     ]
   }
-  const hours = Math.floor((now - seen.at) / AWAY)
+  const hours = Math.floor((now - seen.at) / MAX_STANDBY_SILENCE)
   return hours < 1 ? [] : [`the standby ${seen.name} has not been seen for ${hours} h: start it again`]
 }

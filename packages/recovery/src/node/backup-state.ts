@@ -6,7 +6,7 @@ import { z } from 'zod'
 export const MAX_TARGETS = 16
 
 const time = z.number().min(0)
-const placeSchema = z.strictObject({
+const targetStateSchema = z.strictObject({
   place: z.string().max(4096),
   /** When the target was added. */
   since: time,
@@ -17,22 +17,22 @@ const placeSchema = z.strictObject({
   /** The last restore drill from the target. */
   drill: z.strictObject({ at: time, problem: z.string().nullable() }).nullable(),
 })
-const keptSchema = z.strictObject({
+const backupStateSchema = z.strictObject({
   /** Distinguishes this data directory from the node's earlier and later ones. */
   machine: z.strictObject({ id: z.string().max(64), since: time }),
   /** When the node was restored on another machine, which has run it since; null if that has not happened. */
   superseded: time.nullable(),
-  places: z.array(placeSchema).max(MAX_TARGETS),
+  places: z.array(targetStateSchema).max(MAX_TARGETS),
 })
 
-export type TargetState = z.output<typeof placeSchema>
-export type BackupState = z.output<typeof keptSchema>
+export type TargetState = z.output<typeof targetStateSchema>
+export type BackupState = z.output<typeof backupStateSchema>
 
 /** The state file of this machine's backups. */
 export function backupStateFile(
   base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
 ): StateFile<BackupState> {
-  return stateFile(base, 'backups', keptSchema)
+  return stateFile(base, 'backups', backupStateSchema)
 }
 
 /**
@@ -57,7 +57,7 @@ export function waitingForLeaseError(directory: string): AskeeError {
 }
 
 /** Creates the error that an agent reports when its node was restored on another machine. */
-export function superseded(directory: string, since: Timestamp): AskeeError {
+export function supersededError(directory: string, since: Timestamp): AskeeError {
   return new AskeeError(
     'agent/superseded',
     `The node of ${directory} was restored on another machine at ${new Date(since).toISOString()} and now belongs there. A node never runs on two machines. To move it back here, stop that agent and restore the newest backup into another folder: askee recovery restore`,

@@ -5,7 +5,7 @@ import { errorCode, errorText, systemRandom } from '@askee/core'
 import { identityFromSeed } from '@askee/keys'
 import { type BackupTarget, backupSealing, type FoundBackup, findDamage, findNewestBackup } from '../index.ts'
 import type { DrillReport, DrillTask } from './drill.ts'
-import { restoreFrom } from './restore.ts'
+import { restoreFromBackup } from './restore.ts'
 import { openTargets } from './targets.ts'
 
 const { seed, place, directory: dataDirectory } = workerData as DrillTask
@@ -25,7 +25,7 @@ const report = async (): Promise<DrillReport> => {
     // The copy contains all keys, so its device key must not be written to disk beside it.
     const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
     const init = { dataDirectory, deviceKey, key, places: [place] }
-    await restoreFrom(found, init, 'read')
+    await restoreFromBackup(found, init, 'read')
     return answered(null)
   } catch (error) {
     const isDamaged = ['recovery/damaged', 'recovery/nothing'].includes(errorCode(error) ?? '')

@@ -25,7 +25,7 @@ export interface DrillReport {
  * thread, because it verifies whole databases.
  * @param signal aborts the drill
  */
-export async function drill(
+export async function runRestoreDrill(
   { key, ...task }: Omit<DrillTask, 'seed'> & { readonly key: Identity },
   signal: AbortSignal,
 ): Promise<DrillReport> {

@@ -21,9 +21,9 @@ import {
   writeDismissal,
   writeLeaseRecord,
 } from '../index.ts'
-import { backupStateFile, superseded, waitingForLeaseError } from './backup-state.ts'
-import { awake, bootId, type LeaseState, leaseFile } from './lease-file.ts'
-import { type OpenTargets, openTargets, placeOf } from './targets.ts'
+import { backupStateFile, supersededError, waitingForLeaseError } from './backup-state.ts'
+import { bootId, type LeaseState, leaseFile, timeSinceBoot } from './lease-file.ts'
+import { openTarget, openTargets, type TargetConnections } from './targets.ts'
 
 /**
  * Decides whether this machine is the primary. Without a standby it always is. With a standby, it must keep renewing
@@ -50,7 +50,7 @@ export interface LeaderLease {
    */
   dismiss(): Promise<void>
   /** Dismisses any stale appointment that is left on a target, because a standby would otherwise follow it. */
-  clear(place: BackupTarget): Promise<void>
+  clear(target: BackupTarget): Promise<void>
   view(): RecoveryView['standby']
   close(): Promise<void>
 }
@@ -59,7 +59,7 @@ interface ActiveLease {
   readonly appointment: Appointment
   readonly terms: LeaseTerms
   readonly machine: Machine
-  readonly visited: OpenTargets
+  readonly visited: TargetConnections
   readonly endTicking: () => void
 }
 
@@ -103,7 +103,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
 
   const isPrimary = (): boolean => {
     // Without a standby, avoid the system call.
-    if (until === Number.POSITIVE_INFINITY || awake() < until) return true
+    if (until === Number.POSITIVE_INFINITY || timeSinceBoot() < until) return true
     if (!hasEnded) {
       hasEnded = true
       logger.error(
@@ -116,44 +116,44 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   }
 
   const renew = async (
-    place: BackupTarget,
+    target: BackupTarget,
     at: number,
     sent: Milliseconds,
     count: () => number,
   ): Promise<void> => {
-    if (active === null || renewing.has(place)) return
+    if (active === null || renewing.has(target)) return
     const { appointment, terms, machine } = active
-    renewing.add(place)
+    renewing.add(target)
     try {
       const sealing = await sealingOf()
       const record = { appointment, at, machine, isNode: true }
-      await writeLeaseRecord(place, sealing, record).catch(async (error: unknown) => {
+      await writeLeaseRecord(target, sealing, record).catch(async (error: unknown) => {
         // Only the agent's own mesh can find a peer whose address has changed.
-        if (mesh === undefined || nodeOfTarget(place.name) === undefined) throw error
+        if (mesh === undefined || nodeOfTarget(target.name) === undefined) throw error
         const key = await keyStore.identity(RECOVERY_KEY)
-        await writeLeaseRecord(placeOf(place.name, key, { mesh, clock, timers }), sealing, record)
+        await writeLeaseRecord(openTarget(target.name, key, { mesh, clock, timers }), sealing, record)
       })
       // The appointment was replaced meanwhile, possibly with another lease period.
       if (active?.appointment !== appointment) return
-      until = renewedLeaseExpiry(terms, until, { sent, taken: count(), now: awake() })
-      problems.delete(place.name)
-      const heartbeat = await readHeartbeat(place, sealing)
+      until = renewedLeaseExpiry(terms, until, { sent, taken: count(), now: timeSinceBoot() })
+      problems.delete(target.name)
+      const heartbeat = await readHeartbeat(target, sealing)
       // An older heartbeat is this machine's own, from when it was the standby.
       if (heartbeat !== undefined && heartbeat.at > (seen?.at ?? machine.since)) seen = heartbeat
     } catch (error) {
-      problems.set(place.name, errorText(error))
+      problems.set(target.name, errorText(error))
     } finally {
-      renewing.delete(place)
+      renewing.delete(target)
     }
   }
   const tick = (): void => {
-    const now = awake()
+    const now = timeSinceBoot()
     if (active === null || !isPrimary() || now < nextRenewal) return
     nextRenewal = now + active.appointment.lease / 5
     let taken = 0
     for (const [at, place] of active.visited.places.entries()) void renew(place, at, now, () => ++taken)
   }
-  const activate = (appointment: Appointment, targets: OpenTargets, to: Milliseconds): void => {
+  const activate = (appointment: Appointment, targets: TargetConnections, to: Milliseconds): void => {
     until = to
     nextRenewal = 0
     const endTicking = timers.every(appointment.lease / 20, tick)
@@ -175,14 +175,14 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
    * Writes a dismissal to the targets, and returns how many of them succeeded.
    * @param ended the appointment to dismiss. Default: the one that each target records, if any
    */
-  const dismissAt = async (places: readonly BackupTarget[], ended?: Appointment): Promise<number> => {
+  const dismissAt = async (targets: readonly BackupTarget[], ended?: Appointment): Promise<number> => {
     const sealing = await sealingOf()
     const outcome = await Promise.allSettled(
-      places.map(async (place) => {
-        const known = (await readLeaseRecord(place, sealing))?.word?.appointment
+      targets.map(async (target) => {
+        const known = (await readLeaseRecord(target, sealing))?.word?.appointment
         // A target stores one dismissal. Do not overwrite that of a later appointment.
         if (ended !== undefined && known !== undefined && known.at > ended.at) return
-        await writeDismissal(place, sealing, (ended ?? known)?.id ?? 'none')
+        await writeDismissal(target, sealing, (ended ?? known)?.id ?? 'none')
       }),
     )
     const [failed] = outcome.filter(({ status }) => status === 'rejected')
@@ -195,7 +195,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
    * Retries a dismissal until a majority of the targets has it. Otherwise a standby could take over from a live
    * primary.
    */
-  const publishDismissal = async (appointment: Appointment, targets: OpenTargets): Promise<void> => {
+  const publishDismissal = async (appointment: Appointment, targets: TargetConnections): Promise<void> => {
     try {
       file.write({ appointment, renewed: null, isOver: true })
       while (!isMajority(await dismissAt(targets.places, appointment), termsOf(appointment))) {
@@ -226,7 +226,9 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     const targets = await openByName(places.map(({ place }) => place))
     try {
       const sealing = await sealingOf()
-      const records = await Promise.allSettled(targets.places.map((place) => readLeaseRecord(place, sealing)))
+      const records = await Promise.allSettled(
+        targets.places.map((target) => readLeaseRecord(target, sealing)),
+      )
       const found = records.filter((one) => one.status === 'fulfilled' && one.value !== undefined)
       // An unmounted target has no record, and one that was offline has an old one. The appointment covers all targets, or all
       // but one.
@@ -281,7 +283,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   /** Competes for the lease until this machine has it, and returns its expiry time. */
   const reacquire = async (
     appointment: Appointment,
-    { places }: OpenTargets,
+    { places }: TargetConnections,
     signal: AbortSignal | undefined,
   ): Promise<Milliseconds> => {
     const stored = readBackupState()
@@ -292,14 +294,14 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     )
     const until = await waitUnlessOverridden(async (ended) => {
       try {
-        const contest = { appointment, places, sealing, awake, timers, signal: ended }
+        const contest = { appointment, places, sealing, awake: timeSinceBoot, timers, signal: ended }
         return await acquireLease(contest, stored.machine)
       } catch (error) {
         if (errorCode(error) === 'recovery/dismissed') return Number.POSITIVE_INFINITY
         if (errorCode(error) !== 'recovery/elsewhere') throw error
         const { since } = (error as AskeeError<string, { since: Timestamp }>).details
         backupStateFile(base).write({ ...stored, superseded: since })
-        throw superseded(paths.directory, since)
+        throw supersededError(paths.directory, since)
       }
     }, signal)
     return until ?? Number.POSITIVE_INFINITY
@@ -338,9 +340,9 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       try {
         const isSame = renewed?.boot === bootId() && renewed?.machine === readBackupState().machine.id
         // A restarted container may reset its uptime and keep the same boot ID.
-        const isPast = renewed !== null && renewed.at <= awake()
+        const isPast = renewed !== null && renewed.at <= timeSinceBoot()
         const rest = isSame && isPast ? renewed.at + appointment.lease : 0
-        const to = rest > awake() ? rest : await reacquire(appointment, targets, signal)
+        const to = rest > timeSinceBoot() ? rest : await reacquire(appointment, targets, signal)
         if (to !== Number.POSITIVE_INFINITY) return activate(appointment, targets, to)
         void publishDismissal(appointment, targets)
         rmSync(paths.alone, { force: true })
@@ -359,17 +361,17 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
         throw noMajority()
       }
       file.write({ appointment, renewed: null, isOver: false })
-      activate(appointment, targets, awake() + appointment.lease)
+      activate(appointment, targets, timeSinceBoot() + appointment.lease)
     },
     reachBy(own) {
       mesh = own
     },
     dismiss,
-    async clear(place) {
+    async clear(target) {
       if (active !== null) return
       // A backup host with an older version does not support standbys.
-      const found = await readLeaseRecord(place, await sealingOf()).catch(() => undefined)
-      if (found !== undefined) await dismissAt([place])
+      const found = await readLeaseRecord(target, await sealingOf()).catch(() => undefined)
+      if (found !== undefined) await dismissAt([target])
     },
     view: () =>
       active === null
@@ -378,7 +380,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     async close() {
       closed.abort()
       const boot = bootId()
-      if (active !== null && boot !== undefined && awake() < until) {
+      if (active !== null && boot !== undefined && timeSinceBoot() < until) {
         const { appointment } = active
         const renewed = { at: until - appointment.lease, boot, machine: active.machine.id }
         file.write({ appointment, renewed, isOver: false })

@@ -26,7 +26,7 @@ export function leaseFile(
 }
 
 /** Time since boot, which includes suspend and ignores changes of the clock. */
-export function awake(): Milliseconds {
+export function timeSinceBoot(): Milliseconds {
   return uptime() * 1000
 }
 

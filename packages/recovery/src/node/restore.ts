@@ -29,13 +29,11 @@ import { BACKUP_HOSTING_FILE } from './backup-hosting.ts'
 import { backupStateFile, initialBackupState, initialTargetState, MAX_TARGETS } from './backup-state.ts'
 import { restoreBackup } from './key-backup.ts'
 import { leaseFile } from './lease-file.ts'
-import { databasePaths, KEYS, type Part } from './snapshot.ts'
+import { databasePaths, KEYS_ENTRY_NAME, type SnapshotSection } from './snapshot.ts'
 import { openTargets } from './targets.ts'
 
-/**
- * The state file of the nodes whose backups this node hosts. It is not restored, because permissions may be outdated.
- */
-const KEPT_FOR = `remembered/${BACKUP_HOSTING_FILE}.sealed`
+/** The state file with the hosting quotas. It is not restored, because the user may have withdrawn them since. */
+const HOSTING_STATE_ENTRY = `remembered/${BACKUP_HOSTING_FILE}.sealed`
 
 export interface RestoreAllInit {
   /** The data directory to create. It must be empty or missing. */
@@ -66,24 +64,24 @@ export interface RestoredAll {
  * `store/in-use`, and what opening the device key throws
  */
 export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
-  await assertEmpty(init.dataDirectory)
+  await assertEmptyFolder(init.dataDirectory)
   const visited = await openTargets(init.places, init.key)
   try {
     const sealing = backupSealing(init.key, systemRandom)
     const found = await findNewestBackup(visited.places, sealing)
     // A standby needs no liveness check, because the lease already excludes other machines.
-    if (init.appointment !== undefined) return await restoreFrom(found, init)
-    for (const place of found.places) {
-      if (!(await place.seesOwner())) continue
+    if (init.appointment !== undefined) return await restoreFromBackup(found, init)
+    for (const target of found.places) {
+      if (!(await target.seesOwner())) continue
       throw new AskeeError(
         'recovery/alive',
-        `${found.generation.node} runs on another machine now: ${place.name} is connected to it. A node never runs on two machines. Stop that agent. If that machine is lost, try again in a few minutes.`,
+        `${found.generation.node} runs on another machine now: ${target.name} is connected to it. A node never runs on two machines. Stop that agent. If that machine is lost, try again in a few minutes.`,
       )
     }
     // Adopt the appointment, so that this machine competes for the lease with any standby. A host with an older
     // version does not support that request.
     const appointment = await findAppointment(found.places, sealing).catch(() => undefined)
-    return await restoreFrom(found, { ...init, ...(appointment && { appointment }) })
+    return await restoreFromBackup(found, { ...init, ...(appointment && { appointment }) })
   } finally {
     await visited.close()
   }
@@ -93,7 +91,7 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
  * Restores a given backup, without checking whether the node runs elsewhere.
  * @param blocks `read` verifies inputs and results without storing them, because a drill's copy may not fit on the disk
  */
-export async function restoreFrom(
+export async function restoreFromBackup(
   found: FoundBackup,
   init: RestoreAllInit,
   blocks: 'write' | 'read' = 'write',
@@ -106,21 +104,21 @@ export async function restoreFrom(
   const read = (entry: BackupEntry): AsyncGenerator<Uint8Array> =>
     readEntry(found, sealing, entry, (_place, _piece, { message }) => problems.add(message))
   // Check again, because an agent may have started there during the search.
-  await assertEmpty(dataDirectory)
+  await assertEmptyFolder(dataDirectory)
   const release = lockDirectory(dataDirectory)
   try {
     try {
-      assertRoom(paths.directory, found)
+      assertDiskSpace(paths.directory, found)
       await writeFiles(paths, found, read)
     } finally {
       release()
     }
-    if (found.generation.entries.some(({ name }) => name === KEPT_FOR)) {
+    if (found.generation.entries.some(({ name }) => name === HOSTING_STATE_ENTRY)) {
       problems.add(
         'the restored node no longer keeps backups for other nodes, because you may have revoked that since the backup. To keep them again: askee recovery keep-for NODE',
       )
     }
-    const keys = found.generation.entries.find(({ name }) => name === KEYS)
+    const keys = found.generation.entries.find(({ name }) => name === KEYS_ENTRY_NAME)
     const backup = new Uint8Array(Buffer.concat(keys === undefined ? [] : await Array.fromAsync(read(keys))))
     const node = await restoreBackup({ ...init, backup, passphrase: keyForPaper(key) })
     await writeRest(init, paths, found, read, blocks)
@@ -138,7 +136,7 @@ export async function restoreFrom(
   }
 }
 
-export async function assertEmpty(folder: string): Promise<void> {
+export async function assertEmptyFolder(folder: string): Promise<void> {
   if (!existsSync(folder) || (await readdir(folder)).length === 0) return
   throw new AskeeError(
     'agent/restore-occupied',
@@ -147,10 +145,8 @@ export async function assertEmpty(folder: string): Promise<void> {
   )
 }
 
-/**
- * Throws unless the free disk space is twice the size of the databases, so that a drill cannot fill the agent's disk.
- */
-function assertRoom(folder: string, found: FoundBackup): void {
+/** Throws unless the disk has room for the databases twice over, so that a drill cannot fill the agent's disk. */
+function assertDiskSpace(folder: string, found: FoundBackup): void {
   const needed = 2 * partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)
   const { bavail, bsize } = statfsSync(folder)
   const free = bavail * bsize
@@ -166,7 +162,7 @@ type Read = (entry: BackupEntry) => AsyncIterable<Uint8Array>
 
 function* partsOf(
   { generation }: FoundBackup,
-  part: Part,
+  part: SnapshotSection,
 ): Generator<readonly [name: string, entry: BackupEntry]> {
   for (const entry of generation.entries) {
     if (entry.name.startsWith(`${part}/`)) yield [entry.name.slice(part.length + 1), entry]
@@ -183,7 +179,7 @@ async function writeFiles(paths: AgentPaths, found: FoundBackup, read: Read): Pr
   for (const part of ['remembered', 'peers'] as const) {
     await mkdir(paths[part], { recursive: true, mode: 0o700 })
     for (const [name, entry] of partsOf(found, part)) {
-      if (entry.name !== KEPT_FOR) await writeFile(join(paths[part], basename(name)), read(entry))
+      if (entry.name !== HOSTING_STATE_ENTRY) await writeFile(join(paths[part], basename(name)), read(entry))
     }
   }
 }
@@ -234,7 +230,7 @@ async function writeRest(
     const since = Math.max(systemClock.now(), found.generation.machine.since + 1)
     file.write({
       ...initialBackupState(systemRandom, since),
-      places: all.map((place) => initialTargetState(place, since)),
+      places: all.map((target) => initialTargetState(target, since)),
     })
   } finally {
     await secrets.deviceKey.close()

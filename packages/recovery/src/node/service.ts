@@ -25,14 +25,14 @@ import {
   initialBackupState,
   initialTargetState,
   MAX_TARGETS,
-  superseded,
+  supersededError,
   type TargetState,
 } from './backup-state.ts'
-import { drill } from './drill.ts'
+import { runRestoreDrill } from './drill.ts'
 import { backUpSecrets } from './key-backup.ts'
 import type { LeaderLease } from './leader-lease.ts'
 import { takeSnapshot } from './snapshot.ts'
-import { placeOf } from './targets.ts'
+import { openTarget } from './targets.ts'
 
 /** Backs up this agent's data to its backup targets, and verifies those backups. */
 export interface BackupService extends Startable {
@@ -43,12 +43,12 @@ export interface BackupService extends Startable {
    * Adds a backup target and makes the first backup. @throws AskeeError `recovery/place` if the target is unusable, or if the
    * first backup fails, which is then retried
    */
-  use(place: string): Promise<void>
+  use(target: string): Promise<void>
   /**
    * Removes a target from the list of backup targets.
    * @throws AskeeError `recovery/unknown-place`
    */
-  forget(place: string): Promise<void>
+  forget(target: string): Promise<void>
   /** Backs up to every target. `view` reports the results. */
   backUp(): Promise<void>
   /**
@@ -92,7 +92,7 @@ export function openBackupService(
   const file = backupStateFile(base)
   const read = file.read()
   let state = read === undefined || read === 'damaged' ? initialBackupState(random, clock.now()) : read
-  if (state.superseded !== null) throw superseded(paths.directory, state.superseded)
+  if (state.superseded !== null) throw supersededError(paths.directory, state.superseded)
   let stopping = new AbortController()
   let stopPolling = (): void => {}
   const queue = new SerialQueue()
@@ -103,8 +103,8 @@ export function openBackupService(
     state = { ...state, ...changes }
     file.write(state)
   }
-  const updateTarget = (place: string, changes: Partial<TargetState>): void =>
-    save({ places: state.places.map((one) => (one.place === place ? { ...one, ...changes } : one)) })
+  const updateTarget = (target: string, changes: Partial<TargetState>): void =>
+    save({ places: state.places.map((one) => (one.place === target ? { ...one, ...changes } : one)) })
   const logEvent = (
     action: `recovery.${string}`,
     problem: string | null,
@@ -130,7 +130,7 @@ export function openBackupService(
       if (errorCode(error) === 'recovery/elsewhere') {
         const { since } = (error as AskeeError<string, { since: Timestamp }>).details
         save({ superseded: since })
-        logger.error({ place }, superseded(paths.directory, since).message)
+        logger.error({ place }, supersededError(paths.directory, since).message)
         end()
         throw error
       }
@@ -138,16 +138,16 @@ export function openBackupService(
       return error instanceof AskeeError ? error.message : 'see the agent log'
     }
   }
-  const targetContext = (place: string, key: Identity) => ({
-    place: placeOf(place, key, { mesh, clock, timers }, stopping.signal),
+  const targetContext = (target: string, key: Identity) => ({
+    place: openTarget(target, key, { mesh, clock, timers }, stopping.signal),
     sealing: backupSealing(key, random),
     machine: state.machine,
   })
 
   /** Probes the targets, and returns each with its current problem. */
-  const checkTargets = async (places: readonly TargetState[]): Promise<TargetState[]> => {
+  const checkTargets = async (targets: readonly TargetState[]): Promise<TargetState[]> => {
     const checked: TargetState[] = []
-    for (const one of places) {
+    for (const one of targets) {
       const key = await keyStore.identity(RECOVERY_KEY)
       const problem = await attempt(one.place, async () => {
         const newest = await assertNotSuperseded(targetContext(one.place, key))
@@ -202,7 +202,7 @@ export function openBackupService(
 
   const drillFrom = async ({ place, last }: TargetState): Promise<void> => {
     const key = await keyStore.identity(RECOVERY_KEY)
-    const report = await drill({ key, place, directory: paths.drill }, stopping.signal)
+    const report = await runRestoreDrill({ key, place, directory: paths.drill }, stopping.signal)
     const isOld = report.backup !== null && last !== null && report.backup < last.at
     const problem = isOld ? 'it gives back an older backup than it was given' : report.problem
     updateTarget(place, { drill: { at: clock.now(), problem } })
@@ -213,12 +213,12 @@ export function openBackupService(
     })
     if (report.damaged.length === 0) return
     // Delete the damaged pieces, because a backup skips pieces that exist.
-    await placeOf(place, key, { mesh, clock, timers }, stopping.signal).remove(report.damaged)
+    await openTarget(place, key, { mesh, clock, timers }, stopping.signal).remove(report.damaged)
     await backUpTo(await checkTargets(state.places.filter((one) => one.place === place)))
   }
-  const drillAll = async (which: (place: TargetState) => boolean): Promise<void> => {
+  const drillAll = async (which: (target: TargetState) => boolean): Promise<void> => {
     try {
-      for (const place of state.places.filter(which)) await drillFrom(place)
+      for (const target of state.places.filter(which)) await drillFrom(target)
     } finally {
       await rm(paths.drill, { recursive: true, force: true })
     }
@@ -343,12 +343,12 @@ export function openBackupService(
 }
 
 /** Returns the name under which a folder is already a target, so that one disk does not count as two backups. */
-async function knownSpelling(place: string, known: readonly TargetState[]): Promise<string> {
+async function knownSpelling(target: string, known: readonly TargetState[]): Promise<string> {
   const names = known.map((one) => one.place)
-  if (names.includes(place) || nodeOfTarget(place) !== undefined) return place
+  if (names.includes(target) || nodeOfTarget(target) !== undefined) return target
   const resolved = (path: string): Promise<string> => realpath(path).catch(() => path)
   const targets = await Promise.all(names.map(resolved))
-  return names[targets.indexOf(await resolved(place))] ?? place
+  return names[targets.indexOf(await resolved(target))] ?? target
 }
 
 /** Creates the error for a target whose disk is not mounted, so that its folder lies on the disk being backed up. */

@@ -8,9 +8,9 @@ import { type FrozenDatabase, freezeDatabaseFiles } from '@askee/store'
 import type { BackupSource } from '../index.ts'
 
 /** The name of the keys entry in a backup. */
-export const KEYS = 'keys'
-export const PARTS = ['database', 'remembered', 'peers', 'blocks', 'results'] as const
-export type Part = (typeof PARTS)[number]
+export const KEYS_ENTRY_NAME = 'keys'
+export const SNAPSHOT_SECTIONS = ['database', 'remembered', 'peers', 'blocks', 'results'] as const
+export type SnapshotSection = (typeof SNAPSHOT_SECTIONS)[number]
 
 const READ_BYTES = 1024 * 1024
 const RETRY_AFTER: Milliseconds = 200
@@ -55,7 +55,7 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Snap
   const release = (): void => {
     for (const database of databases) database.release()
   }
-  const files = (part: Part, folder: string): BackupSource[] =>
+  const files = (part: SnapshotSection, folder: string): BackupSource[] =>
     existsSync(folder)
       ? readdirSync(folder)
           // Other names are temporary files.
@@ -68,7 +68,7 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Snap
       : []
   try {
     const sources = [
-      { name: KEYS, read: () => once(keys) },
+      { name: KEYS_ENTRY_NAME, read: () => once(keys) },
       ...databases.map(({ path }) => databaseSource(path)),
       ...files('remembered', paths.remembered),
       ...files('peers', paths.peers),
@@ -117,10 +117,8 @@ function databaseSource(path: string): BackupSource {
   }
 }
 
-/**
- * Returns a block as a backup source. It reads as empty if the block was deleted meanwhile, because its campaign ended.
- */
-function blockSource(part: Part, store: BlockStore, digest: Digest): BackupSource {
+/** Returns a block as a backup source. It reads as empty if its campaign ended meanwhile and deleted it. */
+function blockSource(part: SnapshotSection, store: BlockStore, digest: Digest): BackupSource {
   return {
     name: `${part}/${digest}`,
     async *read() {

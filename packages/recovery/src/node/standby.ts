@@ -20,9 +20,9 @@ import {
   writeHeartbeat,
 } from '../index.ts'
 import { backupStateFile } from './backup-state.ts'
-import { awake, bootId, leaseFile } from './lease-file.ts'
-import { assertEmpty, type RestoreAllInit, type RestoredAll, restoreAll } from './restore.ts'
-import { type OpenTargets, openTargets } from './targets.ts'
+import { bootId, leaseFile, timeSinceBoot } from './lease-file.ts'
+import { assertEmptyFolder, type RestoreAllInit, type RestoredAll, restoreAll } from './restore.ts'
+import { openTargets, type TargetConnections } from './targets.ts'
 
 export interface StandByInit extends Omit<RestoreAllInit, 'appointment'> {
   /** This machine's name, which is shown on the primary. */
@@ -41,7 +41,7 @@ const RETRY_AFTER: Milliseconds = 10_000
  * @throws AskeeError `agent/restore-occupied`, `recovery/place` for an invalid target, and the reason of `signal`
  */
 export async function standBy(init: StandByInit): Promise<RestoredAll> {
-  await assertEmpty(init.dataDirectory)
+  await assertEmptyFolder(init.dataDirectory)
   let last = ''
   const tell = (news: string): void => {
     if (news !== last) init.tell(news)
@@ -49,7 +49,7 @@ export async function standBy(init: StandByInit): Promise<RestoredAll> {
   }
   for (;;) {
     try {
-      const appointment = await lookFor(init)
+      const appointment = await pollFor(init)
       if (appointment !== undefined) return await standByFor(appointment, { ...init, tell })
       tell('no standby is appointed yet. On the node’s machine, run: askee recovery appoint')
     } catch (error) {
@@ -61,7 +61,7 @@ export async function standBy(init: StandByInit): Promise<RestoredAll> {
   }
 }
 
-async function lookFor({ places, key }: StandByInit): Promise<Appointment | undefined> {
+async function pollFor({ places, key }: StandByInit): Promise<Appointment | undefined> {
   const visited = await openTargets(places, key)
   try {
     return await findAppointment(visited.places, backupSealing(key, systemRandom))
@@ -77,7 +77,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
   const show = async (): Promise<void> => {
     const presence = { name, at: systemClock.now() }
     const left = await Promise.allSettled(
-      visited.places.map((place) => writeHeartbeat(place, sealing, presence)),
+      visited.places.map((target) => writeHeartbeat(target, sealing, presence)),
     )
     const failed = left.filter((one) => one.status === 'rejected')
     const terms = { lease: appointment.lease, places: left.length }
@@ -90,7 +90,14 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
   const endShowing = systemTimers.every(PRESENCE_PERIOD, show)
   try {
     void show()
-    const contest = { appointment, places: visited.places, sealing, awake, timers: systemTimers, signal }
+    const contest = {
+      appointment,
+      places: visited.places,
+      sealing,
+      awake: timeSinceBoot,
+      timers: systemTimers,
+      signal,
+    }
     await awaitLeaseExpiry(contest)
     endShowing()
     tell('the node is silent: restoring its newest backup')
@@ -113,7 +120,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
 async function takeOver(
   { dataDirectory, deviceKey, key, signal }: StandByInit,
   appointment: Appointment,
-  { places }: OpenTargets,
+  { places }: TargetConnections,
 ): Promise<void> {
   const paths = agentPaths(dataDirectory, 'control.sock')
   const secrets = await openSecrets(deviceKey, paths, systemRandom)
@@ -123,7 +130,7 @@ async function takeOver(
     if (kept === undefined || kept === 'damaged')
       throw new AskeeError('recovery/damaged', 'nothing was restored')
     const sealing = backupSealing(key, systemRandom)
-    const contest = { appointment, places, sealing, awake, timers: systemTimers, signal }
+    const contest = { appointment, places, sealing, awake: timeSinceBoot, timers: systemTimers, signal }
     const at = (await acquireLease(contest, kept.machine)) - appointment.lease
     const boot = bootId()
     const renewed = boot === undefined ? null : { at, boot, machine: kept.machine.id }

@@ -17,7 +17,7 @@ import {
  * Opens a backup target from a peer's ID or address, or from an absolute folder path.
  * @throws AskeeError `recovery/place`
  */
-export function placeOf(
+export function openTarget(
   name: string,
   key: Identity,
   components: PeerTargetComponents,
@@ -29,7 +29,7 @@ export function placeOf(
 }
 
 /** Backup targets opened without an agent. Peers are contacted under a temporary identity. */
-export interface OpenTargets {
+export interface TargetConnections {
   readonly places: readonly BackupTarget[]
   close(): Promise<void>
 }
@@ -39,7 +39,7 @@ export interface OpenTargets {
  * @param names peer IDs, peer addresses or absolute folder paths
  * @throws AskeeError `recovery/place`
  */
-export async function openTargets(names: readonly string[], key: Identity): Promise<OpenTargets> {
+export async function openTargets(names: readonly string[], key: Identity): Promise<TargetConnections> {
   // The mesh requires a block store, which stays empty.
   const directory = await mkdtemp(join(tmpdir(), 'askee-visit-'))
   const components = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
@@ -56,7 +56,7 @@ export async function openTargets(names: readonly string[], key: Identity): Prom
     await rm(directory, { recursive: true, force: true })
   }
   try {
-    const places = names.map((name) => placeOf(name, key, { ...components, mesh }))
+    const places = names.map((name) => openTarget(name, key, { ...components, mesh }))
     if (names.some((name) => nodeOfTarget(name) !== undefined)) await mesh.start()
     return { places, close }
   } catch (error) {

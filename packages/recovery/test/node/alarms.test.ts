@@ -7,10 +7,10 @@ const NOW = 100 * DAY
 
 it('REC-2 raises an alarm for a target with no backup for three days, or with a failed restore drill', () => {
   const last = (at: number) => ({ at, bytes: 1, sent: 1 })
-  const alarms = (place: Partial<TargetState>, since = 0) =>
+  const alarms = (target: Partial<TargetState>, since = 0) =>
     backupAlarms(
       {
-        places: [{ place: '/disk', since, last: null, problem: null, drill: null, ...place }],
+        places: [{ place: '/disk', since, last: null, problem: null, drill: null, ...target }],
       },
       NOW,
     )

@@ -151,9 +151,9 @@ describe('the vault key', () => {
     const generations = openGenerations({ random: systemRandom }, { path: join(directory, 'g'), key })
     const database = openDatabase(join(directory, 'vault.db'), VAULT_MIGRATIONS, { key, generations })
     const others = { database, clock: systemClock, random: systemRandom, timers: systemTimers }
-    const place = { record: 'r', path: 'p', version: 1 }
+    const target = { record: 'r', path: 'p', version: 1 }
     const old = await createVault({ ...others, deviceKey: secrets.deviceKey })
-    const sealed = old.seal('somebody', place, Uint8Array.of(7))
+    const sealed = old.seal('somebody', target, Uint8Array.of(7))
     old.close()
 
     const { wrapping, isOutdated } = secrets.vaultKey
@@ -163,7 +163,7 @@ describe('the vault key', () => {
     vault.close()
     const again = await secretsOf(directory)
     const opened = await createVault({ ...others, deviceKey: again.vaultKey.wrapping })
-    expect(opened.open('somebody', place, sealed)).toEqual(Uint8Array.of(7))
+    expect(opened.open('somebody', target, sealed)).toEqual(Uint8Array.of(7))
     expect(again.vaultKey.isOutdated()).toBe(false)
     database.close()
   })

@@ -7,7 +7,7 @@ import { createIdentity, keyForPaper } from '@askee/keys'
 import { afterAll, expect, it } from 'vitest'
 import { backupSealing, findNewestBackup, folderTarget, writeGeneration } from '../../src/index.ts'
 import { backUpSecrets } from '../../src/node/key-backup.ts'
-import { restoreAll, restoreFrom } from '../../src/node/restore.ts'
+import { restoreAll, restoreFromBackup } from '../../src/node/restore.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-restore-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -56,11 +56,13 @@ it('REC-1 restores a node without permissions that may have been revoked, and de
   // An agent started there during the search for backups.
   mkdirSync(join(folder, 'taken'))
   writeFileSync(join(folder, 'taken', 'audit.db'), 'of another agent')
-  await expect(restoreFrom(found, into('taken'))).rejects.toMatchObject({ code: 'agent/restore-occupied' })
+  await expect(restoreFromBackup(found, into('taken'))).rejects.toMatchObject({
+    code: 'agent/restore-occupied',
+  })
   expect(readdirSync(join(folder, 'taken'))).toEqual(['audit.db'])
 
   const entries = [{ name: 'database/audit.db', bytes: 1e15, pieces: new Uint8Array(0) }]
   const tooLarge = { ...found, generation: { ...found.generation, entries } }
-  await expect(restoreFrom(tooLarge, into('small'))).rejects.toMatchObject({ code: 'file/disk-full' })
+  await expect(restoreFromBackup(tooLarge, into('small'))).rejects.toMatchObject({ code: 'file/disk-full' })
   expect(existsSync(join(folder, 'small'))).toBe(false)
 })

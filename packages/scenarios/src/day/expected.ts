@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Rules } from '@askee/governor/rules'
-import { DAY, type Day, HOUR, MINUTE, type Span } from './script.ts'
+import { DAY, type DayScript, HOUR, MINUTE, type Span } from './script.ts'
 
 /** How long a condition must be clear before work resumes. */
 const CLEAR: Milliseconds = MINUTE
@@ -9,7 +9,7 @@ const CLEAR: Milliseconds = MINUTE
  * Computes how long the rules allow work on this day, independently of the governor's code. It assumes that the rules
  * allow all hours and forbid work while the owner is active, and that only the game exceeds their CPU threshold.
  */
-export function allowedWorkTime(day: Day, rules: Rules): Milliseconds {
+export function allowedWorkTime(day: DayScript, rules: Rules): Milliseconds {
   const { works, plays, game, hot } = day
   const closed: Span[] = [...works, plays].map(({ from, to }) => ({
     from,
@@ -28,7 +28,7 @@ export function allowedWorkTime(day: Day, rules: Rules): Milliseconds {
   return open + Math.max(0, day.midnight + DAY - at)
 }
 
-function lowBattery({ unplugged }: Day, limit: number): readonly Span[] {
+function lowBattery({ unplugged }: DayScript, limit: number): readonly Span[] {
   const { from, to, charge, drain } = unplugged
   const low = from + (Math.max(0, charge - limit) / drain) * HOUR
   return low < to ? [{ from: low, to: to + CLEAR }] : []

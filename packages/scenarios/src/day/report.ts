@@ -1,9 +1,9 @@
 import type { Timestamp } from '@askee/core'
 import type { DayReport } from './scenario.ts'
-import { DAY, type Day, generateDay, HOUR, type Span } from './script.ts'
+import { DAY, type DayScript, generateDay, HOUR, type Span } from './script.ts'
 
 /** The time that one character of the timeline represents. */
-const CELL = HOUR / 2
+const CELL_DURATION = HOUR / 2
 const NAME = 18
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -20,7 +20,7 @@ export function formatDay({ seed, computedHours, expectedHours, passed, interval
   const working = intervals.filter(({ state }) => state === 'working')
   const objecting = intervals.filter(({ state }) => state !== 'working')
   const codes = [...new Set(objecting.flatMap(({ reasons }) => reasons))]
-  const hours = [0, 3, 6, 9, 12, 15, 18, 21].map((hour) => String(hour).padEnd((3 * HOUR) / CELL))
+  const hours = [0, 3, 6, 9, 12, 15, 18, 21].map((hour) => String(hour).padEnd((3 * HOUR) / CELL_DURATION))
   return [
     "A person's day, under the default rules, plus no work while the game runs:",
     ...storyOf(day),
@@ -41,19 +41,19 @@ export function formatDay({ seed, computedHours, expectedHours, passed, interval
  * Formats one row of the timeline.
  * @param signs the characters for a fully and a partly covered cell
  */
-function row(name: string, spans: readonly Span[], signs: string, { midnight }: Day): string {
-  const cells = Array.from({ length: DAY / CELL }, (_, index) => {
-    const [from, to] = [midnight + index * CELL, midnight + (index + 1) * CELL]
+function row(name: string, spans: readonly Span[], signs: string, { midnight }: DayScript): string {
+  const cells = Array.from({ length: DAY / CELL_DURATION }, (_, index) => {
+    const [from, to] = [midnight + index * CELL_DURATION, midnight + (index + 1) * CELL_DURATION]
     const time = spans.reduce(
       (sum, span) => sum + Math.max(0, Math.min(to, span.to) - Math.max(from, span.from)),
       0,
     )
-    return time === 0 ? ' ' : signs[time === CELL ? 0 : 1]
+    return time === 0 ? ' ' : signs[time === CELL_DURATION ? 0 : 1]
   })
   return (name.padEnd(NAME) + cells.join('')).trimEnd()
 }
 
-function storyOf({ works: [morning, afternoon], plays, game, unplugged, hot }: Day): readonly string[] {
+function storyOf({ works: [morning, afternoon], plays, game, unplugged, hot }: DayScript): readonly string[] {
   const clock = (at: Timestamp): string => new Date(at).toLocaleTimeString('sv-SE').slice(0, 5)
   const line = ({ from, to }: Span, what: string): string => `  ${clock(from)}-${clock(to)}  ${what}`
   return [

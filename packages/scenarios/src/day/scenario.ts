@@ -2,7 +2,7 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { createGovernor, evaluateRules, type ObservedSignals, observe, type Verdict } from '@askee/governor'
 import type { Rules } from '@askee/governor/rules'
 import { allowedWorkTime } from './expected.ts'
-import { DAY, type Day, generateDay, HOUR, RULES, signalsAt } from './script.ts'
+import { DAY, type DayScript, generateDay, HOUR, OWNER_RULES, signalsAt } from './script.ts'
 
 /** The interval at which signals are sampled, the same as in the agent. */
 const SAMPLE_PERIOD: Milliseconds = 10_000
@@ -27,7 +27,7 @@ export interface DayReport {
 }
 
 /** Runs the governor through a scripted day, and compares the hours of work with those that the rules allow. */
-export function simulateDay(seed: number, rules: Rules = RULES): DayReport {
+export function simulateDay(seed: number, rules: Rules = OWNER_RULES): DayReport {
   const day = generateDay(seed)
   const intervals = runGovernor(day, rules)
   const computed = intervals.reduce(
@@ -40,7 +40,7 @@ export function simulateDay(seed: number, rules: Rules = RULES): DayReport {
 }
 
 /** The governor's states over the day, assuming that work is always available. */
-function runGovernor(day: Day, rules: Rules): readonly DayInterval[] {
+function runGovernor(day: DayScript, rules: Rules): readonly DayInterval[] {
   const intervals: DayInterval[] = []
   let now = day.midnight
   let running = 0

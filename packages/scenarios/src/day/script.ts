@@ -9,7 +9,7 @@ export const DAY = 24 * HOUR
 const MIDNIGHT: Timestamp = new Date(2026, 0, 5).getTime()
 
 /** The simulated owner's rules. */
-export const RULES: Rules = { ...DEFAULT_RULES, programs: ['game'] }
+export const OWNER_RULES: Rules = { ...DEFAULT_RULES, programs: ['game'] }
 
 /** A time interval that includes `from` and excludes `to`. */
 export interface Span {
@@ -18,7 +18,7 @@ export interface Span {
 }
 
 /** The scripted events of a day, independent of any rules. */
-export interface Day {
+export interface DayScript {
   readonly midnight: Timestamp
   /** The periods in which the owner works at the keyboard. */
   readonly works: readonly [Span, Span]
@@ -31,7 +31,7 @@ export interface Day {
 }
 
 /** Generates a day deterministically from a seed. */
-export function generateDay(seed: number): Day {
+export function generateDay(seed: number): DayScript {
   const draw = (name: string, min: number, max: number): number => {
     const hash = domainHash('askee/simulate/day', utf8(`${seed} ${name}`))
     return min + (Number.parseInt(hash.slice(0, 8), 16) % (max - min + 1))
@@ -54,7 +54,7 @@ export function generateDay(seed: number): Day {
 }
 
 /** The machine's sensor readings at that time. */
-export function signalsAt(day: Day, at: Timestamp): Signals {
+export function signalsAt(day: DayScript, at: Timestamp): Signals {
   const isIn = ({ from, to }: Span): boolean => from <= at && at < to
   const { charge, drain } = day.unplugged
   const used = [...day.works, day.plays].filter(({ from }) => from <= at)

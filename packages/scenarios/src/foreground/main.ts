@@ -4,7 +4,7 @@
  * stopped agents and exits too.
  */
 import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
-import { type Foreground, openForegrounds } from './workloads.ts'
+import { type Foreground, openForegroundWorkloads } from './workloads.ts'
 
 /** The duration of each iteration of each foreground workload, in milliseconds. */
 export type WorkloadTimings = Readonly<Record<Foreground, readonly number[]>>
@@ -24,7 +24,7 @@ export type ForegroundMessage = { readonly stoppedPids: readonly number[] } | Me
 const WARM_UP = 20
 
 process.title = 'askee-foreground'
-const iterations = await openForegrounds()
+const iterations = await openForegroundWorkloads()
 
 let stoppedPids: readonly number[] = []
 

@@ -25,12 +25,10 @@ const READS = 32
 
 const nap = new Int32Array(new SharedArrayBuffer(4))
 
-/**
- * Keeps the CPU busy with arithmetic. It must be self-contained, because its source text also runs in a worker thread.
- */
-function spin(turns: number): number {
+/** Keeps the CPU busy with arithmetic. It must be self-contained, because a worker thread runs its source text. */
+function spin(rounds: number): number {
   let x = 123_456_789
-  for (let turn = 0; turn < turns; turn++) {
+  for (let turn = 0; turn < rounds; turn++) {
     x ^= x << 13
     x ^= x >>> 17
     x ^= x << 5
@@ -138,7 +136,7 @@ async function network(): Promise<Iteration> {
   }
 }
 
-export async function openForegrounds(): Promise<Record<Foreground, Iteration>> {
+export async function openForegroundWorkloads(): Promise<Record<Foreground, Iteration>> {
   return {
     frames: frames(),
     'one-thread': () => timed(() => spin(WORK_ROUNDS)),

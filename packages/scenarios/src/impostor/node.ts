@@ -10,27 +10,27 @@ import {
   ReplayWindow,
 } from '@askee/keys'
 
-export type Memory = Parameters<MarkersComponents['memory']['write']>[0]
+export type PersistedMarkerState = Parameters<MarkersComponents['memory']['write']>[0]
 
 /** A minimal node that only writes behavioral markers into its messages and verifies those that it receives. */
 export interface MarkerNode {
   readonly id: NodeId
   readonly markers: Markers
   /** Returns the node's persisted state, which a scenario can copy or discard. */
-  disk(): Memory | undefined
+  disk(): PersistedMarkerState | undefined
 }
 
 /**
  * Creates a node that only writes and verifies markers.
- * @param kept the persisted state of an earlier run
+ * @param persisted the persisted state of an earlier run
  */
 export async function createMarkerNode(
   id: string,
   time: VirtualTime,
   seed: number,
-  kept?: Memory,
+  persisted?: PersistedMarkerState,
 ): Promise<MarkerNode> {
-  let disk = kept
+  let disk = persisted
   const [paranoia = 0, patience = 0, formality = 0] = seededRandom(seed)
     .bytes(3)
     .map((byte) => byte / 255)
@@ -79,19 +79,19 @@ export class Channel {
    * Delivers a message.
    * @throws AskeeError for a replayed message, as a real session does
    */
-  deliver(place: FrameMetadata, bytes: Uint8Array): void {
-    this.#window.claim(place.seq)
-    this.#to.read(place, bytes)
+  deliver(metadata: FrameMetadata, bytes: Uint8Array): void {
+    this.#window.claim(metadata.seq)
+    this.#to.read(metadata, bytes)
   }
 
   send(
     content: FrameContent,
     kind?: FrameKind,
   ): { readonly place: FrameMetadata; readonly bytes: Uint8Array } {
-    const place = this.next(kind)
-    const bytes = this.from.write(content, place)
-    this.deliver(place, bytes)
-    return { place, bytes }
+    const metadata = this.next(kind)
+    const bytes = this.from.write(content, metadata)
+    this.deliver(metadata, bytes)
+    return { place: metadata, bytes }
   }
 }
 

@@ -65,8 +65,8 @@ export function judgeInterference(
   random: Random,
 ): InterferenceReport {
   const others = CONDITIONS.filter((name) => name !== 'alone')
-  const again = comparedWithAlone(rounds, 'alone-again', random)
-  const conditions = others.map((name) => conditionReport(rounds, name, again, random))
+  const noise = compareWithBaseline(rounds, 'alone-again', random)
+  const conditions = others.map((name) => conditionReport(rounds, name, noise, random))
   const of = (names: readonly Condition[]): ConditionReport[] =>
     conditions.filter(({ condition }) => names.includes(condition))
   const controls: Condition[] = autogroup ? ['control-normal', 'control-nice'] : ['control-normal']
@@ -92,7 +92,7 @@ export function judgeInterference(
 type Comparison = Omit<SlowdownRow, 'verdict'>
 
 /** The slowdown of each workload under `condition` against the baseline, for each statistic. */
-function comparedWithAlone(
+function compareWithBaseline(
   rounds: readonly Round[],
   condition: Condition,
   random: Random,
@@ -118,17 +118,17 @@ function comparedWithAlone(
 function conditionReport(
   rounds: readonly Round[],
   condition: Exclude<Condition, 'alone'>,
-  again: readonly Comparison[],
+  noise: readonly Comparison[],
   random: Random,
 ): ConditionReport {
-  const compared = condition === 'alone-again' ? again : comparedWithAlone(rounds, condition, random)
+  const compared = condition === 'alone-again' ? noise : compareWithBaseline(rounds, condition, random)
   const rows = compared.map((row, index): SlowdownRow => {
     const slowest = quantile(
       rounds.flatMap((round) => round.alone.times[row.foreground]),
       0.99,
     )
     const limit = row.statistic === 'p99' ? Math.max(LIMIT, P99_ALLOWANCE / slowest) : LIMIT
-    return { ...row, verdict: verdictOf(row, again[index] as Comparison, limit) }
+    return { ...row, verdict: verdictOf(row, noise[index] as Comparison, limit) }
   })
   const average = (key: 'own' | 'others'): number | null => {
     const shares = rounds.map((round) => round[condition][key]).filter((share) => share !== null)
@@ -147,9 +147,7 @@ function median(samples: readonly number[]): number {
   return quantile(samples, 0.5)
 }
 
-/**
- * Combines the rows' verdicts. Every median must pass; a 99th percentile, which has few samples, must only not fail.
- */
+/** Combines the rows' verdicts. An inconclusive 99th percentile is ignored, because it rests on few samples. */
 function verdictOfRows(rows: readonly SlowdownRow[]): Verdict {
   const judged = rows.filter(({ statistic, verdict }) => statistic === 'median' || verdict === 'fail')
   return combineVerdicts(judged.map(({ verdict }) => verdict))

@@ -27,8 +27,8 @@ export function quantile(values: readonly number[], share: number): number {
  * @param baseline one value for each round, without load
  * @param loaded the values under load, for the same rounds
  */
-export function slowdown(alone: readonly number[], beside: readonly number[], random: Random): Slowdown {
-  const logs = alone.map((value, round) => Math.log((beside[round] ?? Number.NaN) / value))
+export function slowdown(baseline: readonly number[], loaded: readonly number[], random: Random): Slowdown {
+  const logs = baseline.map((value, round) => Math.log((loaded[round] ?? Number.NaN) / value))
   const means = Array.from({ length: RESAMPLES }, () =>
     mean(logs.map(() => logs[random.below(logs.length)] ?? Number.NaN)),
   )
@@ -52,21 +52,21 @@ function slowdownFrom(middle: number, resampled: readonly number[]): Slowdown {
  * @param loaded the samples under load, for the same rounds
  */
 export function p99Slowdown(
-  alone: readonly (readonly number[])[],
-  beside: readonly (readonly number[])[],
+  baseline: readonly (readonly number[])[],
+  loaded: readonly (readonly number[])[],
   random: Random,
 ): Slowdown {
-  const slowest = [alone, beside].map(weightedP99)
+  const slowest = [baseline, loaded].map(weightedP99)
   const ratio = (weights: readonly number[]): number => {
     const [before = Number.NaN, after = Number.NaN] = slowest.map((of) => of(weights))
     return Math.log(after / before)
   }
   const ratios = Array.from({ length: RESAMPLES }, () => {
-    const weights = alone.map(() => 0)
-    for (const _ of alone) weights[random.below(alone.length)]!++
+    const weights = baseline.map(() => 0)
+    for (const _ of baseline) weights[random.below(baseline.length)]!++
     return ratio(weights)
   })
-  const middle = ratio(alone.map(() => 1))
+  const middle = ratio(baseline.map(() => 1))
   return slowdownFrom(middle, ratios)
 }
 
@@ -90,9 +90,9 @@ function weightedP99(rounds: readonly (readonly number[])[]): (weights: readonly
  * @param noise the apparent slowdown of a second baseline measurement. Nothing passes if its confidence interval is
  * wider than half the limit
  */
-export function verdictOf({ least, high }: Slowdown, again: Slowdown, limit: number): Verdict {
-  if (least > Math.max(limit, again.high)) return 'fail'
-  return high < limit && again.high - again.low <= limit / 2 ? 'pass' : 'inconclusive'
+export function verdictOf({ least, high }: Slowdown, noise: Slowdown, limit: number): Verdict {
+  if (least > Math.max(limit, noise.high)) return 'fail'
+  return high < limit && noise.high - noise.low <= limit / 2 ? 'pass' : 'inconclusive'
 }
 
 /** `fail` if any verdict fails, `pass` if all pass, and otherwise `inconclusive`. */

@@ -24,7 +24,7 @@ const INPUT_INTERVAL: Milliseconds = 1000
 const AWAY_MARGIN: Milliseconds = 200
 const NICEST = 19
 /** Source of the busy loop that the control conditions run. It ends by itself in case it is never killed. */
-const HOG = 'for (const end = Date.now() + 30_000; Date.now() < end; );'
+const BUSY_LOOP = 'for (const end = Date.now() + 30_000; Date.now() < end; );'
 /** Rules with the limits disabled. `FREEZE_RULES` adds a memory limit that can never be met. */
 const UNLIMITED_RULES = 'metered: work\nprocessor: off\nnetwork: off\nbattery: off\ntemperature: off\n'
 const FREEZE_RULES = `${UNLIMITED_RULES}memory: 0 %`
@@ -131,7 +131,7 @@ export class Testbed {
         condition === 'returning'
           ? await this.#measureReturn(each, signal)
           : await this.#user.work({ foregrounds: FOREGROUNDS, span: each })
-      return { times: times as WorkloadTimings, ...sharesOf(before, readTicks()) }
+      return { times: times as WorkloadTimings, ...cpuPercentages(before, readTicks()) }
     } finally {
       await end()
     }
@@ -179,7 +179,7 @@ export class Testbed {
         return () => this.#rest()
       case 'control-normal':
       case 'control-nice': {
-        const hogs = Array.from({ length: availableParallelism() }, () => hog(condition))
+        const hogs = Array.from({ length: availableParallelism() }, () => startBusyLoop(condition))
         return async () => {
           for (const one of hogs) one.kill('SIGKILL')
         }
@@ -231,9 +231,9 @@ export class Testbed {
 }
 
 /** Starts a process that keeps one CPU busy, at normal or at the lowest priority. */
-function hog(condition: 'control-normal' | 'control-nice'): ChildProcess {
+function startBusyLoop(condition: 'control-normal' | 'control-nice'): ChildProcess {
   const isNice = condition === 'control-nice'
-  const child = spawn(process.execPath, ['--eval', HOG], { stdio: 'ignore', detached: isNice })
+  const child = spawn(process.execPath, ['--eval', BUSY_LOOP], { stdio: 'ignore', detached: isNice })
   if (isNice && child.pid !== undefined) setPriority(child.pid, NICEST)
   return child
 }
@@ -267,7 +267,7 @@ async function submitPrimes({ client }: FleetAgent, slots: number, purpose: stri
  * Computes the CPU percentages of the agent and of unrelated processes between two readings. Each reading has the ticks
  * of the volunteer and of the foreground process, or is empty if the system does not report them.
  */
-function sharesOf(
+function cpuPercentages(
   before: readonly CpuTicks[],
   after: readonly CpuTicks[],
 ): Pick<ConditionSample, 'own' | 'others'> {

@@ -8,7 +8,7 @@ const WINDOW_MS = 60
 const TIMEOUT_MS = 5_000
 
 /** Files of blocks and compiled code below an agent's directory. */
-export function dataFiles(directory: string): string[] {
+export function listDataFiles(directory: string): string[] {
   return ['blocks', 'compiled'].flatMap((folder) => {
     const path = join(directory, folder)
     if (!existsSync(path)) return []
@@ -19,7 +19,7 @@ export function dataFiles(directory: string): string[] {
 }
 
 /** Files anywhere below a directory that contain these bytes. */
-export function filesWith(directory: string, part: Buffer): string[] {
+export function findFilesContaining(directory: string, part: Buffer): string[] {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
@@ -49,7 +49,7 @@ export async function busyProcesses(root: number): Promise<number[] | null> {
  * Counts the processes that keep using CPU time. It samples for up to a few seconds, to distinguish an endless task,
  * which never idles, from a newly started runner, which soon does.
  */
-export async function countStillBusy(pids: readonly number[]): Promise<number> {
+export async function countBusyProcesses(pids: readonly number[]): Promise<number> {
   const deadline = performance.now() + TIMEOUT_MS
   const ticks = (): Map<number, number> =>
     new Map(pids.flatMap((pid) => (stateOf(pid) === null ? [] : [[pid, stateOf(pid)?.used ?? 0]])))
@@ -94,7 +94,10 @@ function stateOf(pid: number): { parent: number; used: number } | null {
 }
 
 /** Counts the nodes that currently accept the token. */
-export async function countAccepting(clients: readonly ControlClient[], token: string): Promise<number> {
+export async function countNodesAcceptingToken(
+  clients: readonly ControlClient[],
+  token: string,
+): Promise<number> {
   const verdicts = await Promise.all(clients.map((client) => client.verifyConsent({ token })))
   return verdicts.filter(({ valid }) => valid).length
 }

@@ -3,7 +3,13 @@ import { loadavg } from 'node:os'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { FleetAgent, Launcher } from '../launcher.ts'
-import { busyProcesses, countAccepting, countStillBusy, dataFiles, filesWith } from './probes.ts'
+import {
+  busyProcesses,
+  countBusyProcesses,
+  countNodesAcceptingToken,
+  findFilesContaining,
+  listDataFiles,
+} from './probes.ts'
 import { interruptedAfter, judgeRevocations, type RevocationReport, type RevocationRound } from './report.ts'
 
 export interface RevocationOptions {
@@ -132,17 +138,17 @@ async function revokeOnce(
   const consent = await runningConsent(worker, signal)
   const token = await client.consentToken(consent)
   const clients = nodes.map((node) => node.client)
-  const acceptedBefore = await countAccepting(clients, token)
+  const acceptedBefore = await countNodesAcceptingToken(clients, token)
   const processes = await busyProcesses(pid)
-  const filesBefore = dataFiles(directory).length
+  const filesBefore = listDataFiles(directory).length
 
   const begun = performance.now()
   const { killMs, eraseMs } = await client.revoke(consent, 'a simulation')
-  const filesAfter = dataFiles(directory).length
+  const filesAfter = listDataFiles(directory).length
   // Polling starts only now, because it would slow the kill that is being timed.
   const meshMs = await refusedByAll(clients, token, begun, signal)
-  const traces = filesWith(directory, MARK).length
-  const processesAfter = processes === null ? null : await countStillBusy(processes)
+  const traces = findFilesContaining(directory, MARK).length
+  const processesAfter = processes === null ? null : await countBusyProcesses(processes)
   const history = await client.consentHistory(consent)
   if (killMs === null) return null
   return {
@@ -177,7 +183,7 @@ async function runningConsent({ client, name }: FleetAgent, signal: AbortSignal)
 }
 
 async function refusedByAll(
-  clients: Parameters<typeof countAccepting>[0],
+  clients: Parameters<typeof countNodesAcceptingToken>[0],
   token: string,
   begun: number,
   signal: AbortSignal,
@@ -185,7 +191,7 @@ async function refusedByAll(
   let left = clients.length
   const what = () => `every node refuses the token (${left} of ${clients.length} still take it)`
   await poll(what, signal, async () => {
-    left = await countAccepting(clients, token)
+    left = await countNodesAcceptingToken(clients, token)
     return left === 0 ? true : undefined
   })
   return performance.now() - begun

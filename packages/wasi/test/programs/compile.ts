@@ -58,7 +58,7 @@ export function rustForWasi(): { readonly rustc: string; readonly target: string
   return undefined
 }
 
-export interface BothForms {
+export interface NativeAndWasiBuilds {
   /** Path of the native executable. */
   readonly native: string
   readonly wasi: Uint8Array
@@ -77,7 +77,7 @@ export function compileForWasi(source: string): Uint8Array | undefined {
 }
 
 /** Compiles a program in this directory natively and for WASI. Returns undefined if its compiler is missing. */
-export function compileBoth(source: string): BothForms | undefined {
+export function compileBoth(source: string): NativeAndWasiBuilds | undefined {
   const wasi = compileForWasi(source)
   if (wasi === undefined) return undefined
   const folder = mkdtempSync(join(tmpdir(), 'askee-program-'))

@@ -13,7 +13,7 @@ const FILES = [
 const ENV = { GREETING: 'grüße' }
 
 /** Converts the output to text, so that failures are readable. */
-function shown({ stdout, stderr, files, exitCode }: ProgramOutput): unknown {
+function asText({ stdout, stderr, files, exitCode }: ProgramOutput): unknown {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1')
   const made = files.map(({ path, bytes }) => [path, text(bytes)] as const)
   return { stdout: text(stdout), stderr: text(stderr), exitCode, made: Object.fromEntries(made.toSorted()) }
@@ -37,5 +37,5 @@ export async function expectSameAsNative(source: string, args: readonly string[]
   expect(run.trap).toBeNull()
   const native = runNative(programs.native, { args, stdin, files: FILES, env: ENV })
   programs.remove()
-  expect(shown(readOutput(run.output))).toEqual(shown(native))
+  expect(asText(readOutput(run.output))).toEqual(asText(native))
 }

@@ -48,7 +48,7 @@ export function encodeResidues(sequence: StaticArray<u8>): void {
 }
 
 /** A residue index that scores 0 against every residue. */
-export const PADDING: u8 = <u8>RESIDUES
+export const PADDING_RESIDUE: u8 = <u8>RESIDUES
 /** Row length of the padded score table. */
 const ROW_LENGTH: i32 = 32
 

@@ -1,7 +1,5 @@
 const LOG2_E: f64 = 1.4426950408889634
-/**
- * ln 2 is split into a high and a low part. The high part has 21 trailing zero bits, so its small multiples are exact.
- */
+/** The high part of ln 2. It has 21 trailing zero bits, so its small multiples are exact. */
 const LN2_HIGH: f64 = 0.6931471803691238
 const LN2_LOW: f64 = 1.9082149292705877e-10
 /** For x below this value, e^x is smaller than every normal double. */

@@ -11,9 +11,7 @@ export class Formula {
   ) {}
 }
 
-/**
- * Parses the DIMACS CNF format: comment lines (`c`), the header `p cnf VARIABLES CLAUSES`, and clauses terminated by 0.
- */
+/** Parses DIMACS CNF: comments (`c`), the header `p cnf VARIABLES CLAUSES`, and clauses terminated by 0. */
 export function readFormula(text: string): Formula {
   let variables = 0
   const literals = new Array<i32>()

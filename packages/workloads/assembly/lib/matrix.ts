@@ -5,7 +5,7 @@ export const PRIME: u64 = 2_147_483_647
 const MAX_ROWS: u32 = 256
 
 /** Reads and validates the row count of a square matrix. */
-export function readRows(input: Reader): i32 {
+export function readRowCount(input: Reader): i32 {
   const rows = input.u32()
   require(rows > 0 && rows <= MAX_ROWS)
   return rows

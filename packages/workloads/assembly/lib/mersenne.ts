@@ -85,9 +85,7 @@ export class MersenneResidue {
     }
   }
 
-  /**
-   * Reduces `wide` modulo 2^p − 1 into `limbs`. Since 2^p ≡ 1, the bits from position p up are added to the low bits.
-   */
+  /** Reduces `wide` modulo 2^p − 1 into `limbs`. Since 2^p ≡ 1, the bits from p up are added to the low bits. */
   private reduce(): void {
     const wide = this.wide
     const limbs = this.limbs

@@ -1,8 +1,8 @@
 /**
  * Montgomery arithmetic modulo an odd number of up to 120 bits (P. L. Montgomery, Mathematics of Computation 44, 1985).
- * A number is two 64-bit words. Functions return the low word and store the high word in `high`.
+ * A number is two 64-bit words. Functions return the low word and store the high word in `resultHigh`.
  */
-export let high: u64 = 0
+export let resultHigh: u64 = 0
 
 let modulusLow: u64 = 1
 let modulusHigh: u64 = 0
@@ -20,34 +20,34 @@ export function setModulus(low: u64, highWord: u64): void {
 }
 
 /** Returns the Montgomery product a · b / 2^128. */
-export function multiply(aLow: u64, aHigh: u64, bLow: u64, bHigh: u64): u64 {
+export function montgomeryMultiply(aLow: u64, aHigh: u64, bLow: u64, bHigh: u64): u64 {
   let t0: u64 = 0
   let t1: u64 = 0
   for (let i = 0; i < 2; i++) {
     const b = i == 0 ? bLow : bHigh
     t0 = product(aLow, b, t0, 0)
-    t1 = product(aHigh, b, t1, high)
-    const t2 = high
+    t1 = product(aHigh, b, t1, resultHigh)
+    const t2 = resultHigh
     const m = t0 * inverse
     product(m, modulusLow, t0, 0)
-    t0 = product(m, modulusHigh, t1, high)
-    t1 = t2 + high
+    t0 = product(m, modulusHigh, t1, resultHigh)
+    t1 = t2 + resultHigh
   }
   if (t1 < modulusHigh || (t1 == modulusHigh && t0 < modulusLow)) {
-    high = t1
+    resultHigh = t1
     return t0
   }
-  high = t1 - modulusHigh - u64(t0 < modulusLow)
+  resultHigh = t1 - modulusHigh - u64(t0 < modulusLow)
   return t0 - modulusLow
 }
 
 /** Returns the absolute difference |a − b| of two 128-bit numbers. */
-export function distance(aLow: u64, aHigh: u64, bLow: u64, bHigh: u64): u64 {
+export function absoluteDifference(aLow: u64, aHigh: u64, bLow: u64, bHigh: u64): u64 {
   if (aHigh > bHigh || (aHigh == bHigh && aLow >= bLow)) {
-    high = aHigh - bHigh - u64(aLow < bLow)
+    resultHigh = aHigh - bHigh - u64(aLow < bLow)
     return aLow - bLow
   }
-  high = bHigh - aHigh - u64(bLow < aLow)
+  resultHigh = bHigh - aHigh - u64(bLow < aLow)
   return bLow - aLow
 }
 
@@ -66,12 +66,12 @@ export function gcdWithModulus(low: u64, highWord: u64): u64 {
     const isLess = aHigh < bHigh || (aHigh == bHigh && aLow < bLow)
     const smallerLow = isLess ? aLow : bLow
     const smallerHigh = isLess ? aHigh : bHigh
-    aLow = distance(aLow, aHigh, bLow, bHigh)
-    aHigh = high
+    aLow = absoluteDifference(aLow, aHigh, bLow, bHigh)
+    aHigh = resultHigh
     bLow = smallerLow
     bHigh = smallerHigh
   }
-  high = bHigh
+  resultHigh = bHigh
   return bLow
 }
 
@@ -87,6 +87,6 @@ function product(a: u64, b: u64, c: u64, d: u64): u64 {
   const word = (other << 32) | (low & 0xffffffff)
   const withC = word + c
   const sum = withC + d
-  high = a1 * b1 + (middle >> 32) + (other >> 32) + u64(withC < word) + u64(sum < withC)
+  resultHigh = a1 * b1 + (middle >> 32) + (other >> 32) + u64(withC < word) + u64(sum < withC)
   return sum
 }

@@ -4,14 +4,14 @@
  */
 
 /** Number of odd numbers in one segment. Each takes one byte. */
-export const SEGMENT: i32 = 1 << 15
+export const SEGMENT_LENGTH: i32 = 1 << 15
 
 /** The largest supported end of a range. It keeps the table of base primes below 630 kB. */
-export const LARGEST_END: u64 = 1_000_000_000_000
+export const MAX_RANGE_END: u64 = 1_000_000_000_000
 
 export class Sieve {
   /** Flags of the segment that `next` sieved: 1 where the odd number `base + 2·index` is composite. */
-  readonly composite: StaticArray<u8> = new StaticArray<u8>(SEGMENT)
+  readonly composite: StaticArray<u8> = new StaticArray<u8>(SEGMENT_LENGTH)
   /** The odd number that index 0 stands for. */
   base: u64
   /** The odd primes up to the square root of the range's end, ascending. */
@@ -44,27 +44,27 @@ export class Sieve {
     const primes = this.primes
     const offsets = this.offsets
     const flags = changetype<usize>(this.composite)
-    memory.fill(flags, 0, SEGMENT)
+    memory.fill(flags, 0, SEGMENT_LENGTH)
     for (let i = 0, count = primes.length; i < count; i++) {
       let at = unchecked(offsets[i])
-      if (at < <u32>SEGMENT) at = mark(flags, at, unchecked(primes[i]))
-      unchecked((offsets[i] = at - SEGMENT))
+      if (at < <u32>SEGMENT_LENGTH) at = mark(flags, at, unchecked(primes[i]))
+      unchecked((offsets[i] = at - SEGMENT_LENGTH))
     }
     const base = this.base
-    this.base += 2 * SEGMENT
+    this.base += 2 * SEGMENT_LENGTH
     return base
   }
 }
 
 /** Marks every `p`th flag from `at`, unrolled four times, and returns the first index past the segment. */
 function mark(flags: usize, at: u32, p: u32): u32 {
-  for (; at + 3 * p < <u32>SEGMENT; at += 4 * p) {
+  for (; at + 3 * p < <u32>SEGMENT_LENGTH; at += 4 * p) {
     store<u8>(flags + at, 1)
     store<u8>(flags + at + p, 1)
     store<u8>(flags + at + 2 * p, 1)
     store<u8>(flags + at + 3 * p, 1)
   }
-  for (; at < <u32>SEGMENT; at += p) store<u8>(flags + at, 1)
+  for (; at < <u32>SEGMENT_LENGTH; at += p) store<u8>(flags + at, 1)
   return at
 }
 

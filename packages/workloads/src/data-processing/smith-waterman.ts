@@ -1,6 +1,6 @@
 import { digestOf, type Fuel, utf8 } from '@askee/core'
 import { PROTEINS } from '../data/proteins.ts'
-import { badOutput, InputWriter, matchTextOutputs } from '../wire.ts'
+import { badOutputError, InputWriter, matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
 type ProteinName = keyof typeof PROTEINS
@@ -24,12 +24,12 @@ export const smithWaterman: Workload = {
   purpose: 'Compares proteins of people, hens and yeast to see how closely they are related.',
   moduleName: 'smith-waterman',
   resources: { fuel: 1_000_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 65_536 },
-  plan: (size) => plan(proteinPairsOf(size)),
+  plan: (size) => plan(proteinPairsPerTask(size)),
   expected: (size) => ANSWERS[size],
 }
 
 /** Returns the protein pairs that each task aligns. */
-export function proteinPairsOf(size: WorkloadSize): readonly (readonly ProteinPair[])[] {
+export function proteinPairsPerTask(size: WorkloadSize): readonly (readonly ProteinPair[])[] {
   const names = Object.keys(PROTEINS) as ProteinName[]
   const chosen = size === 'small' ? names.slice(0, 4) : names
   const tasks = chosen.slice(0, -1).map((a, i) => chosen.slice(i + 1).map((b) => [a, b] as const))
@@ -41,15 +41,15 @@ function* plan(tasks: readonly (readonly ProteinPair[])[]): Plan {
   const scores = matchTextOutputs(outputs, 'one score a line', /^(?:\d{1,7}\.[05]\n)+$/).flatMap(
     ([text], i) => {
       const lines = text.trimEnd().split('\n')
-      if (lines.length !== tasks[i]?.length) throw badOutput(`${tasks[i]?.length} scores`, utf8(text))
+      if (lines.length !== tasks[i]?.length) throw badOutputError(`${tasks[i]?.length} scores`, utf8(text))
       return lines
     },
   )
-  return summary(scores)
+  return summarizeScores(scores)
 }
 
 /** Summarizes alignment scores in one line: their count, their sum and a digest. */
-export function summary(scores: readonly string[]): string {
+export function summarizeScores(scores: readonly string[]): string {
   const sum = scores.reduce((total, score) => total + Number(score), 0)
   return `${scores.length} scores, sum ${sum.toFixed(1)}, sha256 ${digestOf(utf8(scores.join('\n'))).slice(0, 16)}`
 }

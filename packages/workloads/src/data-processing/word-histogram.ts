@@ -17,12 +17,12 @@ export const wordHistogram: Workload = {
   purpose: 'Counts how often each word occurs in a text.',
   moduleName: 'word-histogram',
   resources: { fuel: 1_000_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 1 << 20 },
-  plan: (size) => plan(textOf(size), SIZES[size].tasks),
+  plan: (size) => plan(generateCampaignText(size), SIZES[size].tasks),
   expected: (size) => SIZES[size].answer,
 }
 
 /** The text that a campaign of this size counts. */
-export function textOf(size: WorkloadSize): string {
+export function generateCampaignText(size: WorkloadSize): string {
   return syntheticText(SIZES[size].bytes, SEED)
 }
 
@@ -39,11 +39,11 @@ function* plan(text: string, tasks: number): Plan {
       if (word !== '') total.set(word, (total.get(word) ?? 0) + Number(count))
     }
   }
-  return summary(total)
+  return summarizeHistogram(total)
 }
 
 /** Summarizes a histogram in one line: the word count, the distinct word count, and a digest of all counts. */
-export function summary(histogram: ReadonlyMap<string, number>): string {
+export function summarizeHistogram(histogram: ReadonlyMap<string, number>): string {
   let words = 0
   for (const count of histogram.values()) words += count
   const lines = [...histogram].map(([word, count]) => `${word} ${count}\n`).sort()

@@ -5,7 +5,7 @@ import { InputWriter, readDoubles } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 import { solvePositiveDefinite } from './cholesky.ts'
 
-export interface Training {
+export interface TrainingParameters {
   readonly shards: number
   /**
    * Coefficient of the ½ |w|² penalty added to the mean loss. It makes the loss strictly convex, so the optimum is
@@ -19,7 +19,7 @@ export interface Training {
 /** Round limit, after which training has failed. The largest size converges in 16 rounds. */
 const MAX_ROUNDS = 25
 
-const TRAININGS: Readonly<Record<WorkloadSize, Training & { readonly answer: string }>> = {
+const TRAININGS: Readonly<Record<WorkloadSize, TrainingParameters & { readonly answer: string }>> = {
   small: {
     shards: 2,
     ridge: 1e-2,
@@ -51,12 +51,15 @@ export const softmaxRegression: Workload = {
 }
 
 /** Returns the training parameters for a workload size. */
-export function trainingOf(size: WorkloadSize): Training {
+export function trainingParameters(size: WorkloadSize): TrainingParameters {
   return TRAININGS[size]
 }
 
 /** Trains by Newton's method. In each round, one task per shard sums the gradient and the Hessian of its samples. */
-export function* train(samples: readonly Sample[], { shards, ridge, gradientNorm }: Training): Plan {
+export function* train(
+  samples: readonly Sample[],
+  { shards, ridge, gradientNorm }: TrainingParameters,
+): Plan {
   const parts = splitItems(samples, shards)
   const weights = new Float64Array(IRIS_CLASSES * (samples[0]!.features.length + 1))
   for (let round = 1; round <= MAX_ROUNDS; round++) {

@@ -39,7 +39,7 @@ function substitution(a: string, b: string): number {
  * The original Smith–Waterman recurrence of 1981, in which each cell considers gaps of every length. It takes cubic
  * time and differs enough from Gotoh's algorithm to be an independent check.
  */
-export function localScore(a: string, b: string, open: number, extend: number): number {
+export function localAlignmentScore(a: string, b: string, open: number, extend: number): number {
   const gap = (length: number) => open + extend * (length - 1)
   const best = Array.from({ length: a.length + 1 }, () => new Array<number>(b.length + 1).fill(0))
   let highest = 0
@@ -56,7 +56,7 @@ export function localScore(a: string, b: string, open: number, extend: number): 
 }
 
 /** Returns the reason why EMBOSS is unavailable, or undefined if it is installed. */
-export function waterMissing(): string | undefined {
+export function whyEmbossIsMissing(): string | undefined {
   try {
     execFileSync('water', ['-version', '-auto'], { stdio: 'pipe' })
     return undefined
@@ -66,7 +66,7 @@ export function waterMissing(): string | undefined {
 }
 
 /** The score that EMBOSS `water` prints for two proteins. */
-export function waterScore(a: string, b: string): string {
+export function runEmbossWater(a: string, b: string): string {
   const options = ['-gapopen', '10', '-gapextend', '0.5', '-datafile', 'EBLOSUM62', '-stdout', '-auto']
   const report = execFileSync('water', [`asis::${a}`, `asis::${b}`, '-sprotein1', '-sprotein2', ...options], {
     encoding: 'utf8',

@@ -1,6 +1,6 @@
 import type { Sample } from '../../src/data/iris.ts'
 
-export interface Sums {
+export interface LossDerivatives {
   readonly correct: number
   readonly gradient: number[]
   /** The Hessian's lower triangle, row by row. */
@@ -8,12 +8,12 @@ export interface Sums {
 }
 
 /** Gradient and Hessian of −ln p(label), summed over samples in order, in plain TypeScript. */
-export function lossSums(
+export function sumLossDerivatives(
   samples: readonly Sample[],
   weights: readonly number[],
   classes: number,
   exp: (x: number) => number,
-): Sums {
+): LossDerivatives {
   const n = weights.length
   const width = n / classes
   const gradient = new Array<number>(n).fill(0)

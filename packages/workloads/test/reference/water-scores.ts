@@ -1,7 +1,5 @@
-/**
- * The scores from `water` of EMBOSS 6.6.0 (gap open 10, gap extend 0.5, EBLOSUM62), in the order of `proteinPairsOf`.
- */
-export const WATER_SCORES: readonly (readonly [string, string, string])[] = [
+/** The scores from `water` of EMBOSS 6.6.0 (gap open 10, gap extend 0.5, EBLOSUM62), in task order. */
+export const EMBOSS_WATER_SCORES: readonly (readonly [string, string, string])[] = [
   ['HBA_HUMAN', 'HBB_HUMAN', '293.5'],
   ['HBA_HUMAN', 'MYG_HUMAN', '128.5'],
   ['HBA_HUMAN', 'CYC_HUMAN', '24.5'],

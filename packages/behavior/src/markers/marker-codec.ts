@@ -8,7 +8,7 @@ import {
   type MessageEncoding,
   PLAIN_ENCODING,
 } from '@askee/keys'
-import { threshold, updateCusum, type Verification, verify } from './evidence.ts'
+import { alarmThreshold, updateCusum, type Verification, verifyStyle } from './evidence.ts'
 import {
   type AlarmCause,
   isReplaced,
@@ -24,7 +24,7 @@ import { type Mode, styleOf } from './style.ts'
 import type { MarkerTraits } from './traits.ts'
 
 /** The node and partner state that a session's codec needs. */
-export interface MarkedFormComponents {
+export interface MarkerCodecComponents {
   readonly partner: Partner
   /** Whether this node, rather than its partner, generates the shared secret. */
   readonly makesSecret: boolean
@@ -65,7 +65,7 @@ export interface SharedEvidence {
 }
 
 /** How many messages may arrive out of order. It is the largest window that any conversation allows. */
-const WINDOW = 1024
+const REORDER_WINDOW = 1024
 /** Maximum gap in sequence numbers. Advancing the ratchet further would be too costly. */
 const MAX_SEQUENCE_GAP = 4096
 const SUSPICION_LIFETIME: Milliseconds = 86_400_000
@@ -79,8 +79,8 @@ const EMPTY = new Uint8Array(0)
  * A session's message codec. It writes messages in a style derived from the pair's secret, and verifies the
  * style of those it reads.
  */
-export class MarkedForm implements MessageEncoding {
-  readonly #components: MarkedFormComponents
+export class MarkerCodec implements MessageEncoding {
+  readonly #components: MarkerCodecComponents
   readonly #session: EncodingContext
   /** The ratchet that is used until the partners share a secret. Its key derives from the session alone. */
   readonly #first: Ratchet
@@ -94,7 +94,7 @@ export class MarkedForm implements MessageEncoding {
   #highestSeq = 0
   #suspicion: number
 
-  constructor(components: MarkedFormComponents, session: EncodingContext) {
+  constructor(components: MarkerCodecComponents, session: EncodingContext) {
     this.#components = components
     this.#session = session
     this.#first = ratchetOf(session, session.role, EMPTY)
@@ -136,7 +136,7 @@ export class MarkedForm implements MessageEncoding {
       this.#components.received(content.typ, header.kind === FRAME_KINDS.refusal)
       const isAhead = header.seq - this.#highestSeq > MAX_SEQUENCE_GAP
       const secret = isAhead ? undefined : this.#pairRatchets(partner.secret).theirs.at(header.seq)
-      const verification = secret === undefined ? UNMARKED : verify(styleOf(secret, mode), style, mode)
+      const verification = secret === undefined ? UNMARKED : verifyStyle(styleOf(secret, mode), style, mode)
       const isGenuine = verification.evidence < 0
       if (isGenuine && partner.since === null) {
         partner.since = clock.now()
@@ -203,7 +203,7 @@ export class MarkedForm implements MessageEncoding {
     if (verification.evidence <= 0) return
     shared.suspicion = isFresh(shared, clock) ? Math.max(shared.suspicion, this.#suspicion) : this.#suspicion
     shared.suspectedAt = clock.monotonic()
-    if (this.#suspicion < threshold(this.#components.isAttacked() ? 'attacked' : this.#mode)) return
+    if (this.#suspicion < alarmThreshold(this.#components.isAttacked() ? 'attacked' : this.#mode)) return
     if (!isReplaced(partner, now)) {
       alarm('impostor')
       return
@@ -262,7 +262,7 @@ interface Ratchets {
 }
 
 function ratchetOf({ secret }: EncodingContext, role: EncodingContext['role'], pair: Uint8Array): Ratchet {
-  return new Ratchet(firstKey(secret, pair, role), WINDOW)
+  return new Ratchet(firstKey(secret, pair, role), REORDER_WINDOW)
 }
 
 /** The token that this session's initiator presents when it opens the next session. */
