@@ -212,9 +212,9 @@ const worlds = fc.record({
   machines: fc.integer({ min: 2, max: 3 }),
   lost: fc.constantFrom(0, 0.005),
   late: fc.constantFrom(0, 0.1, 0.9),
-  naps: fc.nat(4),
-  cuts: fc.nat(4),
-  hasty: fc.nat(20),
+  suspensions: fc.nat(4),
+  disconnections: fc.nat(4),
+  earlyClaims: fc.nat(20),
 })
 
 it('REC-1 never has two primaries at once, despite lost messages, delays and suspended machines', () => {
@@ -238,7 +238,7 @@ it('REC-1 never has two primaries at once, despite lost messages, delays and sus
   expect(changes).toBeGreaterThan(cases(250, 1000))
 })
 
-const CALM = { lost: 0, late: 0, naps: 0, cuts: 0, hasty: 0 }
+const CALM = { lost: 0, late: 0, suspensions: 0, disconnections: 0, earlyClaims: 0 }
 it('REC-1 gives a claimant enough time to win the lease before another machine claims it', () => {
   const terms = { places: 1, lease: LEASE }
   const word = (since: number) => new Map([[0, { mark: 'last', since }]])

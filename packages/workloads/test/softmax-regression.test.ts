@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { irisSamples, type Sample } from '../src/data/iris.ts'
 import { runPlan, WORKLOADS } from '../src/index.ts'
 import { solvePositiveDefinite } from '../src/training/cholesky.ts'
-import { train, trainingParameters } from '../src/training/softmax-regression.ts'
+import { TRAINING_BY_SIZE, train } from '../src/training/softmax-regression.ts'
 import { InputWriter, readDoubles } from '../src/wire.ts'
 import { runModule } from './host.ts'
 import { expOfNegative } from './reference/exp.ts'
@@ -38,7 +38,7 @@ describe('softmax-regression', () => {
   it.each(['small', 'default', 'full'] as const)(
     'SIM-1 the expected answer matches single-process training bit for bit at size %s',
     async (size) => {
-      const answer = await runPlan(train(irisSamples(), trainingParameters(size)), async (inputs) =>
+      const answer = await runPlan(train(irisSamples(), TRAINING_BY_SIZE[size]), async (inputs) =>
         inputs.map(referenceTask),
       )
       expect(WORKLOADS.get('softmax-regression')?.expected(size)).toBe(answer)
@@ -65,9 +65,9 @@ describe('softmax-regression', () => {
 
   it('SIM-1 converges to weights at which an independently computed gradient vanishes', async () => {
     for (const size of ['small', 'default', 'full'] as const) {
-      const { ridge, gradientNorm } = trainingParameters(size)
+      const { ridge, gradientNorm } = TRAINING_BY_SIZE[size]
       let weights: number[] = []
-      await runPlan(train(irisSamples(), trainingParameters(size)), async (inputs) => {
+      await runPlan(train(irisSamples(), TRAINING_BY_SIZE[size]), async (inputs) => {
         weights = parseInput(inputs[0]!).weights
         return inputs.map(referenceTask)
       })
@@ -96,7 +96,7 @@ describe('softmax-regression', () => {
   })
 
   it('CMP-1 fails with an error code when wrong results keep the training from converging', () => {
-    const plan = train(irisSamples(), trainingParameters('small'))
+    const plan = train(irisSamples(), TRAINING_BY_SIZE.small)
     let turn = plan.next()
     const wrong = (input: Uint8Array) => {
       const output = referenceTask(input)

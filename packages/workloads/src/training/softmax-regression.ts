@@ -19,7 +19,9 @@ export interface TrainingParameters {
 /** Round limit, after which training has failed. The largest size converges in 16 rounds. */
 const MAX_ROUNDS = 25
 
-const TRAININGS: Readonly<Record<WorkloadSize, TrainingParameters & { readonly answer: string }>> = {
+export const TRAINING_BY_SIZE: Readonly<
+  Record<WorkloadSize, TrainingParameters & { readonly answer: string }>
+> = {
   small: {
     shards: 2,
     ridge: 1e-2,
@@ -46,13 +48,8 @@ export const softmaxRegression: Workload = {
   purpose: 'Trains a small model that tells three species of iris apart by the size of their flowers.',
   moduleName: 'softmax-regression',
   resources: { fuel: 200_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 65_536 },
-  plan: (size) => train(irisSamples(), TRAININGS[size]),
-  expected: (size) => TRAININGS[size].answer,
-}
-
-/** Returns the training parameters for a workload size. */
-export function trainingParameters(size: WorkloadSize): TrainingParameters {
-  return TRAININGS[size]
+  plan: (size) => train(irisSamples(), TRAINING_BY_SIZE[size]),
+  expected: (size) => TRAINING_BY_SIZE[size].answer,
 }
 
 /** Trains by Newton's method. In each round, one task per shard sums the gradient and the Hessian of its samples. */
