@@ -186,7 +186,7 @@ describe('certificate revocation lists', () => {
       serialOf(bad),
       serialOf(good),
     ])
-  }, 60_000)
+  })
 
   it('KEY-3 are stored before they are returned, with increasing CRL numbers', async () => {
     const at = await createTestAuthority()
