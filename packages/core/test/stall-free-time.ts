@@ -6,24 +6,22 @@ const MAX_STEP = 25
 const MAX_DELAY = 2 ** 31 - 1
 
 let lastReading = performance.now()
-let stalled = 0
+let elapsed = lastReading
 
-/** Returns the milliseconds for which this process has been blocked or not scheduled. */
-function stalledTime(): number {
-  const now = performance.now()
-  stalled += Math.max(0, now - lastReading - MAX_STEP)
-  lastReading = now
-  return stalled
+function monotonic(): number {
+  const reading = performance.now()
+  elapsed += Math.max(0, Math.min(MAX_STEP, reading - lastReading))
+  lastReading = reading
+  return elapsed
 }
-setInterval(stalledTime, 10).unref()
+setInterval(monotonic, 10).unref()
 
 /**
  * Real time that stands still while this process stalls, so that a busy machine triggers no timeouts. It is for tests
  * that wait for real I/O and therefore cannot use `VirtualTime`.
  */
 export function createStallFreeTime(): Clock & Timers {
-  const before = stalledTime()
-  const monotonic = () => before - stalledTime() + performance.now()
+  const origin = Date.now() - monotonic()
   const after: Timers['after'] = (delay, callback) => {
     const due = monotonic() + delay
     const wait = () => setTimeout(check, Math.min(MAX_DELAY, Math.max(0, due - monotonic())))
@@ -35,7 +33,7 @@ export function createStallFreeTime(): Clock & Timers {
     return () => clearTimeout(timer)
   }
   return {
-    now: () => Math.round(before - stalledTime()) + Date.now(),
+    now: () => Math.round(origin + monotonic()),
     monotonic,
     after,
     every(period, callback) {
