@@ -20,7 +20,7 @@ function expectRight(report: CampaignReport, inputs: readonly Uint8Array[]): voi
 
 describe('a campaign over the mesh', () => {
   it('CMP-3 CMP-6 finishes with correct results and credits all three replicas of each task', async () => {
-    // All four nodes share one thread, so a one-second stall must not look like a departed node.
+    // No replica may be replaced, however slow it is.
     const policy = { ...FAST_REQUESTER_OPTIONS.policy, stragglerFloor: 20_000, revealTimeout: 20_000 }
     const patient = { policy, silence: 20_000, requestTimeout: 20_000, retryFor: 20_000 }
     const requester = await cluster.requester(':memory:', patient)
@@ -32,9 +32,7 @@ describe('a campaign over the mesh', () => {
     expect(report.accused).toEqual([])
     for (const { id } of workers) expect(report.credit.get(id)).toBe(80n)
     await expect
-      .poll(() => workers.map(({ worker }) => worker.status().credit.get(cluster.requesterIdentity.id)), {
-        timeout: 20_000,
-      })
+      .poll(() => workers.map(({ worker }) => worker.status().credit.get(cluster.requesterIdentity.id)))
       .toEqual([80n, 80n, 80n])
     expect(workers.every(({ worker }) => worker.status().leases.length === 0)).toBe(true)
   })

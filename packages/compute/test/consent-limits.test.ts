@@ -66,9 +66,9 @@ describe('a volunteer with tight consent limits', () => {
     expect(peakBytes()).toBeGreaterThan(140_000)
     expect(peakBytes()).toBeLessThanOrEqual(230_000)
     await expect
-      .poll(async () => (await volunteer.worker.storageUse(volunteer.consent))?.used, { timeout: 10_000 })
+      .poll(async () => (await volunteer.worker.storageUse(volunteer.consent))?.used)
       .toBe(blocks.size())
-  }, 60_000)
+  })
 
   it('CON-2 neither offers nor accepts work that could never fit within the disk limit', async () => {
     const requester = await cluster.requester()
@@ -91,12 +91,10 @@ describe('a volunteer with tight consent limits', () => {
       if (type === 'assigned') assigned++
     })
     const id = await requester.submit({ ...createLargeOutputCampaign(1), f: 0, deadline: 20_000 })
-    await expect
-      .poll(() => requester.report(id).volunteers, { timeout: 15_000 })
-      .toMatchObject({ ready: 0, cramped: 1 })
-    await systemTimers.sleep(1500)
+    await expect.poll(() => requester.report(id).volunteers).toMatchObject({ ready: 0, cramped: 1 })
+    await cluster.time.sleep(1500)
     expect(assigned).toBe(1)
-  }, 30_000)
+  })
 
   it('CON-2 sends nothing, not even an offer, under a consent that allows no traffic', async () => {
     const requester = await cluster.requester()
@@ -118,13 +116,11 @@ describe('a volunteer with tight consent limits', () => {
       .submit({ ...createLargeOutputCampaign(0), inputs, f: 0, deadline: 20_000 })
       .catch(() => undefined)
     const waiting = () => volunteer.worker.status().leases.filter(({ state }) => state === 'fetching')
-    await expect
-      .poll(() => waiting().some(({ since }) => Date.now() - since > 500), { timeout: 10_000 })
-      .toBe(true)
+    await expect.poll(() => waiting().some(({ since }) => cluster.time.now() - since > 500)).toBe(true)
     const { tokens } = volunteer.registry.revoke(volunteer.consent, 'a test')
     await volunteer.worker.untilStopped(tokens)
     expect(volunteer.worker.status().leases).toEqual([])
-  }, 30_000)
+  })
 
   it('CON-5 aborts a throttled fetch when the last task that needs it ends', async () => {
     const { volunteer } = await volunteerWith({ bandwidthMbpsMax: 0.000001 })

@@ -1,4 +1,4 @@
-import { type CampaignId, digestOf, encode, type LeaseId, type Mesh, systemTimers } from '@askee/core'
+import { type CampaignId, digestOf, encode, type LeaseId, type Mesh } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
@@ -10,7 +10,7 @@ import { gatedWork } from './support/gated.ts'
 import { signTestManifest } from './support/manifest.ts'
 
 const INPUT = Uint8Array.of(1, 2, 3)
-const LONG = { timeout: 30_000 }
+const LONG = { timeout: 60_000 }
 
 let cluster: Cluster
 beforeEach(() => {
@@ -74,7 +74,7 @@ describe('a consent whose bandwidth is exhausted', () => {
     proceed.resolve()
     await expect.poll(() => volunteer.worker.status().completed, LONG).toBe(2)
     // Let messages in flight arrive.
-    await systemTimers.sleep(200)
+    await cluster.time.sleep(200)
     const before = { ...received }
     await mesh.publish(CAMPAIGN_TOPIC, manifestOf().bytes)
     const asked = encode({ v: 1, campaign: first, leases: [leaseOf(1)] })
@@ -83,7 +83,7 @@ describe('a consent whose bandwidth is exhausted', () => {
     expect(received).toEqual({ ...before, commit: 1 })
     // The reveal was processed, and only its response is delayed.
     expect(volunteer.worker.status().leases.map(({ state }) => state)).toContain('revealed')
-  }, 60_000)
+  })
 
   it('CON-1 reveals no result if the consent ends while the response waits for bandwidth', async () => {
     const { mesh, volunteer } = await pairOf(2)
@@ -99,7 +99,7 @@ describe('a consent whose bandwidth is exhausted', () => {
     await expect.poll(states, { interval: 5 }).toEqual(['revealed'])
     volunteer.registry.suspend(volunteer.consent, 'a test')
     await answer
-  }, 60_000)
+  })
 
   it('CON-1 requests no block if the consent ends while the fetch waits for bandwidth', async () => {
     const { mesh, volunteer } = await pairOf(1)

@@ -7,7 +7,6 @@ import { honest, type TaskFunction } from './support/function-executor.ts'
 
 const SILENCE = 1000
 const MINUTE = 60_000
-const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
 function reasonsOfLosses(requester: Requester): string[] {
   const reasons: string[] = []
@@ -53,7 +52,7 @@ describe('a volunteer who uses the computer', () => {
       worker.admit('frozen')
       await expect.poll(() => lost).toEqual(reasons)
       // Longer than the task's time limit and its lease.
-      await sleep(4 * SILENCE)
+      await cluster.time.sleep(4 * SILENCE)
       expect(lost).toEqual(reasons)
       expect(worker.status()).toMatchObject({ leases: [{ state: 'running' }], failed: 0 })
       worker.admit('all')

@@ -38,7 +38,7 @@ it('CMP-9 the coordinator loop runs effects only after a successful journal sync
   await expect.poll(() => asked).toBe(1)
   expect(campaign.state.phase).toBe('cancelled')
   disk[0]!.reject(new Error('refused'))
-  await expect.poll(() => asked, { timeout: 5000 }).toBe(2)
+  await expect.poll(() => asked).toBe(2)
   expect(errors).toEqual([{ error: 'Error: refused' }])
   expect(carriedOut).toEqual([])
   disk[1]!.resolve()

@@ -1,5 +1,5 @@
 import type { ConsentGate } from '@askee/consent'
-import { AskeeError, decode, digestOf, encode, type Mesh, type NodeId, systemClock, toHex } from '@askee/core'
+import { AskeeError, decode, digestOf, encode, type Mesh, type NodeId, toHex } from '@askee/core'
 import { decorate } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { ExecutionRequest, TaskResult } from '@askee/sandbox'
@@ -257,17 +257,17 @@ describe('consent enforcement', () => {
     })
     await expect.poll(() => offers.size).toBe(2)
     const late = await cluster.volunteer()
-    await new Promise((resolve) => setTimeout(resolve, 300))
+    await cluster.time.sleep(300)
     expect(offers.has(late.id)).toBe(false)
     await gone!.worker.stop()
     await gone!.mesh.stop()
-    await expect.poll(() => offers.has(late.id), { timeout: 5000 }).toBe(true)
+    await expect.poll(() => offers.has(late.id)).toBe(true)
     expect(requester.report(id).state).toBe('running')
   })
 
   it("CMP-4 announces a campaign early when its nodes' consents end, so that they can rejoin after renewal", async () => {
     let passed = 0
-    const clock = { now: systemClock.now, monotonic: () => systemClock.monotonic() + passed }
+    const clock = { now: cluster.time.now, monotonic: () => cluster.time.monotonic() + passed }
     const init = { silence: 10_000, announceLongest: 60_000, clock }
     const requester = await cluster.requester(':memory:', init)
     let announced = 0
@@ -296,7 +296,7 @@ describe('consent enforcement', () => {
     open = 'yes'
     renewed = true
     expect((await requester.wait(id)).tasks[0]?.reason).toBeNull()
-  }, 30_000)
+  })
 
   it('CON-1 refuses an offer whose token was issued for another node', async () => {
     const requester = await cluster.requester()
@@ -350,7 +350,7 @@ describe('protocol message validation', () => {
 
   it("CMP-1 refuses offers when the requester's clock was set back before the campaign's creation", async () => {
     let behind = 0
-    const clock = { ...systemClock, now: () => Date.now() - behind, monotonic: () => systemClock.monotonic() }
+    const clock = { now: () => cluster.time.now() - behind, monotonic: () => cluster.time.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })
     const volunteer = await cluster.volunteer(honest, { init: { offerJitter: 1e9 } })
     const id = await requester.submit(campaignOf(1))

@@ -1,12 +1,4 @@
-import {
-  AskeeError,
-  digestOf,
-  type Fuel,
-  type LeaseId,
-  type Mesh,
-  type NodeId,
-  systemTimers,
-} from '@askee/core'
+import { AskeeError, digestOf, type Fuel, type LeaseId, type Mesh, type NodeId } from '@askee/core'
 import { createMemoryBlockStore, decorate } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec } from '../src/api.ts'
@@ -19,7 +11,7 @@ import { honest, neverEndingTask } from './support/function-executor.ts'
 import { gatedWork } from './support/gated.ts'
 import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
-/** Reveal timeout in milliseconds, long enough to survive a stall on a busy machine. */
+/** Reveal timeout in milliseconds. */
 const REVEAL_TIMEOUT = 1500
 
 let cluster: Cluster
@@ -66,7 +58,7 @@ describe('large outputs', () => {
           const node = options?.providers?.[0] as NodeId
           running.set(node, (running.get(node) ?? 0) + 1)
           peak = Math.max(peak, running.get(node) ?? 0)
-          await systemTimers
+          await cluster.time
             .sleep(REVEAL_TIMEOUT / 5, options?.signal)
             .finally(() => running.set(node, (running.get(node) ?? 0) - 1))
           return mesh.getBlock(digest, options)

@@ -150,7 +150,7 @@ describe('revoking a consent', () => {
     }
     void requester.submit(campaignOf(1, { deadline: 1500 })).catch(() => undefined)
     await expect.poll(() => isCovered).toBe(true)
-    await new Promise((resolve) => setTimeout(resolve, 600))
+    await cluster.time.sleep(600)
     expect(offers).not.toContain('offer')
   })
 })

@@ -31,7 +31,7 @@ const IMAGE = Buffer.alloc((CHUNKS - 1) * MIB + 5, 'eleven byte')
 for (let i = 0; i < CHUNKS; i++) IMAGE[i * MIB] = i
 /** A byte range that crosses a chunk boundary. */
 const [START, END] = [3 * MIB - 10, 3 * MIB + 10]
-const WAIT = { timeout: 20_000 }
+const WAIT = { timeout: 60_000 }
 
 let cluster: Cluster
 beforeEach(() => {

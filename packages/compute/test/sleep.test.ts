@@ -1,9 +1,8 @@
-import { systemClock } from '@askee/core'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { Cluster, campaignOf } from './support/cluster.ts'
 import { honest, type TaskFunction } from './support/function-executor.ts'
 
-/** How long a reconnected node has to report its leases. Generous, because the machine may be busy. */
+/** How long a reconnected node has to report its leases. */
 const SILENCE = 2000
 /** Duration of the simulated sleep: longer than both `SILENCE` and the disconnect grace period. */
 const SLEEP = 1.5 * SILENCE
@@ -32,7 +31,7 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     const isRunning = (): boolean => volunteer.worker.status().leases.some(({ state }) => state === 'running')
     await expect.poll(isRunning).toBe(true)
     cluster.network.partition([volunteer.id])
-    await new Promise((resolve) => setTimeout(resolve, SLEEP))
+    await cluster.time.sleep(SLEEP)
     await expect.poll(() => lost.length).toBeGreaterThan(0)
     expect(requester.report(id).tasks.map(({ state }) => state)).not.toContain('undecidable')
     cluster.network.heal()
@@ -49,8 +48,8 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     // Simulates sleep: the clocks advance while nothing runs.
     let slept = 0
     const clock = {
-      now: () => systemClock.now() + slept,
-      monotonic: () => systemClock.monotonic() + slept,
+      now: () => cluster.time.now() + slept,
+      monotonic: () => cluster.time.monotonic() + slept,
     }
     const requester = await cluster.requester(':memory:', { silence: SILENCE, clock })
     const wake = Promise.withResolvers<void>()
@@ -67,7 +66,7 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     await expect.poll(isRunning).toBe(true)
     slept = 5 * MINUTE
     // Several sweeps.
-    await new Promise((resolve) => setTimeout(resolve, SILENCE / 2))
+    await cluster.time.sleep(SILENCE / 2)
     wake.resolve()
     const { tasks } = await requester.wait(id)
     expect(lost).toEqual([])
@@ -78,8 +77,8 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     { which: 'ahead', minutes: 4 },
     { which: 'behind', minutes: -4 },
   ])("CMP-10 finishes when the requester's clock is four minutes $which", async ({ minutes }) => {
-    const now = (): number => Date.now() + minutes * MINUTE
-    const clock = { now, monotonic: () => systemClock.monotonic() }
+    const now = (): number => cluster.time.now() + minutes * MINUTE
+    const clock = { now, monotonic: () => cluster.time.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })
     await cluster.volunteers(3)
     const { tasks } = await requester.wait(await requester.submit(campaignOf(2, { deadline: 10 * MINUTE })))

@@ -142,7 +142,7 @@ describe('a task run', () => {
       collectGarbage()
       return checkpoint.deref() === undefined
     }
-    await expect.poll(isCollected, { timeout: 10_000 }).toBe(true)
+    await expect.poll(isCollected).toBe(true)
     // The run is still reachable through its timers, so only the checkpoint was collected.
     expect(await Promise.race([ended, time.advance(1).then(() => 'running')])).toBe('running')
   })

@@ -11,20 +11,12 @@ import {
   type RevocationStore,
 } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
-import {
-  type BlockStore,
-  type Clock,
-  type Fuel,
-  type Mesh,
-  type NodeId,
-  silentLogger,
-  systemClock,
-  systemTimers,
-} from '@askee/core'
+import { type BlockStore, type Clock, type Fuel, type Mesh, type NodeId, silentLogger } from '@askee/core'
 import { createMemoryBlockStore, createMemoryMeshNetwork, seededRandom } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
+import { createStallFreeTime } from '../../../core/test/stall-free-time.ts'
 import type { CampaignSpec, EngineName, Requester, Worker } from '../../src/api.ts'
 import { computeTopics } from '../../src/protocol/topic.ts'
 import type { RequesterInit } from '../../src/requester/init.ts'
@@ -46,7 +38,6 @@ export const TEST_PERMISSIONS: ConsentPermissions = {
 export const FAST_REQUESTER_OPTIONS: Omit<RequesterInit, 'journal'> = {
   commitPeriod: 1,
   sweepPeriod: 20,
-  // All nodes share one thread. The requester tolerates stalls of a second or more; shorter ones must not time out.
   silence: 1500,
   disconnectGrace: 50,
   requestTimeout: 500,
@@ -85,13 +76,15 @@ export interface Volunteer {
 
 /** A requester and volunteers in one process on the in-memory mesh, with real keys, consents and journal. */
 export class Cluster {
-  readonly network = createMemoryMeshNetwork()
+  /** The clock and timers of all nodes. They share one thread, whose stalls must not trigger the short timeouts. */
+  readonly time = createStallFreeTime()
+  readonly network = createMemoryMeshNetwork({ clock: this.time, timers: this.time })
   readonly random = seededRandom(1)
   readonly blocks: BlockStore
   readonly requesterIdentity = createIdentity(this.random)
   /** The production topics, with a rate limit high enough for the tests' frequent announcements. */
   readonly topics = new Map(
-    [...computeTopics(systemClock), ...consentTopics(systemClock)].map(([name, rules]) => [
+    [...computeTopics(this.time), ...consentTopics(this.time)].map(([name, rules]) => [
       name,
       { ...rules, authorRatePerSecond: 1000 },
     ]),
@@ -117,7 +110,7 @@ export class Cluster {
   async requester(
     journal = ':memory:',
     {
-      clock = systemClock,
+      clock = this.time,
       results,
       checkExecutor,
       prover,
@@ -132,14 +125,14 @@ export class Cluster {
   ): Promise<Requester & { mesh: Mesh }> {
     const mesh = await this.node(this.requesterIdentity, this.blocks)
     const { registry, database } = testRegistry(this.requesterIdentity.id)
-    const revocations = createRevocationStore({ database, clock: systemClock })
+    const revocations = createRevocationStore({ database, clock: this.time })
     await this.#exchange(mesh, registry, revocations)
     const requester = createRequester(
       {
         mesh: wrapMesh(mesh),
         identity: this.requesterIdentity,
         clock,
-        timers: systemTimers,
+        timers: this.time,
         random: this.random,
         logger: silentLogger,
         verifyToken: createTokenVerifier({ clock, revocations }),
@@ -181,7 +174,7 @@ export class Cluster {
     const mesh = await this.node(identity, blocks)
     const { registry, database } = testRegistry(identity.id)
     const holdings = createConsentInventory(database)
-    await this.#exchange(mesh, registry, createRevocationStore({ database, clock: systemClock }))
+    await this.#exchange(mesh, registry, createRevocationStore({ database, clock: this.time }))
     const { id: consent, token } = grantForTest(registry, this.requesterIdentity.id, {
       permissions: options.permissions ?? TEST_PERMISSIONS,
       lifetime: 2 * HOUR,
@@ -190,8 +183,8 @@ export class Cluster {
       {
         mesh: options.wrapMesh?.(mesh) ?? mesh,
         identity,
-        clock: systemClock,
-        timers: systemTimers,
+        clock: this.time,
+        timers: this.time,
         random: this.random,
         logger: silentLogger,
         executor: options.executor ?? createFunctionExecutor(task, options.engine),
@@ -221,8 +214,8 @@ export class Cluster {
     const exchange = createRevocationExchange({
       mesh,
       statusKey: async () => statusKey,
-      clock: systemClock,
-      timers: systemTimers,
+      clock: this.time,
+      timers: this.time,
       logger: silentLogger,
       registry,
       book,
