@@ -32,7 +32,9 @@ it('REC-1 an agent starts over if its leader lease expires during a slow start',
     return made
   }
   const second = await startAgent(init, { executor })
-  expect([starts, second.node]).toEqual([2, first.node])
+  // On a slow machine the lease can expire during the second start too.
+  expect(starts).toBeGreaterThan(1)
+  expect(second.node).toBe(first.node)
   await second.stop()
   rmSync(own, { recursive: true })
 })

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { silentLogger, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { requestCertificate } from '@askee/keys/authority'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { callFleetServer } from '../../../../../packages/fleet/src/connection.ts'
 import {
   answerSchema,
@@ -121,7 +121,10 @@ describe('the fleet server', () => {
     },
   )
 
-  it('OPS-1 does not delay an agent’s stop when it is unresponsive', async () => {
+  it('OPS-1 does not delay an agent’s stop when it is unresponsive', async ({ onTestFinished }) => {
+    // Without its timeout, only the stop can end the request.
+    const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(new AbortController().signal)
+    onTestFinished(() => timeout.mockRestore())
     const silent = createServer().listen(0, '127.0.0.1')
     const stopping = new AbortController()
     const connected = once(silent, 'connection')
@@ -135,7 +138,7 @@ describe('the fleet server', () => {
     await refused
     socket.destroy()
     silent.close()
-  }, 10_000)
+  })
 
   it('OPS-1 refuses a name or address that does not fit in a join code', async () => {
     const other = { ...init, directory: join(directory, 'other') }

@@ -1,11 +1,13 @@
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { syncBuiltinESMExports } from 'node:module'
+import os, { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { utf8 } from '@askee/core'
 import type { Closable } from '@askee/data-directory'
 import { agentPaths, RECOVERY_KEY } from '@askee/data-directory'
 import { backupSealing, findAppointment, folderTarget } from '@askee/recovery'
-import { afterAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { createStallFreeTime } from '../../../../../packages/core/test/stall-free-time.ts'
 import {
   backupStateFile,
   initialBackupState,
@@ -24,7 +26,20 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
+// Leases are measured in uptime. They must not expire while this process stalls.
+const time = createStallFreeTime()
+beforeAll(() => {
+  const uptime = vi.spyOn(os, 'uptime').mockImplementation(() => time.monotonic() / 1000)
+  syncBuiltinESMExports()
+  return () => {
+    uptime.mockRestore()
+    syncBuiltinESMExports()
+  }
+})
+
 const LEASE = 2000
+/** With this signal, `begin` fails unless it can do without waiting. */
+const WITHOUT_WAITING = AbortSignal.abort()
 const [place, second] = [join(folder, 'place'), join(folder, 'second')]
 const appointment = { id: 'first', at: 1, lease: LEASE, places: [place] }
 
@@ -32,7 +47,12 @@ const appointment = { id: 'first', at: 1, lease: LEASE, places: [place] }
 async function openLease(name: string) {
   const dataDirectory = join(folder, name)
   const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
-  const base = await openAgentContext(systemEnvironment, init, agentPaths(dataDirectory), opened)
+  const base = await openAgentContext(
+    { ...systemEnvironment, timers: time },
+    init,
+    agentPaths(dataDirectory),
+    opened,
+  )
   const file = backupStateFile(base)
   const since = base.clock.now()
   if (file.read() === undefined)
@@ -59,13 +79,13 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
   expect(await first.found()).toBeUndefined()
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
-  await new Promise((resolve) => setTimeout(resolve, 1.1 * LEASE))
+  await time.sleep(1.1 * LEASE)
   expect(first.sign()).toBe(64)
 
   // After a short stop, the next agent continues the lease.
-  await first.leaderLease.close()
   const second = await openLease('agent')
-  await second.leaderLease.begin(AbortSignal.timeout(LEASE))
+  await first.leaderLease.close()
+  await second.leaderLease.begin(WITHOUT_WAITING)
   expect(second.sign()).toBe(64)
 
   // As with an unmounted disk, the folder exists but is empty.
@@ -90,7 +110,7 @@ it('REC-1 the primary keeps signing without backup targets once its standby is d
   await leaderLease.dismiss()
   expect(await found(second)).toBeUndefined()
   rmSync(second, { recursive: true })
-  await new Promise((resolve) => setTimeout(resolve, 1.1 * LEASE))
+  await time.sleep(1.1 * LEASE)
   expect(sign()).toBe(64)
 })
 
@@ -127,13 +147,13 @@ it('REC-1 a delayed dismissal of a standby does not overwrite a newer dismissal'
   writeFileSync(join(folder, 'changed', 'alone'), '')
   await beginning
   // It tried to write to the target, which is offline.
-  await new Promise((resolve) => setTimeout(resolve, LEASE / 4))
+  await time.sleep(LEASE / 4)
   renameSync(`${place}-away`, place)
   await leaderLease.appoint({ ...appointment, id: 'second', at: 2 })
   await expect.poll(() => found()).toBeDefined()
   await leaderLease.dismiss()
   // The retry interval.
-  await new Promise((resolve) => setTimeout(resolve, 1.5 * LEASE))
+  await time.sleep(1.5 * LEASE)
   expect(await found()).toBeUndefined()
 })
 
@@ -160,7 +180,7 @@ it.each(['backups-standby', 'backups', 'standby'])(
     await leaderLease.close()
     // The confirmation is stored, so the next start does not wait.
     const next = await openLease(name)
-    await next.leaderLease.begin(AbortSignal.timeout(LEASE))
+    await next.leaderLease.begin(WITHOUT_WAITING)
     // The target is added again and still records the appointment, which no standby may follow.
     rmSync(place, { recursive: true })
     renameSync(`${place}-away`, place)
