@@ -2,6 +2,7 @@ import { type NodeId, silentLogger, systemClock, systemRandom, systemTimers } fr
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { createStallFreeTime } from '../../core/test/stall-free-time.ts'
 import {
   consentTopics,
   createRevocationExchange,
@@ -15,11 +16,12 @@ import { grantForTest, testRegistry } from '../src/testing/index.ts'
 import { codeOf } from './support.ts'
 
 const statusKey = async () => createIdentity(systemRandom)
+const time = createStallFreeTime()
 const topics = consentTopics(systemClock)
 let network: ReturnType<typeof createMemoryMeshNetwork>
 const stops: (() => Promise<void>)[] = []
 beforeEach(() => {
-  network = createMemoryMeshNetwork()
+  network = createMemoryMeshNetwork({ timers: time })
 })
 afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
@@ -34,7 +36,7 @@ async function node() {
   const components = {
     mesh,
     clock: systemClock,
-    timers: systemTimers,
+    timers: time,
     logger: silentLogger,
     registry,
     book,
@@ -133,9 +135,9 @@ describe('the exchange of revocations', () => {
     // A new revocation still arrives at once while the first ones are repeated.
     const { id, token } = grantForTest(worker!.registry, requester!.id)
     worker!.registry.revoke(id, 'a test')
-    await expect
-      .poll(() => codeOf(() => other!.book.check(inspectToken(token))), { timeout: 5000 })
-      .toBe('consent/revoked')
+    const revoked = time.monotonic()
+    await expect.poll(() => codeOf(() => other!.book.check(inspectToken(token)))).toBe('consent/revoked')
+    expect(time.monotonic() - revoked).toBeLessThan(5000)
   })
 
   it('CON-5 lets a later node find a revocation in the DHT after the revoking node has left', async () => {

@@ -32,7 +32,7 @@ describe('peer discovery', () => {
     const centre = await started()
     const nodes = await Promise.all(Array.from({ length: NODES }, () => started(centre.addresses())))
     await eventually(() => nodes.every((node) => node.peers().length >= WANTED))
-  }, 60_000)
+  })
 })
 
 const address = (i: number) => multiaddr(`/ip4/10.${i >> 16}.${(i >> 8) & 255}.${i & 255}/tcp/4001`)
@@ -93,7 +93,7 @@ describe('peers advertised in DHT responses', () => {
     expect(Math.max(...counts)).toBe(8)
     // A lookup is limited in the same way.
     const received = new Set<string>()
-    const signal = AbortSignal.timeout(5000)
+    const signal = AbortSignal.timeout(60_000)
     const events = node.services.dht.getClosestPeers(systemRandom.bytes(32), { signal })
     try {
       for await (const event of events) {
@@ -104,8 +104,9 @@ describe('peers advertised in DHT responses', () => {
     } catch {
       // The fake peers do not respond.
     }
+    expect(received.size).toBeGreaterThan(0)
     expect(received.size).toBeLessThanOrEqual(20)
-  }, 60_000)
+  })
 
   it('NET-5 caps the size of a peer store entry that is flooded with fake addresses', async () => {
     const { node, datastore, addressesOf } = await startRawNode()

@@ -103,7 +103,7 @@ describe('WebSockets', () => {
     await once(silent, 'connect')
     const client = await started()
     await client.dial(server.addresses()[0] as string)
-    return { client, closed: once(silent, 'close', { signal: AbortSignal.timeout(20_000) }) }
+    return { client, closed: once(silent, 'close', { signal: AbortSignal.timeout(60_000) }) }
   }
 
   it('NET-5 closes only the sockets that do not finish their handshake in time', async () => {

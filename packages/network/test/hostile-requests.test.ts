@@ -161,7 +161,7 @@ describe('requests against hostile peers', () => {
         stream.addEventListener('message', () => answer(stream))
       })
     }
-    const ask = () => victim.request(id, ECHO, utf8('x'), { maxResponseBytes: 1000, timeout: 3000 })
+    const ask = () => victim.request(id, ECHO, utf8('x'), { maxResponseBytes: 1000, timeout: 60_000 })
     let sentBytes = 0
     answer = (stream) => {
       stream.send(frameHead(FRAME_KINDS.answer, 1, new Uint8Array(0), 50_000_000))

@@ -422,5 +422,5 @@ describe('the peer store file', () => {
     expect(honest.map((key) => again.has(key))).toEqual([true, true, true])
     expect(advertised.filter((key) => again.has(key)).length).toBeGreaterThan(900)
     expect(await readdir(directory)).toEqual(['mesh.sealed'])
-  }, 60_000)
+  })
 })

@@ -160,14 +160,18 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
   it('NET-5 aborts the handler’s signal when a request times out', async () => {
     const [a, b] = pair()
     const aborted = Promise.withResolvers<void>()
+    let hasArrived = false
     const stop = b.handle(ECHO, GENEROUS_LIMITS, async ({ signal }) => {
+      hasArrived = true
       signal.addEventListener('abort', () => aborted.resolve())
       await aborted.promise
       return new Uint8Array(0)
     })
-    expect((await captureRejection(a.request(b.self, ECHO, utf8('x'), { timeout: 100 }))).code).toBe(
-      'mesh/timeout',
-    )
+    // On a busy machine a request can time out before it arrives.
+    await eventually(async () => {
+      const { code } = await captureRejection(a.request(b.self, ECHO, utf8('x'), { timeout: 100 }))
+      expect([code, hasArrived]).toEqual(['mesh/timeout', true])
+    })
     await aborted.promise
     stop()
   })
