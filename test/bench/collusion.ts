@@ -7,7 +7,7 @@ import type { Log, Measure } from './measure.ts'
 const FAULTS = ['colluder', 'coalition'] as const
 const SHARES = [10, 30, 50]
 const HOUR = 3_600_000
-/** The limit and the target for wrong results in percent, at a share of 30 %. */
+/** The worst acceptable and the target percentage of wrong results when 30 % of volunteers collude. */
 const LIMITS: Readonly<Record<Assurance, readonly [number, number]>> = {
   strict: [0.2, 0.02],
   audited: [0.2, 0.02],
@@ -15,8 +15,9 @@ const LIMITS: Readonly<Record<Assurance, readonly [number, number]>> = {
 }
 
 /**
- * M-22: wrong results and accused honest nodes when volunteers collude, in the virtual mesh. Each run draws a fresh seed.
- * @param nodes size of the mesh at a share of 30 %; the other shares, which have no limit, use a third of it
+ * M-22: wrong results and accused honest nodes when volunteers collude, in the virtual mesh. Each run draws a fresh
+ * seed.
+ * @param nodes size of the mesh with 30 % colluders; the runs with other percentages use a third of that
  */
 export function collusionMeasures(log: Log, nodes: number): Measure[] {
   const measures: Measure[] = []

@@ -1,4 +1,4 @@
-/** M-5 and M-6: how fast a contained task starts, freezes on user input, and ends when its agent is killed. */
+/** M-5 and M-6: how fast a sandboxed task starts, freezes on user input, and ends when its agent is killed. */
 import { isXvfbInstalled } from '@askee/freezer/testing'
 import { measureDeath, type Spans } from '../../packages/sandbox/bench/death.ts'
 import { measureFreeze, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'

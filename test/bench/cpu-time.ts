@@ -6,7 +6,7 @@ const TICK_MS = 10
 /** User and system CPU time, in milliseconds. */
 export interface CpuTime {
   readonly own: number
-  /** Of all descendant processes, including those that have exited. */
+  /** CPU time of all descendant processes, including those that have exited. */
   readonly descendants: number
 }
 
@@ -36,7 +36,9 @@ export function formatCpuTimePerTask(before: CpuTime, after: CpuTime, tasks: num
   return `${perTask('own')} ms, its child processes ${perTask('descendants')} ms`
 }
 
-/** Here `descendants` counts only children that were waited for. Returns null if the process has exited. */
+/**
+ * Reads `/proc/PID/stat`, whose CPU time of descendants covers only reaped children. Null if the process has exited.
+ */
 function readStat(pid: number): ProcessStat | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')

@@ -15,16 +15,16 @@ const APP = join(ROOT, 'apps/desktop/build')
 const SOURCE = join(ROOT, 'apps/cli/src/main.ts')
 const ASKEE = [process.execPath, join(ROOT, 'apps/cli/bin/askee.js')]
 const PURPOSE = 'Finding prime numbers for a school'
-/** Every second start has a cold page cache. */
+/** Number of app starts that are timed. Every second one has a cold page cache. */
 const STARTS = 10
-/** Time for the background work after a start to finish. */
+/** How long to wait after a start for the app's background work to finish. */
 const SETTLE_MS = 20_000
 const IDLE_MS = 60_000
 /** Linux counts CPU time in hundredths of a second. */
 const TICK_MS = 10
 
 interface Usage {
-  /** Proportional set size: what processes share is divided among them. MiB. */
+  /** Proportional set size in MiB: shared pages are divided among the processes that use them. */
   readonly memory: number
   /** CPU time so far, in milliseconds. */
   readonly cpuTime: number
@@ -150,7 +150,7 @@ class BenchApp {
     )
   }
 
-  /** The sum over all its processes, including the agent. */
+  /** Returns the total memory and CPU time of the app's processes, including the agent. */
   usage(): Usage {
     const all = this.#processes().map((pid) => {
       const memory = /^Pss:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]
@@ -170,7 +170,7 @@ class BenchApp {
     for (const pid of this.#processes().reverse()) process.kill(pid, 'SIGKILL')
   }
 
-  /** The main process and its descendants. */
+  /** Returns the ids of the app's main process and its descendants. */
   #processes(): number[] {
     const found = [this.#pid]
     for (const pid of found) found.push(...childrenOf(pid))

@@ -10,12 +10,12 @@ import { LongTask } from './long-task.ts'
 import { lostTime } from './lost-time.ts'
 import type { Log, Measure } from './measure.ts'
 
-/** FastTree's scale for one native CPU minute, on the machine of docs/reference/measurements.md. */
+/** The input scale at which FastTree takes one native CPU minute on the reference machine. */
 const SCALE_PER_MINUTE = 16
 const PAUSE_MS = 10_000
-/** CPU time before the first interruption: enough that losing it all fails the minimum for a clean stop. */
+/** CPU time before the first interruption. It is long enough that a restart from zero would fail the benchmark. */
 const FIRST_INTERRUPTION_MS = 15_000
-/** The kill comes when the task has advanced for this share of the native CPU time. */
+/** The volunteer is killed once the task has run for this fraction of the native CPU time. */
 const KILL_SHARE = 0.7
 
 /**
@@ -99,7 +99,7 @@ async function runInterrupted(
   return { stop, kill, atRisk }
 }
 
-/** Shows that the method detects a task that starts again from zero. */
+/** The control: revokes consent so that the task restarts from zero, and returns the lost CPU time. */
 async function runRevoked(log: Log, task: LongTask): Promise<number> {
   await warmUp(task)
   return interrupt(log, task, 'the revocation', async () => {

@@ -7,7 +7,7 @@ import type { Log, Measure } from './measure.ts'
 import { formatRun, measureCampaign, memoryToReadAll } from './volunteer.ts'
 
 const MIB = 1024 * 1024
-/** Inputs that the control reads into memory: enough to miss the minimum for any number of tasks. */
+/** Number of inputs that the control run reads into memory, enough to exceed the memory limit. */
 const CONTROL_INPUTS = 600
 
 /** CMP-10: memory of the requester's agent during a campaign with many inputs of 1 MiB. */

@@ -26,7 +26,7 @@ export class LongTask {
   #volunteer: RunningAgent | undefined
   #command: ChildProcess | undefined
   #result: Ended | undefined
-  /** CPU time of the child processes of the volunteer's earlier runs, and of its current one. */
+  /** CPU time that the volunteer's child processes used before its agent was last restarted. */
   #earlierCpuTime = 0
   #currentCpuTime = 0
   #stopHurrying = (): void => {}
@@ -131,7 +131,7 @@ export class LongTask {
     return readFileSync(join(this.#path('results'), 'output.out'))
   }
 
-  /** Returns whether there was a new report. */
+  /** Polls the task's progress, and returns whether a new report has arrived. */
   async #sample(): Promise<boolean> {
     const [campaign] = (await this.#requester?.client.campaigns()) ?? []
     const fuel = Number(campaign?.progress?.fuel ?? 0)

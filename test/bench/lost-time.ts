@@ -1,9 +1,9 @@
 /** Works out how much CPU time an interruption cost a task, from its progress and the CPU time spent on it. */
 
-/** Reports this soon after an interruption may still describe the run before it. Milliseconds of CPU time. */
+/** For this much CPU time after an interruption, progress reports may be stale and are ignored. */
 const SETTLING_MS = 3_000
 
-/** A progress report, at the moment when it arrived. */
+/** A task's progress report, with the CPU time spent when it arrived. */
 export interface ProgressSample {
   readonly fuel: number
   /** CPU time spent on the task in all attempts so far, in milliseconds. */
@@ -11,8 +11,8 @@ export interface ProgressSample {
 }
 
 /**
- * Compares the last report before the interruption with the first later one that exceeds it. The loss is the CPU time
- * between them, less what their difference in fuel takes at the speed just before and after.
+ * Estimates the CPU time that an interruption wasted: the time between the progress reports around it, minus the time
+ * that the fuel used between them should have taken.
  * @param interruptedAt the CPU time spent when the interruption began
  * @returns milliseconds, or undefined without two reports on each side
  */

@@ -53,7 +53,7 @@ const rounds = positiveNumber('rounds')
 const minutes = positiveNumber('minutes')
 const programs = values.programs?.split(',') ?? []
 
-/** In the order in which they run. A benchmark that is listed under two ids runs once. */
+/** The benchmarks by measure id, in running order. A benchmark that is listed under two ids runs once. */
 const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-1': [coordinationMeasure],
   'M-3': [measureNativeRatio],

@@ -11,23 +11,23 @@ export interface Reference {
 
 /** One row of the table that `npm run bench` prints. `--json` prints these fields as they are. */
 export interface Measure {
-  /** Its number in docs/reference/measurements.md. */
+  /** The measure's id in docs/reference/measurements.md, such as `M-19`. */
   readonly id: string
   readonly what: string
   readonly value: number
   readonly unit: string
-  /** The minimum: the worst acceptable value. */
+  /** The worst acceptable value. */
   readonly least: number
-  /** The target. */
+  /** The target value. */
   readonly aim: number
   readonly better: 'higher' | 'lower'
-  /** The table's ratio is to the first reference that has a value. */
+  /** Values to compare with. The table shows the ratio to the first one that is not null. */
   readonly references: readonly Reference[]
   /** A deliberately bad run. It must miss the minimum, which shows that the benchmark can fail. */
   readonly control: { readonly what: string; readonly value: number }
 }
 
-/** Each verdict as `--json` spells it, and as the table shows it. */
+/** Maps each verdict's spelling in `--json` to its label in the table. */
 const VERDICTS = {
   'aim reached': 'target reached',
   'least reached': 'minimum reached',
@@ -37,7 +37,7 @@ const VERDICTS = {
 
 const COLUMNS = ['measure', 'figure', 'minimum', 'target', 'reference', 'ratio', 'control', 'verdict']
 
-/** A measure whose control reaches the minimum fails, whatever its own value. */
+/** Rates a measure against its limit and target. It fails if its deliberately bad control run meets the limit. */
 export function verdict(measure: Measure): keyof typeof VERDICTS {
   if (reaches(measure, measure.control.value, measure.least)) return 'CONTROL NOT FLAGGED'
   if (reaches(measure, measure.value, measure.aim)) return 'aim reached'

@@ -27,20 +27,21 @@ interface Row {
   readonly name: string
   /** Median CPU time of the C program, in milliseconds. */
   readonly c: number
-  /** One ratio per round. */
+  /** For each engine, the task's CPU time divided by the C program's in each round. */
   readonly ratios: ReadonlyMap<EngineName, readonly number[]>
   /** Fastest run of the sandbox ÷ fastest run of C: on a busy machine, noise only ever slows a run down. */
   readonly fastest: ReadonlyMap<EngineName, number>
 }
 
-/** Far more than any of these tasks uses. */
+/** A fuel limit that no benchmark task reaches. */
 const FUEL = (10n ** 15n) as Fuel
-/** In milliseconds. It is generous because the native executor runs tasks at idle priority. */
+/** Wall-time limit in milliseconds. It is generous because the native executor runs tasks at idle priority. */
 const WALL_TIME = 600_000
 const OUTPUT_BYTES = 1 << 24
 const LITERATURE = 1.5
 
 /**
+ * Measures the CPU time of sandboxed tasks relative to the same algorithms in C.
  * @returns null if there is no C compiler
  * @throws Error if a task's output differs from the C program's
  */

@@ -55,7 +55,10 @@ export async function pageMeasures(log: Log): Promise<Measure[]> {
 
 const REMOVE_LABELS = `for (const one of document.querySelectorAll('main a, main button, nav a')) one.textContent = ''`
 
-/** @param script runs on each screen before axe checks it */
+/**
+ * Counts the accessibility violations that axe finds on all screens.
+ * @param script runs on each screen before axe checks it
+ */
 async function countViolations(page: Page, script = ''): Promise<number> {
   let found = 0
   for (const screen of SCREENS) {

@@ -7,7 +7,7 @@ import { cpuTimeOf } from './cpu-time.ts'
 import { figure, type Log, type Measure } from './measure.ts'
 import { median } from './statistics.ts'
 
-/** Reads lines of `PLACE FUNCTION`, and answers each with the function's value. */
+/** A Python script that reads a backend and a function name from each input line, and prints that function's result. */
 const SCRIPT = `import sys, askee, joblib
 
 def start(seed):

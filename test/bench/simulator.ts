@@ -8,7 +8,7 @@ import type { Log, Measure } from './measure.ts'
 const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const NODES = 100_000
 const MINUTES = 10
-/** For the reference and the control: events in the queue at any time, and events processed in all. */
+/** Number of events that stay queued in the reference and control runs. */
 const PENDING = 100_000
 const PROCESSED = 1_000_000
 const DATABASES = 100

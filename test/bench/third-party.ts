@@ -42,7 +42,10 @@ export interface ThirdPartyOptions {
   readonly programs: readonly string[]
 }
 
-/** @throws Error if an output differs from the native one, or a program cannot have checkpoints */
+/**
+ * Measures M-19: the CPU time of third-party programs as tasks, relative to their native builds.
+ * @throws Error if an output differs from the native one, or a program cannot have checkpoints
+ */
 export async function thirdPartyMeasures(
   log: Log,
   { rounds, scale, programs }: ThirdPartyOptions,

@@ -17,16 +17,16 @@ const run = promisify(execFile)
 const MIB = 1024 * 1024
 /** Size of each input and each result. */
 const FILE_MIB = 16
-/** Tasks that read the shared data. */
+/** Number of tasks that read the shared data. */
 const TASKS = 20
 /** The memory limit of CMP-10, in MB. */
 const MAX_MEMORY = 500
 const BARE_STREAM = fileURLToPath(new URL('../../packages/network/bench/bare-stream.ts', import.meta.url))
 
 interface Transfer {
-  /** From the submission until the last result is accepted. */
+  /** Transfer rate, timed from submission until the last result is accepted. */
   readonly megabytesPerSecond: number
-  /** TCP payload that the volunteer received. */
+  /** Bytes of TCP payload that the volunteer received. */
   readonly received: number
 }
 
@@ -44,7 +44,7 @@ class Pair {
     this.#log = log
   }
 
-  /** Tasks that each return the eight bytes at another offset of a shared file, the first at its end. */
+  /** Measures a campaign with one shared file. Each task reads eight bytes of it, at a different offset. */
   async shared(what: string, path: string, size: number): Promise<Transfer> {
     const data = sharedDataOf(size, [{ offset: 0, path, size }])
     const shared = await this.requester.client.putShared(data)
@@ -55,7 +55,7 @@ class Pair {
     )
   }
 
-  /** @param content what each input has after the eight bytes that distinguish it */
+  /** Measures a campaign with `count` inputs, each made of a unique eight-byte prefix and `content`. */
   async inputs(what: string, count: number, content: Uint8Array): Promise<Transfer> {
     const inputs: string[] = []
     for (let i = 0; i < count; i++)
@@ -208,7 +208,7 @@ async function receivedBy({ pid }: RunningAgent): Promise<number> {
   return receivedBytes((await run(command, options)).stdout, pid)
 }
 
-/** Null if rsync is not installed. */
+/** Returns the rate at which rsync copies the file, in MB/s, or null if rsync is not installed. */
 async function rsyncRate(path: string, bytes: number): Promise<number | null> {
   const started = performance.now()
   try {

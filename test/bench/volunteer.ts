@@ -9,7 +9,7 @@ import { cpuTimeOf, formatCpuTimePerTask } from './cpu-time.ts'
 import type { Log, Measure } from './measure.ts'
 
 const MIB = 1024 * 1024
-/** Concurrent tasks of the volunteer, and concurrent processes of the reference. */
+/** Number of tasks that the volunteer runs at once. The native reference uses as many processes. */
 const SLOTS = 2
 /** Interval between status requests, in milliseconds. */
 const STATUS_INTERVAL = 200
@@ -33,8 +33,9 @@ export function formatRun({ perSecond, peak, growth, status, medianStatus, spent
 }
 
 /**
- * M-17: throughput and memory with the real CLI, the researcher's agent and one volunteer, until the results are on disk.
- * @param tasks the number of small tasks; a tenth as many more return 1 MiB each
+ * M-17: throughput and memory with the real CLI, the researcher's agent and one volunteer, until the results are on
+ * disk.
+ * @param tasks the number of small tasks; a second campaign has a tenth as many, with results of 1 MiB
  */
 export async function volunteerMeasures(log: Log, tasks: number): Promise<Measure[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-bench-'))

@@ -58,7 +58,7 @@ export async function buildProgram(program: Program, log: (text: string) => void
   return { name: program.name, native, wasm: await build(ASKEE), job: (scale) => program.job(scale, source) }
 }
 
-/** A digest of the command, and of the sources of `askee cc` if it uses that. */
+/** Hashes the build command and, for a WebAssembly build, the sources of `askee cc`. */
 function cacheKey(command: string, { isNative }: Tools): string {
   const hash = createHash('sha256').update(command.replaceAll(BUILD_FOLDER, ''))
   const sources = isNative ? [] : globSync('{runtime,src/toolchain}/**/*.*', { cwd: CLI })

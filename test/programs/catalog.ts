@@ -11,9 +11,9 @@ export interface Job {
   readonly files: Readonly<Record<string, string>>
   /** Arguments of an earlier run, whose output files this one reads. */
   readonly setup?: readonly string[]
-  /** Default 0. */
+  /** The expected exit code. Default 0. */
   readonly exitCode?: number
-  /** Matches the lines that have times or the program's path. They are not compared. */
+  /** Matches output lines that contain timings or the program's path, which are not compared. */
   readonly varyingLines?: RegExp
 }
 
@@ -27,11 +27,11 @@ export interface Tools {
 export interface Program {
   readonly name: string
   readonly source: SourcePackage
-  /** The shell command that builds it in a copy of its sources. */
+  /** Returns the shell command that builds the program in a copy of its sources. */
   buildCommand(tools: Tools): string | Promise<string>
-  /** What the command produces. */
+  /** Path of the built executable, relative to the sources. */
   readonly executable: string
-  /** Path in Debian's binary package. If given, this is the native program, which saves a long build. */
+  /** Path of the executable in Debian's binary package. If set, it is used instead of a slow native build. */
   readonly debianBinary?: string
   job(scale: number, source: string): Job
 }
@@ -177,9 +177,9 @@ const HMMER: Program = {
   },
 }
 
-/** The programs of M-19. */
+/** The programs that the benchmark M-19 measures. */
 const BENCHMARKS: readonly Program[] = [FASTTREE, PRODIGAL, MINIMAP2, LUA, SQLITE]
-/** The programs that give the native output. */
+/** The programs whose output as a task equals their native output. */
 export const WORKING_PROGRAMS: readonly Program[] = [...BENCHMARKS, SEQTK, BWA, CADICAL]
 const ALL_PROGRAMS: readonly Program[] = [...WORKING_PROGRAMS, HMMER]
 

@@ -12,7 +12,7 @@ export interface SourcePackage {
   readonly name: string
   /** A Debian release other than this machine's. */
   readonly release?: string
-  /** Only the authors' archive, without Debian's patches. */
+  /** Whether to use only the upstream archive, without Debian's patches. */
   readonly isUpstream?: boolean
 }
 
@@ -62,7 +62,7 @@ export function binaryPackage(name: string): Promise<string> {
   })
 }
 
-/** `extract` creates `files` in a scratch folder, so an interrupted download never looks complete. */
+/** Returns a package's cached folder. If it is missing, `extract` must create it as `files` in a scratch folder. */
 async function cachedPackage(name: string, extract: (scratch: string) => Promise<void>): Promise<string> {
   const folder = join(BUILD_FOLDER, 'packages', name)
   if (existsSync(folder)) return folder

@@ -39,7 +39,7 @@ const SOURCES: Readonly<Record<string, string>> = {
       (br_if $outer (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const 4000000)))))`,
 }
 
-/** Small loops of four kinds, for when the workloads are not built. */
+/** Returns four small benchmark modules, which need no build of the workloads. */
 export async function ownCases(): Promise<PassCase[]> {
   const { parseWat } = await wabt()
   return Object.entries(SOURCES).map(([name, source]) => {

@@ -14,16 +14,16 @@ import { ownCases, type PassCase } from './own-cases.ts'
 
 export interface PassRow {
   readonly name: string
-  /** Milliseconds of processor time, medians of interleaved runs. */
+  /** Median CPU time without instrumentation, in milliseconds. */
   readonly original: number
   readonly instrumented: number
-  /** Median of the ratios of neighbouring runs. */
+  /** Instrumented CPU time divided by the original's: the median over pairs of consecutive runs. */
   readonly ratio: number
 }
 
 export interface PassMeasure {
   readonly rows: readonly PassRow[]
-  /** Geometric mean of the ratios. */
+  /** Geometric mean of the rows' ratios. */
   readonly ratio: number
 }
 

@@ -8,9 +8,9 @@ export const CONVERSION_VERSION = 1
 export const FUEL_GLOBAL = 'askee_fuel'
 /** Resumable tasks: remaining fuel beyond the current slice (i64), to be added to `askee_fuel`. It is 0 between steps. */
 export const FUEL_RESERVE_GLOBAL = 'askee_fuel_reserve'
-/** Fuel of one step of a resumable task: about a tenth of a second. It decides where checkpoints lie, and not the result. */
+/** Fuel of one step of a resumable task, about 0.1 s of work. It affects where checkpoints fall, not the result. */
 export const SLICE_FUEL = 2 ** 30
-/** Linkers put a program before its libraries, so the code after this many bytes is converted for size instead of speed. */
+/** Code beyond this many bytes is made resumable in a smaller, slower form. Linkers put libraries last. */
 export const COMPACT_FROM = 8 * 1024 * 1024
 /**
  * Exported i32 global with the remaining stack budget in bytes. If it is negative when execution ends, the trap is
@@ -20,7 +20,10 @@ export const STACK_GLOBAL = 'askee_stack'
 /** Value of `askee_stack` after the host failed a memory.grow. That is a node fault, not a task result. */
 export const HOST_SHORTAGE = -2_147_483_648
 
-/** Stepwise tasks: count of 64-bit words of state besides memory and fuel (i32 global). In a resumable task it includes the saved frames. */
+/**
+ * Exported i32 global of a task with `step`: the number of 64-bit words in a checkpoint, besides memory and fuel. In a
+ * resumable task it includes the saved frames.
+ */
 export const STATE_WORDS_GLOBAL = 'askee_state_words'
 /** Exported function `(index i32) -> i64` that reads one state word. */
 export const STATE_GET = 'askee_state_get'
@@ -39,5 +42,5 @@ export const DEEP_STACK_BUDGET = 8 * STACK_BUDGET
 export const STACK_FRAME_BYTES = 64
 /** Leaf functions whose frame is at most this large are not charged to the stack budget. */
 export const STACK_LEAF_BYTES = 1024
-/** `--stack-size` for V8, in KiB: above what the accounting lets a task use, below the 8 MiB that threads have. */
+/** V8's `--stack-size` in KiB: more than the largest stack budget needs, and less than a thread's 8 MiB. */
 export const V8_STACK_KB = 7000

@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 
-/** Why a module is refused. The meaning of each code is a table in docs/reference/determinism.md. */
+/** The reasons for rejecting a module. docs/reference/determinism.md explains each code. */
 export const WASM_ERROR_CODES = [
   'wasm/malformed',
   'wasm/invalid',
@@ -37,9 +37,9 @@ export function isRefusal(error: unknown): error is WasmError {
   return error instanceof AskeeError && (WASM_ERROR_CODES as readonly string[]).includes(error.code)
 }
 
-/** Characters that change how text around them is shown, or are not shown: controls, formats (bidi among them), separators. */
+/** Invisible characters, and those that change how surrounding text is displayed, such as bidirectional controls. */
 const INVISIBLE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
-/** Maximum length, in UTF-16 code units, of a module's name in a message. */
+/** Maximum length, in UTF-16 code units, of an import or export name in an error message. */
 const NAME_SHOWN = 100
 
 /** Quotes and truncates a name from a module for use in a message. */

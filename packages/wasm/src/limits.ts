@@ -5,7 +5,10 @@
 export const LIMITS = {
   /** Maximum module size. Released nodes accept 16 MiB. */
   moduleBytes: 128 * 1024 * 1024,
-  /** Maximum size after instrumentation, or `growth` times the module's size if that is more. Checkpoints may add this much again. */
+  /**
+   * Maximum size after instrumentation, or `growth` times the original size if that is more. The conversion for
+   * checkpoints may add another `instrumentedBytes`.
+   */
   instrumentedBytes: 48 * 1024 * 1024,
   growth: 3,
   types: 10_000,
@@ -16,23 +19,23 @@ export const LIMITS = {
   exports: 100_000,
   dataSegments: 50_000,
   elementSegments: 10_000,
-  /** Items of one element segment. */
+  /** Maximum number of items in one element segment. */
   elementItems: 1_000_000,
   /** Maximum initial table size. */
   tableElements: 1_000_000,
-  /** Pages of 64 KiB. */
+  /** Maximum memory size, in pages of 64 KiB. */
   memoryPages: 65_536,
   params: 128,
   results: 64,
-  /** Parameters and declared locals of one function. */
+  /** Maximum number of parameters and declared locals in one function. */
   locals: 10_000,
-  /** Bytes of one function body. */
+  /** Maximum size of one function body. */
   bodyBytes: 1024 * 1024,
   /** Maximum size of a function body after instrumentation. V8 accepts 7,654,321 bytes. */
   instrumentedBodyBytes: 7_500_000,
   /** Maximum nesting depth of blocks. */
   nesting: 4_096,
   branchTargets: 16_384,
-  /** Bytes of an import or export name. */
+  /** Maximum size of an import or export name. */
   nameBytes: 10_000,
 } as const

@@ -22,7 +22,7 @@ export interface PassOptions {
    * A module that cannot be converted keeps `run`.
    */
   readonly checkpoints?: boolean
-  /** Fuel of one step of a converted task. Default {@link SLICE_FUEL}; tests use less, to stop everywhere. */
+  /** Fuel of one step of a converted task. Default {@link SLICE_FUEL}; tests use less, to suspend more often. */
   readonly sliceFuel?: number
   /** Bytes of code after which functions are converted to their compact form. Default {@link COMPACT_FROM}; tests use 0. */
   readonly compactFrom?: number
@@ -31,7 +31,7 @@ export interface PassOptions {
 export interface Instrumented {
   readonly bytes: Uint8Array
   readonly admission: Admission
-  /** Why a task could not be converted, when `checkpoints` was asked for. */
+  /** Why the task could not be made resumable although the `checkpoints` option was set. */
   readonly withoutCheckpoints?: string
 }
 

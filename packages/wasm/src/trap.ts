@@ -1,4 +1,4 @@
-/** How a task can end other than by returning. The same on every engine; part of the voted result. */
+/** The ways in which a task can trap. They are the same on every engine, and are part of the result. */
 export const TRAP_CODES = [
   'unreachable',
   'memory-out-of-bounds',

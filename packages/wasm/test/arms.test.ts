@@ -5,10 +5,10 @@ import { type Code, i32, ModuleBuilder, runInV8, type } from '../src/testing/ind
 const TURNS = 10
 const NEXT: Code = [[0x20, 0], i32(1), 0x6a, [0x21, 0]]
 const IS_LEFT: Code = [[0x20, 0], i32(TURNS), 0x48]
-/** What the pass writes for an `if` whose arms it exchanges: i32.eqz, if, else. */
+/** The bytes that the pass writes when it swaps the arms of an `if`: i32.eqz, if, else. */
 const EXCHANGED = Buffer.from([0x45, 0x04, 0x40, 0x05])
 
-/** Counts to ten in its local and leaves that in memory. */
+/** Builds a task that runs `loop`, which counts to ten in local 0, and stores the count in memory. */
 function counting(loop: Code): Uint8Array {
   const builder = new ModuleBuilder().memory(1, 1).exportMemory()
   const store: Code = [i32(0), [0x20, 0], [0x36, 2, 0]]

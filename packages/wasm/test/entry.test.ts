@@ -12,7 +12,7 @@ import {
 
 const ENTRY = COSTS_V1.taskEntry
 
-/** A task made of steps; `prepare` adds what comes before the function. */
+/** Builds a task whose `step` function is `code`. `prepare` can first add imports and other definitions. */
 function stepwise(code: Code, prepare: (builder: ModuleBuilder) => void = () => {}): Uint8Array {
   const builder = new ModuleBuilder()
   prepare(builder)

@@ -19,7 +19,7 @@ import { task } from './support/bodies.ts'
 const fuelOf = (code: Code, locals: readonly number[] = []): bigint =>
   runInV8(instrument(task(code, locals)).bytes, { fuel: 1n << 60n }).fuel
 
-/** A loop of `turns` turns around `body`; local 0 counts. */
+/** A loop that runs `body` `turns` times, with local 0 as its counter. */
 const loop = (turns: number, body: Code): Code => [
   i32(turns),
   set(0),

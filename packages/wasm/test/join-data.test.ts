@@ -3,10 +3,10 @@ import { check, LIMITS, withMergedDataSegments } from '../src/index.ts'
 import { ENGINE, type EngineMemory, ModuleBuilder } from '../src/testing/index.ts'
 
 const EXCESS = 10
-/** Gap between the first segments. The other gaps are wider. */
+/** Bytes between each of the first data segments. Later segments are further apart. */
 const NARROW = 8
 
-/** Builds a task with more data segments than admission allows. `more` appends to it. */
+/** Builds a task with more data segments than admission allows. The callback `more` can add to the module. */
 function scattered(more: (builder: ModuleBuilder, next: number) => unknown = () => {}): Uint8Array {
   const builder = new ModuleBuilder().memory(20, 20).exportMemory()
   // Go writes one part of its data before another that lies below it.

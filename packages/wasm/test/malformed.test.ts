@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { type Abi, check, instrument } from '../src/index.ts'
 import { ENGINE, generateModule, mutate, Prng } from '../src/testing/index.ts'
 
-/** Code of the refusal, or null; any other exception fails the test. */
+/** Returns the admission error's code, or null if the module is admitted. Any other error fails the test. */
 function outcome(bytes: Uint8Array, abi: Abi): string | null {
   try {
     check(bytes, { abi })
@@ -14,7 +14,10 @@ function outcome(bytes: Uint8Array, abi: Abi): string | null {
   }
 }
 
-/** Compares with V8: it must accept what we admit, and we may reject what it accepts only for a feature or a limit. */
+/**
+ * Asserts that V8 accepts every admitted module, and that a module valid for V8 is rejected only for a feature or
+ * limit.
+ */
 function compare(bytes: Uint8Array): 'admitted' | 'refused' {
   const code = outcome(bytes, 'none')
   const valid = ENGINE.validate(bytes)

@@ -19,7 +19,7 @@ function changed(change: (builder: ModuleBuilder) => void): Uint8Array {
   return builder.exportFunction('run', builder.func([], [], [], [])).bytes()
 }
 
-/** A task with a raw global section entry, so that any type and constant can stand there. */
+/** Builds a task with one global of any type and initializer, valid or not. */
 const globalOf = (valueType: number, init: Code): Uint8Array =>
   changed((builder) => {
     builder.global(valueType, 'constant', init)
@@ -114,7 +114,7 @@ function nested(depth: number): Code {
   return [...new Array(depth).fill([0x02, 0x40]), ...new Array(depth).fill(0x0b)]
 }
 
-/** Square roots and negations by turns: each root is made canonical by some 20 bytes. */
+/** Alternating square roots and negations. Instrumentation adds about 20 bytes to each root, to canonicalize NaNs. */
 function roots(count: number): Code {
   return [0x43, 0, 0, 0, 0, new Array<Code>(count).fill([0x91, 0x8c]), 0x1a]
 }

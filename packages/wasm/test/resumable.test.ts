@@ -21,7 +21,7 @@ const [LOOP, BLOCK, END, BR, BR_IF, DROP, ADD, SUB, EMPTY] = [
   0x03, 0x02, 0x0b, 0x0c, 0x0d, 0x1a, 0x6a, 0x6b, 0x40,
 ]
 
-/** A task whose `run` has these locals and this body. Function 0 is a small one that loops. */
+/** Builds a task whose `run` has these locals and this body. Function 0 is a helper with an empty loop. */
 function task(locals: number[], body: Code): Uint8Array {
   const builder = new ModuleBuilder()
   builder.memory(1, 1).exportMemory().table(2)
@@ -30,7 +30,9 @@ function task(locals: number[], body: Code): Uint8Array {
   return builder.bytes()
 }
 
-/** The observable end of a task: uninterrupted, or unwound and resumed after every `sliceFuel` units. */
+/**
+ * Runs a task and returns its result and final memory. With `sliceFuel`, it is suspended and resumed at that interval.
+ */
 function ending(module: Uint8Array, fuel: bigint, sliceFuel?: number, compactFrom = Infinity) {
   const converted =
     sliceFuel === undefined ? undefined : instrument(module, { checkpoints: true, sliceFuel, compactFrom })

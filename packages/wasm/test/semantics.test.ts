@@ -89,7 +89,7 @@ function operand(valueType: number, index: number, lanes: number): number[] {
   return vector((lanes === 4 ? narrow : wide).slice(1))
 }
 
-/** Memory after `code` has left a value of the type, stored at 0. */
+/** Runs `code`, stores the value that it produces at address 0, and returns those bytes of memory. */
 function stored(valueType: number, code: Code): string {
   const store = valueType === type.v128 ? [0xfd, 11, 0, 0] : [valueType === type.f32 ? 0x38 : 0x39, 0, 0]
   const { bytes } = instrument(task([i32(0), code, store]))

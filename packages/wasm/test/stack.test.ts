@@ -4,7 +4,7 @@ import { ENGINE, type EngineMemory, i32, ModuleBuilder, type } from '../src/test
 
 const PAGE = 65_536
 
-/** What a linker makes of a program whose stack begins at `top`, with one byte of data and a function that takes 16 bytes. */
+/** Builds a module like a linker's: a stack pointer at `top`, one data byte, and a function with a 16-byte frame. */
 function linked(top: number, dataAt: number, subtract = 0x6b): Uint8Array {
   const builder = new ModuleBuilder().memory(9, null).exportMemory().data(dataAt, [7])
   builder.exportGlobal('stack', builder.global(type.i32, 'mutable', i32(top)))

@@ -48,7 +48,7 @@ function restore(bytes: Uint8Array, state: State): EngineExports {
   return exports
 }
 
-/** Calls step to the end; a trap ends it too. */
+/** Calls `step` until the task finishes or traps, and returns its final state. */
 function finish(exports: EngineExports): State {
   const step = exports.step as () => number
   try {

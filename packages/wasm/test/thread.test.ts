@@ -5,7 +5,7 @@ import { check, instrument, instrumentInThread, LIMITS, type WasmError } from '.
 import { i32, ModuleBuilder } from '../src/testing/index.ts'
 import { task } from './support/bodies.ts'
 
-/** A task that is large because it has that much code. */
+/** Builds a task with about `bytes` bytes of code. */
 function large(bytes: number, last: readonly number[] = []): Uint8Array {
   const code: number[] = []
   while (code.length < 100_000) code.push(...i32(1), 0x1a)

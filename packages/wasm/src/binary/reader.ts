@@ -9,7 +9,7 @@ const TEXT = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 export class ByteReader {
   readonly bytes: Uint8Array
   pos: number
-  /** Reading at or past this offset is refused. */
+  /** Offset at which the input ends. Reading beyond it throws. */
   end: number
 
   constructor(bytes: Uint8Array, pos = 0, end = bytes.byteLength) {
@@ -56,7 +56,7 @@ export class ByteReader {
     return value | (last << 28)
   }
 
-  /** A 64-bit constant, checked and skipped: the pass never needs its value. */
+  /** Validates and skips a signed 64-bit LEB128 number. The pass never needs its value. */
   skipS64(): void {
     const start = this.pos
     for (let index = 0; index < 9; index++) if (this.u8() < 0x80) return
@@ -64,7 +64,7 @@ export class ByteReader {
     if (last !== 0 && last !== 0x7f) refuse('wasm/malformed', start, 'LEB128 number does not fit s64')
   }
 
-  /** A block type's index: s33, of which only the non-negative half is an index. */
+  /** Reads the type index of a block, which is encoded as a signed 33-bit number and must not be negative. */
   blockTypeIndex(): number {
     const start = this.pos
     let value = 0

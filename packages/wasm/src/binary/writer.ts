@@ -69,7 +69,7 @@ export class ByteWriter {
     return this
   }
 
-  /** Signed LEB128 of a number in [-2^31, 2^31): the immediate of `i32.const`, and of `i64.const` for small ones. */
+  /** Appends a number in [-2^31, 2^31) as signed LEB128, the encoding of `i32.const` and `i64.const` immediates. */
   s32(value: number): this {
     this.#reserve(5)
     let rest = value | 0
@@ -99,7 +99,7 @@ export class ByteWriter {
     return this.u32(bytes.byteLength).bytes(bytes)
   }
 
-  /** A section: its id, its length and its content. */
+  /** Appends a section: its id, length and content. */
   section(id: number, content: Uint8Array): this {
     return this.u8(id).u32(content.byteLength).bytes(content)
   }

@@ -11,7 +11,7 @@ import { fromWord, toWord } from './words.ts'
 
 const I32_TYPE = 0x7f
 const I64_TYPE = 0x7e
-/** Position of the length among the parameters of an imported function. */
+/** For each host function that takes a length, the index of that parameter. */
 const LENGTH_PARAMETER: ReadonlyMap<string, number> = new Map([
   ['input_read', 2],
   ['shared_read', 2],
@@ -19,7 +19,7 @@ const LENGTH_PARAMETER: ReadonlyMap<string, number> = new Map([
   ['log', 1],
 ])
 
-/** Body (without its length) of a function that the pass appends. */
+/** Encodes the body of a function that the pass appends, without the length prefix. */
 export function addedBody(added: AddedFunction, plan: Plan, module: Module): Uint8Array {
   const out = new ByteWriter(128)
   switch (added.kind) {

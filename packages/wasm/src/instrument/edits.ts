@@ -1,32 +1,32 @@
 /** The kinds of edit that the pass makes in a function body. Each kind documents its operands `a`, `b` and `c`. */
 export const EDIT = {
-  /** Charges fuel. a: cost, b: innermost loop or −1. */
+  /** Subtracts `a` units of fuel. `b` is the innermost enclosing loop, or −1. */
   charge: 0,
-  /** Charges and checks fuel at a loop header. a: cost, b: the loop. */
+  /** Subtracts `a` units of fuel at the header of loop `b`, and checks that fuel remains. */
   loopCharge: 1,
-  /** Loads fuel into a local if the loop makes no calls. b: the loop that begins here. */
+  /** Before loop `b`, loads the fuel counter into a local if the loop makes no calls. */
   beforeLoop: 2,
-  /** Canonicalizes a NaN. a: shape (NAN_*), b: 1 if its bits are never observed. */
+  /** Canonicalizes a NaN of shape `a` (a `NAN_*` constant). Skipped if `b` is 1: the bits are never observed. */
   canonical: 3,
-  /** Redirects a call. a: bytes replaced, b: the function to call instead. */
+  /** Replaces the next `a` bytes with a call of function `b`. */
   call: 4,
-  /** Charges for the length operand on the stack. a: its unit (LENGTH), b: innermost loop or −1. */
+  /** Charges fuel for a length operand in unit `a` (see `LENGTH_UNIT`). `b` is the innermost enclosing loop, or −1. */
   length: 5,
-  /** Replaces a `return`. a: depth of the function's label. */
+  /** Replaces a `return` with a branch of depth `a` to the function's end, where its stack frame is released. */
   return: 6,
-  /** Marks the end of a loop. b: the loop, c: its enclosing loop. */
+  /** Writes cached fuel back to the global after loop `b`, unless the enclosing loop `c` also caches it. */
   afterLoop: 7,
-  /** Precedes a branch that may leave the loop. b: innermost loop, c: loop of the outermost target. */
+  /** Writes cached fuel back to the global before a branch from loop `b` to a target in loop `c`. */
   leave: 8,
-  /** Replaces a br_if without values. a: label, b and c as for `leave`. */
+  /** Like `leave`, for a `br_if` to label `a`: fuel is written back only if the branch is taken. */
   leaveIf: 9,
-  /** Swaps the arms of an `if`. a: bytes of the `if`, b: 1 if its only arm ends by branching back to a loop. */
+  /** Swaps the arms of an `if` of `a` bytes. Applied only if `b` is 1: its only arm branches back to a loop. */
   exchangeArms: 10,
-  /** Re-encodes memory.size or memory.grow with a one-byte index. a: bytes replaced, b: opcode. */
+  /** Replaces the next `a` bytes with opcode `b` (memory.size or memory.grow) and a one-byte memory index. */
   memoryIndex: 11,
 } as const
 
-/** How the operand on top of the stack is turned into fuel. */
+/** The units of a length operand. Each has its own fuel cost. */
 export const LENGTH = { memoryBytes: 0, elements: 1, pages: 2 } as const
 
 /**
@@ -38,10 +38,10 @@ export class EditTape {
   #kind = new Uint8Array(1024)
   #a = new Int32Array(1024)
   #b = new Int32Array(1024)
-  /** For a charge: the region that always runs before it. */
+  /** For a `charge` edit, the index of the fuel region that always runs before it. */
   #c = new Int32Array(1024)
   length = 0
-  /** For each loop the loop around it, or −1. */
+  /** For each loop, the index of its enclosing loop, or −1. */
   readonly loopParent: number[] = []
   /** For each loop, whether it contains a call. */
   readonly loopCalls: boolean[] = []

@@ -24,7 +24,7 @@ const F64 = 0x7c
 const V128 = 0x7b
 
 /**
- * Writes the instrumented form of a body that was just validated (without its length).
+ * Writes the instrumented form of a validated function body, without the length prefix.
  * @param resultType block type of the function's results, signed LEB128
  * @returns the local that caches the fuel counter, or −1
  */
@@ -75,8 +75,8 @@ function emitLocals(out: ByteWriter, body: Body, scratch: Scratch): void {
 }
 
 /**
- * Charges the first region, and the frame. One branch checks both: either being negative makes the bitwise or
- * of them negative. A small function that calls nothing cannot recurse, so its caller's checks bound it.
+ * Writes the prologue, which charges fuel for the first region and stack for the frame. One branch checks both
+ * counters, through the sign of their bitwise OR. Small leaf functions have no check: their callers' checks bound them.
  */
 function emitEntry(
   out: ByteWriter,
@@ -196,7 +196,7 @@ function emitEdit(
   }
 }
 
-/** Bytes of an instruction with one LEB128 immediate. */
+/** Returns the byte length of an instruction that has one LEB128 immediate. */
 function instructionLength(bytes: Uint8Array, at: number): number {
   let end = at + 1
   while ((bytes[end] as number) >= 0x80) end++

@@ -8,20 +8,20 @@ import { EDIT } from './edits.ts'
 export interface PassGlobals {
   readonly fuel: number
   readonly stack: number
-  /** Set in a resumable task, where `fuel` counts one slice. */
+  /** Null unless the task is resumable. In a resumable task, `fuel` holds only the current step's fuel. */
   readonly slices: Slices | null
 }
 
-/** What the fuel checks of a resumable task refer to. The globals are described in resumable/runtime.ts. */
+/** Indices of the globals that the fuel checks of a resumable task use. resumable/runtime.ts describes them. */
 export interface Slices {
   readonly reserve: number
   readonly globalCredit: number
   readonly loopCredit: number
-  /** A pseudo-function. Its call marks a yield point, and the conversion replaces it. */
+  /** Index of a placeholder function. The conversion replaces each call of it with code that suspends the task. */
   readonly yieldMarker: number
 }
 
-/** Scratch locals that one function needs; −1 where it needs none. */
+/** Indices of the temporary locals that the pass adds to a function; −1 for an unused one. */
 export interface Scratch {
   readonly fuel: number
   readonly stack: number

@@ -10,19 +10,19 @@ import { emitFunction } from './function.ts'
 import { frameBytes } from './layout.ts'
 import { type Plan, resultBlockType } from './plan.ts'
 
-/** Where a function's body lies in the output, without its length. */
+/** An instrumented function. `start` and `end` delimit its body in the output, without the length prefix. */
 export interface MeteredFunction {
   readonly start: number
   readonly end: number
-  /** Whether it can contain a yield point or a call. */
+  /** Whether the task can be suspended inside this function or one of its callees. */
   readonly mayUnwind: boolean
   /** The local that caches the fuel counter, or −1. */
   readonly fuelLocal: number
 }
 
 /**
- * Validates and instruments the module's functions, then adds those of the plan.
- * @param code receives the bodies as they stand in the code section, each with its length
+ * Validates and instruments the module's functions, then appends the functions that the plan adds.
+ * @param code receives the bodies, each with its length prefix
  * @throws AskeeError `wasm/*`
  */
 export function meterFunctions(module: Module, plan: Plan, code: ByteWriter): MeteredFunction[] {

@@ -28,7 +28,7 @@ export interface ResumableParts {
 }
 
 /**
- * Puts the instrumented module together. Custom sections are left out.
+ * Encodes the instrumented module, without custom sections.
  * @param code the bodies of all functions, each with its length
  */
 export function writeModule(
@@ -73,7 +73,7 @@ export function writeModule(
   return out.view().slice()
 }
 
-/** A section copied as it is, with `added` more entries at its end. */
+/** Copies a section of the original module, and appends `added` entries. */
 function section(
   out: ByteWriter,
   module: Module,

@@ -44,7 +44,7 @@ export interface Plan {
   /** Global that records whether the start function has run. Null if there is no deferred start function. */
   readonly startedGlobal: number | null
   readonly stateWordsGlobal: number | null
-  /** Mutable globals in the order of their words of state. */
+  /** The mutable globals that a checkpoint saves, one entry for each 64-bit word. */
   readonly state: readonly StateWord[]
   /** In a resumable task, the global with the size of the saved frames. */
   readonly savedBytesGlobal: number | null
@@ -52,7 +52,10 @@ export interface Plan {
   readonly entryWrapper: number | null
 }
 
-/** @param resumable whether a task with `run` is going to be converted to one with `step` */
+/**
+ * Decides which types, functions and globals the pass adds.
+ * @param resumable whether a task with `run` is going to be converted to one with `step`
+ */
 export function planModule(module: Module, admission: Admission, resumable: boolean): Plan {
   const types = [...module.types]
   const typeOf = (params: number[], results: number[]): number => internType(types, params, results)
@@ -141,7 +144,7 @@ export function internType(types: FunctionType[], params: number[], results: num
   return types.length - 1
 }
 
-/** Block types for bodies of functions with several results. */
+/** Adds a block type for the results of each function type that has several. */
 function internResultTypes(module: Module, types: FunctionType[]): void {
   const seen = new Set<string>()
   for (const { results } of module.types) {
@@ -152,7 +155,7 @@ function internResultTypes(module: Module, types: FunctionType[]): void {
   }
 }
 
-/** Block type of a function's results: an index, or the type byte as a negative number. */
+/** Returns a function that encodes a function type's results as a block type: a type index or a negative type byte. */
 export function resultBlockType(plan: Plan): (type: FunctionType) => number {
   const byResults = new Map<string, number>()
   plan.types.forEach((type, index) => {

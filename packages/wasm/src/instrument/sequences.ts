@@ -66,7 +66,7 @@ export const OP = {
 } as const
 
 export const EMPTY = 0x40
-/** Opens an `if` that gets a branch hint (resumable/branch-hints.ts). */
+/** Opens an `if` that resumable/branch-hints.ts marks as unlikely to be taken. */
 export const UNLIKELY_IF = [OP.if, EMPTY, OP.nop]
 
 const F32_NAN = [0x43, 0x00, 0x00, 0xc0, 0x7f]
@@ -96,7 +96,7 @@ export function canonicalize(out: ByteWriter, shape: number, scratch: Scratch): 
   else out.bytes(shape === NAN_F32X4 ? F32X4_EQ : F64X2_EQ).bytes(BITSELECT)
 }
 
-/** The same result by a branch that is hinted as unlikely, which keeps the replacement off the critical path. */
+/** Like {@link canonicalize}, but with a branch hinted as unlikely, which keeps the replacement off the hot path. */
 export function canonicalizeIfNaN(out: ByteWriter, shape: number, scratch: Scratch): void {
   const scalar = shape === NAN_F32 || shape === NAN_F64
   const local = shape === NAN_F32 ? scratch.f32 : shape === NAN_F64 ? scratch.f64 : scratch.v128
@@ -118,7 +118,7 @@ export interface FuelLocation {
   readonly kept: 'global' | 'local'
 }
 
-/** fuel := fuel − cost. */
+/** Writes code that subtracts `cost` from the fuel counter. */
 export function charge(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelLocation): void {
   readFuel(out, globals, place)
   out.u8(OP.i64Const).s32(cost).u8(OP.i64Sub)
@@ -144,7 +144,7 @@ export function storeFuel(out: ByteWriter, globals: PassGlobals, local: number):
   out.u8(OP.localGet).u32(local).u8(OP.globalSet).u32(globals.fuel)
 }
 
-/** Traps when the fuel is used up, and leaves the global negative. The end of a slice is ignored here. */
+/** Writes code that traps, leaving the fuel global negative, when the task's total fuel is used up. */
 export function checkFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
   out.u8(OP.localGet).u32(place.local)
   if (globals.slices !== null) out.u8(OP.globalGet).u32(globals.slices.reserve).u8(OP.i64Add)
@@ -154,9 +154,8 @@ export function checkFuel(out: ByteWriter, globals: PassGlobals, place: FuelLoca
 }
 
 /**
- * Unwinds at the end of a slice; `step` then decides whether the fuel is used up. The task resumes by running the check again, so
- * the `cost` that was just charged is credited. A loop that counts in a local leaves the global behind, and a trap reports the
- * global, so that difference is carried over too.
+ * Writes code that suspends the task when the step's fuel is used up. Resuming repeats the charge, so `cost` is
+ * refunded. If a loop caches fuel in a local, the global's older value is preserved too, because a trap reports it.
  */
 export function yieldPoint(
   out: ByteWriter,
@@ -178,7 +177,7 @@ export function trapIf(out: ByteWriter): void {
   out.u8(OP.if).u8(EMPTY).u8(OP.unreachable).u8(OP.end)
 }
 
-/** Charges fuel for the length in the local `length`, and checks it. */
+/** Writes code that charges fuel for the length in the local `length`, and traps if the fuel is used up. */
 export function chargeLength(
   out: ByteWriter,
   globals: PassGlobals,

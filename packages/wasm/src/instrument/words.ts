@@ -11,7 +11,7 @@ export function wordCount(type: number): number {
   return type === V128 ? 2 : 1
 }
 
-/** Replaces the value on the stack by one of its words, bit for bit. */
+/** Writes code that converts the value on the stack to an i64, bit for bit. `lane` selects the half of a vector. */
 export function toWord(out: ByteWriter, type: number, lane: number): void {
   if (type === V128) out.bytes(I64X2_EXTRACT_LANE).u8(lane)
   if (type === F32) out.u8(OP.i32ReinterpretF32)
@@ -19,7 +19,7 @@ export function toWord(out: ByteWriter, type: number, lane: number): void {
   if (type === F32 || type === I32) out.u8(OP.i64ExtendU)
 }
 
-/** The inverse of {@link toWord}. Lane 1 of a vector is combined with the vector below it, which lane 0 produced. */
+/** The inverse of {@link toWord}. For lane 1, the vector built from lane 0 must be next on the stack. */
 export function fromWord(out: ByteWriter, type: number, lane: number): void {
   if (type === V128 && lane === 0) out.bytes(I64X2_SPLAT)
   if (type === V128 && lane === 1) out.bytes(I64X2_REPLACE_LANE).u8(1)

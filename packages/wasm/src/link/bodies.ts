@@ -7,7 +7,7 @@ import { INDEX_OPCODES, walkBody } from './instructions.ts'
 export interface IndexMapping {
   readonly call: (index: number) => number
   readonly global: (index: number) => number
-  /** Functions called instead of memory.size and memory.grow; null leaves them. */
+  /** Indices of the functions that replace memory.size and memory.grow. Null keeps these instructions. */
   readonly memory: { readonly size: number; readonly grow: number } | null
 }
 

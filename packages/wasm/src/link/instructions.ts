@@ -12,7 +12,7 @@ export const INDEX_OPCODES = {
   memoryGrow: 0x40,
 } as const
 
-/** Called before an instruction's immediates are read; it reads them itself if it returns true. */
+/** Called for each instruction, before its immediates are read. Returns true if it has read them itself. */
 export type Visit = (opcode: number, offset: number) => boolean
 
 /**
@@ -29,7 +29,7 @@ export function walkBody(reader: ByteReader, visit: Visit): void {
   walkInstructions(reader, visit)
 }
 
-/** Like {@link walkBody}, after the local declarations. */
+/** Like {@link walkBody}, for a reader that is already past the local declarations. */
 export function walkInstructions(reader: ByteReader, visit: Visit): void {
   while (!reader.atEnd) {
     const offset = reader.pos

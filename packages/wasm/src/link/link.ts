@@ -21,11 +21,11 @@ import { asCommand } from './reactor.ts'
 export interface LinkPlan {
   /** The import module that the library's exports replace. */
   readonly provides: string
-  /** The program's export that the library calls, as its import `program.start`. */
+  /** The program's entry point, which the library imports as `program.start`. */
   readonly start: string
   /** The library's export that becomes `run`. */
   readonly run: string
-  /** The program's import that terminates it. */
+  /** The imported function that the program calls to exit. */
   readonly exit: string
   /** The library's exported i32 global that `exit` sets to 1. */
   readonly ended: string
@@ -36,14 +36,14 @@ export interface LinkPlan {
   /** Pages of 64 KiB that program and library may have together. */
   readonly maxPages: number
   /**
-   * The library's exported i32 global that is given `maxPages`. The module then exports `memory_guard_<maxPages>`, a promise to trap
-   * when it is refused memory below that (docs/reference/protocol.md, "Long campaigns").
+   * The library's exported i32 global that receives `maxPages`. If set, the module exports `memory_guard_<maxPages>`,
+   * which declares that it traps if memory below that size is denied (docs/reference/protocol.md, "Long campaigns").
    */
   readonly guard?: string
 }
 
 const HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
-/** Module name of what the library imports from the program. */
+/** The module name under which the library imports from the program. */
 const PROGRAM = 'program'
 
 /**
@@ -96,7 +96,7 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   return out.view().slice()
 }
 
-/** @returns the lowered program, and its global that flags an exit or exception */
+/** Removes the program's exceptions. Also returns the index of the global that signals an exit or exception. */
 function lowerProgram(program: Uint8Array, plan: LinkPlan): { own: Module; flag: number } {
   const { module, tags } = lowerSections(program)
   const exits = module.imports
@@ -106,7 +106,7 @@ function lowerProgram(program: Uint8Array, plan: LinkPlan): { own: Module; flag:
   return { own: decodeModule(lowerCode({ module: command, tags }, exits)), flag: module.globals.length }
 }
 
-/** Adds a function to the library for each of these imports of the program. Admission rejects it unless it returns one i32. */
+/** Adds a function that returns −1 to the library for each import in `stubs`. Each import must return one i32. */
 function withStubs(library: Module, own: Module, stubs: readonly ModuleImport[]): Module {
   if (stubs.length === 0) return library
   const body = new ByteWriter(8).u8(0).u8(0x41).s32(-1).u8(0x0b).view()
@@ -157,7 +157,7 @@ function indices(
   return { program, library }
 }
 
-/** The library's function for an import of the program. */
+/** Returns the index of the library function that satisfies an import of the program. */
 function provided(own: Module, linked: Module, { module, name, offset, typeIndex }: ModuleImport): number {
   const found = linked.exports.find((one) => one.name === name && one.kind === EXTERNAL_FUNCTION)
   const type = linked.types[linked.functions[found?.index ?? -1] ?? -1]
@@ -176,7 +176,9 @@ function exported(module: Module, name: string, kind: number): number {
   return found?.index ?? refuse('wasm/missing-export', module.bytes.byteLength, `no export ${quoted(name)}`)
 }
 
-/** A task needs only the program's memory export. It also gets a deep stack, since programs expect megabytes of it. */
+/**
+ * Writes the linked task's exports: `run`, the memory, and the deep-stack marker, since programs expect a large stack.
+ */
 function writeExports(out: ByteWriter, own: Module, run: number, plan: LinkPlan): void {
   const memory = own.exports.some(({ name }) => name === 'memory')
   const names = [

@@ -7,7 +7,7 @@ import { lowerSections } from '../lower/sections.ts'
 import { type FunctionType, SECTION } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 
-/** wasm-ld directs a call with the wrong signature to a function that traps, and names that one with this prefix. */
+/** Name prefix of the trapping stubs to which wasm-ld redirects calls with a wrong signature. */
 const STUB_PREFIX = 'signature_mismatch:'
 const FUNCTION_NAMES = 1
 const MAX_NAME_BYTES = 1 << 20
@@ -41,10 +41,10 @@ export function repairSignatures(bytes: Uint8Array): { module: Uint8Array; unrep
   return { module: withSections(bytes, new Map([[SECTION.code, code.view()]])), unrepaired: [...unrepaired] }
 }
 
-/** A body of type `declared` that calls `target`; undefined if an integer would have to become a float or the reverse. */
+/** Encodes a function of type `declared` that calls `target`. Undefined if it would need a float conversion. */
 function forward(declared: FunctionType, real: FunctionType, target: number): Uint8Array | undefined {
   const out = new ByteWriter().u8(0)
-  /** Turns the value on the stack, if there is one, into the wanted one. */
+  /** Writes code that converts the value on the stack from type `from` to type `to`. Undefined means no value. */
   const convert = (from: number | undefined, to: number | undefined): boolean => {
     if (from === to) return true
     if (to === undefined) out.u8(OP.drop)

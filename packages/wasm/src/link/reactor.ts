@@ -6,8 +6,9 @@ import { EXTERNAL_FUNCTION, type Module } from '../module/model.ts'
 import { I32 } from '../opcodes/types.ts'
 
 /**
- * Makes a command of a WASI reactor that exports `run() -> i32`, as some language runtimes do. The new export `start` calls
- * `_initialize` if there is one, then `run`, and passes its result to the import `exit`. Other modules are returned unchanged.
+ * Converts a WASI reactor that exports `run() -> i32`, as some language runtimes do, into a WASI command. The new
+ * export `start` calls `_initialize` if present, then `run`, and passes the result to the import `exit`. Other modules
+ * are returned unchanged.
  */
 export function asCommand(module: Module, start: string, exit: number | undefined): Module {
   const find = (name: string): number | undefined =>

@@ -5,7 +5,7 @@ import { OP } from '../instrument/sequences.ts'
 import { skipImmediates } from '../link/instructions.ts'
 import { readLoweredType } from './types.ts'
 
-/** The one instruction that produces a constant, and its value if that is an integer. */
+/** An evaluated constant expression: a single instruction, and its value if it is an integer. */
 export interface Constant {
   readonly code: Uint8Array
   readonly value?: bigint

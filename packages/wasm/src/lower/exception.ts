@@ -4,19 +4,19 @@ import { OP, trapIf } from '../instrument/sequences.ts'
 import { fromWord, toWord } from '../instrument/words.ts'
 import { F32, I32, V128 } from '../opcodes/types.ts'
 
-/** The flag is 0 normally and 1 once the program has exited, which no handler catches. Tags count from 2. */
+/** Value of the exception flag after the program has exited. 0 means no exception, and tags start at 2. */
 const EXITED = 1
 const FIRST_TAG = 2
-/** Compilers throw one pointer. The limit bounds the code of each throw and handler. */
+/** Maximum number of values in an exception, to bound the code of throws and handlers. Compilers throw one pointer. */
 const MAX_WORDS = 16
 
 /** Writes the code that accesses the pending exception: an i32 global with its tag, followed by i64 globals with its values. */
 export class PendingException {
   readonly flag: number
-  /** Number of globals for values. */
+  /** Number of i64 globals that hold the exception's values. */
   readonly words: number
   readonly #tags: readonly Uint8Array[]
-  /** A reference is an i64 with the flag in its upper half, which leaves room for one 32-bit value. */
+  /** Whether every exception fits in an `exnref`, which is lowered to an i64: a 32-bit tag and one 32-bit value. */
   readonly #fitsReference: boolean
 
   constructor(flag: number, tags: readonly Uint8Array[]) {
@@ -29,7 +29,7 @@ export class PendingException {
     this.#fitsReference = this.words === 1 && tags.every(([type = I32]) => type === I32 || type === F32)
   }
 
-  /** Takes the values of an exception from the stack. */
+  /** Writes code that pops an exception's values and makes it the pending exception. */
   raise(out: ByteWriter, tag: number): void {
     for (const [index, type] of [...this.#typesOf(tag).entries()].reverse()) {
       toWord(out, type, 0)
@@ -38,14 +38,14 @@ export class PendingException {
     this.#setFlag(out, tag + FIRST_TAG)
   }
 
-  /** Pushes whether an exception with this tag is pending; for null, whether any is. */
+  /** Writes code that tests whether an exception with this tag is pending. A null tag matches any exception. */
   matches(out: ByteWriter, tag: number | null): void {
     out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Const)
     if (tag === null) out.s32(EXITED).u8(OP.i32GtU)
     else out.s32(tag + FIRST_TAG).u8(OP.i32Eq)
   }
 
-  /** Pushes what a handler receives, and clears the flag. */
+  /** Writes code that pushes the pending exception's values for a handler, and clears the exception. */
   receive(out: ByteWriter, tag: number | null, withReference: boolean): void {
     const types = tag === null ? [] : this.#typesOf(tag)
     for (const [index, type] of types.entries())
@@ -63,7 +63,7 @@ export class PendingException {
     this.#setFlag(out, 0)
   }
 
-  /** Takes a reference from the stack, and traps if it is null. */
+  /** Writes code that pops an exception reference and makes it the pending exception. A null reference traps. */
   raiseReference(out: ByteWriter): void {
     this.#expectReferences()
     out

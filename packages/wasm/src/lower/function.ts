@@ -26,10 +26,10 @@ export interface LoweringContext {
   blockType(params: Uint8Array, results: Uint8Array): number
 }
 
-/** An open block of the original code. Its label and handler are nesting depths in the new code. */
+/** An open block of the original code. `label` and `handler` are nesting depths in the rewritten code. */
 interface Scope {
   readonly label: number
-  /** The block that an exception inside this one leaves. */
+  /** Depth of the block to branch out of when an exception is thrown in this scope. */
   handler: number
   /** `try` is the body of a `try` or `try_table`; `catch` is a handler of a legacy `try`. */
   kind: 'plain' | 'try' | 'catch'
@@ -53,7 +53,7 @@ export class FunctionLowering {
   #depth = 0
   /** Original bytes before this offset have been written or replaced. */
   #copied = 0
-  /** The next local that is free to hold an exception, and the number of locals so far. */
+  /** Index of the next local that is free to hold a caught exception. */
   #freeLocal = 0
   #locals = 0
 
@@ -197,7 +197,7 @@ export class FunctionLowering {
     return skipExtended(this.#reader, opcode)
   }
 
-  /** The outer block is the label of the `try`. The handlers follow the inner one. */
+  /** Opens a `try` as two nested blocks: the outer one is its branch target, and the handlers follow the inner one. */
   #try(blockType: number, catches: readonly Catch[]): void {
     const params = this.#context.module.types[blockType]?.params ?? NONE
     this.#open(OP.block, blockType)
@@ -241,7 +241,7 @@ export class FunctionLowering {
     this.#context.pending.receive(this.#code, tag, withReference)
   }
 
-  /** Ends the innermost new block with a branch to the label of `scope`. */
+  /** Writes a branch to the scope's label, and closes the innermost block of the rewritten code. */
   #leave({ label }: Scope): void {
     this.#branch(this.#code.u8(OP.br), label)
     this.#close()

@@ -48,7 +48,7 @@ export function readCatches(reader: ByteReader): Catch[] {
   })
 }
 
-/** Skips the immediates of an instruction that is extended or may name a reference type. @returns whether it was one */
+/** Skips the immediates of an exception or reference instruction. Returns false for any other instruction. */
 export function skipExtended(reader: ByteReader, opcode: number): boolean {
   switch (opcode) {
     case OP.block:

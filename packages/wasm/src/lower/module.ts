@@ -20,7 +20,7 @@ export function lowerModule(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * Completes the lowering. The first global that it appends is the flag of {@link PendingException}.
+ * Rewrites the function bodies without exceptions. The first appended global is the flag of {@link PendingException}.
  * @param exits imported functions that set the flag to 1, after which every function on the stack returns
  */
 export function lowerCode({ module, tags }: PartlyLowered, exits: readonly number[]): Uint8Array {
@@ -57,7 +57,7 @@ export function lowerCode({ module, tags }: PartlyLowered, exits: readonly numbe
   })
 }
 
-/** Calls a function from outside, and traps if it ends with an exception. */
+/** Encodes a wrapper for an entry point, which traps if the function ends with an uncaught exception. */
 function entryBody(module: Module, index: number, pending: PendingException): Uint8Array {
   const { params } = module.types[module.functions[index] as number] as FunctionType
   const out = new ByteWriter(32).u8(0)

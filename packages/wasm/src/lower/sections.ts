@@ -9,7 +9,7 @@ import { type Module, SECTION } from '../module/model.ts'
 import { type Constant, foldConstant } from './constants.ts'
 import { readLoweredType } from './types.ts'
 
-/** A module whose sections admission accepts, while its code may still use exceptions and references. */
+/** A module in which only the function bodies may still use exceptions and references. */
 export interface PartlyLowered {
   readonly module: Module
   /** For each tag, the types of the values that its exceptions carry. */

@@ -2,9 +2,11 @@ import type { ByteReader } from '../binary/reader.ts'
 import { refuseType } from '../opcodes/refused.ts'
 import { I64, isValueType } from '../opcodes/types.ts'
 
-/** `exn`, `noexn`, `extern` and `noextern`. A task cannot obtain an external reference, so those are always null. */
+/**
+ * Encodings of the heap types `exn`, `noexn`, `extern` and `noextern`. A task's external references are always null.
+ */
 const HEAP_TYPES: ReadonlySet<number> = new Set([0x69, 0x74, 0x6f, 0x72])
-/** `(ref null heap)` and `(ref heap)`. */
+/** Prefix bytes of the reference types `(ref null T)` and `(ref T)`. */
 const LONG_FORMS: ReadonlySet<number> = new Set([0x63, 0x64])
 
 /** Reads a value type and returns the type that replaces it. A reference becomes an i64, in which 0 is null. */

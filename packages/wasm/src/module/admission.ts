@@ -17,7 +17,7 @@ export interface Admission {
   readonly abi: Abi
   /** The task's entry point. Null for a module without the task interface. */
   readonly entry: 'run' | 'step' | null
-  /** Pages of 64 KiB. */
+  /** Initial and maximum memory size, in pages of 64 KiB. */
   readonly memory: { readonly min: number; readonly max: number | null } | null
   /** Number of functions, excluding imported ones. */
   readonly functions: number
@@ -115,9 +115,7 @@ function admitEntryType(module: Module, found: ModuleExport, results: readonly n
   }
 }
 
-/**
- * Active segments are written before any fuel is charged, so their bounds are checked here and not left to the engine.
- */
+/** Checks that active segments are in bounds. Engines write them at instantiation, before any fuel is charged. */
 function admitSegments(module: Module): void {
   for (const { at, items, offset } of module.elements) {
     if (at === null) continue

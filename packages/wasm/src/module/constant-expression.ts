@@ -3,7 +3,7 @@ import { refuse } from '../errors.ts'
 import { F32, F64, I32, I64, typeName, V128 } from '../opcodes/types.ts'
 import type { ConstantExpression, GlobalType } from './model.ts'
 
-/** Exactly one constant or `global.get` of an imported constant, then `end`. */
+/** Reads a constant expression: one constant or `global.get` of an imported constant, followed by `end`. */
 export function constantExpression(
   reader: ByteReader,
   expected: number,
@@ -67,7 +67,7 @@ function readOperand(
   }
 }
 
-/** Whether extended constant expressions would allow it: constants, global.get and integer arithmetic. */
+/** Whether the extended-const proposal allows this opcode: constants, global.get and integer arithmetic. */
 function isConstantInstruction(opcode: number): boolean {
   const arithmetic = [0x6a, 0x6b, 0x6c, 0x7c, 0x7d, 0x7e]
   return [0x23, 0x41, 0x42, 0x43, 0x44, 0xfd, ...arithmetic].includes(opcode)

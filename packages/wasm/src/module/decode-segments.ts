@@ -48,7 +48,7 @@ function functionIndex(reader: ByteReader, draft: ModuleDraft): number {
   return index
 }
 
-/** `ref.func f` or `ref.null func`, then `end`. */
+/** Reads an element expression (`ref.func` or `ref.null`), and returns the function index, or −1 for null. */
 function elementItem(reader: ByteReader, draft: ModuleDraft): number {
   const offset = reader.pos
   const opcode = reader.u8()

@@ -13,7 +13,7 @@ export function readValueType(reader: ByteReader): number {
   return isValueType(byte) ? byte : refuseType(byte, offset)
 }
 
-/** `funcref`, the one reference type of tables and segments. */
+/** Reads the element type of a table or segment, and rejects anything but `funcref`. */
 export function readFunctionReferenceType(reader: ByteReader): void {
   const offset = reader.pos
   const byte = reader.u8()

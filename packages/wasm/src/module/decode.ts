@@ -7,7 +7,7 @@ import { readLimits, readTable, readValueType } from './decode-shared.ts'
 import { ModuleDraft, readTypesAndImports } from './decode-types.ts'
 import { EXTERNAL_GLOBAL, type Module, SECTION } from './model.ts'
 
-/** Order in which sections must come: the data count stands before the code. */
+/** The required position of each section id. The data count section precedes the code section. */
 const ORDER: ReadonlyMap<number, number> = new Map(
   [1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 10, 11].map((id, index) => [id, index + 1]),
 )

@@ -4,7 +4,7 @@ import { OP } from '../instrument/sequences.ts'
 import { I64 } from '../opcodes/types.ts'
 import { type FunctionType, type Module, type ModuleExport, SECTION } from './model.ts'
 
-/** What is appended to a module, or replaces a part of it. */
+/** Additions and replacements that {@link extendModule} applies to a module. */
 export interface Extension {
   readonly types: readonly FunctionType[]
   /** Types of mutable integer globals that start as 0. */
@@ -21,7 +21,7 @@ export interface Extension {
 export function extendModule(module: Module, extension: Extension): Uint8Array {
   const { types, globals, functions, exports, start, code } = extension
   const contents = new Map<number, Uint8Array>()
-  /** Writes a section of the `own` entries and the new ones. */
+  /** Writes a section with the module's existing entries, followed by the new ones. */
   const append = <T>(
     id: number,
     entries: readonly T[],

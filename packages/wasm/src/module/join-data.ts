@@ -4,7 +4,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import { LIMITS } from '../limits.ts'
 import { SECTION } from './model.ts'
 
-/** The limit of engines, which compilers therefore respect. */
+/** The maximum number of data segments that engines accept, and hence that compilers emit. */
 const MAX_SEGMENTS = 100_000
 
 interface Segment {

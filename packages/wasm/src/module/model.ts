@@ -63,7 +63,7 @@ export interface DataSegment {
   readonly length: number
 }
 
-/** The content of a section after its count, to be copied as it is. */
+/** The byte range of a section's entries, so that they can be copied without decoding. */
 export interface RawSection {
   readonly count: number
   readonly start: number

@@ -73,7 +73,9 @@ export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
   return out.view().slice()
 }
 
-/** `while (askee_fuel > left) if (step() === 0) return 0`, and then `return 1`. */
+/**
+ * Encodes a function that calls `step` until the task ends (returning 0) or at most `left` fuel remains (returning 1).
+ */
 function pausingBody(step: number, fuel: number, left: bigint): Uint8Array {
   const out = new ByteWriter(64).u8(0).u8(0x03).u8(EMPTY)
   out.u8(0x23).u32(fuel).u8(0x42).s64(left).u8(0x57).u8(0x04).u8(EMPTY).u8(0x41).u8(1).u8(0x0f).u8(0x0b)

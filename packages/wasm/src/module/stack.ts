@@ -18,14 +18,14 @@ interface ExposedStack {
   readonly memory: SectionRange
   readonly globals: SectionRange
   readonly globalCount: number
-  /** Offset of the global after the stack pointer. */
+  /** Byte offset in the module of the global that follows the stack pointer. */
   readonly otherGlobals: number
   /** Bytes between the data and the top of the stack. Static variables that start as zero lie there too, so the stack may be smaller. */
   readonly gap: number
 }
 
 /**
- * Whether an overflow of the program's stack would overwrite its data instead of trapping. clang puts 64 KiB between data and heap.
+ * Whether a stack overflow would overwrite the program's data instead of trapping, as with clang's default layout.
  * @throws AskeeError `wasm/malformed`
  */
 export function hasExposedStack(program: Uint8Array): boolean {

@@ -13,7 +13,7 @@ export interface ModuleSurvey {
 }
 
 const MODULE = [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]
-/** Version 13, layer 1: what the component model uses today. */
+/** The `layer` field in the header of a WebAssembly component. Core modules have 0. */
 const COMPONENT_LAYER = 1
 const SHARED = 2
 
@@ -26,7 +26,7 @@ export function surveyModule(bytes: Uint8Array): ModuleSurvey {
   if (!isWasm || isComponent) {
     return { form: isComponent ? 'component' : 'other', imports, exports, sharedMemory }
   }
-  /** Limits of a memory or table; returns whether it is shared. */
+  /** Reads the limits of a memory or table, and returns whether it is shared. */
   const limits = (reader: ByteReader): boolean => {
     const flags = reader.u8()
     reader.u32()

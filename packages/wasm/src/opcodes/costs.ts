@@ -6,17 +6,17 @@ export const COSTS_V1 = {
   version: 1,
   /** Overhead of each call of `run` or `step` by the executor. */
   taskEntry: 64,
-  /** Charged at the entry of every function besides its first instructions. */
+  /** Charged on every function entry, in addition to the function's instructions. */
   functionEntry: 2,
   /** Zeroing locals at function entry costs one unit per 2^localBytesShift bytes. */
   localBytesShift: 5,
-  /** A function that calls nothing and costs no more than this, loops counted once, is not checked at its entry. */
+  /** A leaf function that costs at most this much, counting loop bodies once, has no fuel check at its entry. */
   unchecked: 128,
-  /** Maximum that a region is charged in advance for the small regions that it always precedes. */
+  /** Maximum fuel that a region of code prepays for the small regions after it, which then need no charge. */
   inAdvance: 16,
   /** nop, block, else and end, which produce no machine code. */
   structure: 0,
-  /** Every instruction not named here, `loop` among them. */
+  /** Cost of every instruction without its own entry here, including `loop`. */
   simple: 1,
   load: 2,
   store: 2,
@@ -36,7 +36,7 @@ export const COSTS_V1 = {
   /** Units for each element of table.init and table.copy. */
   tableElement: 1,
   memoryGrow: 64,
-  /** Units for each page asked for; requests above `memoryGrowPages` are charged as that many. */
+  /** Cost of each page that memory.grow requests, counting at most `memoryGrowPages` pages. */
   memoryGrowPage: 8192,
   memoryGrowPages: 65_536,
   /** Base cost of input_read, output_write and log. Their length is charged in addition. */

@@ -48,7 +48,7 @@ function build(): SignatureTable {
 
 type Put = (from: number, to: number, params: number[], result: number, rest?: Partial<Signature>) => void
 
-/** abs neg | ceil floor trunc nearest sqrt | add sub mul div min max | copysign, beginning at `base`. */
+/** Adds the signatures of one float type's 14 arithmetic instructions, from `abs` at opcode `base` to `copysign`. */
 function floats(put: Put, base: number, type: number, nan: number): void {
   const arithmetic = { canonical: nan, ignores: nan }
   put(base, base + 1, [type], type)
@@ -59,10 +59,10 @@ function floats(put: Put, base: number, type: number, nan: number): void {
   put(base + 13, base + 13, [type, type], type)
 }
 
-/** One-byte instructions 0x45 to 0xc4. */
+/** Signatures of the numeric instructions, by opcode (0x45 to 0xc4). */
 export const NUMERIC: SignatureTable = build()
 
-/** 0xfc 0x00 to 0x07: saturating conversions. */
+/** Signatures of the saturating float-to-integer conversions (0xfc 0x00 to 0x07). */
 export const SATURATING: SignatureTable = [I32, I32, I64, I64].flatMap((result, index): Signature[] => {
   const wide = index % 2 === 1
   const one: Signature = {

@@ -27,14 +27,14 @@ const ONE_BYTE: ReadonlyMap<number, readonly [Parameters<typeof refuse>[0], stri
   [0xfe, ['wasm/threads', 'atomic instruction']],
 ])
 
-/** Refuses an instruction that version 1 does not know, by the proposal it belongs to. */
+/** Throws the admission error for an unsupported instruction. The error code names its WebAssembly proposal. */
 export function refuseInstruction(opcode: number, offset: number): never {
   const known = ONE_BYTE.get(opcode)
   if (known !== undefined) refuse(known[0], offset, `instruction ${known[1]}`)
   return refuse('wasm/malformed', offset, `unknown instruction 0x${opcode.toString(16)}`)
 }
 
-/** Refuses a value, reference or heap type of a proposal that version 1 does not know. */
+/** Throws the admission error for an unsupported type. The error code names its WebAssembly proposal. */
 export function refuseType(byte: number, offset: number): never {
   if (byte === 0x70 || byte === 0x6f) {
     refuse('wasm/reference-types', offset, `${byte === 0x70 ? 'funcref' : 'externref'} as a value type`)

@@ -1,13 +1,11 @@
-/**
- * What a plain instruction (no control, no variables, no memory) does to the operand stack and to NaN bits.
- */
+/** Operand types, result type, NaN behavior and fuel cost of a numeric or vector instruction. */
 export interface Signature {
   readonly params: readonly number[]
-  /** 0 when it leaves nothing. */
+  /** The result's value type, or 0 if there is no result. */
   readonly result: number
-  /** Shape whose NaN result must be made canonical, or 0. */
+  /** The result's float shape (a `NAN_*` constant) if a NaN result must be canonicalized; otherwise 0. */
   readonly canonical: number
-  /** Shape of the operands whose NaN bits do not affect the result, or 0. */
+  /** The operands' float shape (a `NAN_*` constant) if their NaN bits cannot affect the result; otherwise 0. */
   readonly ignores: number
   readonly cost: number
 }

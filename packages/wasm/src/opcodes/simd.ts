@@ -56,10 +56,10 @@ function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, index) => from + index)
 }
 
-/** Fixed-width vector instructions without immediates (0xfd and one LEB128 number). */
+/** Signatures of the vector instructions that have no immediates, by the opcode after the 0xfd prefix. */
 export const SIMD: SignatureTable = build()
 
-/** Lanes and lane type of extract (21–34) and replace, by opcode. */
+/** Lane count and lane type of the extract_lane and replace_lane instructions, by opcode. */
 export const LANES: ReadonlyMap<number, { lanes: number; type: number; replaces: boolean }> = new Map(
   [
     [21, 16, I32],
@@ -82,7 +82,7 @@ export const LANES: ReadonlyMap<number, { lanes: number; type: number; replaces:
   ]),
 )
 
-/** Largest alignment exponent of the vector loads 0–10, 92 and 93 and of the store 11. */
+/** Maximum alignment exponent of each vector load and store, by opcode. */
 export const VECTOR_ALIGNMENT: ReadonlyMap<number, number> = new Map([
   ...[4, 3, 3, 3, 3, 3, 3, 0, 1, 2, 3, 4].map((align, code): [number, number] => [code, align]),
   [92, 2],

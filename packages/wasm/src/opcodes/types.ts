@@ -1,4 +1,4 @@
-/** Value types as the binary format writes them. 0 stands for "any" below unreachable code. */
+/** Binary encodings of the value types. `ANY` is the unknown type of an operand in unreachable code. */
 export const I32 = 0x7f
 export const I64 = 0x7e
 export const F32 = 0x7d

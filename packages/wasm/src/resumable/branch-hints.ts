@@ -4,8 +4,8 @@ import { OP } from '../instrument/sequences.ts'
 import { walkBody } from '../link/instructions.ts'
 
 /**
- * Content of the custom section of the branch hinting proposal. It marks each `if` whose arm begins with `nop` as unlikely, so that V8
- * moves that arm and its spills out of the hot path. Hints change no result, and wasmtime ignores them.
+ * Encodes the custom section with branch hints. Each `if` whose arm begins with `nop` is marked as unlikely, so that V8
+ * moves that arm out of the hot path. Hints change no result, and wasmtime ignores them.
  * @param code function bodies, each with its length
  */
 export function branchHints(code: Uint8Array, firstFunction: number): Uint8Array {

@@ -10,23 +10,27 @@ import { type Action, type Label, type Level, type LoweredFunction, newLabel, ty
 import { MAX_FRAME_WORDS, type Runtime } from './runtime.ts'
 
 /**
- * - `normal`: replaces the function. It tests one flag after each call, and saves its frame and returns when the flag is set.
- * - `resume`: has no parameters or results. It restores a saved frame, continues from that site, and leaves its results in globals.
- * - `compact`: does both in a third of their size, and runs slower. Its calls share one frame layout.
+ * The variants in which a resumable function is written:
+ * - `normal` replaces the function. After each call it tests the unwinding flag; if set, it saves its frame and
+ * returns.
+ * - `resume` restores a saved frame and continues. It has no parameters, and returns its results in globals.
+ * - `compact` does both jobs with less code, and runs slower. Its calls share one frame layout.
  */
 export type Copy = 'normal' | 'resume' | 'compact'
 
 export interface EmitContext {
   readonly runtime: Runtime
-  /** Position of the function among those that have a resume copy. */
+  /** Index of the function among the resumable ones. Saved frames identify their function by it. */
   readonly ordinal: number
-  /** The local that caches the fuel counter, or −1. It is not saved: a resumed loop starts with the new slice. */
+  /**
+   * The local that caches the fuel counter, or −1. It is not saved, because a resumed loop gets the new step's fuel.
+   */
   readonly fuelLocal: number
 }
 
 /**
- * Writes one copy of a function, without its length.
- * @returns the words of its largest frame
+ * Writes one variant of a resumable function, without the length prefix.
+ * @returns the size of its largest saved frame, in 64-bit words
  * @throws AskeeError `wasm/not-checkpointable` when it exceeds a limit
  */
 export function emitCopy(
@@ -38,7 +42,7 @@ export function emitCopy(
   return new Emitter(out, lowered, copy, context).run()
 }
 
-/** Writes what `step` calls to resume a `compact` function, without its length. */
+/** Writes the wrapper through which `step` resumes a `compact` function, without the length prefix. */
 export function emitResumeCall(
   out: ByteWriter,
   { type }: LoweredFunction,
@@ -65,13 +69,13 @@ class Emitter {
   readonly #out: ByteWriter
   readonly #function: LoweredFunction
   readonly #canResume: boolean
-  /** Whether the copy has the function's parameters and results. */
+  /** Whether this variant has the original function's signature. */
   readonly #isCallable: boolean
   readonly #shared: SharedFrame
   readonly #context: EmitContext
-  /** Receives the header of a saved frame. */
+  /** Branch target that pushes a saved frame and returns. The branch carries the frame's header. */
   readonly #unwind = newLabel()
-  /** Receives the id of a site that uses the shared frame. */
+  /** Branch target that saves the locals of the shared frame layout. The branch carries the suspension point's id. */
   readonly #saveShared = newLabel()
   #depth = 0
   #largestFrame = 0
@@ -188,7 +192,7 @@ class Emitter {
     this.#close()
   }
 
-  /** In a copy that resumes: opens the blocks of a level's targets, and branches towards the site that is being resumed, if any. */
+  /** At the start of a function or loop body, writes the dispatch that jumps to the point being resumed, if any. */
   #enter(level: Level): void {
     if (!this.#canResume) return
     const out = this.#out
@@ -226,7 +230,7 @@ class Emitter {
     this.#close()
   }
 
-  /** A branch table. The ids between these entries belong to sites that were tested before, so their targets do not matter. */
+  /** Writes a `br_table` on the id of the point being resumed. Ids missing from `entries` were handled earlier. */
   #branchBySite(entries: Level['entries']): void {
     const out = this.#out
     let id = entries[0]!.lastSite
@@ -260,8 +264,8 @@ class Emitter {
   }
 
   /**
-   * The frame goes to globals and no function is called until it is there, so that nothing has to stay alive across a call.
-   * @returns the frame's header without the site
+   * Writes code that copies the locals to globals. It makes no call, so the engine need not spill the locals.
+   * @returns the frame's header, without the suspension point's id
    */
   #saveFrame(locals: readonly number[]): number {
     const words = toGlobals(this.#out, this.#function.locals, locals, this.#context.runtime.firstSlot)

@@ -17,18 +17,20 @@ import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
 import { DISPATCH_BITS, dispatchBody, type Runtime } from './runtime.ts'
 
-/** Names of a module's exported functions. They are no longer exported afterwards. */
+/** Names of the exported functions that implement fibers. {@link withFibers} removes these exports. */
 export interface FiberPlan {
-  /** `()`, gets a new body: saves the frames of its callers, innermost first, and returns through them to a boundary. */
+  /**
+   * A placeholder `() -> ()`. Its generated body saves the callers' frames and unwinds to a function of `boundaries`.
+   */
   readonly suspend: string
-  /** `() -> i32`, gets a new body: whether a fiber has suspended since the last call. */
+  /** A placeholder `() -> i32`. Its generated body returns whether a fiber has suspended since the last call. */
   readonly hasSuspended: string
-  /** `()`, gets a new body: continues one saved frame until it returns or suspends. */
+  /** A placeholder `() -> ()`. Its generated body runs one saved frame until it returns or suspends. */
   readonly resumeFrame: string
-  /** `(i64)` receives the words of saved frames, and `() -> i64` returns them in the same order. */
+  /** The program's function that stores one i64 of a saved frame. `loadWord` returns them in the same order. */
   readonly saveWord: string
   readonly loadWord: string
-  /** Functions whose frames are never saved: the scheduler, and those during which no fiber suspends. Some may be missing. */
+  /** Functions at which unwinding stops: the scheduler, and functions that never suspend. Missing ones are ignored. */
   readonly boundaries: readonly string[]
 }
 
@@ -112,7 +114,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
   })
 }
 
-/** The functions that may call `suspend`. An indirect call may reach every function of the table with its type. */
+/** Finds the functions that may reach `suspend`. An indirect call may reach any table entry of its type. */
 function findSuspending(
   module: Module,
   suspend: number,
@@ -145,7 +147,7 @@ function findSuspending(
   return new Set([...found].filter((node) => typeof node === 'number'))
 }
 
-/** Returns the new bodies by function index, their resume copies, and the words of the largest frame. */
+/** Makes the functions that may suspend resumable. Also returns the size of the largest frame, in 64-bit words. */
 function convertFunctions(
   module: Module,
   suspending: ReadonlySet<number>,
@@ -194,7 +196,7 @@ function setUnwinding({ unwinding }: Runtime, value: 0 | 1): Uint8Array {
   return new ByteWriter().u8(OP.i32Const).u8(value).u8(OP.globalSet).u32(unwinding).view()
 }
 
-/** `(header i32, ordinal i32)`: saves these two, then the frame globals. */
+/** Encodes the function that saves a frame through `saveWord`: its header and function number, then its values. */
 function pushFrameBody(runtime: Runtime, slots: number, saveWord: number): Uint8Array {
   // The flag is off meanwhile, in case `saveWord` calls a converted function.
   const out = new ByteWriter().u8(0).bytes(setUnwinding(runtime, 0))

@@ -8,21 +8,22 @@ import type { LoweredFunction, Site } from './model.ts'
 /** One frame layout for the calls of a function, so that the code to save and restore it is written once. */
 export interface SharedFrame {
   readonly sites: ReadonlySet<Site>
-  /** The sites that keep a frame of their own. */
+  /** The suspension points that have their own frame layout. */
   readonly others: readonly Site[]
-  /** The locals that are live at any of `sites`, and those that receive the result of any of their calls. */
+  /** The locals that are live at any of `sites`, except for those that receive call results. */
   readonly locals: readonly number[]
   readonly results: readonly number[]
 }
 
-/** The locals that are saved at a site. The fuel local is not: a resumed loop starts with the new slice. */
+/** Returns the locals to save at a suspension point. The fuel local is excluded, because each step gets new fuel. */
 export function frameOf({ state, results }: Site, fuelLocal: number): number[] {
   return liveLocals(state).filter((local) => local !== fuelLocal && !results.includes(local))
 }
 
 /**
- * Yield points keep their own frames, so that loops carry no dead values. So do calls with a float among their pending operands: at
- * another site its local could hold a NaN that is not canonical, and engines would save different bytes.
+ * Chooses one frame layout for as many of a function's calls as possible. Fuel checks are excluded, so that loops keep
+ * no dead values alive. Calls with a pending float operand are excluded too: at other calls its local could hold a
+ * non-canonical NaN, and checkpoints would differ between engines.
  */
 export function sharedFrameOf(lowered: LoweredFunction, fuelLocal: number): SharedFrame {
   const { controls, locals, declaredLocals } = lowered
@@ -58,7 +59,7 @@ export function sharedFrameOf(lowered: LoweredFunction, fuelLocal: number): Shar
   }
 }
 
-/** Copies locals to consecutive i64 globals. @returns the number of globals */
+/** Writes code that copies locals to consecutive i64 globals. Returns the number of globals used. */
 export function toGlobals(
   out: ByteWriter,
   types: ArrayLike<number>,

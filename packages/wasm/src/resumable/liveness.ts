@@ -1,9 +1,9 @@
 import type { Action, Label, LocalSet, LoweredFunction } from './model.ts'
 
 /**
- * Finds the locals that are live at each label, by backward passes until the sets of the loops stop growing. Frames hold only live
- * locals, which keeps them small and leaves the optimizer's registers free.
- * @param spend is given the work of each pass beforehand, in words; it throws when the module's budget is used up
+ * Computes the live locals at each label, by backward passes until a fixed point. Saving only live locals keeps frames
+ * small and registers free.
+ * @param spend called before each pass with its estimated work; throws when the module's budget is used up
  */
 export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) => void): void {
   const { controls, accesses, locals, results, top } = lowered
@@ -50,7 +50,7 @@ export function liveLocals({ live }: Pick<Label, 'live'>): number[] {
   return locals
 }
 
-/** Turns the set after a control instruction into the set before it. @returns whether the set of a loop grew */
+/** Updates `live` backwards across a control instruction. Returns whether the live set of a loop header grew. */
 function stepBack(action: Action, live: LocalSet): boolean {
   switch (action.kind) {
     case 'loop':
@@ -102,7 +102,7 @@ export function include(live: LocalSet, label: Label): void {
   if (other !== null) for (let index = 0; index < live.length; index++) live[index]! |= other[index]!
 }
 
-/** @returns whether the label's set changed */
+/** Stores a copy of `live` as the label's live set, and returns whether that set changed. */
 function record(label: Label, live: LocalSet): boolean {
   const known = label.live
   if (known?.every((word, index) => word === live[index])) return false

@@ -21,13 +21,13 @@ import {
 export interface LoweringContext {
   /** Whether a call of this function may return by unwinding. */
   mayUnwind(index: number): boolean
-  /** The pseudo-function whose call marks a yield point. */
+  /** Index of the placeholder function whose call marks a fuel check at which the task can be suspended. */
   readonly yieldMarker: number
 }
 
 /** V8 accepts 50,000 locals in a function. */
 const MAX_LOCALS = 40_000
-/** A frame header has 16 bits for the site, and V8 accepts 65,520 targets in a branch table. */
+/** Maximum suspension points per function: their ids have 16 bits, and V8 accepts 65,520 targets in a branch table. */
 const MAX_SITES = 65_000
 /** Spilling is quadratic in the worst case, so the output is bounded as it is written. */
 const MAX_CODE_BYTES = 4 * 1024 * 1024
@@ -44,10 +44,10 @@ interface Scope {
   readonly otherwise: Label | null
   /** Locals that hold the operands below the block while it runs. */
   readonly spilled: readonly number[]
-  /** The level that contains the block, and how many resume targets it had when the block began. */
+  /** The innermost loop or function body that contains the block. */
   readonly outer: Level
   readonly targetsBefore: number
-  /** For a loop, its own level. */
+  /** The loop's body, or null if the block is not a loop. */
   readonly inner: Level | null
   hasElse: boolean
 }
@@ -137,7 +137,7 @@ class Lowering {
     this.#accesses.push(opcode === OP.localGet ? local : ~local)
   }
 
-  /** @returns whether the next instruction is reachable */
+  /** Rewrites a control instruction, and returns whether the next instruction is reachable. */
   #control(opcode: number, offset: number, pending: readonly number[]): boolean {
     const immediates = this.#immediates
     switch (opcode) {
@@ -269,7 +269,7 @@ class Lowering {
     this.#load([...spilled, ...results])
   }
 
-  /** A yield point resumes at the start of the loop whose header it is in, or at the start of the function. */
+  /** Adds a suspension point for a fuel check. It resumes at the start of the enclosing loop or function. */
   #yield(): void {
     const { before, start } = this.#level
     // The marker stands in an `if` directly inside the loop or the function.
@@ -304,7 +304,7 @@ class Lowering {
     this.#controls.push({ action, codeEnd: this.#code.length, accessEnd: this.#accesses.length })
   }
 
-  /** Stores and loads locals underneath the condition that is on top of the stack. */
+  /** Pops operands into `stored` and pushes `loaded`, while keeping the branch condition on top of the stack. */
   #belowCondition(stored: readonly number[], loaded: readonly number[]): void {
     if (stored.length === 0) return
     const condition = this.#local(-1, I32)
@@ -327,7 +327,9 @@ class Lowering {
     }
   }
 
-  /** Locals that carry values to a label or from a call. They are read at once, so all labels share them. */
+  /**
+   * Returns the locals that pass values to a branch target or from a call. All labels share these short-lived locals.
+   */
   #transfers(types: ArrayLike<number>, from = 0): number[] {
     const locals: number[] = []
     for (let index = from; index < types.length; index++)
@@ -335,7 +337,7 @@ class Lowering {
     return locals
   }
 
-  /** Locals for the first `count` of these operands, which lie at `height` and above. */
+  /** Returns the locals that hold the first `count` operands, the lowest of which is at stack height `height`. */
   #spillSlots(types: readonly number[], count: number, height: number): number[] {
     const locals: number[] = []
     for (let index = 0; index < count; index++)

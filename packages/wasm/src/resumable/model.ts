@@ -5,19 +5,19 @@ export type LocalSet = number[]
 
 /** A branch target. */
 export interface Label {
-  /** In the resume copy its block opens at the start of the level, so that the level's dispatch can branch to it. */
+  /** Whether resuming code opens this label's block at the start of the loop or function, in order to jump to it. */
   isHoisted: boolean
-  /** Orders the hoisted labels of a level by where their blocks end. */
+  /** Sort key of hoisted labels: the position in the code at which the label's block ends. */
   position: number
-  /** The locals that are live there; null when none has been found yet. */
+  /** The locals that are live at the label; null until the liveness analysis reaches it. */
   live: LocalSet | null
-  /** Nesting depth of its block in the copy that is being written. */
+  /** Nesting depth of the label's block in the code that is being written. */
   depth: number
 }
 
 /** A point at which a function can be unwound and later resumed. */
 export interface Site {
-  /** From 1, in the order of the code. */
+  /** Sequence number within the function, starting at 1. */
   readonly id: number
   /** The locals that are live at this label make up the saved frame. */
   readonly state: Label
@@ -25,14 +25,17 @@ export interface Site {
   readonly results: readonly number[]
 }
 
-/** The body of a function or of a loop, without the loops inside it. WebAssembly enters a loop only at its start. */
+/**
+ * A function body or loop body, excluding nested loops. Each needs its own resume dispatch, because WebAssembly can
+ * enter a loop only at its start.
+ */
 export interface Level {
   readonly start: Label
   /** The point just before the loop, or before the function's first instruction. */
   readonly before: Label
-  /** The hoisted labels. */
+  /** The labels whose blocks open at the start of this body, so that its resume dispatch can jump to them. */
   readonly targets: Label[]
-  /** The dispatch, in the order of the sites: each entry is one site of this level, or all sites inside one loop. */
+  /** The cases of the resume dispatch, in code order: one for each suspension point, and one for each nested loop. */
   readonly entries: { readonly label: Label; readonly lastSite: number; readonly site?: Site }[]
 }
 
@@ -46,27 +49,27 @@ export type Action =
   | { readonly kind: 'call' | 'yield'; readonly site: Site }
   | { readonly kind: 'loop-end' | 'trap' }
 
-/** A control instruction, and the end of the straight-line code before it. */
+/** A control instruction, with the positions in `code` and `accesses` at which it occurs. */
 export interface Control {
   readonly action: Action
   readonly codeEnd: number
   readonly accessEnd: number
 }
 
-/** A function whose operand stack is empty at every label and site. */
+/** A function rewritten so that its operand stack is empty at every label and suspension point. */
 export interface LoweredFunction {
   readonly type: FunctionType
   /** Types of all locals, parameters first. */
   readonly locals: readonly number[]
-  /** How many of them the function had before. The others hold operands. */
+  /** Number of parameters and locals before the rewrite. Later locals hold spilled operands. */
   readonly declaredLocals: number
   /** All straight-line code, without the control instructions. */
   readonly code: Uint8Array
-  /** The accesses of that code to locals, in order: the index for a read, its complement for a write. */
+  /** The reads and writes of locals in `code`, in order: the local's index for a read, `~index` for a write. */
   readonly accesses: readonly number[]
   readonly controls: readonly Control[]
   readonly top: Level
-  /** The function's own label, and the locals that hold its results there. */
+  /** The label at the function's end, where the locals `results` hold the return values. */
   readonly exit: Label
   readonly results: readonly number[]
 }

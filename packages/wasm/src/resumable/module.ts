@@ -21,16 +21,16 @@ import {
 } from './runtime.ts'
 
 const PAGE_BYTES = 65_536
-/** Liveness analysis is quadratic in the worst case. These bound its memory for one function and its time for the module, in words. */
+/** Work limit of one pass of the liveness analysis, which is quadratic in the worst case. It bounds memory use. */
 const MAX_PASS_WORK = 2 ** 24
 const MAX_TOTAL_WORK = 2 ** 30
-/** Positions among the appended functions. The resume copies follow, then the leaves of the dispatch. */
+/** Indices of the runtime's helper functions, relative to the first one. */
 const HELPER = { pushFrame: 0, popFrame: 1, dispatch: 2, step: 3, count: 4 } as const
 
 export interface Conversion {
   /** Fuel of one step. */
   readonly sliceFuel: number
-  /** Functions that begin after this many bytes of metered code get one compact copy instead of two fast ones. */
+  /** Functions beyond this many bytes of instrumented code are written in the smaller, slower `compact` variant. */
   readonly compactFrom: number
 }
 
@@ -128,11 +128,11 @@ function planRuntime(
 }
 
 interface Converted {
-  /** The bodies of the module's and the plan's functions, and those of the resume copies. */
+  /** The bodies of all instrumented functions. `resumeCode` has those of their `resume` variants. */
   readonly code: ByteWriter
   readonly resumeCode: Uint8Array
   readonly copies: number
-  /** Words of the largest frame. */
+  /** Size of the largest saved frame, in 64-bit words. */
   readonly slots: number
   readonly hasCompact: boolean
 }

@@ -10,37 +10,37 @@ import { I32, I64 } from '../opcodes/types.ts'
  * stack. A frame is its words followed by a header: u16 site, u16 number of words, u32 ordinal of the function.
  */
 export interface Runtime {
-  /** i64: the fuel of the current slice, and the fuel beyond it. */
+  /** The i64 global with the current step's remaining fuel. `reserve` holds the rest of the task's fuel. */
   readonly fuel: number
   readonly reserve: number
-  /** i64, set at a yield point: what to add to the next slice in the global counter, and in the counter of a loop. */
+  /** The i64 global with fuel to refund when the task resumes. `loopCredit` is the same for a loop's local counter. */
   readonly globalCredit: number
   readonly loopCredit: number
-  /** i64: the value with which a resumed loop starts its counter. */
+  /** The i64 global with the initial value of a resumed loop's local fuel counter. */
   readonly loopFuel: number
-  /** i32: nonzero while frames are being saved. */
+  /** The i32 global that is nonzero while frames are being saved. */
   readonly unwinding: number
-  /** i32: the site that is being resumed, or 0. */
+  /** The i32 global with the id of the suspension point that is being resumed, or 0. */
   readonly site: number
-  /** i32: bytes on the stack of saved frames, and bytes that the current unwinding has written. */
+  /** The i32 global with the size of the saved stack. `unwoundBytes` counts what the current unwinding has saved. */
   readonly stackBytes: number
   readonly unwoundBytes: number
-  /** The first of the i64 globals that carry a returned value, and of those that carry one frame. */
+  /** The first i64 global for a resumed function's results. `firstSlot` is the first for a frame's locals. */
   readonly firstResult: number
   readonly firstSlot: number
-  /** The function `(header i32, ordinal i32)`. */
+  /** The function that pushes a frame onto the saved stack. It takes the frame's header and function number. */
   readonly pushFrame: number
 }
 
 export const MAX_FRAME_WORDS = 0x7fff
-/** Resume copies that one dispatch function calls: engines limit the size of a branch table. */
+/** Log2 of the number of functions that one dispatcher can resume. Engines limit the size of a branch table. */
 export const DISPATCH_BITS = 9
 
 /** Alignment flags of an access to a memory other than the first, and that memory's index. */
 const FRAME_MEMORY = [0x40, 1]
 const MEMORY_COPY = [0xfc, 0x0a, 1, 1]
 
-/** Copies the frame globals to the frame memory, and signals the callers to unwind. */
+/** Encodes the function that pushes a frame from globals onto the saved stack, and sets the unwinding flag. */
 export function pushFrameBody(runtime: Runtime, slots: number, memoryBytes: number): Uint8Array {
   const [header, ordinal, words, address] = [0, 1, 2, 3]
   const out = new ByteWriter().u8(1).u8(2).u8(I32)
@@ -61,7 +61,7 @@ export function pushFrameBody(runtime: Runtime, slots: number, memoryBytes: numb
   return out.u8(OP.end).view()
 }
 
-/** `() -> ordinal`: moves the innermost saved frame to the frame globals. */
+/** Encodes the function that pops the innermost saved frame into globals, and returns its function number. */
 export function popFrameBody(runtime: Runtime, slots: number): Uint8Array {
   const [words, address] = [0, 1]
   const out = new ByteWriter().u8(1).u8(2).u8(I32)
@@ -80,7 +80,7 @@ export function popFrameBody(runtime: Runtime, slots: number): Uint8Array {
   return out.u8(OP.end).view()
 }
 
-/** Takes a header from the stack, and moves `address` from that header to the first word of its frame. */
+/** Writes code that pops a frame header, reads the frame's size, and moves `address` to the frame's first word. */
 function belowHeader(out: ByteWriter, words: number, address: number): void {
   out.u8(OP.i32Const).u8(16).u8(OP.i32ShrU).u8(OP.localSet).u8(words)
   out.u8(OP.localGet).u8(address).u8(OP.localGet).u8(words).u8(OP.i32Const).u8(3).u8(OP.i32Shl)
@@ -98,8 +98,8 @@ function eachWord(out: ByteWriter, words: number, slots: number, copy: (slot: nu
 }
 
 /**
- * `(ordinal i32)`: calls one of `count` consecutive functions. The `root` selects another dispatch function by the high bits of the
- * ordinal; a `leaf` selects a resume copy by the low bits. A table would be visible to the task.
+ * Encodes a dispatcher, which calls one of `count` consecutive functions by number. The `root` selects a `leaf` by the
+ * high bits, and a `leaf` selects the function by the low bits. No table is used, since the task could access it.
  */
 export function dispatchBody(kind: 'root' | 'leaf', first: number, count: number): Uint8Array {
   const out = new ByteWriter().u8(0)
@@ -121,18 +121,18 @@ export function dispatchBody(kind: 'root' | 'leaf', first: number, count: number
 export interface StepPlan {
   readonly sliceFuel: number
   readonly memoryBytes: number
-  /** Functions: the task's metered `run`, the one of {@link popFrameBody}, and the root of the dispatch. */
+  /** Index of the task's instrumented `run` function. */
   readonly run: number
   readonly popFrame: number
   readonly dispatch: number
-  /** The exported count of state words, and how many of them are globals. */
+  /** Index of the exported global that counts a checkpoint's words. `globalWords` of them hold globals, not frames. */
   readonly stateWords: number
   readonly globalWords: number
 }
 
 /**
- * `step`: runs the task for one slice of fuel. Saved frames are resumed one at a time, innermost first, so the call stack is never
- * rebuilt and a step costs nothing for frames that it does not reach.
+ * Encodes `step`, which runs the task for `sliceFuel` units. It resumes saved frames one at a time, innermost first, so
+ * a step spends no time on frames that it does not return to.
  */
 export function stepBody(runtime: Runtime, plan: StepPlan): Uint8Array {
   const { fuel, reserve, globalCredit, loopCredit, loopFuel, unwinding, stackBytes, unwoundBytes } = runtime
@@ -182,7 +182,7 @@ export function stepBody(runtime: Runtime, plan: StepPlan): Uint8Array {
   return clear(OP.i32Const, unwinding).u8(OP.end).view()
 }
 
-/** Ends a state accessor: the words after the globals are the stack of saved frames. */
+/** Writes the part of `askee_state_get` or `askee_state_set` that accesses saved frames, which follow the globals. */
 export function frameWordAccess(out: ByteWriter, kind: 'state-get' | 'state-set', globalWords: number): void {
   out.u8(OP.localGet).u8(0).u8(OP.i32Const).s32(globalWords).u8(OP.i32Sub).u8(OP.i32Const).u8(3).u8(OP.i32Shl)
   if (kind === 'state-get') out.u8(OP.i64Load)

@@ -1,6 +1,6 @@
 import { ByteWriter } from '../binary/writer.ts'
 
-/** Instructions: bytes and nested lists of them. */
+/** Instruction bytes, in lists that may be nested. */
 export type Code = readonly (number | Code)[]
 
 export const type = { i32: 0x7f, i64: 0x7e, f32: 0x7d, f64: 0x7c, v128: 0x7b } as const
@@ -13,27 +13,27 @@ export function flatten(code: Code, out: number[] = []): number[] {
   return out
 }
 
-/** Unsigned LEB128. */
+/** Encodes a number as unsigned LEB128. */
 export function u32(value: number): number[] {
   return [...new ByteWriter(8).u32(value).view()]
 }
 
-/** `i32.const value`. */
+/** Encodes an `i32.const` instruction. */
 export function i32(value: number): number[] {
   return [0x41, ...new ByteWriter(8).s32(value).view()]
 }
 
-/** `i64.const value`. */
+/** Encodes an `i64.const` instruction. */
 export function i64(value: bigint): number[] {
   return [0x42, ...new ByteWriter(16).s64(value).view()]
 }
 
-/** `f32.const` of the given bits. */
+/** Encodes an `f32.const` instruction from the float's bit pattern. */
 export function f32Bits(bits: number): number[] {
   return [0x43, bits & 255, (bits >>> 8) & 255, (bits >>> 16) & 255, bits >>> 24]
 }
 
-/** `f64.const` of the given bits. */
+/** Encodes an `f64.const` instruction from the float's bit pattern. */
 export function f64Bits(bits: bigint): number[] {
   const bytes = new Uint8Array(8)
   new DataView(bytes.buffer).setBigUint64(0, bits, true)
@@ -100,7 +100,7 @@ export class ModuleBuilder {
     return this.#importedFunctions + this.#functions.length - 1
   }
 
-  /** Replaces the body of a function made before (with its locals, as `func` takes them). */
+  /** Replaces the locals and code of a function that `func` has added. */
   body(index: number, locals: readonly number[], code: Code): this {
     const declared = locals.flatMap((local) => [1, local])
     this.#bodies[index - this.#importedFunctions] = [
@@ -176,7 +176,7 @@ export class ModuleBuilder {
     return this
   }
 
-  /** Passive segment; writes the data count section too. */
+  /** Adds a passive data segment, and the data count section that it requires. */
   passiveData(bytes: readonly number[]): this {
     this.#dataCount = true
     this.#data.push(flatten([1, u32(bytes.length), bytes]))

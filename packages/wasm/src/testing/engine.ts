@@ -20,5 +20,5 @@ export interface Engine {
   readonly LinkError: new (message: string) => Error
 }
 
-/** V8 of this process. */
+/** This process's `WebAssembly` object. */
 export const ENGINE: Engine = (globalThis as unknown as { WebAssembly: Engine }).WebAssembly

@@ -128,7 +128,7 @@ function typedIf(scope: FunctionScope, valueType: number, depth: number): Code {
   ])
 }
 
-/** A block with a result that is also left by br_if with a value. */
+/** Generates a block that has a result, and may be left early by a `br_if` with a value. */
 function typedBlock(scope: FunctionScope, valueType: number, depth: number): Code {
   return scope.inside({ results: [valueType] }, () => [
     0x02,
@@ -185,7 +185,7 @@ function operation(scope: FunctionScope, valueType: number, depth: number): Code
   return signature.canonical >= 3 ? scope.observableVector(signature.canonical, code) : code
 }
 
-/** A call, direct or through the table, of a function that has `type` among its results; the rest is stored. */
+/** Generates a direct or indirect call that leaves one result of `type` on the stack. Other results are stored. */
 function callFor(scope: FunctionScope, type: number, depth: number): Code | null {
   const found = scope.module.functions.filter(({ results }) => results.includes(type))
   if (found.length === 0) return null

@@ -11,7 +11,7 @@ export interface GeneratedFunction {
 /** The parts of a generated module that its functions can refer to. */
 export interface ModuleScope {
   readonly random: Prng
-  /** `hidden`: the bits of a NaN never reach an integer, memory or another shape. */
+  /** Whether the generated code may observe the bits of a NaN (`seen`) or never does (`hidden`). */
   readonly nan: 'hidden' | 'seen'
   readonly functions: readonly GeneratedFunction[]
   readonly globals: readonly { readonly index: number; readonly type: number }[]
@@ -24,13 +24,13 @@ export interface ModuleScope {
 const TYPES: readonly number[] = [t.i32, t.i64, t.f32, t.f64, t.v128]
 const LOCALS_OF_EACH = 2
 
-/** Locals, labels and scratch space of one function that is generated. */
+/** The locals and labels of a function that is being generated. */
 export class FunctionScope {
   readonly module: ModuleScope
   readonly params: readonly number[]
   readonly results: readonly number[]
   readonly locals: number[]
-  /** Result types of the labels around, outermost first. */
+  /** Result types of the enclosing blocks, outermost first. */
   readonly labels: { results: readonly number[] }[]
   loops = 0
 

@@ -5,13 +5,12 @@ import { statements } from './generate-statements.ts'
 import { Prng } from './prng.ts'
 
 export interface GenerateOptions {
-  /** `run` and `step` have the interface of tasks; `main` has no imports and exports `main`. */
+  /** The exported entry point. `run` and `step` make a task; `main` makes a plain module without imports. */
   readonly entry?: 'run' | 'step' | 'main'
-  /** `hidden`: what the module computes does not depend on the bits of a NaN, so that it can be run without the pass. */
+  /** With `hidden`, results never depend on the bits of a NaN, so the module is deterministic even without the pass. */
   readonly nan?: 'hidden' | 'seen'
   /**
-   * Maximum number of calls, default 40. With counted loops, this makes every module terminate. With millions, only the
-   * fuel and stack limits do.
+   * Maximum number of calls that the module makes at run time. Default 40. Use millions to reach fuel and stack limits.
    */
   readonly calls?: number
 }
@@ -21,8 +20,8 @@ const CALLS = 40
 const TABLE_SIZE = 8
 
 /**
- * A valid module, the same for the same seed: control flow, loops that end, direct and indirect calls, recursion,
- * every computing instruction, memory, bulk memory, several results, globals, and now and then a trap.
+ * Generates a valid module deterministically from the seed. It covers control flow, bounded loops, direct and indirect
+ * calls, recursion, all numeric instructions, memory, bulk memory, multiple results, globals and occasional traps.
  */
 export function generateModule(seed: number, options: GenerateOptions = {}): Uint8Array {
   const { entry = 'run', nan = 'seen', calls: most = CALLS } = options
@@ -102,7 +101,7 @@ function zeroOf(type: number): number[] {
   return [0xfd, 12, ...new Array<number>(16).fill(0)]
 }
 
-/** Calls every function, stores what it gives and (in a task) writes a piece of memory. */
+/** Adds the entry point, which calls every function and stores the results. A task then outputs part of its memory. */
 function defineEntry(builder: ModuleBuilder, scope: ModuleScope, entry: 'run' | 'step' | 'main'): void {
   const results = entry === 'step' ? [t.i32] : []
   const inner = new FunctionScope(scope, [], results)

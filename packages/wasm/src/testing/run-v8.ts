@@ -25,7 +25,7 @@ export interface RunResult {
   /** Fuel used; −1 for a module without the pass. */
   readonly fuel: bigint
   readonly memory: Uint8Array
-  /** Exported globals by name, NaN as it is. */
+  /** The values of the exported globals, by name. */
   readonly globals: Readonly<Record<string, number | bigint>>
 }
 

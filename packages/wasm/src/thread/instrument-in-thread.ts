@@ -6,7 +6,9 @@ import type { PassReply, PassTask } from './messages.ts'
 
 /** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
 const IN_PLACE_BYTES = 256 * 1024
-/** A MiB takes under a second of an idle processor; most of this is for busy and slow machines. */
+/**
+ * Default timeout per MiB of module. An idle CPU needs under a second; the rest is margin for slow or busy machines.
+ */
 const TIME_PER_MIB: Milliseconds = 15_000
 const MIN_TIME: Milliseconds = 120_000
 /**

@@ -1,6 +1,6 @@
 import type { FunctionType, GlobalType } from '../module/model.ts'
 
-/** What function bodies of one module are validated against and instrumented for. */
+/** The module-level information needed to validate and instrument a function body. */
 export interface BodyContext {
   readonly bytes: Uint8Array
   readonly types: readonly FunctionType[]
@@ -9,14 +9,14 @@ export interface BodyContext {
   readonly hasTable: boolean
   readonly hasMemory: boolean
   readonly elementSegments: number
-  /** Null without a data count section. */
+  /** Number of data segments, or null if the module has no data count section. */
   readonly dataSegments: number | null
   /** Maps an imported function's index to that of its wrapper. Empty if nothing is wrapped. */
   readonly wrappers: ReadonlyMap<number, number>
   /** Index of the wrapper for memory.grow, or null. */
   readonly growWrapper: number | null
-  /** Whether segments and the table may change: not in a task that is checkpointed between steps. */
+  /** Whether code may modify the table and drop segments. Checkpoints do not save these, so they require `constant`. */
   readonly tables: 'constant' | 'mutable'
-  /** Whether operands may be saved at calls and loops. Those NaNs must be canonical, so that all engines save the same bytes. */
+  /** Whether a checkpoint may save operands at calls and loops. NaNs there must be canonical, so that engines agree. */
   readonly savesOperands: boolean
 }

@@ -26,7 +26,7 @@ export class Body {
   readonly tape = new EditTape()
   localTypes = new Uint8Array(256)
   localCount = 0
-  /** Bytes of declared locals, and of parameters and results. */
+  /** Size of the declared locals in bytes, for stack accounting. */
   localBytes = 0
   signatureBytes = 0
   /** Where the local declarations end and the instructions begin. */
@@ -34,17 +34,17 @@ export class Body {
   /** Number of local declaration groups. */
   localGroups = 0
   localGroupsStart = 0
-  /** Whether it calls: such a function can recurse. */
+  /** Whether the function makes a call, and so could recurse. */
   calls = false
-  /** Bytes of values computed, which an optimizing compiler could keep alive over a call. */
+  /** Total size of the function's intermediate values, which an optimizing compiler could keep on the stack. */
   computedBytes = 0
   depth = 0
   /** Offset just after the last branch back to a loop. */
   wentBack = -1
-  /** Edit to which the cost of the current instruction goes; −1 in code that cannot be reached. */
+  /** Index of the edit that charges fuel for the current instruction; −1 in unreachable code. */
   region = -1
   readonly #frames: Frame[] = []
-  /** Edits before this one produced operands that may have been saved since. */
+  /** Index of the first edit after the last point where a checkpoint may save operands. */
   #firstUnsaved = 0
 
   constructor(context: BodyContext) {
@@ -121,7 +121,7 @@ export class Body {
     this.tape.add(offset, edit, label, loop, this.target(label, offset).loop)
   }
 
-  /** Notes an instruction that always traps: fuel kept in a local is written back before it. */
+  /** Records an unconditional trap, before which a loop's cached fuel must be written back to the global. */
   noteTrap(offset: number): void {
     const { loop } = this.frame
     if (this.region >= 0 && loop >= 0) this.tape.add(offset, EDIT.leave, 0, loop, -1)
@@ -131,7 +131,7 @@ export class Body {
     if (this.region >= 0) this.tape.addCost(this.region, cost)
   }
 
-  /** Starts a fuel region at `at` in the current loop. The region `before`, in the same loop, always precedes it. */
+  /** Starts a fuel region at offset `at`. `before` is a region of the same loop that always runs earlier. */
   beginRegion(at: number, before: number): void {
     this.region = this.tape.add(at, EDIT.charge, 0, this.frame.loop, before)
   }
@@ -151,7 +151,7 @@ export class Body {
     return type ?? refuse('wasm/invalid', offset, `block of type ${index}, which does not exist,`)
   }
 
-  /** Enters a block whose parameters were popped. */
+  /** Enters a block. The caller must have popped its parameters. */
   pushFrame(kind: number, params: Uint8Array, results: Uint8Array): void {
     if (this.depth >= LIMITS.nesting) {
       refuse('wasm/too-large', this.reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)

@@ -8,7 +8,7 @@ import { I32 } from '../opcodes/types.ts'
 import type { Body } from './body.ts'
 import { FRAME, type Frame } from './frame.ts'
 
-/** Opcodes 0x00–0x11. Returns whether this was the function's last `end`. */
+/** Validates a control instruction (opcodes 0x00–0x11), and returns whether it was the function's last `end`. */
 export function controlInstruction(body: Body, opcode: number, offset: number): boolean {
   switch (opcode) {
     case 0x00:

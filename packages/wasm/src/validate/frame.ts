@@ -1,21 +1,21 @@
-/** A control frame of the validation algorithm, and what the pass needs to know about the block. */
+/** The kinds of control frame in the validation algorithm. */
 export const FRAME = { function: 0, block: 1, loop: 2, if: 3, else: 4 } as const
 
 export interface Frame {
   kind: number
   params: Uint8Array
   results: Uint8Array
-  /** Height and bytes of the operand stack below the block. */
+  /** Height of the operand stack when the block began. `bytes` is its size at that point. */
   height: number
   bytes: number
   polymorphic: boolean
   /** Whether reachable code branches to the block's label. */
   targeted: boolean
-  /** Smallest frame number that reachable code inside branches to. */
+  /** Index of the outermost control frame that reachable code in this block branches to. */
   lowestTarget: number
-  /** Region (edit that charges) in which the block begins; −1 when it cannot be reached. */
+  /** The fuel region in which the block begins; −1 if the block is unreachable. */
   entryRegion: number
-  /** Loop around the block's content, or −1. */
+  /** The innermost loop that contains the block's instructions, or −1. */
   loop: number
   /** For an `if` in a loop, the edit that swaps its arms; otherwise −1. */
   exchange: number

@@ -3,7 +3,7 @@ import { COSTS_V1 as C } from '../opcodes/costs.ts'
 import { F32, F64, I32, I64 } from '../opcodes/types.ts'
 import type { Body } from './body.ts'
 
-/** Value type and largest alignment exponent of the instructions 0x28–0x3e. */
+/** Value type and maximum alignment exponent of each load and store, in opcode order from 0x28. */
 const ACCESS: readonly (readonly [type: number, alignment: number])[] = [
   [I32, 2],
   [I64, 3],
@@ -32,7 +32,7 @@ const ACCESS: readonly (readonly [type: number, alignment: number])[] = [
 const FIRST = 0x28
 const FIRST_STORE = 0x36
 
-/** Loads and stores. */
+/** Validates a scalar load or store, and charges its fuel. */
 export function memoryInstruction(body: Body, opcode: number, offset: number): void {
   const [type, alignment] = ACCESS[opcode - FIRST]!
   memoryArgument(body, alignment, offset)
@@ -49,7 +49,7 @@ export function memoryInstruction(body: Body, opcode: number, offset: number): v
   body.computedBytes += 4
 }
 
-/** Alignment and offset of an access. */
+/** Reads and validates the alignment and offset immediates of a memory access. */
 export function memoryArgument(body: Body, alignment: number, offset: number): void {
   const { reader } = body
   const at = reader.pos

@@ -1,12 +1,12 @@
 import { refuse } from '../errors.ts'
 import { ANY, typeName, V128 } from '../opcodes/types.ts'
 
-/** Marks a value that has no pending NaN edit. */
+/** Marks an operand that needs no NaN canonicalization. */
 export const NO_PRODUCER = -1
 
 /**
- * The operand stack of the validation algorithm (specification, appendix "Validation Algorithm"), which also
- * knows for each value which pending NaN edit made it, and how many bytes a naive compiler needs to hold all.
+ * The operand stack of the specification's validation algorithm. It also tracks each operand's pending NaN
+ * canonicalization, and the stack's peak size in bytes.
  */
 export class OperandStack {
   #types = new Uint8Array(256)
@@ -16,7 +16,7 @@ export class OperandStack {
   floor = 0
   /** Whether the stack is polymorphic (any type can be popped below the floor), as in unreachable code. */
   polymorphic = false
-  /** The pending NaN edit of the value that was popped last. */
+  /** Index of the edit that canonicalizes the operand popped last, or `NO_PRODUCER`. */
   producer = NO_PRODUCER
   bytes = 0
   peakBytes = 0
@@ -37,7 +37,7 @@ export class OperandStack {
     if (this.bytes > this.peakBytes) this.peakBytes = this.bytes
   }
 
-  /** Pops a value of type `expected` (or of any type); returns what it was. */
+  /** Pops an operand, checks it against the type `expected`, and returns its type. */
   pop(expected: number, offset: number): number {
     if (this.height === this.floor) {
       if (!this.polymorphic) refuse('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
@@ -82,7 +82,7 @@ export class OperandStack {
     for (let index = 0; index < types.length; index++) this.push(types[index] as number)
   }
 
-  /** The rest of the block cannot be reached. */
+  /** Discards the current block's operands, and makes the stack polymorphic for the unreachable code that follows. */
   markUnreachable(bytesAtFloor: number): void {
     this.height = this.floor
     this.bytes = bytesAtFloor

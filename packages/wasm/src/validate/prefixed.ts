@@ -5,7 +5,7 @@ import { SATURATING } from '../opcodes/numeric.ts'
 import { I32 } from '../opcodes/types.ts'
 import type { Body } from './body.ts'
 
-/** Instructions with prefix 0xfc: saturating conversions and bulk operations. */
+/** Validates an instruction with the prefix 0xfc: a saturating conversion or a bulk operation. */
 export function prefixedInstruction(body: Body, offset: number): void {
   const opcode = body.reader.u32()
   const saturating = SATURATING[opcode]
@@ -58,7 +58,7 @@ export function prefixedInstruction(body: Body, offset: number): void {
   }
 }
 
-/** Three i32 operands, the last of which is the length. */
+/** Pops the three i32 operands of a bulk operation, and charges fuel for the last one, its length. */
 function bulk(body: Body, length: number, offset: number): void {
   const { operands } = body
   for (let index = 0; index < 3; index++) operands.pop(I32, offset)

@@ -14,7 +14,7 @@ const LAST_LANE_ACCESS = 91
 const FIRST_RELAXED = 0x100
 const LAST_RELAXED = 0x12f
 
-/** Instructions with prefix 0xfd. */
+/** Validates a vector instruction (prefix 0xfd). */
 export function vectorInstruction(body: Body, offset: number): void {
   const opcode = body.reader.u32()
   const plain = SIMD[opcode]

@@ -25,7 +25,10 @@ export function throwingTask(seed: number, encoding: Encoding): string {
   const pick = <T>(...choices: T[]): T => choices[random.below(choices.length)] as T
   let names = 0
 
-  /** `labels` can be branched to, `tries` delegated to, and `handlers` rethrown. */
+  /**
+   * The enclosing blocks that generated code can target: `labels` with `br`, `tries` with `delegate`, `handlers` with
+   * `rethrow`.
+   */
   interface Scope {
     own: number
     depth: number

@@ -1,6 +1,6 @@
 /**
- * Endless recursion through frames of many shapes; prints where each ended. `--raw` runs the modules without the
- * pass and prints the depth at which V8's own stack ended; `--deep` gives them eight times the stack.
+ * Runs infinite recursions with many frame shapes, and prints the depth that each reached. `--raw` skips
+ * instrumentation, so that V8's own stack overflows. `--deep` uses the deep stack budget.
  */
 import { DEEP_STACK_EXPORT, instrument } from '../../src/index.ts'
 import {
@@ -56,7 +56,7 @@ const repeat = (count: number, make: (index: number) => Code): Code =>
   Array.from({ length: count }, (_, i) => make(i))
 const same = (count: number, valueType: number): number[] => new Array<number>(count).fill(valueType)
 
-/** Values computed before the call and again after it: an optimizer keeps them over the call. */
+/** Builds a recursion that needs `count` values before and after each call, so an optimizer keeps them on the stack. */
 function keptAlive(count: number): Uint8Array {
   const sum: Code = repeat(count, (i) => [
     get(0),
@@ -224,7 +224,9 @@ function twoFunctions(): Uint8Array {
   return entered(builder, run, depth)
 }
 
-/** Small callees that V8 inlines one into the other, each with values alive over the next call. */
+/**
+ * Builds a recursion through small functions that V8 inlines into each other, each with values live across its call.
+ */
 function inlined(): Uint8Array {
   const builder = new ModuleBuilder()
   builder.memory(1, 1).exportMemory()

@@ -1,6 +1,5 @@
 /**
- * Runs generated modules and prints one line each; the tests compare what different compilers of V8 print.
- * Arguments: first seed, count.
+ * Runs generated modules and prints one result per line, for comparing V8's compilers. Arguments: first seed, count.
  */
 import { createHash } from 'node:crypto'
 import { instrument } from '../../src/index.ts'
