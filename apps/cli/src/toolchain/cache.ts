@@ -45,7 +45,7 @@ export async function cached(name: string, fill: (folder: string) => Promise<voi
   return folder
 }
 
-/** Creates the folder's lock file. If a process that has ended holds it, removes what that one left. */
+/** Tries to create the folder's lock file. If its holder has exited, removes the stale lock and partial output. */
 async function tryLock(folder: string): Promise<boolean> {
   const path = `${folder}.lock`
   try {

@@ -3,12 +3,12 @@ import { usageError } from '../exit.ts'
 
 export interface Source {
   readonly path: string
-  /** The value of the `-x` before it, if any. */
+  /** The language that a preceding `-x` option gave for this file, if any. */
   readonly language: string | undefined
 }
 
 export interface CommandLine {
-  /** Whether it makes a program, as opposed to `-c`, `-E`, `--version` and the like. */
+  /** Whether the command links a program. False for `-c`, `-E`, `--version` and the like. */
   readonly links: boolean
   readonly compilerFlags: readonly string[]
   /** Sources, and the linker's files and flags, in their original order. */
@@ -30,16 +30,19 @@ const IGNORED_FLAGS = new RegExp(
     'pthreads?|(?:no-)?pie|rdynamic|s|static(?:-.*)?|pg|arch|isysroot|stdlib=.*',
   ].join('|')})$`,
 )
-/** Libraries that every program gets, or that it does not need on one thread. */
+/** Library flags to drop: these libraries are always linked, or are not needed on a single thread. */
 const BUILT_IN_LIBRARIES =
   /^-l(?:c|m|pthread|dl|rt|util|atomic|gomp|omp|gcc|gcc_s|stdc\+\+fs|wasi-emulated-.*)$/
 const IGNORED_LINKER_FLAGS =
   /^--?(?:E|s|strip-all|export-dynamic|(?:no-)?as-needed|(?:start|end)-group|[()]|B.*|no-undefined|sort-common|warn-common|hash-style=.*|(?:enable|disable)-new-dtags|dead_strip|search_paths_first|headerpad_max_install_names|(?:rpath|rpath-link|version-script|dependency-file)=.*)$/
 const IGNORED_WITH_VALUE = /^--?(?:z|rpath|rpath-link|version-script)$/
-/** Each enables the ones before it. */
+/** The SSE versions in ascending order. Each implies the earlier ones. */
 const SSE_LEVELS = ['sse', 'sse2', 'sse3', 'ssse3', 'sse4.1']
 
-/** @throws AskeeError `cli/usage` for what a task cannot be */
+/**
+ * Splits a gcc command line into compiler flags, inputs and output, and drops the flags that do not apply to a task.
+ * @throws AskeeError `cli/usage` for a missing value, or a request for a shared library
+ */
 export function parseCommandLine(args: readonly string[]): CommandLine {
   const compilerFlags: string[] = []
   const inputs: (Source | string)[] = []
@@ -86,7 +89,9 @@ class LinkerFlags {
   }
 }
 
-/** The macros of the SSE level that the flags request. The headers of the runtime implement it with WebAssembly vectors. */
+/**
+ * Returns the `-D` flags for the requested SSE version. The runtime's headers implement SSE with WebAssembly vectors.
+ */
 function sseMacros(args: readonly string[]): string[] {
   let count = 0
   for (const word of args) {

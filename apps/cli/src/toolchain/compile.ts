@@ -9,10 +9,12 @@ import { isCxxSource, parseCommandLine, type Source } from './command-line.ts'
 import { buildZlib, compilerFlags } from './libraries.ts'
 import { findZig, type Zig } from './zig.ts'
 
-/** The user's flags come later and take precedence. */
+/** Compiler flags that precede the user's flags, which can therefore override them. */
 const DEFAULT_FLAGS = [
   // A makefile without -O would otherwise waste volunteers' time.
   '-O2',
+  // Each iteration of a loop is metered, so unrolling short loops gains more than in native code.
+  ...['-mllvm', '-unroll-threshold=600'],
   ...['-Qunused-arguments', '-Wno-unknown-warning-option', '-Wno-ignored-optimization-argument'],
   // Portable programs choose their POSIX code by these.
   ...['-D__unix__', '-D__unix'],
@@ -60,34 +62,41 @@ export async function compile(args: readonly string[], driverIsCxx: boolean): Pr
   const sources = inputs.filter((input) => typeof input !== 'string')
   const scratch = await mkdtemp(join(tmpdir(), 'askee-cc-'))
   const wantsCommon = args.findLast((arg) => /^-f(?:no-)?common$/.test(arg)) === '-fcommon'
-  /** WebAssembly has no common symbols. This compiles the object again, with weak symbols in their place. */
-  const weakenCommons = async (source: Source, object: string): Promise<void> => {
-    if (!wantsCommon || !source.path.endsWith('.c')) return
-    const [path, quiet] = [join(scratch, 'common.ll'), ['-w', '-MF', join(scratch, 'dependencies')]]
-    await clang(source, ...quiet, '-fcommon', '-S', '-emit-llvm', '-o', path)
-    await writeFile(
-      path,
-      (await readFile(path, 'latin1')).replace(/^(@\S+ = )common /gm, '$1weak '),
-      'latin1',
-    )
-    await clang({ path, language: 'ir' }, ...quiet, '-c', '-o', object)
+  const wantsLto = args.findLast((arg) => /^-f(?:no-)?lto\b/.test(arg)) !== '-fno-lto'
+  const quiet = ['-w', '-MF', join(scratch, 'dependencies')]
+  const compileObject = async (source: Source, object: string): Promise<void> => {
+    const isC = source.path.endsWith('.c') && !isCxxSource(source, driverIsCxx)
+    if (wantsCommon && source.path.endsWith('.c')) {
+      await clang(source, '-c', '-o', object)
+      // WebAssembly has no common symbols. This compiles the object again, with weak symbols in their place.
+      const path = join(scratch, 'common.ll')
+      await clang(source, ...quiet, '-fcommon', '-S', '-emit-llvm', '-o', path)
+      const code = await readFile(path, 'latin1')
+      await writeFile(path, code.replace(/^(@\S+ = )common /gm, '$1weak '), 'latin1')
+      await clang({ path, language: 'ir' }, ...quiet, '-c', '-o', object)
+    } else if (wantsLto && isC && /\.(?:o|obj)$/.test(object)) {
+      // The bitcode goes to the object's path, because clang derives the dependency file and its target from that.
+      await clang(source, '-flto', '-c', '-o', object)
+      const [path, bitcode] = [join(scratch, 'object.bc'), await readFile(object)]
+      await writeFile(path, bitcode)
+      await clang({ path, language: 'ir' }, ...quiet, '-Xclang', '-disable-llvm-passes', '-c', '-o', object)
+      const { embedBitcode } = await import('./bitcode.ts')
+      await embedBitcode(object, bitcode)
+    } else await clang(source, '-c', '-o', object)
   }
   try {
     if (!links) {
       const makesObjects =
-        args.includes('-c') && !args.some((arg) => /^-(?:[SEM]|MM|fsyntax-only)$/.test(arg))
+        args.includes('-c') && !args.some((arg) => /^-(?:[SEM]|MM|fsyntax-only|emit-llvm|###)$/.test(arg))
       for (const source of sources.length > 0 ? sources : [undefined]) {
-        await clang(source, ...(output === undefined ? [] : ['-o', output]))
-        if (source !== undefined && makesObjects)
-          await weakenCommons(source, output ?? `${parse(source.path).name}.o`)
+        if (makesObjects && source?.path.endsWith('.c'))
+          await compileObject(source, output ?? `${parse(source.path).name}.o`)
+        else await clang(source, ...(output === undefined ? [] : ['-o', output]))
       }
       return 0
     }
     const objectOf = (source: Source): string => join(scratch, `${sources.indexOf(source)}.o`)
-    for (const source of sources) {
-      await clang(source, '-c', '-o', objectOf(source))
-      await weakenCommons(source, objectOf(source))
-    }
+    for (const source of sources) await compileObject(source, objectOf(source))
     const files = inputs.map((input) => (typeof input === 'string' ? input : objectOf(input)))
     const isCxx = driverIsCxx || files.some(isLibcxx) || sources.some((source) => isCxxSource(source, false))
     const libraries = [
@@ -96,7 +105,7 @@ export async function compile(args: readonly string[], driverIsCxx: boolean): Pr
     ]
     // Imported lazily, because most calls only compile.
     const { link } = await import('./link.ts')
-    return (await link(zig, libraries, { isCxx, output: output ?? 'a.out', scratch })) ? 0 : 1
+    return (await link(zig, libraries, { isCxx, wantsLto, output: output ?? 'a.out', scratch })) ? 0 : 1
   } catch (error) {
     if (error instanceof ToolFailure) return 1
     throw error

@@ -9,15 +9,14 @@ import { digestOf, systemClock } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { cached, cacheFolder } from './cache.ts'
 
-/** Smaller modules are converted within a second or two. */
+/** Size from which a module's conversion is cached. Smaller modules convert within a second or two. */
 export const LARGE_MODULE_BYTES = 16 * 2 ** 20
 const PREFIX = 'converted-'
-/** Each takes as much disk space as its module. */
+/** Maximum number of cached conversions. Each takes about as much disk space as its module. */
 const MAX_ENTRIES = 4
 
 /**
- * Returns what `convert` makes of a module. For a large module, such as an interpreter, the result is stored in the user's
- * cache.
+ * Runs `convert` on a module. For a large module, such as an interpreter, the result is cached on disk.
  * @param options everything else that the result depends on
  * @param purpose completes "Preparing the program …"
  */
@@ -48,8 +47,8 @@ export async function converted<T>(
 }
 
 /**
- * Changes with the code that converts: with the sources of a checkout, or with the bundles of an installed package. In both,
- * `import.meta.url` names the source file, which a package lacks.
+ * Returns a value that changes whenever Askee's own code does, so that an update invalidates the cache. It is taken
+ * from the sources of a checkout, or from the bundles of an installed package, where `import.meta.url` names no file.
  */
 function codeStamp(): unknown {
   const here = fileURLToPath(import.meta.url)
@@ -61,7 +60,7 @@ function codeStamp(): unknown {
   return [VERSION, root, ...code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])]
 }
 
-/** Removes all but the entries that were used last. */
+/** Removes the least recently used cache entries beyond the limit. */
 async function evict(): Promise<void> {
   const entries = (await readdir(cacheFolder()))
     .filter((name) => name.startsWith(PREFIX) && !name.includes('.'))

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path'
 import type { Zig } from './zig.ts'
 
 /**
- * wasi-libc keeps musl's declarations behind this condition. They are enabled even for functions that nothing defines,
- * because the linker then names what is missing.
+ * Matches the `#ifdef` with which wasi-libc disables musl's declarations. All are enabled, even for functions that are
+ * not implemented, so that the linker names the missing function.
  */
 const DISABLED = /^#ifdef __wasilibc_unmodified_upstream (?=\/\* WASI has no )/gm
 const WITH_DISABLED_PARTS = [
@@ -18,16 +18,16 @@ const WITH_DISABLED_PARTS = [
   'time.h',
   'unistd.h',
 ]
-/** sched.h repeats these, which C++ rejects because wasi-libc gave them attributes. */
+/** Matches the duplicate declarations of memcpy and others in sched.h, which C++ rejects as conflicting. */
 const REDECLARATIONS = /^void \*memcpy\(.*\n(?:.+\n)+/m
-/** Headers that are taken from musl instead. */
+/** Headers that are taken from musl instead of wasi-libc. */
 const FROM_MUSL = ['sys/resource.h']
 
 export function libcIncludeFolders({ lib }: Zig): [wasi: string, musl: string] {
   return [join(lib, 'libc/include/wasm-wasi-musl'), join(lib, 'libc/include/generic-musl')]
 }
 
-/** Writes the changed headers into `folder`. */
+/** Writes the patched C headers into `folder`. */
 export async function writeHeaders(zig: Zig, folder: string): Promise<void> {
   const [wasi, musl] = libcIncludeFolders(zig)
   for (const name of [...WITH_DISABLED_PARTS, ...FROM_MUSL]) {

@@ -12,7 +12,9 @@ import { downloadZlib } from './zlib.ts'
 
 /** The sources of the functions that wasi-libc lacks. */
 const RUNTIME = fileURLToPath(new URL('../../runtime/', import.meta.url))
-/** Part of the names in the cache. Increase it after changing a flag here, headers.ts, or a header that libc++ uses. */
+/**
+ * Version in the names of cached libraries. Increase it after changing a flag here, headers.ts, or a header of libc++.
+ */
 const REVISION = `${ZIG.version}-1`
 
 /** The files that Zig builds for a C program, in link order. */
@@ -31,7 +33,7 @@ const TARGET_FLAGS = [
   ...['SIGNAL', 'MMAN', 'GETPID', 'PROCESS_CLOCKS'].map((feature) => `-D_WASI_EMULATED_${feature}`),
 ]
 
-/** Zig leaves out libc++'s configuration header. */
+/** Macros that replace libc++'s configuration header, which Zig does not ship. */
 const LIBCXX_CONFIGURATION = [
   ...['ABI_VERSION=1', 'ABI_NAMESPACE=__1', 'PSTL_BACKEND_SERIAL', 'DISABLE_VISIBILITY_ANNOTATIONS'],
   'HARDENING_MODE_DEFAULT=_LIBCPP_HARDENING_MODE_NONE',

@@ -1,9 +1,10 @@
-/** Links a program with the libraries of a task, and completes what the linker cannot do. */
+/** Links a program with the libraries of a task, then repairs mismatched calls and adds support for threads. */
 import { spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type FiberPlan, repairSignatures, withFibers } from '@askee/wasm'
 import { printNote, printNoteText, printText } from '../terminal/output.ts'
+import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
 import { buildLibc, buildLibcxx, buildRuntime, LIBC_FILES } from './libraries.ts'
 import type { Zig } from './zig.ts'
 
@@ -13,7 +14,7 @@ const LINKER_FLAGS = [
   ...['fcntl', 'chmod', 'fchmod'].map((name) => `--wrap=${name}`),
 ]
 
-/** The functions of runtime/fibers.c, and those of the C library whose indirect calls never wait. */
+/** The thread-switching functions of runtime/fibers.c, and the C library functions that never switch threads. */
 const FIBERS: FiberPlan = {
   suspend: '__askee_suspend',
   hasSuspended: '__askee_has_suspended',
@@ -26,7 +27,7 @@ const FIBERS: FiberPlan = {
   ],
 }
 
-/** Explanations of the linker's messages. */
+/** Patterns of linker errors, each with the advice to print for it. */
 const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /unknown file type|neither Wasm object|not a WebAssembly/,
@@ -50,16 +51,18 @@ const MISMATCH_WARNING = /^wasm-ld: warning: function signature mismatch: (.*)\n
 
 interface LinkOptions {
   readonly isCxx: boolean
+  /** Whether to use link-time optimization where possible. */
+  readonly wantsLto: boolean
   readonly output: string
   /** A folder for temporary files. */
   readonly scratch: string
 }
 
-/** Returns false if the linker has reported an error. */
+/** Links the inputs into a WASI program. Returns false if the linker has reported an error. */
 export async function link(
   zig: Zig,
   inputs: readonly string[],
-  { isCxx, output, scratch }: LinkOptions,
+  { isCxx, wantsLto, output, scratch }: LinkOptions,
 ): Promise<boolean> {
   const [libc, runtime] = [await buildLibc(zig), await buildRuntime(zig)]
   const cxx = isCxx
@@ -67,14 +70,20 @@ export async function link(
     : []
   const [linked, mapFile] = [join(scratch, 'linked'), join(scratch, 'map')]
   const args = [
-    ...['wasm-ld', ...LINKER_FLAGS, ...inputs, ...cxx, join(runtime, 'libaskee.a')],
-    ...[...LIBC_FILES.map((name) => join(libc, name)), '-o', linked, `-Map=${mapFile}`],
+    ...[...LINKER_FLAGS, ...inputs, ...cxx, join(runtime, 'libaskee.a')],
+    ...LIBC_FILES.map((name) => join(libc, name)),
   ]
-  const linkWith = (...more: string[]) => {
-    args.push(...more)
-    const result = spawnSync(zig.command, args, { encoding: 'utf8', maxBuffer: 1 << 28 })
+  const runLinker = (all: readonly string[]) => {
+    const result = spawnSync(zig.command, ['wasm-ld', ...all, '-o', linked], {
+      encoding: 'utf8',
+      maxBuffer: 1 << 28,
+    })
     if (result.error !== undefined) throw result.error
     return result
+  }
+  const linkWith = (...more: string[]) => {
+    args.push(...more)
+    return runLinker([...args, `-Map=${mapFile}`])
   }
   let result = linkWith()
   if (/signature mismatch: main$/m.test(result.stderr))
@@ -106,7 +115,7 @@ export async function link(
     Array.from(map.matchAll(/\(unsupported\.c\.o\):\((\w+)\)/g), ([, name]) => name as string),
     'Such calls will fail, because a task has no other processes, timers, network or shared libraries.',
   )
-  let module: Uint8Array = await readFile(linked)
+  let { module, records: bitcode } = extractBitcode(await readFile(linked))
   if (mismatched.length > 0) {
     const repaired = repairSignatures(module)
     warn(
@@ -114,6 +123,11 @@ export async function link(
       'Such calls will trap, because they were compiled with a missing or wrong declaration.',
     )
     module = repaired.module
+  } else if (wantsLto && bitcode.length > 1) {
+    // Only without mismatches: the optimizer would turn such calls into traps that cannot be repaired.
+    const { status } = runLinker(await replaceObjectsWithBitcode(args, bitcode, scratch))
+    if (status === 0) module = extractBitcode(await readFile(linked)).module
+    else printNote(`askee: note: ${output} was linked without link-time optimization, and may run slower.`)
   }
   if (hasThreads) module = withFibers(module, FIBERS)
   await writeFile(output, module, { mode: 0o777 })

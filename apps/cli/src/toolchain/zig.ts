@@ -8,7 +8,7 @@ import { AskeeError } from '@askee/core'
 import { cacheFolder } from './cache.ts'
 import { fetchWheel, type PinnedWheel } from './wheel.ts'
 
-/** Later versions replace malloc with one that rounds sizes up to powers of two, and exp and log with less exact ones. */
+/** The pinned Zig release. Later ones have a more wasteful malloc, and less accurate exp and log. */
 export const ZIG: PinnedWheel = {
   name: 'ziglang',
   version: '0.15.2',
@@ -26,11 +26,11 @@ export const ZIG: PinnedWheel = {
 
 export interface Zig {
   readonly command: string
-  /** The folder with its headers and library sources. */
+  /** The folder with Zig's headers and library sources. */
   readonly lib: string
 }
 
-/** Prefers the copy in the cache, then a `zig` of the pinned version on PATH. */
+/** Returns the pinned version of Zig: from the cache, else from PATH, else by downloading it. */
 export async function findZig(): Promise<Zig> {
   if (!existsSync(join(cacheFolder(), `${ZIG.name}-${ZIG.version}`))) {
     const { stdout } = spawnSync('zig', ['env'], { encoding: 'utf8' })
