@@ -14,7 +14,7 @@ async function lines(flags: readonly string[], name: string, ...args: string[]):
   return stdout.trim().split('\n')
 }
 
-describe('two compilers', () => {
+describe("V8's baseline and optimizing compilers", () => {
   it('WSM-1 baseline and optimizing V8 give the same output, trap, fuel, memory and globals', async () => {
     const [first, second] = await Promise.all([
       lines(BASELINE, 'run-batch.ts', '1000', '150'),

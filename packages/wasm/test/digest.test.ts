@@ -11,7 +11,7 @@ const base: ResultParts = {
 }
 
 describe('result digest', () => {
-  it('WSM-1 differs when any of module, input, output, trap and fuel does', () => {
+  it('WSM-1 changes when the module, input, output, trap or fuel changes', () => {
     const variants: ResultParts[] = [
       base,
       { ...base, module: base.input },

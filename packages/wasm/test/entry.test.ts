@@ -34,13 +34,13 @@ function stepsTaken(bytes: Uint8Array, fuel: bigint): number {
   return steps
 }
 
-describe('entry', () => {
+describe('metering of run and step', () => {
   it('WSM-3 stops a task that always requests another step, even without calls or loops', () => {
     expect(stepsTaken(instrument(stepwise(i32(1))).bytes, 10_000n)).toBeLessThan(10_000 / ENTRY)
   })
 
   it.each(['without', 'with'])(
-    'WSM-3 charges a host function exported as step, %s a start function',
+    'WSM-3 charges fuel when the exported step is an imported function (%s a start function)',
     (start) => {
       const builder = new ModuleBuilder()
       const size = builder.importFunction('askee', 'input_size', [], [type.i32])
@@ -55,7 +55,7 @@ describe('entry', () => {
     },
   )
 
-  it('WSM-3 charges every step the same, and the start function once', () => {
+  it('WSM-3 charges for the start function in the first step only', () => {
     const counted = (steps: number): bigint => {
       const code = [0x23, 0, i32(1), 0x6b, [0x24, 0], [0x23, 0]]
       const module = stepwise(code, (builder) => {
@@ -69,7 +69,7 @@ describe('entry', () => {
     expect(counted(50)).toBe(50n * one + BigInt(COSTS_V1.functionEntry))
   })
 
-  it('WSM-3 traps in the call that exceeds the fuel, and starts no call without fuel', () => {
+  it('WSM-3 traps in the step that exceeds the fuel limit', () => {
     const used = BigInt(ENTRY + COSTS_V1.functionEntry + 1)
     const { bytes } = instrument(stepwise(i32(0)))
     expect(runInV8(bytes, { entry: 'step', fuel: used }).trap).toBeNull()

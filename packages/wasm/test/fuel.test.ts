@@ -52,7 +52,7 @@ describe('fuel', () => {
     )
   })
 
-  it('WSM-4 is the same whether fuel is kept in a local or not: nested loops, with calls and without', () => {
+  it('WSM-4 is counted exactly in nested loops, with and without calls', () => {
     const builder = new ModuleBuilder().memory(1, 2).exportMemory()
     const nothing = builder.func([], [], [], [])
     const inner = (turns: number, body: Code): Code => [
@@ -71,7 +71,7 @@ describe('fuel', () => {
     expect(fuel).toBe(BigInt(entry + 2 + 3 * (turn + one) + 2 + 6 * (turn + stored)))
   })
 
-  it('WSM-4 is written back on every kind of loop exit', () => {
+  it('WSM-4 used inside a loop is counted however the loop is left', () => {
     const spent = (exit: Code): bigint => fuelOf([loop(100, [exit, store]), i32(1), drop], [type.i32])
     const after50 = (way: Code): Code => [get(0), i32(50), 0x46, way]
     const whole = spent([])
@@ -115,7 +115,7 @@ describe('fuel', () => {
     }
   })
 
-  it('WSM-3 ends an endless start function, and endless calls between functions without loops', () => {
+  it('WSM-3 stops an endless start function or an endless series of calls', () => {
     const builder = new ModuleBuilder().memory(1, 1).exportMemory()
     const start = builder.func([], [], [], [0x03, 0x40, 0x0c, 0, 0x0b])
     builder.start(start).exportFunction('run', builder.func([], [], [], []))

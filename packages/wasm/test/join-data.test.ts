@@ -37,7 +37,7 @@ describe('data in many segments, as Go writes it', () => {
     expect(withMergedDataSegments(joined)).toBe(joined)
   })
 
-  it('WSM-2 is unchanged if segments overlap, exceed the engine limit or may be referenced by code', () => {
+  it('WSM-2 is not merged if segments overlap, exceed the engine limit or may be referenced by code', () => {
     const overlapping = scattered((builder) => builder.data(17, [7]))
     const named = scattered((builder) => builder.passiveData([1]))
     const far = scattered((builder, next) => {

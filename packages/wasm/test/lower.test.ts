@@ -27,7 +27,7 @@ function task(declarations: string, body: string): Uint8Array {
 
 describe('lowering', () => {
   it.each(['legacy', 'exnref'] as const)(
-    'WSM-8 %s exceptions take the same path as on V8, with the same fuel when the task is interrupted',
+    'WSM-8 lowered %s exceptions behave like native ones on V8, also in an interrupted task',
     (encoding) => {
       const traps = new Set<string | null>()
       for (let seed = 0; seed < cases(40, 200); seed++) {
@@ -44,7 +44,7 @@ describe('lowering', () => {
     },
   )
 
-  it('WSM-8 evaluates extended constants, and replaces null references and typed select', () => {
+  it('WSM-8 rewrites extended constants, null references and typed select as plain WebAssembly', () => {
     const module = task(
       `(global $base i32 (i32.const -16))
        (global $wide i64 (i64.mul (i64.const -3) (i64.sub (i64.const 2) (i64.const 9))))
@@ -59,13 +59,13 @@ describe('lowering', () => {
     expect([...runInV8(instrument(lowerModule(module)).bytes).output]).toEqual([21, 1, 5, 120])
   })
 
-  it('WSM-8 traps when a null reference is thrown, and refuses references to wide exceptions', () => {
+  it('WSM-8 fails on an exception reference that is null or would hold more than 32 bits', () => {
     const body = '(local exnref) (throw_ref (local.get 0))'
     expect(runInV8(instrument(lowerModule(task('(tag)', body))).bytes).trap).toBe('unreachable')
     expect(() => lowerModule(task('(tag (param i64))', body))).toThrow('more than 32 bits')
   })
 
-  it('WSM-8 damaged modules are refused with an admission error, or become valid ones', () => {
+  it('WSM-8 a corrupted module either causes an admission error or lowers to a valid module', () => {
     const random = new Prng(1)
     const originals = [compile(throwingTask(1, 'legacy')), compile(throwingTask(2, 'exnref'))]
     let admitted = 0

@@ -32,7 +32,7 @@ function compare(bytes: Uint8Array): 'admitted' | 'refused' {
 }
 
 describe('hostile bytes', () => {
-  it('WSM-2 agrees with V8 on thousands of damaged modules', () => {
+  it('WSM-2 admission agrees with V8 about which corrupted modules are valid', () => {
     const random = new Prng(20260)
     const modules = Array.from({ length: 60 }, (_, seed) => generateModule(seed, { entry: 'main' }))
     const seen = { admitted: 0, refused: 0 }
@@ -41,7 +41,7 @@ describe('hostile bytes', () => {
     expect(seen.refused).toBeGreaterThan(4000)
   })
 
-  it('WSM-2 refuses every truncation', () => {
+  it('WSM-2 refuses a module that is truncated at any byte', () => {
     const bytes = generateModule(3)
     for (let length = 0; length < bytes.length; length++) {
       const part = bytes.slice(0, length)

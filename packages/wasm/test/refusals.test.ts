@@ -140,7 +140,7 @@ describe('admission', () => {
     expect(error.message).toContain(`at byte ${error.details.offset}`)
   })
 
-  it('WSM-2 has a case for every code', () => {
+  it('WSM-2 the table of refused modules covers every error code', () => {
     const covered = new Set([...CASES.map(([, code]) => code), 'wasm/memory-limit'])
     expect([...covered].sort()).toEqual([...WASM_ERROR_CODES].sort())
   })
@@ -219,7 +219,7 @@ describe('admission', () => {
     expect(refusal(task([0xfe, 0x03, 0x00]), 'none').code).toBe('wasm/threads')
   })
 
-  it('WSM-2 takes the overlong table index that LLVM writes for call_indirect', () => {
+  it('WSM-2 accepts the multi-byte table index that LLVM writes for call_indirect', () => {
     const builder = new ModuleBuilder().memory(1, 1).exportMemory().table(1)
     const none = builder.type([], [])
     const run = builder.func([], [], [], [i32(0), 0x11, none, 0x80, 0x80, 0x80, 0x80, 0x00])

@@ -61,7 +61,7 @@ describe('a task with run, converted for checkpoints', () => {
     )
   })
 
-  it('WSM-7 changes its version when its output changes', () => {
+  it('WSM-7 matches the digest recorded for the current CONVERSION_VERSION', () => {
     const converted = [0, 1, 2, 3].map(
       (seed) => instrument(generateModule(seed), { checkpoints: true, compactFrom: 500 }).bytes,
     )
@@ -84,7 +84,7 @@ describe('a task with run, converted for checkpoints', () => {
     expect(ending(module, 10_000n, 100)).toEqual(ending(module, 10_000n))
   })
 
-  it('WSM-7 returns from each step after about one slice, and saves only live locals', () => {
+  it('WSM-7 suspends with only its live locals once the fuel of a step is used up', () => {
     const unused = new Array<number>(100).fill(t.i64)
     const countdown = [i32(1_000_000), set(0), LOOP, EMPTY, get(0), i32(1), SUB, tee(0), BR_IF, 0, END]
     const { bytes } = instrument(task([t.i32, ...unused], countdown), { checkpoints: true, sliceFuel: 1000 })
@@ -101,7 +101,7 @@ describe('a task with run, converted for checkpoints', () => {
     }
   })
 
-  it('WSM-7 keeps run, and gives the reason, when the task changes its table', () => {
+  it('WSM-7 is left unconverted, with a reason, if it modifies its table', () => {
     const module = task([], [i32(0), i32(1), i32(1), 0xfc, 14, 0, 0])
     const { bytes, withoutCheckpoints } = instrument(module, { checkpoints: true })
     expect(withoutCheckpoints).toContain('table.copy')
@@ -119,7 +119,7 @@ describe('a task with run, converted for checkpoints', () => {
         task(repeat(9000, t.i32), [repeat(20_000, call(0)), repeat(9000, 0).map((_, at) => [get(at), DROP])]),
     ],
     ['locals and blocks', () => task(repeat(9000, t.i32), [call(0), repeat(200_000, [BLOCK, EMPTY, END])])],
-  ])('WSM-7 keeps run when the conversion would be quadratic in %s', (_, make) => {
+  ])('WSM-7 is left unconverted if it has too many %s', (_, make) => {
     expect(instrument(make(), { checkpoints: true }).withoutCheckpoints).toContain('too many')
   })
 })

@@ -28,8 +28,8 @@ function summary({ output, trap, memory, globals }: RunResult): unknown {
   return { output: digestOf(output), trap, memory: digestOf(memory), globals }
 }
 
-describe('what a module computes', () => {
-  it('WSM-3 is the same with the pass and without, on generated modules of every kind', () => {
+describe('instrumentation', () => {
+  it('WSM-3 does not change the results of generated modules', () => {
     const traps = new Set<string | null>()
     for (let seed = 0; seed < 450; seed++) {
       const entry = (['run', 'step', 'main'] as const)[seed % 3] ?? 'run'
@@ -47,13 +47,13 @@ describe('what a module computes', () => {
     expect(traps.size).toBeGreaterThan(5)
   })
 
-  it('WSM-3 gives the same bytes every time, and drops custom sections', () => {
+  it('WSM-3 produces the same bytes for a module with and without custom sections', () => {
     const module = generateModule(11)
     const custom = Uint8Array.of(0, 5, 4, 0x6e, 0x61, 0x6d, 0x65)
     expect(instrument(Uint8Array.of(...module, ...custom)).bytes).toEqual(instrument(module).bytes)
   })
 
-  it('WSM-3 runs a start function at the first call of run, once and charged', () => {
+  it('WSM-3 defers the start function to the first call of run, where it is metered', () => {
     const { bytes } = instrument(withStart())
     const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes))
     const value = exports.seen as { value: number }
@@ -138,7 +138,7 @@ describe('NaN', () => {
     expect(stored(type.f32, [f32Bits(odd), f32Bits(0), i32(1), 0x1b]).slice(0, 8)).toBe(kept)
   })
 
-  it('WSM-3 is canonical at the end of a chain of operations that skip canonicalization', () => {
+  it('WSM-3 is canonical at the end of a chain of arithmetic operations', () => {
     const nan = f32Bits(0xffa12345)
     expect(stored(type.f32, [nan, f32Bits(0), 0x92, f32Bits(0), 0x94]).slice(0, 8)).toBe(CANONICAL_32)
     // A NaN that passes through a local, a block, a call or an integer is observable, so it must be canonical.

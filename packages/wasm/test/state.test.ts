@@ -101,7 +101,7 @@ describe('state between steps', () => {
     expect(save(restore(bytes, changed)).words).toEqual(changed.words)
   })
 
-  it('WSM-5 is not exported by a task with run', () => {
+  it('WSM-5 has no exported accessors in a task that exports run instead of step', () => {
     const exports = start(instrument(generateModule(1)).bytes)
     expect(Object.keys(exports)).not.toContain(STATE_GET)
   })

@@ -16,12 +16,12 @@ function large(bytes: number, last: readonly number[] = []): Uint8Array {
 
 const MODULE = large(1_000_000)
 
-describe('in a thread', () => {
+describe('instrumentInThread', () => {
   it.each([
     ['small', task([])],
     ['large', MODULE],
   ])(
-    'WSM-3 a %s module gives the same output as instrument, and its buffer is not transferred',
+    'WSM-3 gives the same output as instrument for a %s module, leaving the input intact',
     async (_size, module) => {
       const before = module.slice()
       const expected = instrument(module, { maxMemoryBytes: 2 << 16 })
@@ -56,7 +56,7 @@ describe('in a thread', () => {
     expect(turns).toBeGreaterThan(5)
   })
 
-  it('WSM-2 reports a node fault at its time limit', async () => {
+  it('WSM-2 reports a timeout as a node fault', async () => {
     let fire = (): void => {}
     let cancelled = 0
     const after: Timers['after'] = (_delay, callback) => {
@@ -79,7 +79,7 @@ describe('in a thread', () => {
     await expect(running).rejects.toBe(reason)
   })
 
-  it('WSM-2 has enough memory for the worst case of millions of table elements', async () => {
+  it('WSM-2 stays within its heap limit for a module with millions of table elements', async () => {
     const out = new ByteWriter().bytes([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0])
     out.bytes([1, 4, 1, 0x60, 0, 0, 3, 2, 1, 0, 4, 4, 1, 0x70, 0, 1, 5, 4, 1, 1, 1, 1])
     out.section(7, new ByteWriter().u8(2).name('memory').bytes([2, 0]).name('run').bytes([0, 0]).view())
