@@ -1,9 +1,9 @@
 /** The first run downloads the toolchain and builds its libraries, which takes minutes. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 const MAIN = join(import.meta.dirname, '../bin/askee.js')
 const PROGRAMS = join(import.meta.dirname, 'programs')
@@ -99,5 +99,45 @@ describe('askee cc and askee c++', () => {
     const main = 'void show(char *);\nint main(int argc, char **argv, char **env) { show(*env); }'
     expect(compile('env', main, '-L.', '-lshow')).toMatchObject({ status: 0, stderr: '' })
     expect(askee('run', 'env.wasm', '--local', '--env', 'A=b').stdout).toBe('A=b\n')
+  })
+})
+
+describe('link-time optimization in askee cc', () => {
+  const read = (name: string) => readFileSync(join(folder, name), 'latin1')
+  beforeAll(() => {
+    writeFileSync(
+      join(folder, 'triple.c'),
+      `#include <setjmp.h>
+      int tripled(int n) { return 3 * n; }
+      void leave(jmp_buf target, int n) { longjmp(target, n); }`,
+    )
+    writeFileSync(
+      join(folder, 'main.c'),
+      `#include <setjmp.h>
+      #include <stdio.h>
+      int tripled(int); void leave(jmp_buf, int);
+      int main(int argc, char **argv) {
+        jmp_buf target;
+        if (setjmp(target) == 0) leave(target, 1);
+        printf("%d", tripled(argc));
+      }`,
+    )
+  })
+
+  it.for([
+    ['inlines a function from an archive by default', [], false],
+    ['keeps a function from an archive with -fno-lto', ['-fno-lto'], true],
+  ] as const)('WSM-6 %s', ([, flags, isKept]) => {
+    askee('cc', '-c', 'main.c', 'triple.c')
+    run('ar', 'rcs', 'libtriple.a', 'triple.o')
+    askee('cc', 'main.o', '-L.', '-ltriple', '-o', 'program.wasm', ...flags)
+    expect(read('program.wasm').includes('tripled')).toBe(isKept)
+    expect(read('program.wasm').includes('askee.bitcode')).toBe(false)
+    expect(askee('run', 'program.wasm', '--local', '--', 'second').stdout).toBe('6')
+  })
+
+  it('WSM-6 writes the dependency file that -MMD asks for', () => {
+    askee('cc', '-MMD', '-c', 'triple.c', '-o', 'renamed.o')
+    expect(read('renamed.d')).toMatch(/^renamed\.o: triple\.c/)
   })
 })
