@@ -1,8 +1,10 @@
 /** Failures of the packages' tests that Wine 8 causes. Each pattern matches `FILE: TEST NAME: MESSAGE`. */
 export const WINE_GAPS: readonly RegExp[] = [
-  // Node's HTTP clients, `fetch` among them, cannot connect over TCP.
-  /^packages\/network\/test\/firewalls.*(WebSockets|requests of fetch|name a web server)/,
+  // `fetch` cannot connect, because it sets the socket option TCP_KEEPALIVE, which Wine rejects.
+  /^packages\/network\/test\/firewalls.*requests of fetch/,
   /^packages\/updates\/test\/releases.*(tuf-js client|slow retrieval)/,
+  // A socket write of more than 1,024 buffers fails with EMSGSIZE, because Wine passes them all to one `sendmsg`.
+  /^packages\/network\/test\/gossip.*burst of 1,000 messages/,
   // Creating a symbolic link reports success and does nothing.
   /^packages\/data-directory\/test\/erase-data.*(spelled link|symbolic link)/,
 ]

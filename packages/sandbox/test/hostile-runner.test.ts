@@ -95,7 +95,8 @@ describe('a runner that violates the protocol', () => {
       () => new WardenProcess(components.timers, startDirectly, warden, ''),
       () => new RunnerProcess(components.timers, command),
     ]
-    for (const start of starts) {
+    // Windows cannot run the fake warden, which is a script.
+    for (const start of starts.slice(process.platform === 'win32' ? 1 : 0)) {
       const runner = start()
       const fault = await new Promise<string>((resolve) => {
         const onFrame = () => {
