@@ -6,5 +6,5 @@ export const WINE_GAPS: readonly RegExp[] = [
   // A socket write of more than 1,024 buffers fails with EMSGSIZE, because Wine passes them all to one `sendmsg`.
   /^packages\/network\/test\/gossip.*burst of 1,000 messages/,
   // Creating a symbolic link reports success and does nothing.
-  /^packages\/data-directory\/test\/erase-data.*(spelled link|symbolic link)/,
+  /^packages\/data-directory\/test\/erase-data.*(given as link|symbolic link)/,
 ]

@@ -68,7 +68,8 @@ describe('directory lock', () => {
     const path = join(folder, 'locked')
     const script = `
       import { lockDirectory } from ${JSON.stringify(new URL('../src/index.ts', import.meta.url).href)}
-      lockDirectory(${JSON.stringify(path)})
+      // Garbage collection would release the lock.
+      globalThis.release = lockDirectory(${JSON.stringify(path)})
       console.log('locked')
       setInterval(() => {}, 1000)`
     const child = spawn(process.execPath, ['--input-type=module', '-e', script], {

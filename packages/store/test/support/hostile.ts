@@ -1,5 +1,5 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, normalize } from 'node:path'
 import { AskeeError, type Digest } from '@askee/core'
 import {
   contentsOf,
@@ -125,7 +125,7 @@ export function listFileSizes({ directory }: StoreSnapshot): [file: string, size
 
 /** The file name that error messages use: a write-ahead log or its index is reported under its database's name. */
 export function reportedFileName(file: string): string {
-  return file.replace(/-(wal|shm)$/, '')
+  return normalize(file).replace(/-(wal|shm)$/, '')
 }
 
 /** About `count` byte positions in a file: its beginning, its end, and seeded positions in between. */
