@@ -37,8 +37,9 @@ export async function connectTcp(options: ConnectOptions): Promise<Socket> {
       return openTunnel(proxy, `${isIPv6(host) ? `[${host}]` : host}:${port}`, signal)
     }
   }
-  const socket = connect({ host, port, family, ...(allowPrivate ? {} : { lookup: lookupPublic }) })
-  return opened(socket.setNoDelay().setKeepAlive(true), 'connect', signal)
+  const lookup = allowPrivate ? {} : { lookup: lookupPublic }
+  const socket = connect({ host, port, family, noDelay: true, keepAlive: true, ...lookup })
+  return opened(socket, 'connect', signal)
 }
 
 /** Like `connectTcp`, with TLS. The certificate must be valid for `servername`, or else for the host. */
