@@ -21,7 +21,12 @@ import { codeOf, freshId, NOW, node, requester, stranger, volunteer } from './su
 
 const HOUR = 3_600_000
 const folder = mkdtempSync(join(tmpdir(), 'askee-put-back-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const copies: Database[] = []
+afterAll(() => {
+  // Windows cannot delete an open file.
+  for (const database of copies) database.close()
+  rmSync(folder, { recursive: true, force: true })
+})
 let files = 0
 
 /** Copies a database, and returns a function that opens a fresh copy. */
@@ -31,7 +36,9 @@ function copyOf(database: Database): () => Database {
   return () => {
     const again = join(folder, `${files++}.db`)
     copyFileSync(path, again)
-    return openDatabase(again, CONSENT_MIGRATIONS)
+    const copy = openDatabase(again, CONSENT_MIGRATIONS)
+    copies.push(copy)
+    return copy
   }
 }
 
