@@ -1,7 +1,7 @@
 /** Generates docs/reference/api-reference.md from the route table. Run it after you change a route or its schemas. */
 import { writeFileSync } from 'node:fs'
 import { ROUTES_BY_FEATURE, type Route } from '@askee/client'
-import { type JsonSchema, jsonSchema } from '../apps/agent/src/http/openapi.ts'
+import { type JsonSchema, toJsonSchema } from '../apps/agent/src/http/openapi.ts'
 
 export const REFERENCE_PAGE = new URL('../docs/reference/api-reference.md', import.meta.url)
 
@@ -51,7 +51,7 @@ function sectionOf(name: string, { method, path, summary, query, body, response 
 
 function describe(format: NonNullable<Route['body' | 'response']>, io: 'input' | 'output'): string {
   if (typeof format === 'string') return FORMATS[format]
-  return `\`${typeOf(jsonSchema(format, io), true)}\``
+  return `\`${typeOf(toJsonSchema(format, io), true)}\``
 }
 
 /** Formats a JSON schema in TypeScript notation. Nested objects are not expanded. */

@@ -7,7 +7,7 @@ import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from './bundling.ts'
 import { npm } from './npm.ts'
-import { CHOSEN_BY_NPM, createShrinkwrap } from './third-party.ts'
+import { createShrinkwrap, PLATFORM_DEPENDENCIES } from './third-party.ts'
 
 const { STAGING_FOLDER: STAGE } = await import('./package.ts')
 
@@ -21,7 +21,7 @@ const published = {
   type,
   bin: { askee: 'lib/apps/cli/bin/askee.js' },
   engines,
-  optionalDependencies: CHOSEN_BY_NPM,
+  optionalDependencies: PLATFORM_DEPENDENCIES,
 }
 writeFileSync(join(FOLDER, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
 writeFileSync(

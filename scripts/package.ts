@@ -8,7 +8,12 @@ import { dirname, isAbsolute, join, relative, sep } from 'node:path'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
 import { bundleWithPlugins, programPaths, ROOT, UNBUNDLED_PACKAGES } from './bundling.ts'
-import { CHOSEN_BY_NPM, collectLicenseNotices, findOwningPackages, withDependencies } from './third-party.ts'
+import {
+  collectLicenseNotices,
+  findOwningPackages,
+  PLATFORM_DEPENDENCIES,
+  withDependencies,
+} from './third-party.ts'
 
 /** The staging folder. Its name has the process id, because two builds may run at the same time. */
 export const STAGING_FOLDER = join(ROOT, `dist/packing-${process.pid}`)
@@ -26,7 +31,7 @@ const output = await bundleWithPlugins(Object.fromEntries(programs), [externaliz
 const chunks = output.filter((file) => file.type === 'chunk')
 for (const { fileName, code } of chunks) write(`program/${fileName}`, code)
 for (const path of assets) copy(path)
-const dependencies = withDependencies(UNBUNDLED_PACKAGES.filter((name) => !(name in CHOSEN_BY_NPM)))
+const dependencies = withDependencies(UNBUNDLED_PACKAGES.filter((name) => !(name in PLATFORM_DEPENDENCIES)))
 for (const path of dependencies) copyDependency(path)
 const bundledPackages = findOwningPackages(chunks.flatMap(({ moduleIds }) => moduleIds))
 write('THIRD-PARTY-LICENSES', collectLicenseNotices([...bundledPackages, ...dependencies]))

@@ -11,7 +11,7 @@ import {
   openKeys,
   proposeRelease,
   proposeRoot,
-  sign,
+  signAndPublish,
 } from '@askee/updates/maintain'
 
 const USAGE = `npm run release -- keys FOLDER --passphrase-file FILE
@@ -69,7 +69,7 @@ async function main(): Promise<void> {
   if (command === 'root') proposeRoot(workshop, first.publicKeys, values.place)
   else if (command === 'publish') proposeRelease(workshop, files, values.notes)
   else if (command !== 'sign') return usage()
-  const waiting = sign(workshop)
+  const waiting = signAndPublish(workshop)
   process.stdout.write(
     waiting.length === 0
       ? `${folder} is signed and up to date\n`

@@ -6,7 +6,7 @@ import { join } from 'node:path'
  * Versions of the platform-specific dependencies, which npm selects at install time: Node, the keychain, WebRTC and
  * system calls.
  */
-export const CHOSEN_BY_NPM: Readonly<Record<string, string>> = {
+export const PLATFORM_DEPENDENCIES: Readonly<Record<string, string>> = {
   ...manifestOf('apps/cli').optionalDependencies,
   ...manifestOf('packages/profile').optionalDependencies,
   ...manifestOf('node_modules/node-datachannel').optionalDependencies,
@@ -27,7 +27,7 @@ export function createShrinkwrap(manifest: Readonly<Record<string, unknown>>): o
     packages[path] = entry
     for (const needed of Object.keys({ ...entry.dependencies, ...entry.optionalDependencies })) visit(needed)
   }
-  for (const name of Object.keys(CHOSEN_BY_NPM)) visit(name)
+  for (const name of Object.keys(PLATFORM_DEPENDENCIES)) visit(name)
   return { name: manifest.name, version: manifest.version, lockfileVersion: 3, requires: true, packages }
 }
 

@@ -14,7 +14,7 @@ const DEPENDENCIES = join(ROOT, 'node_modules/.package-lock.json')
  * @param make fills it, and returns every file that it read and every directory in which a new file should trigger a
  * rebuild
  */
-export async function makeWhenChanged(folder: string, make: () => Promise<readonly string[]>): Promise<void> {
+export async function buildIfChanged(folder: string, make: () => Promise<readonly string[]>): Promise<void> {
   const record = join(cache, `${basename(dirname(folder))}.json`)
   if (existsSync(folder) && isCurrent(record)) return
   const start = Date.now()
@@ -29,7 +29,7 @@ export async function makeWhenChanged(folder: string, make: () => Promise<readon
 }
 
 /** Lists a directory and everything in it, recursively. */
-export function allBelow(folder: string): string[] {
+export function listRecursively(folder: string): string[] {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   return [folder, ...names.map((name) => join(folder, name))]
 }

@@ -5,11 +5,17 @@
 import assert from 'node:assert/strict'
 import { locateNative } from '@askee/sandbox'
 import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
-import { grant, type HostedAgent, PURPOSE, TestMesh, until } from '../e2e/mesh.ts'
+import {
+  grantTestConsent,
+  type InProcessAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from '../e2e/mesh.ts'
 import { raiseChildPriorities } from '../escape/processes.ts'
-import { installArmAskee, missingForArm } from './qemu.ts'
+import { findMissingArmPrerequisite, installArmAskee } from './qemu.ts'
 
-const missing = missingForArm()
+const missing = findMissingArmPrerequisite()
 if (missing !== null) {
   console.error(`This test needs qemu: ${missing}`)
   process.exit(1)
@@ -22,13 +28,13 @@ try {
   const arm = await mesh.start('arm64', requester.addresses, ['--executor', 'portable'], installArmAskee())
   // At the lowest priority, an emulated runner would not start in time on a busy machine.
   for (const pid of [arm.pid, process.pid]) raiseChildPriorities(pid)
-  await grant(arm, requester)
+  await grantTestConsent(arm, requester)
   for (const executor of 'missing' in locateNative()
     ? (['portable'] as const)
     : (['portable', 'native'] as const)) {
     const x64 = await mesh.host(executor, requester.addresses, { executor })
     const { engine } = (await x64.client.status()).executor
-    await grant(x64, requester)
+    await grantTestConsent(x64, requester)
     for (const name of ['lennard-jones', 'softmax-regression']) {
       const workload = WORKLOADS.get(name)!
       const answer = await runPlan(workload.plan('small'), (inputs) =>
@@ -45,13 +51,13 @@ try {
 process.exit(0)
 
 async function compute(
-  { client }: HostedAgent,
+  { client }: InProcessAgent,
   { moduleName, resources }: Workload,
   inputs: readonly Uint8Array[],
   volunteers: readonly string[],
 ): Promise<Uint8Array[]> {
   const { id } = await client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module: await client.putBlock(await loadModule(moduleName)),
     inputs: await Promise.all(inputs.map((input) => client.putBlock(input))),
@@ -60,7 +66,7 @@ async function compute(
     deadlineMs: 600_000,
     minReputation: 0,
   })
-  await until(`campaign ${id}`, async () => (await client.campaign(id)).state !== 'running', 600)
+  await waitForCondition(`campaign ${id}`, async () => (await client.campaign(id)).state !== 'running', 600)
   const { tasks, credit, accused } = await client.campaign(id)
   const fuel = String(tasks.reduce((sum, { result }) => sum + BigInt(result?.fuel ?? 0), 0n))
   assert.deepEqual(accused, [])

@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto'
 import type { Assurance } from '@askee/compute'
 import { type MeshInit, simulateMesh } from '@askee/simulator'
-import { boincWithColluders } from '../../packages/compute/bench/adaptive.ts'
-import type { Log, Measure } from './measure.ts'
+import { measureBoincErrorRate } from '../../packages/compute/bench/adaptive.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const FAULTS = ['colluder', 'coalition'] as const
 const SHARES = [10, 30, 50]
@@ -19,8 +19,8 @@ const LIMITS: Readonly<Record<Assurance, readonly [number, number]>> = {
  * seed.
  * @param nodes size of the mesh with 30 % colluders; the runs with other percentages use a third of that
  */
-export function collusionMeasures(log: Log, nodes: number): Measure[] {
-  const measures: Measure[] = []
+export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkResult[] {
+  const measures: BenchmarkResult[] = []
   const accused = { refereed: 0, byMajority: 0 }
   for (const fault of FAULTS) {
     for (const share of SHARES) {
@@ -55,7 +55,7 @@ export function collusionMeasures(log: Log, nodes: number): Measure[] {
       }
       // Colluders who have taken over a requester answer its tasks at once, which makes a long run very slow.
       const majority = run('strict', { referee: false, ...(fault === 'colluder' && { span: HOUR }) })
-      const boinc = 100 * boincWithColluders(fault, share / 100)
+      const boinc = 100 * measureBoincErrorRate(fault, share / 100)
       log(`M-22: ${fault} ${share} %, BOINC's rule: ${boinc.toFixed(1)} % wrong`)
       for (const [assurance, [least, aim]] of Object.entries(LIMITS)) {
         const value = run(assurance as Assurance)
@@ -69,7 +69,7 @@ export function collusionMeasures(log: Log, nodes: number): Measure[] {
       }
     }
   }
-  const honest: Measure = {
+  const honest: BenchmarkResult = {
     ...{ id: 'M-22', what: 'honest nodes accused, at any share', value: accused.refereed, unit: '' },
     ...{ least: 0, aim: 0, better: 'lower', references: [] },
     control: { what: 'majority voting', value: accused.byMajority },

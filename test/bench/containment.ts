@@ -1,27 +1,27 @@
 /** M-5 and M-6: how fast a sandboxed task starts, freezes on user input, and ends when its agent is killed. */
 import { isXvfbInstalled } from '@askee/freezer/testing'
-import { measureDeath, type Spans } from '../../packages/sandbox/bench/death.ts'
+import { type ExitDelays, measureExitDelays } from '../../packages/sandbox/bench/death.ts'
 import { measureFreeze, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'
-import { measureInput } from '../../packages/sandbox/bench/input.ts'
+import { measureInputFreezeLatency } from '../../packages/sandbox/bench/input.ts'
 import { measureStart } from '../../packages/sandbox/bench/start.ts'
-import { figure, type Log, type Measure } from './measure.ts'
+import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 
 const START = { id: 'M-5', unit: 'ms', least: 5, aim: 1.5, better: 'lower' } as const
 const FREEZE = { id: 'M-6', unit: 'ms', least: 50, aim: 5, better: 'lower' } as const
 const DEATH = { id: 'M-6', unit: 'ms', least: 50, aim: 10, better: 'lower' } as const
 const BOINC = { what: 'BOINC, at most (literature)', value: 20_000 }
 
-export async function startMeasures(log: Log): Promise<Measure[]> {
+export async function measureTaskStart(log: ProgressLogger): Promise<BenchmarkResult[]> {
   log('M-5: starting tasks …')
   const { bareNode, bubblewrap, cold, warm, warmP95, native } = await measureStart()
   log(
-    `  portable: cold ${figure(cold)} ms, from a spare process ${figure(warm)} (95th percentile ${figure(warmP95)})`,
+    `  portable: cold ${formatFigure(cold)} ms, from a spare process ${formatFigure(warm)} (95th percentile ${formatFigure(warmP95)})`,
   )
   const references = [
     { what: 'bare Node child', value: bareNode },
     { what: 'bubblewrap around /bin/true', value: bubblewrap },
   ]
-  const portable: Measure = {
+  const portable: BenchmarkResult = {
     ...START,
     what: 'start of a task to its result, portable executor with a spare process, median',
     value: warm,
@@ -31,7 +31,7 @@ export async function startMeasures(log: Log): Promise<Measure[]> {
   if (native === null) return [portable]
   const { compiling, compilingMuch, cold: nativeCold, warm: nativeWarm } = native
   log(
-    `  native: compiling ${figure(compiling)} ms, compiled ${figure(nativeCold)}, from a spare process ${figure(nativeWarm)} (95th percentile ${figure(native.warmP95)})`,
+    `  native: compiling ${formatFigure(compiling)} ms, compiled ${formatFigure(nativeCold)}, from a spare process ${formatFigure(nativeWarm)} (95th percentile ${formatFigure(native.warmP95)})`,
   )
   return [
     portable,
@@ -45,11 +45,11 @@ export async function startMeasures(log: Log): Promise<Measure[]> {
   ]
 }
 
-export async function freezeMeasures(log: Log): Promise<Measure[]> {
+export async function measureFreezeLatency(log: ProgressLogger): Promise<BenchmarkResult[]> {
   log('M-6: freezing four computing tasks …')
   const { portable, native, bareNode, cooperative } = await measureFreeze()
-  const measure = (name: string, { median, p99 }: Quantiles): Measure => {
-    log(`  ${name}: median ${figure(median)} ms, 99th percentile ${figure(p99)}`)
+  const measure = (name: string, { median, p99 }: Quantiles): BenchmarkResult => {
+    log(`  ${name}: median ${formatFigure(median)} ms, 99th percentile ${formatFigure(p99)}`)
     return {
       ...FREEZE,
       what: `input notification → all work frozen, four tasks, ${name}, 99th percentile`,
@@ -64,17 +64,17 @@ export async function freezeMeasures(log: Log): Promise<Measure[]> {
   ]
 }
 
-export async function inputMeasures(log: Log): Promise<Measure[]> {
+export async function measureFreezeOnInput(log: ProgressLogger): Promise<BenchmarkResult[]> {
   if (!isXvfbInstalled()) {
     log('M-6: input is not measured: no Xvfb')
     return []
   }
   log('M-6: freezing four computing tasks at input, with a blocked event loop …')
-  const { executors, byAgent } = await measureInput()
+  const { executors, byAgent } = await measureInputFreezeLatency()
   return Object.entries(executors).flatMap(([name, times]) => {
     if (times === null) return []
     log(
-      `  ${name}: median ${figure(times.median)} ms, 99th percentile ${figure(times.p99)}; ${times.disturbed} of 200 samples while other programs computed`,
+      `  ${name}: median ${formatFigure(times.median)} ms, 99th percentile ${formatFigure(times.p99)}; ${times.disturbed} of 200 samples while other programs computed`,
     )
     return [
       {
@@ -88,11 +88,11 @@ export async function inputMeasures(log: Log): Promise<Measure[]> {
   })
 }
 
-export async function deathMeasures(log: Log): Promise<Measure[]> {
+export async function measureExitAfterAgentKill(log: ProgressLogger): Promise<BenchmarkResult[]> {
   log('M-6: killing agents …')
-  const { portable, native, warden, bubblewrap, bareNode } = await measureDeath()
-  const measure = (name: string, { median, most }: Spans): Measure => {
-    log(`  ${name}: median ${figure(median)} ms, worst ${figure(most)}`)
+  const { portable, native, warden, bubblewrap, bareNode } = await measureExitDelays()
+  const measure = (name: string, { median, most }: ExitDelays): BenchmarkResult => {
+    log(`  ${name}: median ${formatFigure(median)} ms, worst ${formatFigure(most)}`)
     return {
       ...DEATH,
       what: `${name} killed → work gone, worst of 20`,

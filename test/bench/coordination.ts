@@ -1,23 +1,30 @@
-import { LIARS, measureReplication, RULES } from '../../packages/compute/bench/adaptive.ts'
+import {
+  CHEATING_SCENARIOS,
+  measureReplication,
+  REPLICATION_POLICIES,
+} from '../../packages/compute/bench/adaptive.ts'
 import { measureCoordination, memoryMeshFactory } from '../../packages/compute/bench/coordination.ts'
 import { libp2pMeshFactory, withRequestDelay } from './libp2p-factory.ts'
-import type { Log, Measure } from './measure.ts'
-import { sealedFactory } from './sealed-factory.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import { withEncryptedSessions } from './sealed-factory.ts'
 import { median } from './statistics.ts'
 
 /** M-1: throughput of the task coordinator. */
-export async function coordinationMeasure(log: Log): Promise<Measure> {
+export async function measureCoordinatorThroughput(log: ProgressLogger): Promise<BenchmarkResult> {
   log('M-1: coordinating empty tasks over libp2p …')
   const runs: number[] = []
   const unsealed: number[] = []
   const inMemory: number[] = []
   for (let i = 0; i < 3; i++) {
-    runs.push((await measureCoordination(sealedFactory(libp2pMeshFactory()), 1_000)).tasksPerSecond)
+    runs.push((await measureCoordination(withEncryptedSessions(libp2pMeshFactory()), 1_000)).tasksPerSecond)
     unsealed.push((await measureCoordination(libp2pMeshFactory(), 1_000)).tasksPerSecond)
     inMemory.push((await measureCoordination(memoryMeshFactory(), 1_000)).tasksPerSecond)
   }
   log('M-1: control …')
-  const slow = await measureCoordination(sealedFactory(libp2pMeshFactory(withRequestDelay(2_000))), 100)
+  const slow = await measureCoordination(
+    withEncryptedSessions(libp2pMeshFactory(withRequestDelay(2_000))),
+    100,
+  )
   return {
     id: 'M-1',
     what: 'verified empty tasks a second, 3 replicas, journal on disk, sealed sessions, one process',
@@ -36,11 +43,16 @@ export async function coordinationMeasure(log: Log): Promise<Measure> {
 }
 
 /** M-2: replicas that adaptive replication needs per result. */
-export function replicationMeasure(log: Log): Measure {
+export function measureReplicasPerResult(log: ProgressLogger): BenchmarkResult {
   log('M-2: replicas per result …')
-  const { strict, adaptive, "BOINC's": boinc, 'adaptive, no result on one word': twice } = RULES
-  for (const [conduct, bad] of LIARS) {
-    const wrong = Object.entries(RULES).map(
+  const {
+    strict,
+    adaptive,
+    "BOINC's": boinc,
+    'adaptive, no result on one word': twice,
+  } = REPLICATION_POLICIES
+  for (const [conduct, bad] of CHEATING_SCENARIOS) {
+    const wrong = Object.entries(REPLICATION_POLICIES).map(
       ([name, rule]) => `${name} ${measureReplication(rule, conduct, bad).wrong}`,
     )
     log(`  wrong results accepted, ${bad} of 20 nodes ${conduct}: ${wrong.join('; ')}`)

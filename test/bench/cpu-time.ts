@@ -16,7 +16,7 @@ interface ProcessStat extends CpuTime {
 }
 
 /** Returns the CPU time that a process has used so far. */
-export function cpuTimeOf(pid: number): CpuTime {
+export function readProcessCpuTime(pid: number): CpuTime {
   const all = readdirSync('/proc').flatMap((name) =>
     /^\d+$/.test(name) ? (readStat(Number(name)) ?? []) : [],
   )

@@ -1,11 +1,11 @@
-import { partnersForms } from '../../packages/behavior/bench/markers.ts'
-import { measureTokens } from '../../packages/consent/bench/tokens.ts'
+import { createPartnerCodecs } from '../../packages/behavior/bench/markers.ts'
+import { benchTokenVerification } from '../../packages/consent/bench/tokens.ts'
 import { measureEnvelopes } from '../../packages/keys/bench/envelope.ts'
 import { measureSessions } from '../../packages/keys/bench/session.ts'
-import type { Log, Measure } from './measure.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** MSG-1: cost of sealing and opening a single message. */
-export async function envelopeMeasure(log: Log): Promise<Measure> {
+export async function measureEnvelopeCost(log: ProgressLogger): Promise<BenchmarkResult> {
   log('MSG-1: sealing and opening messages …')
   const { seal, open, sealDouble, openDouble, rawSeal, rawOpen } = await measureEnvelopes()
   log(`  sealed ${seal.toFixed(0)}, opened ${open.toFixed(0)} a second of CPU time`)
@@ -26,10 +26,10 @@ export async function envelopeMeasure(log: Log): Promise<Measure> {
 }
 
 /** M-8: throughput and latency of message verification in a session. */
-export async function sessionMeasures(log: Log): Promise<Measure[]> {
+export async function measureSessionVerification(log: ProgressLogger): Promise<BenchmarkResult[]> {
   log('M-8: verifying the messages of sessions …')
   const plain = measureSessions()
-  const figures = measureSessions(await partnersForms())
+  const figures = measureSessions(await createPartnerCodecs())
   const { seal, open } = await measureEnvelopes()
   log(`  one envelope per message: sealed ${seal.toFixed(0)}, opened ${open.toFixed(0)} a second`)
   return [
@@ -65,9 +65,9 @@ export async function sessionMeasures(log: Log): Promise<Measure[]> {
 }
 
 /** CON-2: cost of verifying a consent token. */
-export async function tokenMeasure(log: Log): Promise<Measure> {
+export async function measureTokenVerification(log: ProgressLogger): Promise<BenchmarkResult> {
   log('CON-2: verifying tokens …')
-  const { token, attenuated, raw } = await measureTokens()
+  const { token, attenuated, raw } = await benchTokenVerification()
   log(`  ${token.toFixed(0)} tokens a second of CPU time, ${raw.toFixed(0)} bare signatures`)
   return {
     id: 'CON-2',

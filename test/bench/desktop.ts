@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { type ControlClient, createControlClient } from '@askee/client'
-import { desktopIsMissing, electronForTests } from '../desktop/electron.ts'
+import { desktopTestSkipReason, obtainTestElectron } from '../desktop/electron.ts'
 import { DesktopMachine } from '../desktop/machine.ts'
 import { AppPage } from '../desktop/page.ts'
-import { TestMesh, until } from '../e2e/mesh.ts'
-import type { Log, Measure } from './measure.ts'
+import { TestMesh, waitForCondition } from '../e2e/mesh.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const APP = join(ROOT, 'apps/desktop/build')
@@ -34,8 +34,8 @@ interface Usage {
  * Runs the desktop app on a virtual screen. Measures the time until the consent screen appears (DSK-1), and the memory and
  * CPU time of the tray icon and the agent while idle (M-13).
  */
-export async function desktopMeasures(log: Log): Promise<Measure[]> {
-  const missing = desktopIsMissing()
+export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkResult[]> {
+  const missing = desktopTestSkipReason()
   if (missing !== undefined) {
     log(`the desktop app was not measured: ${missing}`)
     return []
@@ -68,7 +68,7 @@ export async function desktopMeasures(log: Log): Promise<Measure[]> {
     log('M-13: icon and agent, without a window …')
     const app = new BenchApp(machine, [APP, '--hidden'])
     const startedAt = performance.now()
-    await until('the agent', () => app.isAgentReady(), 120)
+    await waitForCondition('the agent', () => app.isAgentReady(), 120)
     const starting = (100 * app.usage().cpuTime) / (performance.now() - startedAt)
     const hidden = await idle(app, IDLE_MS)
     return [
@@ -127,7 +127,7 @@ class BenchApp {
       `ASKEE_COMMAND=${JSON.stringify(askee)}`,
       'ASKEE_AGENT_OPTIONS=["--network","local","--no-mdns"]',
     ]
-    const electron = join(electronForTests(), 'electron')
+    const electron = join(obtainTestElectron(), 'electron')
     const options = ['--no-sandbox', '--disable-gpu', `--remote-debugging-port=${port}`]
     const child = machine.start(
       'env',
@@ -196,7 +196,7 @@ async function open(
 ): Promise<{ seconds: number; memory: number }> {
   const startedAt = performance.now()
   const app = new BenchApp(machine, [APP, link], askee)
-  await until('the consent screen', async () => (await app.page.text()).includes(PURPOSE), 120)
+  await waitForCondition('the consent screen', async () => (await app.page.text()).includes(PURPOSE), 120)
   const seconds = (performance.now() - startedAt) / 1000
   const { memory } = app.usage()
   await app.end()

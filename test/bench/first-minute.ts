@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import type { Log, Measure } from './measure.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 /** M-14: how long a new user waits for the first simulation, in a fresh clone of the last commit, after `npm ci`. */
-export async function firstMinuteMeasures(log: Log): Promise<Measure[]> {
+export async function measureFirstSimulation(log: ProgressLogger): Promise<BenchmarkResult[]> {
   const folder = mkdtempSync(join(tmpdir(), 'askee-first-'))
   try {
     log('M-14: npm ci in a fresh clone …')

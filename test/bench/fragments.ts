@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { personalitySchema } from '@askee/client'
 import { type Mesh, type NodeId, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { createMemoryBlockStore, decorate } from '@askee/core/testing'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { createFragmentHolder, createFragmentPublisher, FRAGMENT_KINDS } from '@askee/fragments'
 import { createIdentity } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
-import type { Log, Measure } from './measure.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
 const PROCESSES = 4
@@ -46,7 +46,7 @@ async function startNode(peers: readonly string[]): Promise<Mesh> {
  * M-11: time to store a fragment on five nodes and to fetch it from another node, compared with a record in the same DHT.
  * @param count the number of nodes, which run in four processes
  */
-export async function fragmentMeasures(log: Log, count: number): Promise<Measure[]> {
+export async function measureFragmentStorage(log: ProgressLogger, count: number): Promise<BenchmarkResult[]> {
   log(`M-11: starting ${count} nodes …`)
   const trials = Math.floor(count / NODES_PER_TRIAL)
   const failureTrials = Math.floor(count / NODES_PER_FAILURE_TRIAL)
@@ -162,7 +162,7 @@ async function timed(action: () => Promise<unknown>): Promise<number> {
 }
 
 function slow(mesh: Mesh): Mesh {
-  return decorate(mesh, {
+  return overrideMethods(mesh, {
     request: async (...args) => {
       await systemTimers.sleep(20)
       return mesh.request(...args)
@@ -174,7 +174,7 @@ function slow(mesh: Mesh): Mesh {
 async function put(mesh: Mesh) {
   const enough = Promise.withResolvers<void>()
   const holders: NodeId[] = []
-  const counting = decorate(mesh, {
+  const counting = overrideMethods(mesh, {
     request: async (to, protocol, ...rest) => {
       const answer = await mesh.request(to, protocol, ...rest)
       holders.push(to)

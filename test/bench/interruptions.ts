@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type BuiltProgram, buildProgram, missingTools } from '../programs/build.ts'
-import { FASTTREE, type Job } from '../programs/catalog.ts'
+import { FASTTREE, type ProgramJob } from '../programs/catalog.ts'
 import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
 import { LongTask } from './long-task.ts'
-import { lostTime } from './lost-time.ts'
-import type { Log, Measure } from './measure.ts'
+import { estimateLostCpuTime } from './lost-time.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** The input scale at which FastTree takes one native CPU minute on the reference machine. */
 const SCALE_PER_MINUTE = 16
@@ -36,7 +36,7 @@ interface Losses {
  * @param minutes the approximate native CPU time of the input
  * @throws Error if the task's output differs from the native one
  */
-export async function interruptionMeasures(log: Log, minutes: number): Promise<Measure[]> {
+export async function measureInterruptions(log: ProgressLogger, minutes: number): Promise<BenchmarkResult[]> {
   const missing = missingTools()
   if (missing.length > 0) {
     log(`M-20: skipped, missing ${missing.join(', ')}`)
@@ -73,7 +73,7 @@ export async function interruptionMeasures(log: Log, minutes: number): Promise<M
 }
 
 async function runInterrupted(
-  log: Log,
+  log: ProgressLogger,
   task: LongTask,
   nativeRun: Promise<TimedRun>,
   minutes: number,
@@ -100,7 +100,7 @@ async function runInterrupted(
 }
 
 /** The control: revokes consent so that the task restarts from zero, and returns the lost CPU time. */
-async function runRevoked(log: Log, task: LongTask): Promise<number> {
+async function runRevoked(log: ProgressLogger, task: LongTask): Promise<number> {
   await warmUp(task)
   return interrupt(log, task, 'the revocation', async () => {
     await task.command('volunteer', ['consent', 'revoke', '--all'])
@@ -115,23 +115,26 @@ function warmUp(task: LongTask): Promise<void> {
 
 /** Interrupts the task, waits until it has caught up, and returns the lost CPU time. */
 async function interrupt(
-  log: Log,
+  log: ProgressLogger,
   task: LongTask,
   name: string,
   action: () => Promise<void>,
 ): Promise<number> {
   const interruptedAt = task.cpuTime()
   await action()
-  await task.runUntil(`its recovery from ${name}`, () => lostTime(task.samples, interruptedAt) !== undefined)
-  const lost = lostTime(task.samples, interruptedAt) ?? Number.NaN
+  await task.runUntil(
+    `its recovery from ${name}`,
+    () => estimateLostCpuTime(task.samples, interruptedAt) !== undefined,
+  )
+  const lost = estimateLostCpuTime(task.samples, interruptedAt) ?? Number.NaN
   log(`  ${name}, after ${seconds(interruptedAt)} of CPU time: ${seconds(lost)} lost`)
   return lost
 }
 
 async function withTask<T>(
-  log: Log,
+  log: ProgressLogger,
   program: BuiltProgram,
-  job: Job,
+  job: ProgramJob,
   use: (task: LongTask) => Promise<T>,
 ): Promise<T> {
   const task = new LongTask(log)
@@ -143,7 +146,7 @@ async function withTask<T>(
   }
 }
 
-async function runNatively(program: BuiltProgram, job: Job): Promise<TimedRun> {
+async function runNatively(program: BuiltProgram, job: ProgramJob): Promise<TimedRun> {
   const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   try {
     writeJobFiles(job, folder)

@@ -1,17 +1,17 @@
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { grant, PURPOSE, TestMesh } from '../e2e/mesh.ts'
+import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import type { Log, Measure } from './measure.ts'
-import { formatRun, measureCampaign, memoryToReadAll } from './volunteer.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import { formatCampaignRun, measureCampaign, measureMemoryOfReadingFiles } from './volunteer.ts'
 
 const MIB = 1024 * 1024
 /** Number of inputs that the control run reads into memory, enough to exceed the memory limit. */
 const CONTROL_INPUTS = 600
 
 /** CMP-10: memory of the requester's agent during a campaign with many inputs of 1 MiB. */
-export async function largeInputMeasures(log: Log, tasks: number): Promise<Measure[]> {
+export async function measureLargeInputs(log: ProgressLogger, tasks: number): Promise<BenchmarkResult[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   const modules = await compileModules(['size'])
   const mesh = new TestMesh()
@@ -21,7 +21,7 @@ export async function largeInputMeasures(log: Log, tasks: number): Promise<Measu
     const storage = ['--storage-gb', String(Math.ceil((tasks * MIB) / 1e9) + 1)]
     const requester = await mesh.start('requester', [], storage)
     const worker = await mesh.start('worker', requester.addresses, ['--slots', '2', ...storage])
-    await grant(worker, requester)
+    await grantTestConsent(worker, requester)
     const inputs = Array.from({ length: tasks }, (_, i) => join(directory, `${i}`))
     for (const [i, path] of inputs.entries()) {
       writeFileSync(path, `input ${i}`)
@@ -29,9 +29,9 @@ export async function largeInputMeasures(log: Log, tasks: number): Promise<Measu
     }
     const run = await measureCampaign({ requester, worker }, inputs, join(mesh.directory, 'results'), [
       ...['submit', modules.path('size'), '--data', join(mesh.directory, 'requester')],
-      ...['--purpose', PURPOSE, '--f', '0', '--memory-mb', '2', '--deadline-minutes', '600'],
+      ...['--purpose', TEST_CONSENT_PURPOSE, '--f', '0', '--memory-mb', '2', '--deadline-minutes', '600'],
     ])
-    log(formatRun(run))
+    log(formatCampaignRun(run))
     const controlInputs = Array.from({ length: CONTROL_INPUTS }, (_, i) => `${i % tasks}`)
     return [
       {
@@ -45,7 +45,7 @@ export async function largeInputMeasures(log: Log, tasks: number): Promise<Measu
         references: [],
         control: {
           what: `a Node process that holds ${CONTROL_INPUTS} of them`,
-          value: await memoryToReadAll(directory, controlInputs),
+          value: await measureMemoryOfReadingFiles(directory, controlInputs),
         },
       },
     ]

@@ -1,5 +1,5 @@
 import { type Mesh, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { createLibp2pMesh } from '@askee/network'
 import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 
@@ -37,7 +37,7 @@ export function libp2pMeshFactory(wrap: (mesh: Mesh) => Mesh = (mesh) => mesh): 
 /** Delays every request. Used for the control of M-1. */
 export function withRequestDelay(milliseconds: number): (mesh: Mesh) => Mesh {
   return (mesh) =>
-    decorate(mesh, {
+    overrideMethods(mesh, {
       request: async (...args) => {
         await systemTimers.sleep(milliseconds)
         return mesh.request(...args)

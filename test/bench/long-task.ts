@@ -3,14 +3,14 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { raiseSandboxPriority } from '../../packages/sandbox/test/support/hurry.ts'
-import { askee, type Ended, ended, MAIN } from '../e2e/askee.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
+import { ASKEE_BIN_PATH, askee, type FinishedCommand, waitForCommandExit } from '../e2e/askee.ts'
 import { type RunningAgent, TestMesh } from '../e2e/mesh.ts'
-import type { Job } from '../programs/catalog.ts'
+import type { ProgramJob } from '../programs/catalog.ts'
 import { writeJobFiles } from '../programs/run.ts'
-import { cpuTimeOf } from './cpu-time.ts'
+import { readProcessCpuTime } from './cpu-time.ts'
 import type { ProgressSample } from './lost-time.ts'
-import type { Log } from './measure.ts'
+import type { ProgressLogger } from './measure.ts'
 
 const POLL_INTERVAL_MS = 250
 const LOG_INTERVAL_MS = 30_000
@@ -21,22 +21,22 @@ export class LongTask {
   /** The progress reports that have reached the requester, without repetitions. */
   readonly samples: ProgressSample[] = []
   readonly #mesh = new TestMesh()
-  readonly #log: Log
+  readonly #log: ProgressLogger
   #requester: RunningAgent | undefined
   #volunteer: RunningAgent | undefined
   #command: ChildProcess | undefined
-  #result: Ended | undefined
+  #result: FinishedCommand | undefined
   /** CPU time that the volunteer's child processes used before its agent was last restarted. */
   #earlierCpuTime = 0
   #currentCpuTime = 0
-  #stopHurrying = (): void => {}
+  #restorePriority = (): void => {}
 
-  constructor(log: Log) {
+  constructor(log: ProgressLogger) {
     this.#log = log
   }
 
   /** Starts both agents and `askee run`, with no limit option. */
-  async start(program: string, job: Job): Promise<void> {
+  async start(program: string, job: ProgramJob): Promise<void> {
     this.#requester = await this.#mesh.start('researcher')
     this.#volunteer = await this.#startVolunteer()
     await this.join()
@@ -54,17 +54,17 @@ export class LongTask {
       ],
       ...['--files', ...Object.keys(job.files), '--', ...job.args],
     ]
-    this.#command = spawn(process.execPath, [MAIN, ...args], {
+    this.#command = spawn(process.execPath, [ASKEE_BIN_PATH, ...args], {
       cwd: this.#path('input'),
       stdio: ['ignore', 'pipe', 'pipe'],
     })
-    void ended(this.#command).then((result) => {
+    void waitForCommandExit(this.#command).then((result) => {
       this.#result = result
     })
   }
 
   async stop(): Promise<void> {
-    this.#stopHurrying()
+    this.#restorePriority()
     this.#command?.kill('SIGKILL')
     await this.#mesh.stop()
   }
@@ -101,7 +101,10 @@ export class LongTask {
   /** Returns the CPU time of all child processes that the volunteer's agent has had, in milliseconds. */
   cpuTime(): number {
     if (this.#volunteer !== undefined)
-      this.#currentCpuTime = Math.max(this.#currentCpuTime, cpuTimeOf(this.#volunteer.pid).descendants)
+      this.#currentCpuTime = Math.max(
+        this.#currentCpuTime,
+        readProcessCpuTime(this.#volunteer.pid).descendants,
+      )
     return this.#earlierCpuTime + this.#currentCpuTime
   }
 
@@ -143,8 +146,8 @@ export class LongTask {
   async #startVolunteer(): Promise<RunningAgent> {
     const volunteer = await this.#mesh.start('volunteer', [], ['--unattended'])
     // At idle priority the task would hardly advance on a busy machine.
-    this.#stopHurrying()
-    this.#stopHurrying = raiseSandboxPriority(volunteer.pid)
+    this.#restorePriority()
+    this.#restorePriority = raiseSandboxPriority(volunteer.pid)
     return volunteer
   }
 

@@ -16,7 +16,10 @@ export interface ProgressSample {
  * @param interruptedAt the CPU time spent when the interruption began
  * @returns milliseconds, or undefined without two reports on each side
  */
-export function lostTime(samples: readonly ProgressSample[], interruptedAt: number): number | undefined {
+export function estimateLostCpuTime(
+  samples: readonly ProgressSample[],
+  interruptedAt: number,
+): number | undefined {
   const [secondLast, last] = samples.filter(({ cpuTime }) => cpuTime <= interruptedAt).slice(-2)
   if (secondLast === undefined || last === undefined) return undefined
   const [first, second] = samples.filter(

@@ -4,30 +4,35 @@
  */
 import { availableParallelism, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
-import { collusionMeasures } from './collusion.ts'
-import { deathMeasures, freezeMeasures, inputMeasures, startMeasures } from './containment.ts'
-import { coordinationMeasure, replicationMeasure } from './coordination.ts'
-import { envelopeMeasure, sessionMeasures, tokenMeasure } from './cryptography.ts'
-import { desktopMeasures } from './desktop.ts'
-import { firstMinuteMeasures } from './first-minute.ts'
-import { fragmentMeasures } from './fragments.ts'
-import { interruptionMeasures } from './interruptions.ts'
-import { largeInputMeasures } from './large-inputs.ts'
-import { formatMeasures, isPassed, type Log, type Measure, verdict } from './measure.ts'
+import { measureCollusion } from './collusion.ts'
+import {
+  measureExitAfterAgentKill,
+  measureFreezeLatency,
+  measureFreezeOnInput,
+  measureTaskStart,
+} from './containment.ts'
+import { measureCoordinatorThroughput, measureReplicasPerResult } from './coordination.ts'
+import { measureEnvelopeCost, measureSessionVerification, measureTokenVerification } from './cryptography.ts'
+import { measureDesktopApp } from './desktop.ts'
+import { measureFirstSimulation } from './first-minute.ts'
+import { measureFragmentStorage } from './fragments.ts'
+import { measureInterruptions } from './interruptions.ts'
+import { measureLargeInputs } from './large-inputs.ts'
+import { type BenchmarkResult, formatMeasures, isPassed, type ProgressLogger, rateResult } from './measure.ts'
 import { measureNativeRatio } from './native-ratio.ts'
-import { pageMeasures } from './page.ts'
-import { passMeasure } from './pass-overhead.ts'
-import { groupingMeasure, relationshipCacheMeasure } from './personality.ts'
-import { pythonMeasures } from './python.ts'
-import { simulatorMeasures } from './simulator.ts'
-import { auditLogMeasure, encryptionMeasure } from './storage.ts'
-import { thirdPartyMeasures } from './third-party.ts'
-import { transferMeasures } from './transfers.ts'
-import { behaviorMemoryMeasure, detectionMeasures, trustMemoryMeasure } from './trust.ts'
-import { volunteerMeasures } from './volunteer.ts'
+import { measureDashboard } from './page.ts'
+import { measureInstrumentationOverhead } from './pass-overhead.ts'
+import { measureInterleavedVerification, measureRelationshipCache } from './personality.ts'
+import { measurePythonTasks } from './python.ts'
+import { measureSimulator } from './simulator.ts'
+import { measureAuditLog, measureDatabaseEncryption } from './storage.ts'
+import { measureThirdPartyPrograms } from './third-party.ts'
+import { measureTransfers } from './transfers.ts'
+import { measureBehaviorMemory, measureFaultDetection, measureTrustMemory } from './trust.ts'
+import { measureVolunteerThroughput } from './volunteer.ts'
 
-type Results = Measure | readonly Measure[] | null
-type Benchmark = (log: Log) => Results | Promise<Results>
+type Results = BenchmarkResult | readonly BenchmarkResult[] | null
+type Benchmark = (log: ProgressLogger) => Results | Promise<Results>
 
 const { values, positionals: selected } = parseArgs({
   options: {
@@ -55,34 +60,34 @@ const programs = values.programs?.split(',') ?? []
 
 /** The benchmarks by measure id, in running order. A benchmark that is listed under two ids runs once. */
 const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
-  'M-1': [coordinationMeasure],
+  'M-1': [measureCoordinatorThroughput],
   'M-3': [measureNativeRatio],
-  'M-4': [passMeasure],
-  'M-5': [startMeasures],
-  'M-6': [inputMeasures, freezeMeasures, deathMeasures],
-  'M-8': [sessionMeasures],
-  'M-2': [replicationMeasure],
-  'M-9': [detectionMeasures],
-  'M-11': [(log) => fragmentMeasures(log, nodes)],
-  'M-10': [trustMemoryMeasure, behaviorMemoryMeasure],
-  'PER-4': [relationshipCacheMeasure],
-  'BEH-4': [groupingMeasure],
-  'M-12': [simulatorMeasures],
-  'M-13': [desktopMeasures],
-  'DSK-1': [desktopMeasures],
-  'M-14': [firstMinuteMeasures],
-  'M-16': [pageMeasures],
-  'M-17': [(log) => volunteerMeasures(log, tasks)],
-  'M-19': [(log) => thirdPartyMeasures(log, { rounds, scale: positiveNumber('scale'), programs })],
-  'M-20': [(log) => interruptionMeasures(log, minutes)],
-  'M-21': [(log) => transferMeasures(log, positiveNumber('megabytes'))],
-  'M-22': [(log) => collusionMeasures(log, nodes)],
-  'M-23': [(log) => pythonMeasures(log, rounds)],
-  'CMP-10': [(log) => largeInputMeasures(log, tasks)],
-  'STO-1': [encryptionMeasure],
-  'MSG-1': [envelopeMeasure],
-  'CON-2': [tokenMeasure],
-  'AUD-1': [auditLogMeasure],
+  'M-4': [measureInstrumentationOverhead],
+  'M-5': [measureTaskStart],
+  'M-6': [measureFreezeOnInput, measureFreezeLatency, measureExitAfterAgentKill],
+  'M-8': [measureSessionVerification],
+  'M-2': [measureReplicasPerResult],
+  'M-9': [measureFaultDetection],
+  'M-11': [(log) => measureFragmentStorage(log, nodes)],
+  'M-10': [measureTrustMemory, measureBehaviorMemory],
+  'PER-4': [measureRelationshipCache],
+  'BEH-4': [measureInterleavedVerification],
+  'M-12': [measureSimulator],
+  'M-13': [measureDesktopApp],
+  'DSK-1': [measureDesktopApp],
+  'M-14': [measureFirstSimulation],
+  'M-16': [measureDashboard],
+  'M-17': [(log) => measureVolunteerThroughput(log, tasks)],
+  'M-19': [(log) => measureThirdPartyPrograms(log, { rounds, scale: positiveNumber('scale'), programs })],
+  'M-20': [(log) => measureInterruptions(log, minutes)],
+  'M-21': [(log) => measureTransfers(log, positiveNumber('megabytes'))],
+  'M-22': [(log) => measureCollusion(log, nodes)],
+  'M-23': [(log) => measurePythonTasks(log, rounds)],
+  'CMP-10': [(log) => measureLargeInputs(log, tasks)],
+  'STO-1': [measureDatabaseEncryption],
+  'MSG-1': [measureEnvelopeCost],
+  'CON-2': [measureTokenVerification],
+  'AUD-1': [measureAuditLog],
 }
 
 function positiveNumber(option: 'nodes' | 'tasks' | 'rounds' | 'scale' | 'minutes' | 'megabytes'): number {
@@ -91,7 +96,7 @@ function positiveNumber(option: 'nodes' | 'tasks' | 'rounds' | 'scale' | 'minute
   return value
 }
 
-const log: Log = (text) => void process.stderr.write(`${text}\n`)
+const log: ProgressLogger = (text) => void process.stderr.write(`${text}\n`)
 const unknown = selected.find((id) => !(id in BENCHMARKS))
 if (unknown !== undefined)
   throw new Error(`expected any of ${Object.keys(BENCHMARKS).join(', ')}, received ${unknown}`)
@@ -104,11 +109,11 @@ if (load > availableParallelism())
 const benchmarks = Object.entries(BENCHMARKS).flatMap(([id, list]) =>
   selected.length === 0 || selected.includes(id) ? list : [],
 )
-const measures: Measure[] = []
+const measures: BenchmarkResult[] = []
 for (const benchmark of new Set(benchmarks)) measures.push(...[(await benchmark(log)) ?? []].flat())
 
 const report = values.json
-  ? JSON.stringify(measures.map((measure) => ({ ...measure, verdict: verdict(measure) })))
+  ? JSON.stringify(measures.map((measure) => ({ ...measure, verdict: rateResult(measure) })))
   : formatMeasures(measures)
 process.stdout.write(`${report}\n`)
 process.exit(measures.every(isPassed) ? 0 : 1)

@@ -1,16 +1,16 @@
 import { formatTable } from '../../apps/cli/src/terminal/table.ts'
 
 /** Prints a line of progress. */
-export type Log = (text: string) => void
+export type ProgressLogger = (text: string) => void
 
 /** A value to compare with, measured in the same run or taken from the literature. Null if it could not be measured. */
-export interface Reference {
+export interface ReferenceValue {
   readonly what: string
   readonly value: number | null
 }
 
 /** One row of the table that `npm run bench` prints. `--json` prints these fields as they are. */
-export interface Measure {
+export interface BenchmarkResult {
   /** The measure's id in docs/reference/measurements.md, such as `M-19`. */
   readonly id: string
   readonly what: string
@@ -22,7 +22,7 @@ export interface Measure {
   readonly aim: number
   readonly better: 'higher' | 'lower'
   /** Values to compare with. The table shows the ratio to the first one that is not null. */
-  readonly references: readonly Reference[]
+  readonly references: readonly ReferenceValue[]
   /** A deliberately bad run. It must miss the minimum, which shows that the benchmark can fail. */
   readonly control: { readonly what: string; readonly value: number }
 }
@@ -38,26 +38,26 @@ const VERDICTS = {
 const COLUMNS = ['measure', 'figure', 'minimum', 'target', 'reference', 'ratio', 'control', 'verdict']
 
 /** Rates a measure against its limit and target. It fails if its deliberately bad control run meets the limit. */
-export function verdict(measure: Measure): keyof typeof VERDICTS {
+export function rateResult(measure: BenchmarkResult): keyof typeof VERDICTS {
   if (reaches(measure, measure.control.value, measure.least)) return 'CONTROL NOT FLAGGED'
   if (reaches(measure, measure.value, measure.aim)) return 'aim reached'
   return reaches(measure, measure.value, measure.least) ? 'least reached' : 'MISSED'
 }
 
-export function isPassed(measure: Measure): boolean {
-  return ['aim reached', 'least reached'].includes(verdict(measure))
+export function isPassed(measure: BenchmarkResult): boolean {
+  return ['aim reached', 'least reached'].includes(rateResult(measure))
 }
 
-export function formatMeasures(measures: readonly Measure[]): string {
+export function formatMeasures(measures: readonly BenchmarkResult[]): string {
   const rows = measures.map((measure) => [
     `${measure.id} ${measure.what}`,
-    `${figure(measure.value)} ${measure.unit}`,
-    figure(measure.least),
-    figure(measure.aim),
+    `${formatFigure(measure.value)} ${measure.unit}`,
+    formatFigure(measure.least),
+    formatFigure(measure.aim),
     formatReferences(measure.references),
     formatRatio(measure),
-    `${measure.control.what}: ${figure(measure.control.value)}`,
-    VERDICTS[verdict(measure)],
+    `${measure.control.what}: ${formatFigure(measure.control.value)}`,
+    VERDICTS[rateResult(measure)],
   ])
   return formatTable(
     COLUMNS.map((title) => ({ title, align: 'left' })),
@@ -66,21 +66,21 @@ export function formatMeasures(measures: readonly Measure[]): string {
 }
 
 /** Formats a number with three significant digits, or as an integer from 100 up. */
-export function figure(value: number): string {
+export function formatFigure(value: number): string {
   return Math.abs(value) >= 100 ? value.toFixed(0) : value.toPrecision(3)
 }
 
-function reaches(measure: Measure, value: number, bound: number): boolean {
+function reaches(measure: BenchmarkResult, value: number, bound: number): boolean {
   return measure.better === 'higher' ? value >= bound : value <= bound
 }
 
-function formatReferences(references: readonly Reference[]): string {
+function formatReferences(references: readonly ReferenceValue[]): string {
   return references
-    .map(({ what, value }) => `${what}: ${value === null ? 'not installed' : figure(value)}`)
+    .map(({ what, value }) => `${what}: ${value === null ? 'not installed' : formatFigure(value)}`)
     .join('; ')
 }
 
-function formatRatio({ value, references }: Measure): string {
+function formatRatio({ value, references }: BenchmarkResult): string {
   const first = references.find((reference) => reference.value !== null)
-  return first?.value == null ? '' : figure(value / first.value)
+  return first?.value == null ? '' : formatFigure(value / first.value)
 }

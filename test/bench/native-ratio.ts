@@ -8,15 +8,15 @@ import { join } from 'node:path'
 import type { Fuel } from '@askee/core'
 import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
-import { COMPONENTS } from '../../packages/sandbox/bench/sample.ts'
+import { BENCHMARK_COMPONENTS } from '../../packages/sandbox/bench/sample.ts'
 import {
   compileProgram,
   findCompiler,
   type ProgramRun,
   runProgram,
 } from '../../packages/workloads/bench/c-program.ts'
-import { type LargeCase, largeCases } from '../../packages/workloads/bench/large-cases.ts'
-import type { Log, Measure } from './measure.ts'
+import { type BenchmarkCase, createBenchmarkCases } from '../../packages/workloads/bench/large-cases.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { geometricMean, median } from './statistics.ts'
 
 type EngineName = 'native' | 'portable' | 'baseline'
@@ -46,9 +46,9 @@ const LITERATURE = 1.5
  * @throws Error if a task's output differs from the C program's
  */
 export async function measureNativeRatio(
-  log: Log,
+  log: ProgressLogger,
   { rounds = 5, only = '' }: { readonly rounds?: number; readonly only?: string } = {},
-): Promise<Measure | null> {
+): Promise<BenchmarkResult | null> {
   const compiler = findCompiler()
   if (compiler === null) {
     log('M-3: skipped, there is no gcc on this machine')
@@ -60,7 +60,7 @@ export async function measureNativeRatio(
   try {
     for (const executor of engines.values()) await executor.start()
     const rows: Row[] = []
-    for (const workload of largeCases().filter(({ name }) => name.includes(only))) {
+    for (const workload of createBenchmarkCases().filter(({ name }) => name.includes(only))) {
       const row = await measureCase(workload, compileProgram(workload.name, folder), engines, rounds)
       rows.push(row)
       log(formatRow(row))
@@ -82,7 +82,7 @@ export async function measureNativeRatio(
   }
 }
 
-function measureOf(means: ReadonlyMap<EngineName, number>): Measure {
+function measureOf(means: ReadonlyMap<EngineName, number>): BenchmarkResult {
   const engine = means.has('native') ? 'native' : 'portable'
   return {
     id: 'M-3',
@@ -97,21 +97,24 @@ function measureOf(means: ReadonlyMap<EngineName, number>): Measure {
   }
 }
 
-function executors(log: Log): Engines {
+function executors(log: ProgressLogger): Engines {
   const engines = new Map<EngineName, Executor>()
   const binaries = locateNative()
   if ('missing' in binaries) log(`  no native executor: ${binaries.missing}`)
-  else engines.set('native', createNativeExecutor(COMPONENTS, { binaries, spares: 0 }))
+  else engines.set('native', createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0 }))
   // Normal priority shortens the wait and does not change the CPU time.
   const init = { spares: 0, niceness: 0 }
-  engines.set('portable', createPortableExecutor(COMPONENTS, init))
-  engines.set('baseline', createPortableExecutor(COMPONENTS, { ...init, v8Flags: ['--liftoff-only'] }))
+  engines.set('portable', createPortableExecutor(BENCHMARK_COMPONENTS, init))
+  engines.set(
+    'baseline',
+    createPortableExecutor(BENCHMARK_COMPONENTS, { ...init, v8Flags: ['--liftoff-only'] }),
+  )
   return engines
 }
 
 /** Interleaves the engines with the C program. The control runs once, since a rough figure is enough. */
 async function measureCase(
-  workload: LargeCase,
+  workload: BenchmarkCase,
   program: string,
   engines: Engines,
   rounds: number,

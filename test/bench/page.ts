@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import type { Page } from 'playwright-core'
-import { hindrances, isChromiumHere, openChromium } from '../e2e/browser/chromium.ts'
-import { SCREENS, windowOf } from '../e2e/browser/window.ts'
+import { findAccessibilityViolations, isChromiumInstalled, openChromium } from '../e2e/browser/chromium.ts'
+import { DASHBOARD_SCREENS, openDashboardPage } from '../e2e/browser/window.ts'
 import { TestMesh } from '../e2e/mesh.ts'
-import type { Log, Measure } from './measure.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** M-16: size of the window's script, and accessibility violations on its screens. */
-export async function pageMeasures(log: Log): Promise<Measure[]> {
+export async function measureDashboard(log: ProgressLogger): Promise<BenchmarkResult[]> {
   const script = readFileSync(new URL('../../apps/dashboard/build/app.js', import.meta.url))
-  const size: Measure = {
+  const size: BenchmarkResult = {
     id: 'M-16',
     what: 'script of the window, gzipped',
     value: gzipSync(script).byteLength / 1000,
@@ -20,21 +20,21 @@ export async function pageMeasures(log: Log): Promise<Measure[]> {
     references: [],
     control: { what: 'not gzipped', value: script.byteLength / 1000 },
   }
-  if (!isChromiumHere) {
+  if (!isChromiumInstalled) {
     log('M-16: no Chromium at /usr/bin/chromium: accessibility was not checked')
     return [size]
   }
-  log(`M-16: axe on ${SCREENS.length} screens …`)
+  log(`M-16: axe on ${DASHBOARD_SCREENS.length} screens …`)
   const mesh = new TestMesh()
   const browser = await openChromium()
   try {
-    const page = await windowOf(await mesh.start('agent'), browser)
+    const page = await openDashboardPage(await mesh.start('agent'), browser)
     const value = await countViolations(page)
     return [
       size,
       {
         id: 'M-16',
-        what: `violations that axe finds on ${SCREENS.length} screens`,
+        what: `violations that axe finds on ${DASHBOARD_SCREENS.length} screens`,
         value,
         unit: '',
         least: 0,
@@ -61,11 +61,11 @@ const REMOVE_LABELS = `for (const one of document.querySelectorAll('main a, main
  */
 async function countViolations(page: Page, script = ''): Promise<number> {
   let found = 0
-  for (const screen of SCREENS) {
+  for (const screen of DASHBOARD_SCREENS) {
     await page.evaluate(`location.hash = '${screen}'`)
     await page.waitForSelector(`.screen[data-screen="${screen}"] h1`)
     await page.evaluate(script)
-    found += (await hindrances(page)).length
+    found += (await findAccessibilityViolations(page)).length
   }
   return found
 }

@@ -1,22 +1,22 @@
 import { loadModule, WORKLOADS } from '@askee/workloads'
-import type { PassCase } from '../../packages/wasm/bench/own-cases.ts'
-import { ownCases } from '../../packages/wasm/bench/own-cases.ts'
-import { measurePass } from '../../packages/wasm/bench/pass.ts'
-import type { Log, Measure } from './measure.ts'
+import type { PassBenchmarkCase } from '../../packages/wasm/bench/own-cases.ts'
+import { buildBenchmarkCases } from '../../packages/wasm/bench/own-cases.ts'
+import { measurePassOverhead } from '../../packages/wasm/bench/pass.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** M-4: run-time overhead of the determinism pass. */
-export async function passMeasure(log: Log): Promise<Measure> {
+export async function measureInstrumentationOverhead(log: ProgressLogger): Promise<BenchmarkResult> {
   log('M-4: the pass on the workloads …')
-  const cases: PassCase[] = []
+  const cases: PassBenchmarkCase[] = []
   for (const workload of WORKLOADS.values()) {
     const input = workload.plan('default').next().value?.[0]
     if (input === undefined || typeof input === 'string') continue
     cases.push({ name: workload.name, module: await loadModule(workload.moduleName), input })
   }
-  const { rows, ratio } = measurePass(cases)
+  const { rows, ratio } = measurePassOverhead(cases)
   for (const row of rows) log(`  ${row.name.padEnd(20)} ${row.ratio.toFixed(3)}`)
-  const recursion = (await ownCases()).filter(({ name }) => /fib|recurs/.test(name))
-  const control = measurePass(recursion)
+  const recursion = (await buildBenchmarkCases()).filter(({ name }) => /fib|recurs/.test(name))
+  const control = measurePassOverhead(recursion)
   return {
     id: 'M-4',
     what: 'instrumented ÷ original on V8, geometric mean of the workloads',

@@ -1,15 +1,15 @@
-import { measureGrouping } from '../../packages/behavior/bench/markers.ts'
-import { measureKeeping } from '../../packages/personality/bench/keeping.ts'
-import type { Log, Measure } from './measure.ts'
+import { measureSenderInterleaving } from '../../packages/behavior/bench/markers.ts'
+import { measureRelationshipStore } from '../../packages/personality/bench/keeping.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const PERSONALITIES = 10_000
 const ACTIVE = 500
 const PARTNERS = 100
 
 /** PER-4: hit rate of the in-memory cache of relationships. */
-export function relationshipCacheMeasure(log: Log): Measure {
+export function measureRelationshipCache(log: ProgressLogger): BenchmarkResult {
   log(`PER-4: creating and storing ${PERSONALITIES} personalities …`)
-  const { kept, each, hits, scattered } = measureKeeping(PERSONALITIES, ACTIVE)
+  const { kept, each, hits, scattered } = measureRelationshipStore(PERSONALITIES, ACTIVE)
   log(`  ${kept} read back; ${each.toFixed(2)} ms of CPU time each`)
   return {
     id: 'PER-4',
@@ -25,9 +25,9 @@ export function relationshipCacheMeasure(log: Log): Measure {
 }
 
 /** BEH-4: cost of verifying interleaved messages, compared with messages grouped by sender. */
-export async function groupingMeasure(log: Log): Promise<Measure> {
+export async function measureInterleavedVerification(log: ProgressLogger): Promise<BenchmarkResult> {
   log('BEH-4: verifying behavior in arrival order, and sorted by sender …')
-  const { mixed, unprepared } = await measureGrouping(PARTNERS)
+  const { mixed, unprepared } = await measureSenderInterleaving(PARTNERS)
   return {
     id: 'BEH-4',
     what: `CPU time for the behavior of ${PARTNERS} partners' messages in arrival order ÷ sorted by sender`,

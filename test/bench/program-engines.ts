@@ -10,8 +10,8 @@ import type { Fuel } from '@askee/core'
 import { createNativeExecutor, createSandboxedV8Executor, type Executor, locateNative } from '@askee/sandbox'
 import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
-import { COMPONENTS, quantile } from '../../packages/sandbox/bench/sample.ts'
-import { raiseSandboxPriority } from '../../packages/sandbox/test/support/hurry.ts'
+import { BENCHMARK_COMPONENTS, quantile } from '../../packages/sandbox/bench/sample.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 
 const MIB = 1024 * 1024
 const LIMITS = {
@@ -36,15 +36,15 @@ const input = encodeProgramInput({ args: ['task', ...args], seed: new Uint8Array
 const directory = mkdtempSync(join(tmpdir(), 'askee-bench-'))
 const cache = { directory, key: new Uint8Array(32) }
 const engines: ReadonlyMap<string, Executor> = new Map([
-  ['wasmtime, compiled for each task', createNativeExecutor(COMPONENTS, { binaries, spares: 0 })],
+  ['wasmtime, compiled for each task', createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0 })],
   [
     'wasmtime, code cached if it is small enough',
-    createNativeExecutor(COMPONENTS, { binaries, spares: 0, cache }),
+    createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0, cache }),
   ],
-  ['V8', createSandboxedV8Executor(COMPONENTS, { warden: binaries.warden, spares: 0 })],
+  ['V8', createSandboxedV8Executor(BENCHMARK_COMPONENTS, { warden: binaries.warden, spares: 0 })],
 ])
 
-const stopHurrying = raiseSandboxPriority()
+const restorePriority = raiseSandboxPriority()
 const times = new Map([...engines.keys()].map((name): [string, number[]] => [name, []]))
 for (const executor of engines.values()) await executor.start()
 // The first round only fills the cache.
@@ -59,5 +59,5 @@ for (let round = 0; round <= Number(values.rounds); round++) {
 console.log(`${path}: ${module.byteLength} bytes after instrumentation`)
 for (const [name, all] of times) console.log(`  ${name}: ${quantile(all, 0.5).toFixed(0)} ms of CPU time`)
 for (const executor of engines.values()) await executor.stop()
-stopHurrying()
+restorePriority()
 rmSync(directory, { recursive: true })

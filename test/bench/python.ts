@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { grant, PURPOSE, TestMesh } from '../e2e/mesh.ts'
+import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
-import { cpuTimeOf } from './cpu-time.ts'
-import { figure, type Log, type Measure } from './measure.ts'
+import { readProcessCpuTime } from './cpu-time.ts'
+import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
 /** A Python script that reads a backend and a function name from each input line, and prints that function's result. */
@@ -42,15 +42,15 @@ interface Timing {
 }
 
 /** M-23: the start and the speed of Python tasks on one volunteer, beside joblib with native CPython. */
-export async function pythonMeasures(log: Log, rounds: number): Promise<Measure[]> {
+export async function measurePythonTasks(log: ProgressLogger, rounds: number): Promise<BenchmarkResult[]> {
   const mesh = new TestMesh()
   try {
     log('M-23: installing NumPy, SciPy and joblib …')
     const environment = new PythonEnvironment(mesh.directory, ['numpy', 'scipy', 'joblib'])
     const requester = await mesh.start('requester')
     const volunteer = await mesh.start('volunteer', requester.addresses)
-    await grant(volunteer, requester, { ramMbMax: 2048 })
-    await requester.client.createInvitation({ purpose: PURPOSE, kinds: ['scientific-compute'] })
+    await grantTestConsent(volunteer, requester, { ramMbMax: 2048 })
+    await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
     writeFileSync(join(mesh.directory, 'bench.py'), SCRIPT)
     const python = environment.start('bench.py')
     python.stderr.pipe(process.stderr)
@@ -58,7 +58,7 @@ export async function pythonMeasures(log: Log, rounds: number): Promise<Measure[
 
     const time = async (place: 'askee' | 'joblib', name: 'start' | 'job', seed: number): Promise<Timing> => {
       const spent = (): number => {
-        const { own, descendants } = cpuTimeOf(place === 'askee' ? volunteer.pid : (python.pid ?? 0))
+        const { own, descendants } = readProcessCpuTime(place === 'askee' ? volunteer.pid : (python.pid ?? 0))
         return (own + descendants) / 1000
       }
       const [before, started] = [spent(), performance.now()]
@@ -71,7 +71,7 @@ export async function pythonMeasures(log: Log, rounds: number): Promise<Measure[
         wall: (performance.now() - started) / 1000,
       }
       log(
-        `M-23: ${name} with ${place}: ${figure(timing.cpu)} s of CPU time, ${figure(timing.wall)} s elapsed`,
+        `M-23: ${name} with ${place}: ${formatFigure(timing.cpu)} s of CPU time, ${formatFigure(timing.wall)} s elapsed`,
       )
       return timing
     }
@@ -90,7 +90,7 @@ export async function pythonMeasures(log: Log, rounds: number): Promise<Measure[
     const job = await medianOf('askee', 'job').finally(sandbox.stop)
     const nativeJob = await medianOf('joblib', 'job')
     log(
-      `M-23: peak memory: requester's agent ${figure(peakMb(requester.pid))} MB, its Python ${figure(peakMb(python.pid ?? 0))} MB, volunteer's agent ${figure(peakMb(volunteer.pid))} MB, its sandbox ${figure(sandbox.peak())} MB`,
+      `M-23: peak memory: requester's agent ${formatFigure(peakMb(requester.pid))} MB, its Python ${formatFigure(peakMb(python.pid ?? 0))} MB, volunteer's agent ${formatFigure(peakMb(volunteer.pid))} MB, its sandbox ${formatFigure(sandbox.peak())} MB`,
     )
     python.stdin.end()
     const common = { id: 'M-23', better: 'lower' } as const

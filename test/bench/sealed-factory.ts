@@ -2,13 +2,13 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Mesh, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { keyTopics, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
 import { createNodeKeys } from '../../apps/agent/src/features/keys/service.ts'
 import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 
 /** Adds keys to a factory's nodes, so that requester and worker use encrypted sessions, as they do in the agent. */
-export function sealedFactory(factory: MeshFactory): MeshFactory {
+export function withEncryptedSessions(factory: MeshFactory): MeshFactory {
   return {
     async create(identity, topics, blocks) {
       const mesh = await factory.create(identity, new Map([...topics, ...keyTopics(systemClock)]), blocks)
@@ -35,7 +35,7 @@ export function sealedFactory(factory: MeshFactory): MeshFactory {
       })
       await keys.start()
       const sealed: Mesh = keys.conversations.mesh
-      return decorate(sealed, {
+      return overrideMethods(sealed, {
         stop: async () => {
           await keys.stop()
           await mesh.stop()

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { openDatabase } from '@askee/store'
 import { TRUST_MIGRATIONS } from '@askee/trust'
 import { EventQueue } from '../../packages/simulator/src/queue.ts'
-import type { Log, Measure } from './measure.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const NODES = 100_000
@@ -14,7 +14,7 @@ const PROCESSED = 1_000_000
 const DATABASES = 100
 
 /** M-12: speed and memory of the simulator with all state machines, compared with its event queue alone. */
-export function simulatorMeasures(log: Log): Measure[] {
+export function measureSimulator(log: ProgressLogger): BenchmarkResult[] {
   log(`M-12: ${NODES} virtual nodes, ${MINUTES} virtual minutes …`)
   const options = ['--nodes', `${NODES}`, '--hours', `${MINUTES / 60}`, '--faulty', '30%', '--json']
   const { status, stdout } = spawnSync(process.execPath, [ASKEE, 'simulate', '--virtual', ...options], {

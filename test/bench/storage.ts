@@ -1,9 +1,9 @@
 import { measureAppend } from '../../packages/audit/bench/append.ts'
 import { measureEncryption } from '../../packages/store/bench/measure.ts'
-import type { Log, Measure } from './measure.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** STO-1: overhead of database encryption. */
-export function encryptionMeasure(log: Log): Measure {
+export function measureDatabaseEncryption(log: ProgressLogger): BenchmarkResult {
   log('STO-1: an encrypted database compared with a plain one …')
   const { ratio, chacha20, rowByRow } = measureEncryption()
   return {
@@ -23,7 +23,7 @@ export function encryptionMeasure(log: Log): Measure {
 }
 
 /** AUD-1: cost of appending an event to the audit log. */
-export async function auditLogMeasure(log: Log): Promise<Measure> {
+export async function measureAuditLog(log: ProgressLogger): Promise<BenchmarkResult> {
   log('AUD-1: audit events, compared with bare inserts …')
   const { log: batched, single, raw } = await measureAppend()
   log(`  ${batched.toFixed(0)} events a second of CPU time, one by one ${single.toFixed(0)}`)

@@ -9,12 +9,12 @@ import { type Fuel, utf8 } from '@askee/core'
 import { chooseExecutor, createPortableExecutor, type Executor, locateNative } from '@askee/sandbox'
 import { encodeProgramInput, prepareTask, readOutput } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
-import { COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
-import { raiseSandboxPriority } from '../../packages/sandbox/test/support/hurry.ts'
+import { BENCHMARK_COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { type BuiltProgram, buildProgram, missingTools } from '../programs/build.ts'
-import { type Job, selectPrograms } from '../programs/catalog.ts'
+import { type ProgramJob, selectPrograms } from '../programs/catalog.ts'
 import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
-import type { Log, Measure } from './measure.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { geometricMean, median } from './statistics.ts'
 
 const MIB = 1024 * 1024
@@ -46,10 +46,10 @@ export interface ThirdPartyOptions {
  * Measures M-19: the CPU time of third-party programs as tasks, relative to their native builds.
  * @throws Error if an output differs from the native one, or a program cannot have checkpoints
  */
-export async function thirdPartyMeasures(
-  log: Log,
+export async function measureThirdPartyPrograms(
+  log: ProgressLogger,
   { rounds, scale, programs }: ThirdPartyOptions,
-): Promise<Measure[]> {
+): Promise<BenchmarkResult[]> {
   const missing = missingTools()
   if (missing.length > 0) {
     log(`M-19: skipped, missing ${missing.join(', ')}`)
@@ -86,13 +86,13 @@ export async function thirdPartyMeasures(
 /** Returns each variant's median ratio to the native run of the same round. The references run only in the first round. */
 async function measureProgram(
   program: BuiltProgram,
-  job: Job,
+  job: ProgramJob,
   rounds: number,
-  log: Log,
+  log: ProgressLogger,
 ): Promise<Map<Variant, number>> {
   const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   // At idle priority, tasks would hardly advance on a busy machine.
-  const stopHurrying = raiseSandboxPriority()
+  const restorePriority = raiseSandboxPriority()
   try {
     writeJobFiles(job, folder)
     const runners = await createRunners(program, job, folder)
@@ -115,12 +115,16 @@ async function measureProgram(
     if (rounds > 1) log(`  ${program.name} medians: ${formatRatios(medians)}`)
     return medians
   } finally {
-    stopHurrying()
+    restorePriority()
     rmSync(folder, { recursive: true })
   }
 }
 
-async function createRunners(program: BuiltProgram, job: Job, folder: string): Promise<Map<Variant, Runner>> {
+async function createRunners(
+  program: BuiltProgram,
+  job: ProgramJob,
+  folder: string,
+): Promise<Map<Variant, Runner>> {
   const { memoryBytes } = LIMITS
   const task = await prepareTask(readFileSync(program.wasm), {
     memoryBytes,
@@ -143,12 +147,14 @@ async function createRunners(program: BuiltProgram, job: Job, folder: string): P
     return () => withExecutor(create(), (executor) => runTask(executor, module, input))
   }
   const runners = new Map<Variant, Runner>([
-    ['default', asTask(() => chooseExecutor(COMPONENTS, { policy: 'best' }))],
-    ['wasmtime', asTask(() => chooseExecutor(COMPONENTS, { policy: 'native' }))],
+    ['default', asTask(() => chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'best' }))],
+    ['wasmtime', asTask(() => chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'native' }))],
     ['bare V8', () => runTimed([process.execPath, '-e', BARE_V8, program.wasm, ...job.args], folder)],
     [
       'control',
-      asTask(() => createPortableExecutor(COMPONENTS, { niceness: 0, v8Flags: ['--liftoff-only'] })),
+      asTask(() =>
+        createPortableExecutor(BENCHMARK_COMPONENTS, { niceness: 0, v8Flags: ['--liftoff-only'] }),
+      ),
     ],
   ])
   if ('missing' in locateNative()) runners.delete('wasmtime')

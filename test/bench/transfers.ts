@@ -5,13 +5,13 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { SubmitRequest } from '@askee/client'
-import { sharedDataOf } from '@askee/sandbox'
-import { grant, PURPOSE, type RunningAgent, TestMesh } from '../e2e/mesh.ts'
-import { compileModules, type Modules } from '../e2e/modules.ts'
-import { cpuTimeOf } from './cpu-time.ts'
-import type { Log, Measure } from './measure.ts'
-import { receivedBytes, SOCKET_STATISTICS } from './tcp-bytes.ts'
-import { memory, memoryToReadAll } from './volunteer.ts'
+import { assembleSharedData } from '@askee/sandbox'
+import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, TestMesh } from '../e2e/mesh.ts'
+import { type CompiledTestModules, compileModules } from '../e2e/modules.ts'
+import { readProcessCpuTime } from './cpu-time.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import { receivedBytes, SOCKET_STATISTICS_COMMAND } from './tcp-bytes.ts'
+import { measureMemoryOfReadingFiles, readResidentMiB } from './volunteer.ts'
 
 const run = promisify(execFile)
 const MIB = 1024 * 1024
@@ -34,10 +34,15 @@ interface Transfer {
 class Pair {
   readonly requester: RunningAgent
   readonly worker: RunningAgent
-  readonly #modules: Modules
-  readonly #log: Log
+  readonly #modules: CompiledTestModules
+  readonly #log: ProgressLogger
 
-  constructor(requester: RunningAgent, worker: RunningAgent, modules: Modules, log: Log) {
+  constructor(
+    requester: RunningAgent,
+    worker: RunningAgent,
+    modules: CompiledTestModules,
+    log: ProgressLogger,
+  ) {
     this.requester = requester
     this.worker = worker
     this.#modules = modules
@@ -46,7 +51,7 @@ class Pair {
 
   /** Measures a campaign with one shared file. Each task reads eight bytes of it, at a different offset. */
   async shared(what: string, path: string, size: number): Promise<Transfer> {
-    const data = sharedDataOf(size, [{ offset: 0, path, size }])
+    const data = assembleSharedData(size, [{ offset: 0, path, size }])
     const shared = await this.requester.client.putShared(data)
     const offsets = Array.from({ length: TASKS }, (_, i) => Math.floor(((size - 8) * (TASKS - i)) / TASKS))
     const inputs = offsets.map((offset) => inline(offset % 2 ** 32, Math.floor(offset / 2 ** 32)))
@@ -78,12 +83,12 @@ class Pair {
     const { requester, worker } = this
     const { client } = requester
     const { module } = await client.prepareProgram(readFileSync(this.#modules.path(moduleName)), 2 * MIB)
-    const cpuTimes = (): number[] => [requester, worker].map(({ pid }) => cpuTimeOf(pid).own)
+    const cpuTimes = (): number[] => [requester, worker].map(({ pid }) => readProcessCpuTime(pid).own)
     const [cpuBefore, receivedBefore, started] = [cpuTimes(), await receivedBy(worker), performance.now()]
     const { id } = await client.submit({
       ...request,
       module,
-      purpose: PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kind: 'scientific-compute',
       resources: {
         fuel: '100000000000',
@@ -107,7 +112,7 @@ class Pair {
     const [ofRequester, ofWorker] = cpuTimes().map((time, i) =>
       ((time - (cpuBefore[i] as number)) / (bytes / MIB)).toFixed(1),
     )
-    const peaks = [requester, worker].map((agent) => memory(agent, 'VmHWM').toFixed(0)).join(' and ')
+    const peaks = [requester, worker].map((agent) => readResidentMiB(agent, 'VmHWM').toFixed(0)).join(' and ')
     this.#log(
       `  ${what}: ${megabytesPerSecond.toFixed(0)} MB/s; the volunteer received ${(received / 1e6).toFixed(1)} MB; CPU ms per MiB: requester ${ofRequester}, volunteer ${ofWorker}; peak memory so far ${peaks} MB`,
     )
@@ -119,7 +124,7 @@ class Pair {
  * M-21: the bytes that reach a volunteer, the transfer rates and the memory of both agents.
  * @param megabytes the size of the shared data, of all inputs and of all results; shared data also runs at ten times that
  */
-export async function transferMeasures(log: Log, megabytes: number): Promise<Measure[]> {
+export async function measureTransfers(log: ProgressLogger, megabytes: number): Promise<BenchmarkResult[]> {
   const modules = await compileModules(['shared-word', 'size', 'sized-result'])
   const mesh = new TestMesh()
   const size = Math.round(megabytes * 1e6)
@@ -129,7 +134,7 @@ export async function transferMeasures(log: Log, megabytes: number): Promise<Mea
     const storage = ['--storage-gb', String(storageGbMax)]
     const requester = await mesh.start('requester', [], storage)
     const worker = await mesh.start('worker', requester.addresses, [...storage, '--slots', '2'])
-    const consent = await grant(worker, requester, { storageGbMax, bandwidthMbpsMax: 100_000 })
+    const consent = await grantTestConsent(worker, requester, { storageGbMax, bandwidthMbpsMax: 100_000 })
     const pair = new Pair(requester, worker, modules, log)
     const file = (name: string, bytes: number): string => writeRandom(join(mesh.directory, name), bytes)
     log(`M-21: ${megabytes} MB between two agents …`)
@@ -138,13 +143,13 @@ export async function transferMeasures(log: Log, megabytes: number): Promise<Mea
     const shared = await pair.shared('shared data', reference, size)
     const again = await pair.shared('the same in a second campaign', reference, size)
     const tenfold = await pair.shared('ten times as much', file('tenfold', 10 * size), 10 * size)
-    const peaks = [requester, worker].map((agent) => memory(agent, 'VmHWM'))
+    const peaks = [requester, worker].map((agent) => readResidentMiB(agent, 'VmHWM'))
     const content = randomBytes(FILE_MIB * MIB - 8)
     const inputs = await pair.inputs(`inputs of ${FILE_MIB} MiB`, count, content)
     const results = await pair.results(`results of ${FILE_MIB} MiB`, count)
     log('M-21: references and controls …')
     await worker.client.revoke(consent, 'the control needs less bandwidth')
-    await grant(worker, requester, { bandwidthMbpsMax: 200 })
+    await grantTestConsent(worker, requester, { bandwidthMbpsMax: 200 })
     const control = await pair.inputs('two copies at 200 Mbit/s', 2, content)
     const references = [
       {
@@ -153,19 +158,19 @@ export async function transferMeasures(log: Log, megabytes: number): Promise<Mea
       },
       { what: 'rsync --fsync on one disk', value: await rsyncRate(reference, size) },
     ]
-    const held = await memoryToReadAll(
+    const held = await measureMemoryOfReadingFiles(
       mesh.directory,
       Array(Math.ceil((1.2e6 * MAX_MEMORY) / size)).fill('reference'),
     )
-    const ratio = (what: string, value: number): Measure => ({
+    const ratio = (what: string, value: number): BenchmarkResult => ({
       ...{ id: 'M-21', what, value, unit: '', least: 1.1, aim: 1.02, better: 'lower', references: [] },
       control: { what: 'a copy in each of two inputs', value: control.received / content.byteLength },
     })
-    const rate = (what: string, { megabytesPerSecond: value }: Transfer): Measure => ({
+    const rate = (what: string, { megabytesPerSecond: value }: Transfer): BenchmarkResult => ({
       ...{ id: 'M-21', what, value, unit: 'MB/s', least: 60, aim: 150, better: 'higher', references },
       control: { what: 'a consent of 200 Mbit/s', value: control.megabytesPerSecond },
     })
-    const peak = (agent: string, value = 0): Measure => ({
+    const peak = (agent: string, value = 0): BenchmarkResult => ({
       id: 'M-21',
       what: `peak memory of the ${agent}'s agent, ${10 * megabytes} MB shared`,
       ...{ value, unit: 'MB', least: MAX_MEMORY, aim: MAX_MEMORY / 2, better: 'lower', references: [] },
@@ -204,7 +209,7 @@ function writeRandom(path: string, bytes: number): string {
 }
 
 async function receivedBy({ pid }: RunningAgent): Promise<number> {
-  const [command, ...options] = SOCKET_STATISTICS
+  const [command, ...options] = SOCKET_STATISTICS_COMMAND
   return receivedBytes((await run(command, options)).stdout, pid)
 }
 

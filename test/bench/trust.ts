@@ -1,9 +1,9 @@
-import { measurePartners } from '../../packages/behavior/bench/markers.ts'
+import { measurePartnerMemory } from '../../packages/behavior/bench/markers.ts'
 import { measureDetection, measureMemory } from '../../packages/trust/bench/detection.ts'
-import type { Log, Measure } from './measure.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** M-9: cost of detecting nodes that return wrong results, and how it scales. */
-export function detectionMeasures(log: Log): Measure[] {
+export function measureFaultDetection(log: ProgressLogger): BenchmarkResult[] {
   log('M-9: detecting nodes that return wrong results …')
   const { observation, anew, slope, anewSlope } = measureDetection()
   return [
@@ -33,7 +33,7 @@ export function detectionMeasures(log: Log): Measure[] {
 }
 
 /** M-10: memory for trust state. */
-export function trustMemoryMeasure(log: Log): Measure {
+export function measureTrustMemory(log: ProgressLogger): BenchmarkResult {
   log('M-10: trust state …')
   return {
     id: 'M-10',
@@ -49,17 +49,17 @@ export function trustMemoryMeasure(log: Log): Measure {
 }
 
 /** M-10: memory for the behavioral state of partners. */
-export async function behaviorMemoryMeasure(log: Log): Promise<Measure> {
+export async function measureBehaviorMemory(log: ProgressLogger): Promise<BenchmarkResult> {
   log('M-10: behavioral state …')
   return {
     id: 'M-10',
     what: 'memory for the behavior of 1,000 partners',
-    value: await measurePartners(1000),
+    value: await measurePartnerMemory(1000),
     unit: 'MB',
     least: 100,
     aim: 50,
     better: 'lower',
     references: [],
-    control: { what: '20,000 partners', value: await measurePartners(20_000) },
+    control: { what: '20,000 partners', value: await measurePartnerMemory(20_000) },
   }
 }

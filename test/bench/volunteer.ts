@@ -2,11 +2,11 @@ import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { askee, ended } from '../e2e/askee.ts'
-import { grant, PURPOSE, type RunningAgent, TestMesh } from '../e2e/mesh.ts'
+import { askee, waitForCommandExit } from '../e2e/askee.ts'
+import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, TestMesh } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import { cpuTimeOf, formatCpuTimePerTask } from './cpu-time.ts'
-import type { Log, Measure } from './measure.ts'
+import { formatCpuTimePerTask, readProcessCpuTime } from './cpu-time.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const MIB = 1024 * 1024
 /** Number of tasks that the volunteer runs at once. The native reference uses as many processes. */
@@ -27,7 +27,7 @@ interface Run {
   readonly spent: string
 }
 
-export function formatRun({ perSecond, peak, growth, status, medianStatus, spent }: Run): string {
+export function formatCampaignRun({ perSecond, peak, growth, status, medianStatus, spent }: Run): string {
   const [speed, peakMib, growthMib] = [perSecond.toFixed(1), peak.toFixed(0), growth.toFixed(0)]
   return `  ${speed}/s, peak ${peakMib} MB, growth ${growthMib}, status ${medianStatus.toFixed(0)} ms, slowest ${status.toFixed(0)} ms; CPU time per task: ${spent}`
 }
@@ -37,37 +37,50 @@ export function formatRun({ perSecond, peak, growth, status, medianStatus, spent
  * disk.
  * @param tasks the number of small tasks; a second campaign has a tenth as many, with results of 1 MiB
  */
-export async function volunteerMeasures(log: Log, tasks: number): Promise<Measure[]> {
+export async function measureVolunteerThroughput(
+  log: ProgressLogger,
+  tasks: number,
+): Promise<BenchmarkResult[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   const modules = await compileModules(['echo', 'large-result', 'endless'])
   const mesh = new TestMesh()
   try {
     const requester = await mesh.start('requester')
     const worker = await mesh.start('worker', requester.addresses, ['--slots', String(SLOTS)])
-    await grant(worker, requester)
+    await grantTestConsent(worker, requester)
     const inputs = Array.from({ length: tasks }, (_, i) => join(directory, `${i}`))
     for (const [i, path] of inputs.entries()) writeFileSync(path, `input ${i}`)
     const few = inputs.slice(0, Math.ceil(tasks / 10))
     const run = (name: string, module: string, files: readonly string[], more: readonly string[] = []) =>
       measureCampaign({ requester, worker }, files, join(directory, name), [
         ...['submit', modules.path(module), '--data', join(mesh.directory, 'requester')],
-        ...['--purpose', PURPOSE, '--f', '0', '--memory-mb', '2', '--deadline-minutes', '600', ...more],
+        ...[
+          '--purpose',
+          TEST_CONSENT_PURPOSE,
+          '--f',
+          '0',
+          '--memory-mb',
+          '2',
+          '--deadline-minutes',
+          '600',
+          ...more,
+        ],
       ])
     // Warm-up: opens the sessions, compiles the module and starts a spare process.
     await run('warm', 'echo', few.slice(0, 10))
     log(`M-17: ${tasks} small tasks on one volunteer …`)
     const small = await run('small', 'echo', inputs)
-    log(formatRun(small))
+    log(formatCampaignRun(small))
     log('M-17: the same by cp, started by xargs …')
     const native = await copyRate(inputs, join(directory, 'native'))
     log(`M-17: ${few.length} results of 1 MiB …`)
     const large = await run('large', 'large-result', few)
-    log(formatRun(large))
+    log(formatCampaignRun(large))
     log('M-17: controls …')
     // Each task runs out of fuel after a few tenths of a second.
     const slow = await run('slow', 'endless', few.slice(0, 20), ['--fuel', '300000000'])
     const results = readdirSync(join(directory, 'large')).filter((name) => name.endsWith('.out'))
-    const controlMemory = await memoryToReadAll(join(directory, 'large'), results)
+    const controlMemory = await measureMemoryOfReadingFiles(join(directory, 'large'), results)
     const frozen = await frozenStatus(requester)
     const common = { id: 'M-17', better: 'lower' } as const
     return [
@@ -118,8 +131,8 @@ export async function measureCampaign(
   args: readonly string[],
 ): Promise<Run> {
   const over = new AbortController()
-  const before = memory(requester, 'VmRSS')
-  const spent = () => [cpuTimeOf(requester.pid), cpuTimeOf(worker.pid)] as const
+  const before = readResidentMiB(requester, 'VmRSS')
+  const spent = () => [readProcessCpuTime(requester.pid), readProcessCpuTime(worker.pid)] as const
   const [requesterBefore, workerBefore] = spent()
   const watching = statusTimes(requester, over.signal)
   // If the command fails too, its error is the one to report.
@@ -138,8 +151,8 @@ export async function measureCampaign(
   ]
   return {
     perSecond: inputs.length / seconds,
-    peak: memory(requester, 'VmHWM'),
-    growth: memory(requester, 'VmRSS') - before,
+    peak: readResidentMiB(requester, 'VmHWM'),
+    growth: readResidentMiB(requester, 'VmRSS') - before,
     status: times.at(-1) ?? 0,
     medianStatus: times[times.length >> 1] ?? 0,
     spent: each.join('; '),
@@ -159,7 +172,7 @@ async function statusTimes({ client }: RunningAgent, signal: AbortSignal): Promi
 }
 
 /** Returns a process's current or peak resident memory, in MiB. */
-export function memory({ pid }: { readonly pid: number }, field: 'VmRSS' | 'VmHWM'): number {
+export function readResidentMiB({ pid }: { readonly pid: number }, field: 'VmRSS' | 'VmHWM'): number {
   const line = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
   return Number(line?.[1]) / 1024
 }
@@ -172,18 +185,18 @@ async function copyRate(inputs: readonly string[], folder: string): Promise<numb
     stdio: ['pipe', 'inherit', 'inherit'],
   })
   child.stdin.end(inputs.join('\n'))
-  await ended(child)
+  await waitForCommandExit(child)
   return inputs.length / ((performance.now() - started) / 1000)
 }
 
 /** Returns the resident memory, in MiB, of a process that holds all these files. */
-export async function memoryToReadAll(folder: string, names: readonly string[]): Promise<number> {
+export async function measureMemoryOfReadingFiles(folder: string, names: readonly string[]): Promise<number> {
   const code = `const { readFileSync } = require('node:fs')
     const all = JSON.parse(readFileSync(0, 'utf8')).map((name) => readFileSync(name))
     console.log(process.memoryUsage.rss(), all.length)`
   const child = spawn(process.execPath, ['-e', code], { cwd: folder, stdio: ['pipe', 'pipe', 'inherit'] })
   child.stdin.end(JSON.stringify(names))
-  const { stdout } = await ended(child)
+  const { stdout } = await waitForCommandExit(child)
   return Number(stdout.split(' ')[0]) / MIB
 }
 

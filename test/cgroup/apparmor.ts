@@ -2,10 +2,12 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type Entry, FILE, PROGRAM } from './cpio.ts'
+import { CPIO_EXECUTABLE_MODE, CPIO_FILE_MODE, type CpioEntry } from './cpio.ts'
 
-export const PROFILE = fileURLToPath(new URL('../../installers/linux/apparmor/askee', import.meta.url))
-export const PARSER = '/usr/sbin/apparmor_parser'
+export const APPARMOR_PROFILE_PATH = fileURLToPath(
+  new URL('../../installers/linux/apparmor/askee', import.meta.url),
+)
+export const APPARMOR_PARSER_PATH = '/usr/sbin/apparmor_parser'
 const POLICY = '/etc/apparmor.d'
 const INCLUDED = ['abi', 'tunables']
 
@@ -13,20 +15,21 @@ const INCLUDED = ['abi', 'tunables']
  * Returns the initramfs entries for the profile, its includes, and the parser with its libraries. It is empty if the
  * host has no parser, and the guest then reports AppArmor as not run.
  */
-export function apparmorEntries(): Entry[] {
-  if (!existsSync(PARSER)) return []
-  const libraries = spawnSync('ldd', [PARSER], { encoding: 'utf8' }).stdout.match(/\/\S+/g) ?? []
+export function apparmorEntries(): CpioEntry[] {
+  if (!existsSync(APPARMOR_PARSER_PATH)) return []
+  const libraries =
+    spawnSync('ldd', [APPARMOR_PARSER_PATH], { encoding: 'utf8' }).stdout.match(/\/\S+/g) ?? []
   const files = INCLUDED.flatMap((folder) => filesBelow(join(POLICY, folder)))
   return [
-    ...[PARSER, ...libraries].map((path) => entry(path, PROGRAM)),
-    ...files.map((path) => entry(path, FILE)),
+    ...[APPARMOR_PARSER_PATH, ...libraries].map((path) => entry(path, CPIO_EXECUTABLE_MODE)),
+    ...files.map((path) => entry(path, CPIO_FILE_MODE)),
     // An empty configuration, so that only the profile's own settings apply.
-    { path: 'etc/apparmor/parser.conf', mode: FILE },
-    { path: `${POLICY}/askee`.slice(1), mode: FILE, content: readFileSync(PROFILE) },
+    { path: 'etc/apparmor/parser.conf', mode: CPIO_FILE_MODE },
+    { path: `${POLICY}/askee`.slice(1), mode: CPIO_FILE_MODE, content: readFileSync(APPARMOR_PROFILE_PATH) },
   ]
 }
 
-function entry(path: string, mode: number): Entry {
+function entry(path: string, mode: number): CpioEntry {
   return { path: path.slice(1), mode, content: readFileSync(path) }
 }
 

@@ -1,6 +1,6 @@
 /** Writes initramfs archives in the cpio "newc" format (the kernel's initramfs-buffer-format.rst). */
 
-export interface Entry {
+export interface CpioEntry {
   readonly path: string
   /** File type and permissions, as in `struct stat`. */
   readonly mode: number
@@ -9,19 +9,22 @@ export interface Entry {
   readonly device?: readonly [number, number]
 }
 
-export const DIRECTORY = 0o040755
-export const PROGRAM = 0o100755
-export const FILE = 0o100644
-export const CHARACTER_DEVICE = 0o020600
+export const CPIO_DIRECTORY_MODE = 0o040755
+export const CPIO_EXECUTABLE_MODE = 0o100755
+export const CPIO_FILE_MODE = 0o100644
+export const CPIO_CHARACTER_DEVICE_MODE = 0o020600
 
 const ALIGNMENT = 4
 
-export function cpio(entries: readonly Entry[]): Buffer {
+export function encodeCpioArchive(entries: readonly CpioEntry[]): Buffer {
   const parts = entries.map((entry, index) => record(entry, index + 1))
   return Buffer.concat([...parts, record({ path: 'TRAILER!!!', mode: 0 }, 0)])
 }
 
-function record({ path, mode, content = new Uint8Array(0), device = [0, 0] }: Entry, inode: number): Buffer {
+function record(
+  { path, mode, content = new Uint8Array(0), device = [0, 0] }: CpioEntry,
+  inode: number,
+): Buffer {
   const name = Buffer.from(`${path}\0`)
   const [links, owner, group, time, check] = [1, 0, 0, 0, 0]
   const numbers = [

@@ -96,7 +96,7 @@ function withDependencies(all: ReadonlyMap<string, string>, ...names: readonly s
   return [...ordered]
 }
 
-export interface Boot {
+export interface BootOptions {
   readonly kernel: Kernel
   readonly initramfs: string
   /** Path of a zero-filled disk image. */
@@ -110,7 +110,13 @@ export interface Boot {
  * Boots a single-core virtual machine, so that all its processes compete for one CPU. Resolves to true when it powers
  * off, or to false if it timed out.
  */
-export function boot({ kernel, initramfs, disk, timeout, onLine }: Boot): Promise<boolean> {
+export function bootVirtualMachine({
+  kernel,
+  initramfs,
+  disk,
+  timeout,
+  onLine,
+}: BootOptions): Promise<boolean> {
   const args = [
     ...['-machine', 'q35', '-accel', 'tcg', '-cpu', 'max', '-smp', '1', '-m', String(MEMORY_MIB)],
     ...['-nodefaults', '-no-user-config', '-display', 'none', '-no-reboot', '-serial', 'stdio'],

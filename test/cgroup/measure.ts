@@ -5,13 +5,26 @@ import { homedir, tmpdir } from 'node:os'
 import { basename, delimiter, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
-import { runTask, task } from '@askee/sandbox/testing'
+import { buildInstrumentedTask, buildTaskFromInstructions } from '@askee/sandbox/testing'
 import { taskStream } from '../escape/native-task.ts'
 import { missingPrograms, PROGRAMS } from '../escape/warden.ts'
 import { apparmorEntries } from './apparmor.ts'
-import { CHARACTER_DEVICE, cpio, DIRECTORY, type Entry, FILE, PROGRAM } from './cpio.ts'
-import { boot, type InstallPolicy, type Kernel, obtainKernel, UnsupportedHostError } from './machine.ts'
-import { v8InGuest } from './v8.ts'
+import {
+  CPIO_CHARACTER_DEVICE_MODE,
+  CPIO_DIRECTORY_MODE,
+  CPIO_EXECUTABLE_MODE,
+  CPIO_FILE_MODE,
+  type CpioEntry,
+  encodeCpioArchive,
+} from './cpio.ts'
+import {
+  bootVirtualMachine,
+  type InstallPolicy,
+  type Kernel,
+  obtainKernel,
+  UnsupportedHostError,
+} from './machine.ts'
+import { prepareGuestV8Setup } from './v8.ts'
 
 export interface ExperimentResult {
   readonly name: string
@@ -89,7 +102,7 @@ async function run(
     else if (message.notRun !== undefined) notRun.push(message.notRun)
     else results.push(message)
   }
-  await boot({ kernel, initramfs, disk, timeout: TIMEOUT_MS, onLine: read })
+  await bootVirtualMachine({ kernel, initramfs, disk, timeout: TIMEOUT_MS, onLine: read })
   return {
     kernel: version,
     results,
@@ -115,38 +128,46 @@ function compileGuest(output: string): void {
  * and would take long to unpack it.
  */
 async function archive(init: string, kernel: Kernel, only: string): Promise<Buffer> {
-  const v8 = await v8InGuest()
-  const policy: Entry = { path: 'task/v8.policy', mode: FILE, content: Buffer.from(v8.policy) }
+  const v8 = await prepareGuestV8Setup()
+  const policy: CpioEntry = { path: 'task/v8.policy', mode: CPIO_FILE_MODE, content: Buffer.from(v8.policy) }
   const plain = [...v8.entries, policy]
   const rest = await entries(init, kernel, only)
   const known = new Set(rest.map(({ path }) => path))
   const own = plain.filter(({ path }) => !known.has(path))
   return Buffer.concat([
-    cpio([...folders(own.map(({ path }) => dirname(path))), ...own]),
-    gzipSync(cpio(rest), { level: 1 }),
+    encodeCpioArchive([...folders(own.map(({ path }) => dirname(path))), ...own]),
+    gzipSync(encodeCpioArchive(rest), { level: 1 }),
   ])
 }
 
-async function entries(init: string, kernel: Kernel, only: string): Promise<Entry[]> {
+async function entries(init: string, kernel: Kernel, only: string): Promise<CpioEntry[]> {
   const directories = ['dev', 'proc', 'sys', 'tmp', 'run', 'root']
   const tasks = new Map(await streams())
-  const files: Entry[] = [
-    { path: 'dev/console', mode: CHARACTER_DEVICE, device: [5, 1] },
-    { path: 'init', mode: PROGRAM, content: readFileSync(init) },
+  const files: CpioEntry[] = [
+    { path: 'dev/console', mode: CPIO_CHARACTER_DEVICE_MODE, device: [5, 1] },
+    { path: 'init', mode: CPIO_EXECUTABLE_MODE, content: readFileSync(init) },
     // The paths that the AppArmor profile expects.
-    { path: 'usr/lib/askee/askee-warden', mode: PROGRAM, content: readFileSync(PROGRAMS.warden) },
-    { path: 'usr/lib/askee/askee-runner', mode: PROGRAM, content: readFileSync(PROGRAMS.runner) },
+    {
+      path: 'usr/lib/askee/askee-warden',
+      mode: CPIO_EXECUTABLE_MODE,
+      content: readFileSync(PROGRAMS.warden),
+    },
+    {
+      path: 'usr/lib/askee/askee-runner',
+      mode: CPIO_EXECUTABLE_MODE,
+      content: readFileSync(PROGRAMS.runner),
+    },
     ...apparmorEntries(),
-    { path: 'task/only', mode: FILE, content: Buffer.from(only) },
-    ...[...tasks].map(([name, content]) => ({ path: `task/${name}`, mode: FILE, content })),
+    { path: 'task/only', mode: CPIO_FILE_MODE, content: Buffer.from(only) },
+    ...[...tasks].map(([name, content]) => ({ path: `task/${name}`, mode: CPIO_FILE_MODE, content })),
     ...kernel.modules.map((path) => ({
       path: `modules/${basename(path)}`,
-      mode: FILE,
+      mode: CPIO_FILE_MODE,
       content: readFileSync(path),
     })),
     {
       path: 'modules/order',
-      mode: FILE,
+      mode: CPIO_FILE_MODE,
       content: Buffer.from(kernel.modules.map((path) => basename(path)).join('\n')),
     },
   ]
@@ -154,7 +175,7 @@ async function entries(init: string, kernel: Kernel, only: string): Promise<Entr
 }
 
 /** Returns entries for each directory and its ancestors, parents first. */
-function folders(paths: readonly string[]): Entry[] {
+function folders(paths: readonly string[]): CpioEntry[] {
   const all = new Set<string>()
   const add = (path: string) => {
     if (path === '.' || all.has(path)) return
@@ -162,24 +183,27 @@ function folders(paths: readonly string[]): Entry[] {
     all.add(path)
   }
   for (const path of paths) add(path)
-  return [...all].map((path) => ({ path, mode: DIRECTORY }))
+  return [...all].map((path) => ({ path, mode: CPIO_DIRECTORY_MODE }))
 }
 
 async function streams(): Promise<(readonly [string, Uint8Array])[]> {
   const fuel = (2n ** 62n) as never
   const pages = (96 * MIB) / 65_536
-  const hungry = await task({
+  const hungry = await buildInstrumentedTask({
     pages: [pages, pages],
     body: `(func (export "run") (memory.fill (i32.const 0) (i32.const 1) (i32.const ${96 * MIB})) (loop $again (br $again)))`,
   })
   return [
     [
       'spin',
-      taskStream(await runTask('(call $log (i32.const 0) (i32.const 1)) (loop $again (br $again))'), {
-        limits: { fuel },
-      }),
+      taskStream(
+        await buildTaskFromInstructions('(call $log (i32.const 0) (i32.const 1)) (loop $again (br $again))'),
+        {
+          limits: { fuel },
+        },
+      ),
     ],
-    ['quick', taskStream(await runTask(''))],
+    ['quick', taskStream(await buildTaskFromInstructions(''))],
     ['hungry', taskStream(hungry, { limits: { fuel, memoryBytes: 96 * MIB } })],
   ]
 }

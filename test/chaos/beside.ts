@@ -3,17 +3,17 @@ import { spawn } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { quantile } from '../escape/processes.ts'
-import { closeKillSite, killRound, type Victim } from './kill.ts'
+import { type KillTarget, removeKillTestFiles, runKillRound } from './kill.ts'
 
-export interface KillsUnderLoad {
-  readonly victim: Victim
+export interface KillUnderLoadResults {
+  readonly victim: KillTarget
   /** Milliseconds from each kill until all processes ended and freed their memory; infinite if one survived. */
   readonly spans: readonly number[]
   readonly left: readonly string[]
 }
 
 /** Kills the warden or agent `rounds` times while one busy program per CPU runs, each in its own session. */
-export async function killUnderLoad(victim: Victim, rounds: number): Promise<KillsUnderLoad> {
+export async function killUnderLoad(victim: KillTarget, rounds: number): Promise<KillUnderLoadResults> {
   const spin = ['-e', 'for (;;);']
   const options = { stdio: 'ignore', detached: true } as const
   const busy = Array.from({ length: availableParallelism() }, () => spawn(process.execPath, spin, options))
@@ -25,19 +25,19 @@ export async function killUnderLoad(victim: Victim, rounds: number): Promise<Kil
   const left: string[] = []
   try {
     for (let round = 0; round < rounds; round++) {
-      const outcome = await killRound({ victim, phase: 'run', delay: Math.random() * 30 })
+      const outcome = await runKillRound({ victim, phase: 'run', delay: Math.random() * 30 })
       spans.push(outcome.gone ?? Number.POSITIVE_INFINITY)
       left.push(...outcome.left)
     }
   } finally {
     end()
     process.off('exit', end)
-    await closeKillSite()
+    await removeKillTestFiles()
   }
   return { victim, spans, left }
 }
 
-export function formatKillsUnderLoad({ victim, spans, left }: KillsUnderLoad): string {
+export function formatKillsUnderLoad({ victim, spans, left }: KillUnderLoadResults): string {
   const at = (share: number) => quantile(spans, share).toFixed(1)
   const remaining = left.length === 0 ? 'nothing left' : `left: ${left.join(', ')}`
   return `${victim} killed ${spans.length} times beside busy programs: gone after ${at(0.5)} ms (median), ${at(0.9)} (p90), ${at(1)} (worst); ${remaining}`

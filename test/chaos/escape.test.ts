@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { nativeNames, runNatives } from '../escape/attempts/native.ts'
+import { nativeAttemptNames, runNativeAttempts } from '../escape/attempts/native.ts'
 import { ATTEMPTS } from '../escape/suite.ts'
 import { missingPrograms } from '../escape/warden.ts'
 
@@ -15,14 +15,14 @@ describe('the list of the escape suite', () => {
 
 describe.skipIf(missing !== null)('the escape suite, in part', () => {
   it('SBX-4 stops every escape attempt by native code', async () => {
-    const names = nativeNames()
-    const lines = await runNatives(names)
+    const names = nativeAttemptNames()
+    const lines = await runNativeAttempts(names)
     expect([...lines.values()].filter(({ escaped }) => escaped)).toEqual([])
     expect([...lines.keys()]).toEqual(names)
   })
 
   it('SBX-4 native code in V8’s sandbox gains only executable memory and the cycle counter', async () => {
-    const lines = await runNatives(nativeNames(), '--v8')
+    const lines = await runNativeAttempts(nativeAttemptNames(), '--v8')
     const escaped = [...lines.values()].filter(({ escaped }) => escaped).map(({ attempt }) => attempt)
     expect(escaped).toEqual(['29-map-exec', '29-make-exec', '30-rdtsc'])
   })

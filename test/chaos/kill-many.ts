@@ -1,6 +1,6 @@
 import { quantile } from '../escape/processes.ts'
-import { closeKillSite, type KillRound, killRound } from './kill.ts'
-import { PHASES } from './phases.ts'
+import { type KillRound, removeKillTestFiles, runKillRound } from './kill.ts'
+import { TASK_PHASES } from './phases.ts'
 
 export interface KillStatistics {
   readonly rounds: number
@@ -14,24 +14,24 @@ export interface KillStatistics {
  * Kills agents and wardens at random moments. Only every fourth victim is an agent, which takes longer to start. Twenty rounds
  * cover both victims in every phase.
  */
-export async function killMany(rounds: number): Promise<KillStatistics> {
+export async function runRandomKillRounds(rounds: number): Promise<KillStatistics> {
   const left: string[] = []
   const spans: number[] = []
   for (let round = 0; round < rounds; round++) {
     const victim = round % 4 === 3 ? 'agent' : 'warden'
-    const phase = PHASES[round % PHASES.length]!
+    const phase = TASK_PHASES[round % TASK_PHASES.length]!
     const plan: KillRound = { victim, phase, delay: Math.random() * (phase === 'start' ? 15 : 30) }
-    const { gone, left: remains } = await killRound(plan)
+    const { gone, left: remains } = await runKillRound(plan)
     const label = `round ${round}, ${victim} in ${phase} after ${plan.delay.toFixed(1)} ms`
     if (gone === null) left.push(`${label}: still running`)
     else spans.push(gone)
     left.push(...remains.map((text) => `${label}: ${text}`))
   }
-  await closeKillSite()
+  await removeKillTestFiles()
   return { rounds, left, spans }
 }
 
-export function formatKills({ rounds, spans }: KillStatistics): string {
+export function formatKillStatistics({ rounds, spans }: KillStatistics): string {
   const at = (share: number) => quantile(spans, share).toFixed(1)
   return `${rounds} kills: nothing ran after ${at(0.5)} ms (median), ${at(0.9)} (p90), ${at(0.99)} (p99), ${at(1)} (worst)`
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { missingPrograms } from '../escape/warden.ts'
 import { formatKillsUnderLoad, killUnderLoad } from './beside.ts'
-import { formatKills, killMany } from './kill-many.ts'
+import { formatKillStatistics, runRandomKillRounds } from './kill-many.ts'
 
 /** Number of kills, as in measurement M-6. 500 take about 75 s on two idle CPUs. */
 const KILLS = Number(process.env.ASKEE_KILLS ?? 500)
@@ -10,8 +10,8 @@ if (missing !== null) console.warn(`kill -9 of agent and warden: not run here: $
 
 describe.skipIf(missing !== null)('kill -9 of agent or warden', () => {
   it(`SBX-5 at a random moment, ${KILLS} times, leaves no process and no file behind`, async () => {
-    const kills = await killMany(KILLS)
-    console.log(formatKills(kills))
+    const kills = await runRandomKillRounds(KILLS)
+    console.log(formatKillStatistics(kills))
     expect(kills.left).toEqual([])
   })
 

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { missingPrograms } from '../escape/warden.ts'
-import { formatKills, killMany } from './kill-many.ts'
+import { formatKillStatistics, runRandomKillRounds } from './kill-many.ts'
 
 const missing = missingPrograms()
 if (missing !== null) console.warn(`kill -9 of agent and warden: not run here: ${missing}`)
 
 describe.skipIf(missing !== null)('kill -9 of agent or warden', () => {
   it('SBX-5 at a random moment leaves no process and no file behind', async () => {
-    const kills = await killMany(20)
-    console.log(formatKills(kills))
+    const kills = await runRandomKillRounds(20)
+    console.log(formatKillStatistics(kills))
     expect(kills.left).toEqual([])
   })
 })

@@ -13,18 +13,18 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runTask } from '@askee/sandbox/testing'
-import { countdown } from '../../packages/sandbox/src/testing/acceptance-stepwise.ts'
+import { buildTaskFromInstructions } from '@askee/sandbox/testing'
+import { buildCountdownTask } from '../../packages/sandbox/src/testing/acceptance-stepwise.ts'
 import { compileBomb } from '../escape/attempts/limits.ts'
 import { taskStream } from '../escape/native-task.ts'
 import { isAlive, parentOf, sleep } from '../escape/processes.ts'
 import { PROGRAMS, Warden } from '../escape/warden.ts'
-import { enterPhase, PHASES, type Phase } from './phases.ts'
+import { enterPhase, type Phase, TASK_PHASES } from './phases.ts'
 
-export type Victim = 'warden' | 'agent'
+export type KillTarget = 'warden' | 'agent'
 
 export interface KillRound {
-  readonly victim: Victim
+  readonly victim: KillTarget
   readonly phase: Phase
   /** Milliseconds from the beginning of the phase to the kill. */
   readonly delay: number
@@ -60,10 +60,14 @@ class Site {
       chmodSync(to, 0o755)
     }
     const endless = { limits: { fuel: (2n ** 62n) as never } }
-    const spin = await runTask('(loop $again (br $again))')
-    for (const phase of PHASES) {
+    const spin = await buildTaskFromInstructions('(loop $again (br $again))')
+    for (const phase of TASK_PHASES) {
       const module =
-        phase === 'compile' ? compileBomb(2) : phase === 'checkpoint' ? await countdown(100_000) : spin
+        phase === 'compile'
+          ? compileBomb(2)
+          : phase === 'checkpoint'
+            ? await buildCountdownTask(100_000)
+            : spin
       const path = join(this.directory, `${phase}.stream`)
       writeFileSync(path, taskStream(module, { ...endless, input: Uint8Array.of(200) }))
       this.streams.set(phase, path)
@@ -119,14 +123,14 @@ function killSite(): Promise<Site> {
 }
 
 /** Removes the programs and files of all rounds. */
-export async function closeKillSite(): Promise<void> {
+export async function removeKillTestFiles(): Promise<void> {
   const open = site
   site = null
   if (open !== null) (await open).remove()
 }
 
 /** Starts an agent or warden, kills it in the given phase, and reports what it left behind. */
-export async function killRound({ victim, phase, delay }: KillRound): Promise<KillOutcome> {
+export async function runKillRound({ victim, phase, delay }: KillRound): Promise<KillOutcome> {
   const here = await killSite()
   const kill = victim === 'warden' ? await startWarden(here, phase) : await startAgent(here, phase)
   await sleep(delay)

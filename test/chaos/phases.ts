@@ -1,9 +1,9 @@
 /** The phases of a task in which an agent or warden is killed. */
 import { FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
-import { OUTER, outerFrame, type Warden } from '../escape/warden.ts'
+import { encodeWardenFrame, WARDEN_FRAME_TYPES, type Warden } from '../escape/warden.ts'
 
-export const PHASES = ['start', 'compile', 'run', 'freeze', 'checkpoint'] as const
-export type Phase = (typeof PHASES)[number]
+export const TASK_PHASES = ['start', 'compile', 'run', 'freeze', 'checkpoint'] as const
+export type Phase = (typeof TASK_PHASES)[number]
 
 const SUSPEND = Buffer.from([0x41, 0x4b, 1, FRAME_TYPES.suspend, 0, 0, 0, 0])
 const BUSY_MS = 5
@@ -18,7 +18,15 @@ export async function enterPhase(warden: Warden, phase: Phase, stream: Uint8Arra
 }
 
 async function freezeRepeatedly(warden: Warden): Promise<void> {
-  while ((await warden.until(OUTER.frozen, OUTER.thawed, OUTER.report)) !== null) {
-    warden.child.stdin?.write(Buffer.concat([outerFrame(OUTER.freeze), outerFrame(OUTER.thaw)]))
+  while (
+    (await warden.until(WARDEN_FRAME_TYPES.frozen, WARDEN_FRAME_TYPES.thawed, WARDEN_FRAME_TYPES.report)) !==
+    null
+  ) {
+    warden.child.stdin?.write(
+      Buffer.concat([
+        encodeWardenFrame(WARDEN_FRAME_TYPES.freeze),
+        encodeWardenFrame(WARDEN_FRAME_TYPES.thaw),
+      ]),
+    )
   }
 }

@@ -2,8 +2,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { descendants, goneAfter, isAlive, sleep } from '../escape/processes.ts'
-import { missingPrograms, OUTER, Warden } from '../escape/warden.ts'
+import { descendants, isAlive, measureTimeUntilExit, sleep } from '../escape/processes.ts'
+import { missingPrograms, WARDEN_FRAME_TYPES, Warden } from '../escape/warden.ts'
 
 const missing = missingPrograms()
 if (missing !== null) console.warn(`the reaper: not run here: ${missing}`)
@@ -26,7 +26,7 @@ describe.skipIf(missing !== null)('the reaper of a killed warden', () => {
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'askee-reaper-'))
     warden = new Warden(`cache-directory ${folder}\ncache-key ${'07'.repeat(32)}`)
-    await warden.until(OUTER.report)
+    await warden.until(WARDEN_FRAME_TYPES.report)
   })
   afterEach(async () => {
     await warden.close()
@@ -37,7 +37,7 @@ describe.skipIf(missing !== null)('the reaper of a killed warden', () => {
     const reaper = await descendantNamed('askee-reaper')
     for (const pid of [warden.pid, process.pid]) writeFileSync(join(folder, `a.${pid}.draft`), '')
     await warden.close()
-    expect(await goneAfter([reaper], TIMEOUT)).not.toBeNull()
+    expect(await measureTimeUntilExit([reaper], TIMEOUT)).not.toBeNull()
     expect(readdirSync(folder)).toEqual([`a.${process.pid}.draft`])
   })
 
@@ -48,7 +48,7 @@ describe.skipIf(missing !== null)('the reaper of a killed warden', () => {
     const [IDLE, OTHER] = [5, 0]
     expect([policyOf(runner), policyOf(reaper)]).toEqual([IDLE, OTHER])
     await warden.close()
-    expect(await goneAfter([runner, reaper], TIMEOUT)).not.toBeNull()
+    expect(await measureTimeUntilExit([runner, reaper], TIMEOUT)).not.toBeNull()
   })
 
   it('SBX-5 ignores termination signals, and exits with a warden that ends normally', async () => {
@@ -56,7 +56,7 @@ describe.skipIf(missing !== null)('the reaper of a killed warden', () => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.kill(reaper, signal)
     await sleep(50)
     expect(isAlive(reaper)).toBe(true)
-    warden.send(OUTER.kill)
+    warden.send(WARDEN_FRAME_TYPES.kill)
     await warden.ended
     expect(isAlive(reaper)).toBe(false)
   })

@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url'
 import { createControlClient, type StateView } from '@askee/client'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { TestMesh, until } from '../e2e/mesh.ts'
-import { desktopIsMissing, electronForTests } from './electron.ts'
+import { TestMesh, waitForCondition } from '../e2e/mesh.ts'
+import { desktopTestSkipReason, obtainTestElectron } from './electron.ts'
 import { DesktopMachine } from './machine.ts'
 import { AppPage } from './page.ts'
 
@@ -22,14 +22,14 @@ const APP = [
   '--no-sandbox',
   '--disable-gpu',
 ]
-const missing = desktopIsMissing()
+const missing = desktopTestSkipReason()
 
 describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `: ${missing}`}`, () => {
   const mesh = new TestMesh()
   let machine: DesktopMachine
   let packages: string[]
   beforeAll(() => {
-    const env = { ...process.env, ASKEE_ELECTRON: electronForTests() }
+    const env = { ...process.env, ASKEE_ELECTRON: obtainTestElectron() }
     const made = execFileSync(
       process.execPath,
       [join(ROOT, 'scripts/installer/main.ts'), 'linux', '--uncompressed'],
@@ -53,7 +53,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
 
   it('DSK-1 DSK-2 the desktop app takes a volunteer from installation and invitation to computing and revoking', async () => {
     for (const file of packages) cpSync(file, join(machine.shared, file.split('/').at(-1) as string))
-    await until('the desktop', async () => {
+    await waitForCondition('the desktop', async () => {
       try {
         return machine.run('xdotool', 'getdisplaygeometry') !== ''
       } catch {
@@ -90,20 +90,20 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     machine.start(...APP, `--remote-debugging-port=${PORT}`, link)
     const page = new AppPage(PORT)
     const client = createControlClient(join(machine.shared, 'home/.local/share/askee/control.sock'))
-    await until('the consent screen', async () => (await page.text()).includes(PURPOSE), 120)
+    await waitForCondition('the consent screen', async () => (await page.text()).includes(PURPOSE), 120)
     process.stdout.write(
       `from start to consent screen: ${((performance.now() - begun) / 1000).toFixed(1)} s\n`,
     )
     picture('consent')
     expect(await client.consents()).toEqual([])
     // The button ignores clicks for the first second.
-    await until('the consent', async () => {
+    await waitForCondition('the consent', async () => {
       await page.press('Agree')
       return (await client.consents()).length === 1
     })
 
     const state = async (wanted: StateView['state']): Promise<void> =>
-      until(
+      waitForCondition(
         `state ${wanted}`,
         async () => (await client.state().catch(() => undefined))?.state === wanted,
         120,
@@ -123,7 +123,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
       minReputation: 0,
     })
     await state('working')
-    await until('the sentence', async () => (await page.text()).includes('Prime School'))
+    await waitForCondition('the sentence', async () => (await page.text()).includes('Prime School'))
     picture('working')
 
     // Select Pause ▸ 15 minutes with the keyboard.
@@ -139,7 +139,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
 
     const [agent = ''] = machine.run('pgrep', '-f', 'askee.js agent --data /root').trim().split('\n')
     machine.run('kill', '-KILL', agent)
-    await until(
+    await waitForCondition(
       'the end is seen',
       async () =>
         !(await client.state().then(
@@ -153,16 +153,18 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     await machine.choose('Down', 'Return')
     await state('unused')
     // The agent now has another port, and the open window is redirected to it.
-    await until('the window at the new agent', async () => /Nobody may use/.test(await page.text()))
+    await waitForCondition('the window at the new agent', async () =>
+      /Nobody may use/.test(await page.text()),
+    )
 
     // Closing the window leaves the tray icon and the agent running.
     await page.evaluate('window.close()')
-    await until('the window is gone', async () => (await page.evaluate('1')) === undefined)
+    await waitForCondition('the window is gone', async () => (await page.evaluate('1')) === undefined)
     expect((await client.state()).state).toBe('unused')
 
     // Quit is the second item from the bottom. The agent keeps running.
     await machine.choose('Up', 'Up', 'Return')
-    await until('the app is gone', async () => {
+    await waitForCondition('the app is gone', async () => {
       try {
         machine.run('pgrep', '-f', 'askee-desktop --no-sandbox')
         return false
@@ -173,7 +175,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     expect((await client.state()).state).toBe('unused')
 
     machine.run('bash', '-c', 'DEBIAN_FRONTEND=noninteractive dpkg --remove askee-desktop askee >&2')
-    await until(
+    await waitForCondition(
       'the agent is gone',
       async () =>
         !(await client.state().then(

@@ -3,10 +3,10 @@ import { on } from 'node:events'
 import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 
-export const MAIN = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
+export const ASKEE_BIN_PATH = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const WARM = fileURLToPath(new URL('warm.ts', import.meta.url))
 
-export interface Ended {
+export interface FinishedCommand {
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string
@@ -20,10 +20,10 @@ export interface Ended {
 export function askee(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
-): Promise<Ended> {
+): Promise<FinishedCommand> {
   const env = { ...process.env, ...environment }
-  const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'pipe'], env })
-  return ended(child)
+  const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...args], { stdio: ['ignore', 'pipe', 'pipe'], env })
+  return waitForCommandExit(child)
 }
 
 /** Idle `warm.ts` processes, each ready to run another askee command. */
@@ -34,10 +34,10 @@ const idle = new Set<ChildProcess>()
  * `askee` once, to show that the command loads and exits, and always for commands that end their process, such as
  * `askee agent`.
  */
-export async function askeeWarm(
+export async function runAskeeWarm(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
-): Promise<Ended> {
+): Promise<FinishedCommand> {
   const [child = startWarm()] = idle
   idle.delete(child)
   const outputs = Promise.all([untilDone(child.stdout!), untilDone(child.stderr!)])
@@ -65,13 +65,13 @@ async function untilDone(stream: Readable): Promise<{ text: string; code: number
 }
 
 /** Runs the askee command and, once it prints `when`, sends Ctrl-C to its whole process group as a terminal would. */
-export function interrupted(args: readonly string[], when: string): Promise<Ended> {
+export function runAskeeAndInterrupt(args: readonly string[], when: string): Promise<FinishedCommand> {
   const stdio = ['ignore', 'pipe', 'pipe'] as const
-  const child = spawn(process.execPath, [MAIN, ...args], { stdio: [...stdio], detached: true })
+  const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...args], { stdio: [...stdio], detached: true })
   child.stderr.on('data', (chunk) => {
     if (String(chunk).includes(when) && child.pid !== undefined) process.kill(-child.pid, 'SIGINT')
   })
-  return ended(child)
+  return waitForCommandExit(child)
 }
 
 /**
@@ -79,11 +79,11 @@ export function interrupted(args: readonly string[], when: string): Promise<Ende
  *
  * @param main path of the program; default: this checkout's
  */
-export function startAskee(args: readonly string[], main = MAIN): ChildProcess {
+export function startAskee(args: readonly string[], main = ASKEE_BIN_PATH): ChildProcess {
   return spawn(process.execPath, [main, ...args], { stdio: ['pipe', 'pipe', 'inherit'] })
 }
 
-export async function ended(child: ChildProcess): Promise<Ended> {
+export async function waitForCommandExit(child: ChildProcess): Promise<FinishedCommand> {
   let stdout = ''
   let stderr = ''
   child.stdout?.on('data', (chunk) => {

@@ -3,25 +3,25 @@ import { join } from 'node:path'
 import { leafHash, openCheckpoint, verifyInclusion } from '@askee/audit'
 import { fromHex } from '@askee/core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeWarm } from './askee.ts'
-import { grant, type HostedAgent, TestMesh } from './mesh.ts'
+import { askee, runAskeeWarm } from './askee.ts'
+import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
 const DATA = ['--data', join(mesh.directory, 'worker')]
-let worker: HostedAgent
+let worker: InProcessAgent
 /** The id of the worker's only consent. */
 let consent: string
 beforeAll(async () => {
   const requester = await mesh.host('requester')
   worker = await mesh.host('worker', requester.addresses)
-  await grant(worker, requester)
+  await grantTestConsent(worker, requester)
   consent = (await worker.client.consents())[0]?.id as string
 })
 afterAll(() => mesh.stop())
 
 describe('askee audit', () => {
   it('AUD-1 shows, verifies and proves audit events', async () => {
-    const audit = (...args: string[]) => askeeWarm(['audit', ...args, ...DATA])
+    const audit = (...args: string[]) => runAskeeWarm(['audit', ...args, ...DATA])
     const json = async (...args: string[]) => JSON.parse((await audit(...args, '--json')).stdout)
 
     const page = await json('log', '--about', consent)
@@ -45,7 +45,7 @@ describe('askee audit', () => {
   })
 
   it('AUD-2 checks compliance, purges, places legal holds and erases', async () => {
-    const audit = (...args: string[]) => askeeWarm(['audit', ...args, ...DATA, '--json'])
+    const audit = (...args: string[]) => runAskeeWarm(['audit', ...args, ...DATA, '--json'])
     const json = async (...args: string[]) => JSON.parse((await audit(...args)).stdout)
 
     const checked = await audit('compliance', '--profile', 'gdpr')
@@ -71,7 +71,7 @@ describe('askee audit', () => {
     const proof = join(mesh.directory, 'proof.askee')
     expect(await audit('export', proof, '--removal', '0', '--reason', 'x')).toMatchObject({ code: 2 })
     await json('export', proof, '--removal', String(removal.index), '--reason', 'the person wants to see it')
-    const proven = JSON.parse((await askeeWarm(['audit', 'verify-export', proof, '--json'])).stdout)
+    const proven = JSON.parse((await runAskeeWarm(['audit', 'verify-export', proof, '--json'])).stdout)
     expect(proven).toMatchObject({
       valid: true,
       removals: [{ index: removal.index, count: erased.contents }],
@@ -87,16 +87,16 @@ describe('askee audit', () => {
   })
 
   it('AUD-3 exports a file that can be verified without an agent', async () => {
-    await grant(worker, worker)
+    await grantTestConsent(worker, worker)
     const file = join(mesh.directory, 'log.askee')
     const make = () =>
-      askeeWarm(['audit', 'export', file, '--reason', 'asked for by a court', ...DATA, '--json'])
+      runAskeeWarm(['audit', 'export', file, '--reason', 'asked for by a court', ...DATA, '--json'])
     const made = JSON.parse((await make()).stdout)
     const again = await make()
     expect(again).toMatchObject({ code: 2, stderr: expect.stringContaining('it already exists') })
     await worker.stop()
 
-    const verify = (...args: string[]) => askeeWarm(['audit', 'verify-export', file, ...args])
+    const verify = (...args: string[]) => runAskeeWarm(['audit', 'verify-export', file, ...args])
     const verified = JSON.parse((await verify('--node', worker.node, '--json', '--entries')).stdout)
     // The first export was the proof of erasure.
     expect(verified).toMatchObject({ valid: true, node: worker.node, number: 2, digest: made.digest })

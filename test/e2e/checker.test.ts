@@ -2,15 +2,15 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { askee, askeeWarm } from './askee.ts'
-import { grant, type HostedAgent, PURPOSE, TestMesh } from './mesh.ts'
+import { askee, runAskeeWarm } from './askee.ts'
+import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
 
 const NUMBER = 10_000_019n * 10_000_000_019n
 const mesh = new TestMesh()
-let requester: HostedAgent
+let requester: InProcessAgent
 beforeAll(async () => {
   requester = await mesh.host('requester')
-  await grant(await mesh.host('volunteer', requester.addresses), requester)
+  await grantTestConsent(await mesh.host('volunteer', requester.addresses), requester)
 })
 afterAll(() => mesh.stop())
 
@@ -24,22 +24,28 @@ it('CMP-7 askee submit --check accepts the result of a single volunteer and repo
   bytes.writeBigUInt64LE(NUMBER)
   writeFileSync(input, bytes)
   const at = ['--data', join(mesh.directory, 'requester')]
-  const work = ['--purpose', PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '60']
+  const work = ['--purpose', TEST_CONSENT_PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '60']
   const checked = ['--input', input, '--check', built('check-factors'), '--wait', '--json']
-  const { code, stdout, stderr } = await askeeWarm(['submit', built('factors'), ...at, ...work, ...checked])
+  const { code, stdout, stderr } = await runAskeeWarm([
+    'submit',
+    built('factors'),
+    ...at,
+    ...work,
+    ...checked,
+  ])
   expect(code, stderr).toBe(0)
   const { id, assurance, tasks } = JSON.parse(stdout)
   expect(assurance).toBe('checked')
   expect(tasks).toMatchObject([
     { checked: true, replicas: 1, result: { output: Buffer.from('10000019').toString('hex') } },
   ])
-  expect((await askeeWarm(['results', id, ...at])).stdout).toMatch(/^ *0 +checked /m)
+  expect((await runAskeeWarm(['results', id, ...at])).stdout).toMatch(/^ *0 +checked /m)
 })
 
 it('CMP-7 askee run --check writes the results that the checker accepted', async () => {
   const input = join(mesh.directory, 'number.bin')
   const at = ['--data', join(mesh.directory, 'requester')]
-  const work = ['--purpose', PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '60']
+  const work = ['--purpose', TEST_CONSENT_PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '60']
   const checked = ['--each', input, '--check', built('check-factors')]
   const { code, stdout, stderr } = await askee(['run', built('factors'), ...at, ...work, ...checked])
   expect(code, stderr).toBe(0)

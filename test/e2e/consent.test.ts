@@ -1,13 +1,20 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeWarm } from './askee.ts'
-import { grant, type HostedAgent, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import { askee, runAskeeWarm } from './askee.ts'
+import {
+  grantTestConsent,
+  type InProcessAgent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const mesh = new TestMesh()
-let modules: Modules
-let requester: HostedAgent
+let modules: CompiledTestModules
+let requester: InProcessAgent
 let worker: RunningAgent
 beforeAll(async () => {
   modules = await compileModules(['endless'])
@@ -22,7 +29,7 @@ afterAll(async () => {
 describe('askee consent', () => {
   it('CON-3 grants a signed offer with narrower terms, then renews, suspends and revokes it', async () => {
     const data = ['--data', join(mesh.directory, 'worker')]
-    const consent = (...args: string[]) => askeeWarm(['consent', ...args, ...data])
+    const consent = (...args: string[]) => runAskeeWarm(['consent', ...args, ...data])
     const json = async (...args: string[]) => JSON.parse((await consent(...args, '--json')).stdout)
 
     const offered = [
@@ -57,7 +64,7 @@ describe('askee consent', () => {
     })
     const id = granted.id as string
 
-    const wider = await askeeWarm(['consent', 'grant', '--manifest', file, ...data])
+    const wider = await runAskeeWarm(['consent', 'grant', '--manifest', file, ...data])
     expect(wider.stderr).toContain('MORE than you allow now: ram_mb_max: 128 → 512')
     expect(wider.stderr).toContain('What you allow now stays valid alongside these terms')
     expect(await json('show', id.slice(0, 8))).toMatchObject({
@@ -77,7 +84,7 @@ describe('askee consent', () => {
     expect((await consent('renew', id)).stderr).toContain('consent/phase')
     expect((await consent('show', 'ffffffff')).code).toBe(6)
 
-    await until('the requester was told', async () =>
+    await waitForCondition('the requester was told', async () =>
       (await worker.client.consentHistory(id)).some(({ act }) => act === 'told'),
     )
     const history = await json('history', id)
@@ -95,11 +102,11 @@ describe('askee consent', () => {
   })
 
   it('CON-5 revoking during a task kills it, deletes its data, notifies the requester and survives a restart', async () => {
-    await grant(worker, requester)
+    await grantTestConsent(worker, requester)
     const module = await requester.client.putBlock(readFileSync(modules.path('endless')))
     const input = await requester.client.putBlock(new Uint8Array(40_000))
     await requester.client.submit({
-      purpose: PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kind: 'scientific-compute',
       module,
       inputs: [input],
@@ -110,7 +117,7 @@ describe('askee consent', () => {
     })
     const running = async (): Promise<boolean> =>
       (await worker.client.status()).worker.leases.some(({ state }) => state === 'running')
-    await until('a task runs', running)
+    await waitForCondition('a task runs', running)
     const blocks = join(mesh.directory, 'worker', 'blocks')
     expect(filesIn(blocks)).not.toEqual([])
     const held = (await worker.client.consents()).find(({ live }) => live)

@@ -6,7 +6,7 @@ import { locateNative } from '@askee/sandbox'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterEach, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grant, type RunningAgent, TestMesh, until } from './mesh.ts'
+import { grantTestConsent, type RunningAgent, TestMesh, waitForCondition } from './mesh.ts'
 
 const mesh = new TestMesh()
 afterEach(() => mesh.stop())
@@ -68,13 +68,13 @@ describe('the data directory', () => {
     async () => {
       const requester = await mesh.start('requester')
       const worker = await mesh.start('a', requester.addresses)
-      await grant(worker, requester, { purpose: PURPOSE })
+      await grantTestConsent(worker, requester, { purpose: PURPOSE })
       const { modules } = await compute(requester)
       const module = modules[0]!
       // Peer records are written after a short delay.
       const nodes = ['requester', 'a']
       const hasPeers = (name: string) => existsSync(join(mesh.directory, name, 'peers', 'mesh.sealed'))
-      await until('peers written', async () => nodes.every(hasPeers))
+      await waitForCondition('peers written', async () => nodes.every(hasPeers))
       const secrets = [
         PURPOSE,
         'consent.granted',

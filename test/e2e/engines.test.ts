@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeWarm } from './askee.ts'
-import { PURPOSE, TestMesh } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import { askee, runAskeeWarm } from './askee.ts'
+import { TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const mesh = new TestMesh()
-let modules: Modules
+let modules: CompiledTestModules
 beforeAll(async () => {
   modules = await compileModules(['echo'])
 })
@@ -21,7 +21,7 @@ describe('askee submit', () => {
       '--data',
       join(mesh.directory, 'requester'),
       '--purpose',
-      PURPOSE,
+      TEST_CONSENT_PURPOSE,
       '--json',
     ]
     const asked = async (...args: string[]): Promise<string[]> => {
@@ -33,8 +33,8 @@ describe('askee submit', () => {
     expect(await asked('--engines', 'diverse')).toEqual(['diverse', 'strict'])
     expect(await asked('--engines', 'any', '--assurance', 'adaptive')).toEqual(['any', 'adaptive'])
     expect(await asked()).toEqual(['any', 'strict'])
-    expect((await askeeWarm([...submit, '--engines', 'many'])).code).toBe(2)
-    expect((await askeeWarm([...submit, '--assurance', 'blind'])).code).toBe(2)
+    expect((await runAskeeWarm([...submit, '--engines', 'many'])).code).toBe(2)
+    expect((await runAskeeWarm([...submit, '--assurance', 'blind'])).code).toBe(2)
   })
 })
 
@@ -43,10 +43,10 @@ describe('askee campaigns', () => {
     const { kill } = await mesh.start('requester', [], ['--executor', 'portable'])
     const at = ['--data', join(mesh.directory, 'requester')]
     const json = async (...args: string[]) => {
-      const { code, stdout } = await askeeWarm([...args, ...at, '--json'])
+      const { code, stdout } = await runAskeeWarm([...args, ...at, '--json'])
       return { code, output: JSON.parse(stdout) }
     }
-    const { output } = await json('submit', modules.path('echo'), '--purpose', PURPOSE)
+    const { output } = await json('submit', modules.path('echo'), '--purpose', TEST_CONSENT_PURPOSE)
     const start = output.campaign.slice(0, 8)
     const cancelled = await json('campaigns', 'cancel', start, '--reason', 'a wrong input')
     expect(cancelled).toMatchObject({
@@ -60,7 +60,7 @@ describe('askee campaigns', () => {
     ])
     expect((await client.status()).campaigns).toEqual({ running: [], over: 1 })
     // Waiting commands are notified. Cancelling twice succeeds; cancelling an unknown campaign fails.
-    const results = await askeeWarm(['results', start, ...at])
+    const results = await runAskeeWarm(['results', start, ...at])
     expect(results.code).toBe(1)
     expect(results.stdout).toContain('cancelled: a wrong input')
     expect((await askee(['campaigns', ...at])).stdout).toMatch(new RegExp(`^${start}.* cancelled `, 'm'))

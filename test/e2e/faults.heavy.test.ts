@@ -1,42 +1,50 @@
 import { locateNative } from '@askee/sandbox'
 import { describe, expect, it } from 'vitest'
 import { compileModules } from './modules.ts'
-import { expectSound, FEW, PATIENCE, simulate } from './simulation.ts'
+import { expectCorrectReport, QUICK_WORKLOAD_ARGS, SIMULATION_TIMEOUT_MS, simulate } from './simulation.ts'
 
 /** Each faulty node has one fault, except in the test that combines them. */
 describe('askee simulate with faults', () => {
   it.each(['liar,copier', 'colluder'])(
     'CMP-3 accepts no wrong result when two of seven nodes cheat as %s, and accuses only them',
     async (faults) => {
-      const { code, report } = await simulate('--nodes', '7', '--faulty', '2', '--faults', faults, ...FEW)
-      expectSound(report)
+      const { code, report } = await simulate(
+        '--nodes',
+        '7',
+        '--faulty',
+        '2',
+        '--faults',
+        faults,
+        ...QUICK_WORKLOAD_ARGS,
+      )
+      expectCorrectReport(report)
       expect(code).toBe(0)
       expect(report.f).toBe(2)
       expect(report.accused).toHaveLength(2)
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 
   it(
     'CMP-4 finishes without accusations when, of seven nodes, one crashes, one is silent and one is slow',
     async () => {
       const failing = ['--nodes', '7', '--faulty', '3', '--faults', 'crasher,silent,slow']
-      const { code, report } = await simulate(...failing, ...FEW)
-      expectSound(report)
+      const { code, report } = await simulate(...failing, ...QUICK_WORKLOAD_ARGS)
+      expectCorrectReport(report)
       expect(code).toBe(0)
       expect(report.accused).toEqual([])
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 
   it(
     'CMP-3 tolerates all faults combined',
     async () => {
-      const { code, report } = await simulate('--nodes', '7', '--faulty', '2', ...FEW)
-      expectSound(report)
+      const { code, report } = await simulate('--nodes', '7', '--faulty', '2', ...QUICK_WORKLOAD_ARGS)
+      expectCorrectReport(report)
       expect(code).toBe(0)
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 
   it(
@@ -44,12 +52,12 @@ describe('askee simulate with faults', () => {
     async () => {
       const turning = ['--nodes', '7', '--faulty', '1', '--faults', 'turncoat', '--rounds', '20']
       const { code, report } = await simulate(...turning, '--assurance', 'adaptive', '--workload', 'primes')
-      expectSound(report)
+      expectCorrectReport(report)
       expect(code).toBe(0)
       expect(report.accused).toHaveLength(1)
       expect(report.replicasPerTask).toBeLessThan(1.6)
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 
   it(
@@ -57,11 +65,11 @@ describe('askee simulate with faults', () => {
     async () => {
       const returning = ['--nodes', '6', '--faulty', '1', '--faults', 'returner', '--rounds', '40']
       const { code, report } = await simulate(...returning, '--assurance', 'adaptive', '--workload', 'primes')
-      expectSound(report)
+      expectCorrectReport(report)
       expect(code).toBe(0)
       expect(report.workers.filter(({ faults }) => faults.length > 0).length).toBeGreaterThan(1)
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 
   it(
@@ -69,10 +77,10 @@ describe('askee simulate with faults', () => {
     async () => {
       const colluding = ['--nodes', '7', '--faulty', '5', '--f', '1', '--faults', 'colluder']
       const { code, report } = await simulate(...colluding, '--workload', 'primes')
-      expectSound(report)
+      expectCorrectReport(report)
       expect([code, report.accused.length]).toEqual([0, 5])
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 
   it(
@@ -95,7 +103,7 @@ describe('askee simulate with faults', () => {
       expect(harm).toBeGreaterThan(0)
       expect(code).toBe(1)
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 
   it.skipIf('missing' in locateNative())(
@@ -115,6 +123,6 @@ describe('askee simulate with faults', () => {
       expect(code).toBe(0)
       modules.remove()
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 })

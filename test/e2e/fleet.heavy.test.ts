@@ -9,7 +9,7 @@ import { loadModule } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { askee } from './askee.ts'
-import { until } from './mesh.ts'
+import { waitForCondition } from './mesh.ts'
 
 const MAIN = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const COMPOSE = new URL('../../installers/fleet/compose.yaml', import.meta.url)
@@ -139,7 +139,7 @@ describe('the services of installers/fleet/compose.yaml', () => {
     await policy('--nobody')
     await operator('remove', path('service'), machines[1]!.node)
     for (const { client } of machines) await client.syncFleet()
-    await until('no consent is left', async () => {
+    await waitForCondition('no consent is left', async () => {
       const all = await Promise.all(machines.map(({ client }) => client.consents()))
       return all.flat().every(({ live }) => !live)
     })

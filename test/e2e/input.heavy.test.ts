@@ -2,9 +2,19 @@ import { readFileSync } from 'node:fs'
 import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
 import { locateNative } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { leavesBelow, processorTime, standsStill } from '../../packages/sandbox/bench/processes.ts'
-import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import {
+  isStoppedOrStopping,
+  listLeafDescendants,
+  readMainThreadCpuTime,
+} from '../../packages/sandbox/bench/processes.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const TASKS = 4
 /** CPU time in nanoseconds above which a process must be running a task. */
@@ -35,8 +45,8 @@ const ENGINES = [
 /** Returns the pids of an agent's tasks once all of them are running. */
 async function busyTasks({ pid }: RunningAgent): Promise<number[]> {
   let busy: number[] = []
-  await until(`${TASKS} busy tasks`, async () => {
-    busy = leavesBelow(pid).filter((task) => (processorTime(task) ?? 0n) > BUSY)
+  await waitForCondition(`${TASKS} busy tasks`, async () => {
+    busy = listLeafDescendants(pid).filter((task) => (readMainThreadCpuTime(task) ?? 0n) > BUSY)
     return busy.length === TASKS
   })
   return busy
@@ -44,7 +54,7 @@ async function busyTasks({ pid }: RunningAgent): Promise<number[]> {
 
 describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
   const mesh = new TestMesh()
-  let modules: Modules
+  let modules: CompiledTestModules
   let display: TestDisplay
   beforeAll(async () => {
     modules = await compileModules(['endless'])
@@ -65,13 +75,13 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
     const options = ['--slots', String(TASKS), '--executor', executor]
     const volunteer = await mesh.start(`volunteer-${executor}`, requester.addresses, options)
     await volunteer.client.setRules({ text: RULES })
-    await grant(volunteer, requester)
+    await grantTestConsent(volunteer, requester)
     const module = await requester.client.putBlock(readFileSync(modules.path('endless')))
     const inputs = await Promise.all(
       Array.from({ length: TASKS }, (_, index) => requester.client.putBlock(Uint8Array.of(index))),
     )
     const { id } = await requester.client.submit({
-      purpose: PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kind: 'scientific-compute',
       module,
       inputs,
@@ -89,7 +99,7 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
     const wake = all.map(({ volunteer }) => volunteer.sleep())
     await display.touch()
     await expect
-      .poll(() => all.map((one) => one.tasks.map(standsStill)))
+      .poll(() => all.map((one) => one.tasks.map(isStoppedOrStopping)))
       .toEqual(all.map(() => Array(TASKS).fill(true)))
     for (const each of wake) each()
     const setRules = (text: string) =>
@@ -97,15 +107,15 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
     await setRules(STILL_HERE)
 
     for (const { volunteer } of all) {
-      await until('the reason', async () => (await volunteer.client.state()).state === 'waiting')
+      await waitForCondition('the reason', async () => (await volunteer.client.state()).state === 'waiting')
       const { reasons, running } = await volunteer.client.state()
       expect(reasons).toMatchObject([{ code: 'rules/user-active', action: 'freeze' }])
       expect(running).toHaveLength(TASKS)
     }
-    await until('frozen tasks', async () => tasks.every(standsStill))
+    await waitForCondition('frozen tasks', async () => tasks.every(isStoppedOrStopping))
     for (let move = 0; move < 100; move++) {
       await display.touch()
-      expect(tasks.every(standsStill)).toBe(true)
+      expect(tasks.every(isStoppedOrStopping)).toBe(true)
     }
     for (const { requester, id } of all) {
       const { state, tasks: reported, accused } = await requester.client.campaign(id)
@@ -116,7 +126,7 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
       ])
     }
     await setRules(RULES)
-    await until('the person is away', async () => !tasks.some(standsStill))
+    await waitForCondition('the person is away', async () => !tasks.some(isStoppedOrStopping))
     for (const { volunteer } of all) {
       await expect
         .poll(() => volunteer.client.state())

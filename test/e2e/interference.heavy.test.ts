@@ -3,8 +3,8 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import type { Condition } from '../../packages/scenarios/src/interference/conditions.ts'
 import type { MeasuredInterference } from '../../packages/scenarios/src/interference/measure.ts'
-import { ended, startAskee } from './askee.ts'
-import { until } from './mesh.ts'
+import { startAskee, waitForCommandExit } from './askee.ts'
+import { waitForCondition } from './mesh.ts'
 
 const MAIN = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const QUICK_MS = 180_000
@@ -22,7 +22,7 @@ describe.skipIf(process.platform !== 'linux')('askee interference measure --quic
     skip,
   }) => {
     const begun = performance.now()
-    const { stdout } = await ended(startAskee(['interference', 'measure', '--quick', '--json']))
+    const { stdout } = await waitForCommandExit(startAskee(['interference', 'measure', '--quick', '--json']))
     expect(performance.now() - begun).toBeLessThan(QUICK_MS)
     const { verdict, reason, conditions, autogroup } = JSON.parse(stdout) as MeasuredInterference
     const seen = conditions.map(({ rows, ...one }) => ({
@@ -47,9 +47,9 @@ describe.skipIf(process.platform !== 'linux')('askee interference measure --quic
     // A terminal sends SIGINT to the whole process group, including the agents.
     const command = spawn(process.execPath, [MAIN, 'interference', 'measure', '--quick'], { detached: true })
     onTestFinished(() => void command.kill('SIGKILL'))
-    const all = ended(command)
+    const all = waitForCommandExit(command)
     // Agents that are not being measured are suspended.
-    await until('it measures', async () => inGroup(command.pid!, '--runstates', 'T') !== '')
+    await waitForCondition('it measures', async () => inGroup(command.pid!, '--runstates', 'T') !== '')
     process.kill(-command.pid!, 'SIGINT')
     expect(await all).toMatchObject({ code: 1, stderr: expect.stringMatching(/interference\/interrupted/) })
     // Exclude zombies, which stay in the process table for a moment.

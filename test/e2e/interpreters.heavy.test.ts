@@ -5,7 +5,7 @@ import { locateNative } from '@askee/sandbox'
 import { expect, it } from 'vitest'
 import { askee } from './askee.ts'
 import { fetchInterpreters } from './interpreters.ts'
-import { PATIENCE, RunFleet } from './run-fleet.ts'
+import { RUN_TEST_TIMEOUT_MS, RunCommandFixture } from './run-fleet.ts'
 
 const JAVASCRIPT =
   'const depth = (n) => n && 1 + depth(n - 1); console.log([0.1 + 0.2, Math.sin(1), depth(100)].join())'
@@ -50,7 +50,7 @@ it(
     const interpreters = fetchInterpreters()
     if (typeof interpreters === 'string') return skip(interpreters)
     const { python, quickjs, remove } = interpreters
-    const fleet = await RunFleet.start(4, 1)
+    const fleet = await RunCommandFixture.start(4, 1)
     const { folder } = fleet
     try {
       const database = join(folder, 'readings.db')
@@ -78,5 +78,5 @@ with sqlite3.connect(sys.argv[1]) as db:
       remove()
     }
   },
-  PATIENCE,
+  RUN_TEST_TIMEOUT_MS,
 )

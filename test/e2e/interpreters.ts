@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 
 const PINNED = fileURLToPath(new URL('interpreters.txt', import.meta.url))
 
-export interface Interpreters {
+export interface InterpreterPaths {
   readonly python: string
   readonly quickjs: string
   remove(): void
@@ -16,7 +16,7 @@ export interface Interpreters {
  * Returns the paths of third-party WASI builds of interpreters, or why they are unavailable. Nothing else in the
  * package is run.
  */
-export function fetchInterpreters(): Interpreters | string {
+export function fetchInterpreters(): InterpreterPaths | string {
   const folder = mkdtempSync(join(tmpdir(), 'askee-interpreters-'))
   const remove = (): void => rmSync(folder, { recursive: true })
   const python = (...words: string[]): unknown => execFileSync('python3', words, { stdio: 'pipe' })

@@ -4,8 +4,8 @@ import { locateNative } from '@askee/sandbox'
 import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { describe, expect, it } from 'vitest'
 import { expectSameWhenInterrupted } from '../../packages/sandbox/test/support/migration.ts'
-import { twoEngines } from '../../packages/sandbox/test/support/two-engines.ts'
-import { compileBoth } from '../../packages/wasi/test/programs/compile.ts'
+import { useBothEngines } from '../../packages/sandbox/test/support/two-engines.ts'
+import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
 import { fetchInterpreters } from './interpreters.ts'
 
 const LIMITS = {
@@ -18,7 +18,7 @@ const TEXT = utf8(Array.from({ length: 2000 }, (_, index) => `${index % 97}.5 wo
 const SCRIPT = readFileSync(new URL('../../packages/wasi/test/programs/words.py', import.meta.url))
 
 describe.skipIf('missing' in locateNative())('a WASI program that is interrupted at random points', () => {
-  const engines = twoEngines()
+  const engines = useBothEngines()
 
   async function expectSame(program: Uint8Array, args: readonly string[], stops: number): Promise<void> {
     const { module } = await prepareTask(program, { memoryBytes: LIMITS.memoryBytes, input: 'described' })
@@ -46,7 +46,7 @@ describe.skipIf('missing' in locateNative())('a WASI program that is interrupted
   ] as const)(
     'WSM-7 resumes on the other engine with the same output and fuel: %s',
     async ([source, stops], { skip }) => {
-      const programs = compileBoth(source)
+      const programs = compileNativeAndWasi(source)
       if (programs === undefined) return skip(`no compiler for ${source} here`)
       programs.remove()
       await expectSame(programs.wasi, ['text.txt'], stops)

@@ -4,13 +4,18 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { extname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { readPicture } from '@askee/discovery/pictures'
+import { readLinkFromFile } from '@askee/discovery/pictures'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { askeeWarm } from './askee.ts'
-import { complaintsOf, hindrances, isChromiumHere, openChromium } from './browser/chromium.ts'
-import { PICTURES, windowOf } from './browser/window.ts'
-import { type HostedAgent, TestMesh } from './mesh.ts'
+import { runAskeeWarm } from './askee.ts'
+import {
+  collectPageErrors,
+  findAccessibilityViolations,
+  isChromiumInstalled,
+  openChromium,
+} from './browser/chromium.ts'
+import { openDashboardPage, SCREENSHOT_DIRECTORY } from './browser/window.ts'
+import { type InProcessAgent, TestMesh } from './mesh.ts'
 
 const SITE = 'https://lab.example/help/'
 const NAME = 'Reef Atlas <img src=x onerror=alert(1)>'
@@ -35,8 +40,8 @@ const PHONE = {
 const mesh = new TestMesh()
 const path = (...names: string[]): string => join(mesh.directory, ...names)
 const create = (...args: string[]) =>
-  askeeWarm(['invite', 'create', '--data', path('requester'), '--purpose', PURPOSE, '--json', ...args])
-let volunteer: HostedAgent
+  runAskeeWarm(['invite', 'create', '--data', path('requester'), '--purpose', PURPOSE, '--json', ...args])
+let volunteer: InProcessAgent
 let created: { link: string; url: string; page: string; poster: string }
 let notes: string
 
@@ -67,9 +72,9 @@ afterAll(() => mesh.stop())
 describe('askee invite create --page', () => {
   it('DIS-4 writes a QR code with an https link that askee join opens without granting consent', async () => {
     expect(created.url).toMatch(/^https:\/\/lab\.example\/help\/#askee:\/\/join\/1\/[a-z2-7]+$/)
-    expect(readPicture(readFileSync(path('site', 'code.png')))).toBe(created.url)
+    expect(readLinkFromFile(readFileSync(path('site', 'code.png')))).toBe(created.url)
     for (const invitation of [created.url, path('site', 'code.png'), created.page]) {
-      const { code, stderr } = await askeeWarm(['join', invitation, '--data', path('volunteer')])
+      const { code, stderr } = await runAskeeWarm(['join', invitation, '--data', path('volunteer')])
       expect([code, stderr]).toEqual([5, expect.stringContaining('Map coral bleaching')])
     }
     expect((await volunteer.client.status()).consents.live).toEqual([])
@@ -94,7 +99,7 @@ describe('askee invite create --page', () => {
   })
 })
 
-describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
+describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
   let browser: Browser
   beforeAll(async () => {
     browser = await openChromium()
@@ -105,7 +110,7 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
   async function visit(url: string, device: object, edit = (html: string) => html) {
     const page = await browser.newPage({ locale: 'en', ...device })
     onTestFinished(() => page.context().close())
-    const problems = complaintsOf(page)
+    const problems = collectPageErrors(page)
     page.on('dialog', (dialog) => problems.push(`dialog: ${dialog.message()}`))
     await page.route(/^http/, (route) => {
       const address = route.request().url()
@@ -125,9 +130,9 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
   }
 
   async function expectAccessible(page: Page, picture: string): Promise<void> {
-    if (PICTURES !== undefined)
-      await page.screenshot({ path: join(PICTURES, `${picture}.png`), fullPage: true })
-    expect(await hindrances(page)).toEqual([])
+    if (SCREENSHOT_DIRECTORY !== undefined)
+      await page.screenshot({ path: join(SCREENSHOT_DIRECTORY, `${picture}.png`), fullPage: true })
+    expect(await findAccessibilityViolations(page)).toEqual([])
     expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
   }
 
@@ -146,10 +151,10 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
     const photo = await poster.screenshot({
       type: 'jpeg',
       quality: 45,
-      path: join(PICTURES ?? mesh.directory, 'photo.jpg'),
+      path: join(SCREENSHOT_DIRECTORY ?? mesh.directory, 'photo.jpg'),
     })
 
-    const { page, problems: more } = await visit(readPicture(photo), PHONE)
+    const { page, problems: more } = await visit(readLinkFromFile(photo), PHONE)
     expect(await page.textContent('h1')).toBe(
       `Somebody who calls themselves “${NAME}” asks for your idle computer.`,
     )
@@ -200,13 +205,13 @@ describe.skipIf(!isChromiumHere)('the invitation page in Chromium', () => {
     await once(web.listen(0, '127.0.0.1'), 'listening')
     const address = `/ip4/127.0.0.1/tcp/${(web.address() as AddressInfo).port}/ws/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN`
     await expect(volunteer.client.dial(address)).rejects.toThrow('HTTP 502')
-    const page = await windowOf(volunteer, browser, `join/${encodeURIComponent(created.url)}`)
+    const page = await openDashboardPage(volunteer, browser, `join/${encodeURIComponent(created.url)}`)
     await page.getByRole('button', { name: 'Decline' }).waitFor()
     await page.evaluate("location.hash = 'network'")
     const row = page.getByRole('listitem').filter({ hasText: address })
     expect(await row.textContent()).toMatch(/Cannot be reached\. Tell the relay's operator.*HTTP 502/)
     await expectAccessible(page, 'first-peers')
-    const { stdout } = await askeeWarm(['status', '--data', path('volunteer')])
+    const { stdout } = await runAskeeWarm(['status', '--data', path('volunteer')])
     expect(stdout).toMatch(
       /^NETWORK +first peer \/ip4.*\n +cannot be reached: .*HTTP 502.*\n +Tell the relay's operator/m,
     )

@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeWarm } from './askee.ts'
-import { type HostedAgent, type RunningAgent, TestMesh, until } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import { askee, runAskeeWarm } from './askee.ts'
+import { type InProcessAgent, type RunningAgent, TestMesh, waitForCondition } from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const mesh = new TestMesh()
-let modules: Modules
-let requester: HostedAgent
-let volunteer: HostedAgent
+let modules: CompiledTestModules
+let requester: InProcessAgent
+let volunteer: InProcessAgent
 beforeAll(async () => {
   modules = await compileModules(['endless', 'echo'])
   requester = await mesh.host('requester')
@@ -20,7 +20,7 @@ afterAll(async () => {
 })
 
 const path = (name: string): string => join(mesh.directory, name)
-const at = (name: string, ...args: string[]) => askeeWarm([...args, '--data', path(name)])
+const at = (name: string, ...args: string[]) => runAskeeWarm([...args, '--data', path(name)])
 const PURPOSE = 'counting "reefs", no more'
 
 describe('askee invite and askee join', () => {
@@ -75,7 +75,7 @@ describe('askee invite and askee join', () => {
     const other = ['--purpose', 'something else', '--kind', 'data-processing', '--f', '0']
     await at('requester', 'submit', modules.path('echo'), ...other)
     const reason = async () => (await volunteer.client.state()).reasons[0]?.code
-    await until(
+    await waitForCondition(
       'the volunteer hears why it gets none of that',
       async () => (await reason()) === 'work/uncovered',
     )
@@ -115,7 +115,7 @@ describe('askee invite and askee join', () => {
     ]
     await at('requester', 'submit', modules.path('endless'), ...asked)
     const state = async (): Promise<string> => (await volunteer.client.state()).state
-    await until('a task runs', async () => (await volunteer.client.state()).running.length === 1)
+    await waitForCondition('a task runs', async () => (await volunteer.client.state()).running.length === 1)
     expect(await volunteer.client.state()).toMatchObject({
       state: 'working',
       reasons: [{ code: 'work/running', action: 'work' }],
@@ -135,7 +135,7 @@ describe('askee invite and askee join', () => {
       /^This computer does no work\. Since .*, until .*\nYou paused it\. Continue with: askee resume/,
     )
     expect(await volunteer.client.resumeWork()).toMatchObject({ state: 'waiting' })
-    await until('it works again', async () => (await state()) === 'working')
+    await waitForCondition('it works again', async () => (await state()) === 'working')
     expect(await volunteer.client.finish()).toMatchObject({ state: 'finishing', running: [{ consent: id }] })
   })
 
@@ -154,7 +154,7 @@ describe('askee invite and askee join', () => {
     const forged = Buffer.from(body, 'base64url').toString().replace('reefs', 'coins')
     writeFileSync(path('text.txt'), 'Dear all')
     writeFileSync(path('half.png'), readFileSync(new URL('../../docs/requirements.json', import.meta.url)))
-    await until('the second one is over', async () => Date.now() > soon.expires + 1000)
+    await waitForCondition('the second one is over', async () => Date.now() > soon.expires + 1000)
     const wrong: readonly [string, string][] = [
       ['https://example.org/?a', 'invitation/not-askee'],
       [link.slice(0, 300), 'invitation/damaged'],

@@ -3,7 +3,13 @@ import { join } from 'node:path'
 import type { KeysView } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grant, type HostedAgent, type RunningAgent, TestMesh, until } from './mesh.ts'
+import {
+  grantTestConsent,
+  type InProcessAgent,
+  type RunningAgent,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 const DAY = 86_400_000
@@ -11,7 +17,7 @@ const USES = ['sealing', 'sealing-inner', 'audit', 'status']
 
 const mesh = new TestMesh()
 let node: RunningAgent
-let other: HostedAgent
+let other: InProcessAgent
 beforeAll(async () => {
   other = await mesh.host('other')
   node = await mesh.start('node', other.addresses)
@@ -114,7 +120,7 @@ describe('askee keys', () => {
       await (await mesh.host('one')).stop()
       cpSync(inMesh('one'), inMesh('thief'), { recursive: true })
       const one = await mesh.start('one', other.addresses)
-      await until('met', async () => (await other.client.status()).peers.includes(one.node))
+      await waitForCondition('met', async () => (await other.client.status()).peers.includes(one.node))
       const known = async () => (await other.client.peerKeys(one.node, 'known')).keys
       const before = await json('other', 'list', '--node', one.node, '--ask')
       const old: string = before.keys[0].kid
@@ -128,7 +134,7 @@ describe('askee keys', () => {
       for (const use of USES) expect(activeOf(after, use).kid).not.toBe(activeOf(after, 'signing').kid)
 
       // The announcement is pushed; the peer does not ask for it.
-      await until('told', async () => {
+      await waitForCondition('told', async () => {
         const keys = await known()
         return USES.slice(0, 2).every((use, i) => keys[i]?.kid === activeOf(after, use).kid)
       })
@@ -146,7 +152,7 @@ describe('askee keys', () => {
       expect(thief.node).toBe(one.node)
       expect(activeOf(await thief.client.keys(), 'sealing').kid).toBe(old)
       // The connection to the killed node may take a while to time out.
-      await until('asked', () =>
+      await waitForCondition('asked', () =>
         other.client.peerKeys(one.node, 'ask').then(
           () => true,
           () => false,
@@ -160,7 +166,7 @@ describe('askee keys', () => {
   it(
     'KEY-2 restores from a backup as the same node, with access to the same databases',
     async () => {
-      await grant(node, other)
+      await grantTestConsent(node, other)
       const held = await node.client.consents()
       const secret = inMesh('passphrase')
       writeFileSync(secret, 'correct horse battery staple\n', { mode: 0o600 })
@@ -212,7 +218,7 @@ describe('askee keys', () => {
       expect((await again.client.verifyAudit()).findings).toEqual([])
       // The restored node has new keys. The peer accepts them although the lost ones were valid for another day.
       const fresh = await again.client.keys()
-      await until('taken', async () => {
+      await waitForCondition('taken', async () => {
         const known = await other.client.peerKeys(node.node, 'known')
         return known.keys[0]?.kid === activeOf(fresh, 'sealing').kid
       })

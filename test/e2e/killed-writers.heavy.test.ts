@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { programIn } from '../../packages/store/test/support/kill-rounds.ts'
+import { bundleProgramInto } from '../../packages/store/test/support/kill-rounds.ts'
 import { killWriters } from './killed/rounds.ts'
 
 const KILLS = Number(process.env.ASKEE_KILLS ?? 500)
@@ -12,7 +12,7 @@ const SERIES = 2
 const folder = mkdtempSync(join(tmpdir(), 'askee-killed-'))
 let program: string
 beforeAll(async () => {
-  program = await programIn(folder, 'test/e2e/killed/writer.ts')
+  program = await bundleProgramInto(folder, 'test/e2e/killed/writer.ts')
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 

@@ -2,21 +2,27 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeWarm, ended, startAskee } from './askee.ts'
-import { grant, type HostedAgent, PURPOSE, TestMesh, until } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import { askee, runAskeeWarm, startAskee, waitForCommandExit } from './askee.ts'
+import {
+  grantTestConsent,
+  type InProcessAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const MIB = 1024 * 1024
 const mesh = new TestMesh()
 const directory = mkdtempSync(join(tmpdir(), 'askee-large-'))
-let modules: Modules
-let requester: HostedAgent
+let modules: CompiledTestModules
+let requester: InProcessAgent
 
 beforeAll(async () => {
   modules = await compileModules(['large-result'])
   requester = await mesh.host('requester')
   const worker = await mesh.host('worker', requester.addresses)
-  await grant(worker, requester)
+  await grantTestConsent(worker, requester)
 }, 300_000)
 afterAll(async () => {
   await mesh.stop()
@@ -30,7 +36,7 @@ const submit = (folder: string, inputs: readonly string[]): string[] => [
   modules.path('large-result'),
   ...data(),
   '--purpose',
-  PURPOSE,
+  TEST_CONSENT_PURPOSE,
   '--f',
   '0',
   '--wait',
@@ -45,7 +51,7 @@ describe('large campaigns', () => {
     const content = Buffer.alloc(20 * MIB + 5, 1)
     content.write('last', content.length - 4)
     const folder = join(directory, 'one')
-    const finished = await askeeWarm(submit(folder, [modules.file('20 MiB', content)]))
+    const finished = await runAskeeWarm(submit(folder, [modules.file('20 MiB', content)]))
     expect(finished.code, finished.stderr).toBe(0)
     const result = readFileSync(join(folder, '0.out'))
     expect([result.length, result.readUInt32LE(0), result.toString('latin1', 4, 8)]).toEqual([
@@ -53,7 +59,7 @@ describe('large campaigns', () => {
       content.length,
       'last',
     ])
-    const again = await askeeWarm(submit(folder, [modules.file('other', Buffer.alloc(9))]))
+    const again = await runAskeeWarm(submit(folder, [modules.file('other', Buffer.alloc(9))]))
     expect([again.code, again.stderr]).toEqual([
       2,
       expect.stringMatching(/holds results of campaign .*Nothing was sent/),
@@ -65,10 +71,10 @@ describe('large campaigns', () => {
     const folder = join(directory, 'many')
     const inputs = Array.from({ length: 6 }, (_, i) => modules.file(`in ${i}`, Buffer.alloc(4 + i, i)))
     const first = startAskee(submit(folder, inputs))
-    await until('a first result', async () => existsSync(join(folder, '0.out')), 200)
+    await waitForCondition('a first result', async () => existsSync(join(folder, '0.out')), 200)
     const [campaign] = await requester.client.campaigns()
     first.kill('SIGKILL')
-    await ended(first)
+    await waitForCommandExit(first)
     const there = readdirSync(folder).filter((name) => /^\d+\.out$/.test(name))
     for (const name of there) expect(readFileSync(join(folder, name))).toHaveLength(MIB)
     const finished = await askee(['results', campaign!.id, ...data(), '--output-dir', folder, '--json'])

@@ -3,15 +3,15 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeWarm } from './askee.ts'
-import { grant, type HostedAgent, TestMesh } from './mesh.ts'
+import { askee, runAskeeWarm } from './askee.ts'
+import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
 const isLinuxRoot = process.platform === 'linux' && process.getuid?.() === 0
 afterAll(() => mesh.stop())
 
 describe('leaving', () => {
-  let requester: HostedAgent
+  let requester: InProcessAgent
   /** The data directory of an agent that is not running. */
   const idle = join(mesh.directory, 'idle')
   const copyOfIdle = (name: string): string => {
@@ -28,7 +28,7 @@ describe('leaving', () => {
     const worker = await mesh.host('worker', requester.addresses)
     // Unreachable requesters are not notified, and delay leaving by at most ten seconds.
     await expect.poll(async () => (await worker.client.status()).peers).toHaveLength(1)
-    await grant(worker, requester)
+    await grantTestConsent(worker, requester)
     const [consent] = await worker.client.consents()
     const token = await worker.client.consentToken(consent!.id)
     const directory = join(mesh.directory, 'worker')
@@ -46,16 +46,16 @@ describe('leaving', () => {
 
   it('CON-5 revokes consents and erases data even if the agent is not running', async () => {
     const directory = copyOfIdle('left')
-    const left = await askeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
+    const left = await runAskeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, left: [] })
     expect(existsSync(directory)).toBe(false)
-    expect(await askeeWarm(['leave', '--data', directory])).toMatchObject({ code: 0 })
+    expect(await runAskeeWarm(['leave', '--data', directory])).toMatchObject({ code: 0 })
   })
 
   it('DSK-2 erases the keys of a data directory given by a relative path, even if its generations file is missing', async () => {
     const directory = copyOfIdle('incomplete')
     rmSync(join(directory, 'generations'))
-    const left = await askeeWarm([
+    const left = await runAskeeWarm([
       'leave',
       '--data',
       `./${relative('.', directory)}/`,
@@ -66,13 +66,13 @@ describe('leaving', () => {
   })
 
   it('DSK-2 exits with code 6 when the directory to erase holds no data of an agent', async () => {
-    const left = await askeeWarm(['leave', '--data', `${idle}-mistyped`, '--erase'])
+    const left = await runAskeeWarm(['leave', '--data', `${idle}-mistyped`, '--erase'])
     expect(left).toMatchObject({ code: 6, stderr: expect.stringContaining('Nothing was ended or deleted') })
   })
 
   it('CON-5 DSK-2 erases only the data of the agent that it stopped', async () => {
     const args = ['leave', '--data', idle, '--control', join(mesh.directory, 'requester', 'control.sock')]
-    const refused = await askeeWarm([...args, '--erase'])
+    const refused = await runAskeeWarm([...args, '--erase'])
     expect(existsSync(join(idle, 'keys'))).toBe(true)
     expect(refused).toMatchObject({
       code: 2,
@@ -85,10 +85,10 @@ describe('leaving', () => {
   it('CON-5 DSK-2 erases an unreadable data directory only when explicitly requested', async () => {
     const directory = copyOfIdle('damaged')
     writeFileSync(join(directory, 'generations'), 'no number')
-    const kept = await askeeWarm(['leave', '--data', directory, '--no-mdns'])
+    const kept = await runAskeeWarm(['leave', '--data', directory, '--no-mdns'])
     expect(kept.code).toBe(1)
     expect(existsSync(join(directory, 'keys'))).toBe(true)
-    const left = await askeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
+    const left = await runAskeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, failure: expect.any(String), left: [] })
     expect(existsSync(directory)).toBe(false)
   })

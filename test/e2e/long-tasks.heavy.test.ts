@@ -1,10 +1,16 @@
 import type { CampaignSummaryView, SubmitRequest } from '@askee/client'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { prepareTask } from '@askee/wasi'
 import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { afterEach, describe, expect, it } from 'vitest'
-import { grant, type HostedAgent, PURPOSE, TestMesh, until } from './mesh.ts'
-import { openReleased, releasedIsMissing, SECOND_RELEASE } from './released.ts'
+import {
+  grantTestConsent,
+  type InProcessAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
+import { buildReleasedVersion, releasedVersionSkipReason, SECOND_RELEASE_COMMIT } from './released.ts'
 
 const MIB = 1_048_576
 const HOUR = 3_600_000
@@ -14,12 +20,12 @@ const INTERVAL = 2n ** 38n
 
 /** Submits a campaign with the options that `askee run` uses for a default invitation. */
 async function submit(
-  requester: HostedAgent,
+  requester: InProcessAgent,
   module: Uint8Array,
   more: Partial<SubmitRequest>,
 ): Promise<string> {
   const { id } = await requester.client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module: await requester.client.putBlock(module),
     inputs: [{ base64: '' }],
@@ -62,11 +68,11 @@ describe('long tasks on real agents', () => {
       const first = await Promise.all(
         ['a', 'b', 'c'].map((name) => mesh.start(name, requester.addresses, ['--executor', 'portable'])),
       )
-      await Promise.all(first.map((worker) => grant(worker, requester)))
+      await Promise.all(first.map((worker) => grantTestConsent(worker, requester)))
       const id = await submit(requester, await program(burn(2_000_000_000)), { f: 1 })
       const progress = async (): Promise<CampaignSummaryView['progress']> =>
         (await requester.client.campaigns())[0]?.progress
-      await until('an agreed checkpoint', async () => (await progress())?.checkpoint !== undefined)
+      await waitForCondition('an agreed checkpoint', async () => (await progress())?.checkpoint !== undefined)
       await Promise.all(first.map((worker) => worker.kill()))
       const saved = BigInt((await progress())?.checkpoint?.fuel ?? 0)
       expect(saved).toBeGreaterThanOrEqual(INTERVAL)
@@ -79,7 +85,7 @@ describe('long tasks on real agents', () => {
           { executor: 'portable' },
           {
             executor: (executor) =>
-              decorate(executor, {
+              overrideMethods(executor, {
                 execute: (request) => {
                   resumed.push(request.resumeFrom !== undefined && (request.stopAt ?? 0n) > saved)
                   return executor.execute(request)
@@ -87,7 +93,7 @@ describe('long tasks on real agents', () => {
               }),
           },
         )
-        await grant(worker, requester)
+        await grantTestConsent(worker, requester)
       }
       const { tasks, accused, credit } = await requester.client.wait(id)
       expect(tasks).toMatchObject([{ state: 'accepted', result: { trap: null } }])
@@ -98,15 +104,15 @@ describe('long tasks on real agents', () => {
     TIMEOUT_MS,
   )
 
-  it.skipIf(releasedIsMissing() !== undefined)(
+  it.skipIf(releasedVersionSkipReason() !== undefined)(
     'CMP-2 start on a volunteer of the released version, and migrate when they need more memory than it allows',
     async ({ onTestFinished }) => {
       mesh = new TestMesh()
-      const released = openReleased(SECOND_RELEASE)
+      const released = buildReleasedVersion(SECOND_RELEASE_COMMIT)
       onTestFinished(() => released.remove())
       const requester = await mesh.host('requester')
       const older = await mesh.start('older', requester.addresses, ['--executor', 'portable'], released.main)
-      await grant(older, requester, { ramMbMax: 256 })
+      await grantTestConsent(older, requester, { ramMbMax: 256 })
       const small = await requester.client.wait(await submit(requester, await program(burn(10)), {}))
       expect(small.tasks).toMatchObject([{ state: 'accepted', result: { trap: null } }])
 
@@ -117,10 +123,14 @@ describe('long tasks on real agents', () => {
         {},
       )
       const cause = async () => (await requester.client.overview(id)).tasks[0]?.failure?.cause
-      await until('the failure', async () => (await cause()) === 'volunteer-memory')
-      await grant(await mesh.host('newer', requester.addresses, { executor: 'portable' }), requester, {
-        ramMbMax: 2048,
-      })
+      await waitForCondition('the failure', async () => (await cause()) === 'volunteer-memory')
+      await grantTestConsent(
+        await mesh.host('newer', requester.addresses, { executor: 'portable' }),
+        requester,
+        {
+          ramMbMax: 2048,
+        },
+      )
       const large = await requester.client.wait(id)
       expect(large).toMatchObject({ accused: [], tasks: [{ state: 'accepted', result: { trap: null } }] })
     },

@@ -8,7 +8,7 @@ import { textDigest } from '@askee/consent'
 import type { NodeId } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import { loadModule, WORKLOADS } from '@askee/workloads'
-import { MAIN, startAskee } from './askee.ts'
+import { ASKEE_BIN_PATH, startAskee } from './askee.ts'
 
 export interface RunningAgent {
   readonly pid: number
@@ -24,13 +24,13 @@ export interface RunningAgent {
 }
 
 /** An agent that runs inside the test process. */
-export type HostedAgent = Pick<RunningAgent, 'node' | 'addresses' | 'client' | 'stop'>
+export type InProcessAgent = Pick<RunningAgent, 'node' | 'addresses' | 'client' | 'stop'>
 
 /** Starts real agents for a test, with all their data in one temporary folder. */
 export class TestMesh {
   readonly directory = mkdtempSync(join(tmpdir(), 'askee-e2e-'))
   readonly #running = new Set<RunningAgent>()
-  readonly #hosted = new Set<HostedAgent>()
+  readonly #hosted = new Set<InProcessAgent>()
 
   /**
    * Starts an agent in this process, which takes a fifth of the CPU time of `start`. Commands and browsers can reach it
@@ -41,8 +41,8 @@ export class TestMesh {
     bootstrap: readonly string[] = [],
     more: Partial<AgentInit> = {},
     decorators: AgentDecorators = {},
-  ): Promise<HostedAgent> {
-    const { DEFAULT_INIT, startAgent } = await import('@askee/agent')
+  ): Promise<InProcessAgent> {
+    const { DEFAULT_AGENT_INIT: DEFAULT_INIT, startAgent } = await import('@askee/agent')
     const init: AgentInit = {
       ...DEFAULT_INIT,
       dataDirectory: join(this.directory, name),
@@ -51,12 +51,12 @@ export class TestMesh {
       network: 'local',
       localDiscovery: 'off',
       logLevel: 'error',
-      simulator: [process.execPath, MAIN, 'simulate'],
+      simulator: [process.execPath, ASKEE_BIN_PATH, 'simulate'],
       ...more,
     }
     const { node, mesh, socket, stop, stopRequested } = await startAgent(init, decorators)
     let stopped: Promise<void> | undefined
-    const agent: HostedAgent = {
+    const agent: InProcessAgent = {
       node,
       addresses: mesh.addresses(),
       client: createControlClient(socket),
@@ -74,7 +74,7 @@ export class TestMesh {
   /**
    * Starts an in-process agent that returns wrong results without computing. All such agents return the same results.
    */
-  async hostLiar(name: string, bootstrap: readonly string[]): Promise<HostedAgent> {
+  async hostLiar(name: string, bootstrap: readonly string[]): Promise<InProcessAgent> {
     const { faultyExecutor } = await import('../../apps/cli/src/simulate/faults/executor.ts')
     const executor = (honest: Executor): Executor =>
       faultyExecutor(
@@ -156,13 +156,13 @@ export class TestMesh {
 }
 
 /** The purpose used in all consents and campaigns of these tests. */
-export const PURPOSE = 'end-to-end test'
+export const TEST_CONSENT_PURPOSE = 'end-to-end test'
 
 /** Lets a requester use a worker for an hour. @returns the consent's id */
-export async function grant(
+export async function grantTestConsent(
   worker: Pick<RunningAgent, 'client'>,
   requester: Pick<RunningAgent, 'node'>,
-  { ramMbMax = 512, storageGbMax = 1, bandwidthMbpsMax = 1000, purpose = PURPOSE } = {},
+  { ramMbMax = 512, storageGbMax = 1, bandwidthMbpsMax = 1000, purpose = TEST_CONSENT_PURPOSE } = {},
 ): Promise<string> {
   const terms = {
     requester: requester.node,
@@ -184,7 +184,11 @@ export async function grant(
  * Waits until `condition` is true. It polls every 50 ms, or less often if the check is slow (as a command is), so that
  * polling does not starve the awaited work.
  */
-export async function until(what: string, condition: () => Promise<boolean>, seconds = 240): Promise<void> {
+export async function waitForCondition(
+  what: string,
+  condition: () => Promise<boolean>,
+  seconds = 240,
+): Promise<void> {
   const giveUp = Date.now() + seconds * 1000
   for (;;) {
     const begun = performance.now()
@@ -196,14 +200,14 @@ export async function until(what: string, condition: () => Promise<boolean>, sec
 }
 
 /** Submits a campaign that counts the primes below 100 million. @returns the campaign id */
-export async function submitPrimes(requester: HostedAgent): Promise<string> {
+export async function submitPrimes(requester: InProcessAgent): Promise<string> {
   const workload = WORKLOADS.get('primes')!
   const inputs = workload.plan('default').next().value as readonly Uint8Array[]
   const module = await requester.client.putBlock(await loadModule(workload.moduleName))
   const digests: string[] = []
   for (const input of inputs) digests.push(await requester.client.putBlock(input))
   const { id } = await requester.client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module,
     inputs: digests,

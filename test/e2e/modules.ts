@@ -6,7 +6,7 @@ import loadWabt from 'wabt'
 
 const SOURCES = fileURLToPath(new URL('../vectors/modules/', import.meta.url))
 
-export interface Modules {
+export interface CompiledTestModules {
   /** Returns the path of the compiled `test/vectors/modules/<name>.wat`. */
   path(name: string): string
   /** Writes the bytes to a temporary file and returns its path. */
@@ -15,7 +15,7 @@ export interface Modules {
 }
 
 /** Compiles the text modules into a temporary folder. */
-export async function compileModules(names: readonly string[]): Promise<Modules> {
+export async function compileModules(names: readonly string[]): Promise<CompiledTestModules> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-modules-'))
   const wabt = await loadWabt()
   for (const name of names) {

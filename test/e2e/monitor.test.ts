@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, describe, expect, it } from 'vitest'
-import { DAY, eventsOf, MINUTE, SHOP } from '../../packages/behavior/test/events.ts'
-import { askee, askeeWarm, ended, startAskee } from './askee.ts'
+import { DAY, generateEvents, MINUTE, SHOP_TRAFFIC } from '../../packages/behavior/test/events.ts'
+import { askee, runAskeeWarm, startAskee, waitForCommandExit } from './askee.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-monitor-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 const now = Date.now()
-const lines = (events: ReturnType<typeof eventsOf>): string =>
+const lines = (events: ReturnType<typeof generateEvents>): string =>
   events
     .map(({ agent, type, at }) => JSON.stringify({ type, source: agent, timestamp: at / 1000, data: {} }))
     .join('\n')
@@ -20,12 +20,12 @@ const lines = (events: ReturnType<typeof eventsOf>): string =>
 function siteFolder(name: string): string {
   const folder = join(directory, name)
   mkdirSync(folder)
-  const normal = eventsOf('shop', now - 2 * DAY, now - 30 * MINUTE, () => SHOP)
+  const normal = generateEvents('shop', now - 2 * DAY, now - 30 * MINUTE, () => SHOP_TRAFFIC)
   writeFileSync(join(folder, 'shop.jsonl'), `${lines(normal)}\n`)
   return folder
 }
 
-const attack = eventsOf('shop', now - 29 * MINUTE, now - 20 * MINUTE, () => ({
+const attack = generateEvents('shop', now - 29 * MINUTE, now - 20 * MINUTE, () => ({
   perMinute: 100,
   types: { login_failed: 1 },
 }))
@@ -36,14 +36,14 @@ describe('askee monitor watch', () => {
     const watch = ['monitor', 'watch', folder, '--once', '--state', join(directory, 'once.json')]
     expect(await askee(watch)).toMatchObject({ code: 0, stdout: 'shop: as usual\n', stderr: '' })
     appendFileSync(join(folder, 'shop.jsonl'), `not this\n${lines(attack)}\n`)
-    const { stdout, stderr } = await askeeWarm(watch)
+    const { stdout, stderr } = await runAskeeWarm(watch)
     expect(stdout).toMatch(
       /^shop: very odd since .* UTC, last at .* UTC\n {2}\d+ events in 5 minutes, usually/,
     )
     // The window may begin with a few events from before.
     expect(stdout).toMatch(/ (9\d|100) % failed/)
     expect(stderr).toMatch(/shop\.jsonl:\d+: it is not JSON/)
-    const again = JSON.parse((await askeeWarm([...watch, '--json'])).stdout)
+    const again = JSON.parse((await runAskeeWarm([...watch, '--json'])).stdout)
     expect(again).toMatchObject({
       events: 0,
       damages: [],
@@ -55,7 +55,7 @@ describe('askee monitor watch', () => {
     const folder = siteFolder('watch')
     const watch = ['monitor', 'watch', folder, '--json', '--state', join(directory, 'watch.json')]
     const child = startAskee(watch)
-    const end = ended(child)
+    const end = waitForCommandExit(child)
     const output = createInterface({ input: child.stdout! })
     expect(JSON.parse((await once(output, 'line'))[0])).toMatchObject({ sources: [{ state: 'usual' }] })
     appendFileSync(join(folder, 'shop.jsonl'), `${lines(attack)}\n`)
@@ -65,14 +65,14 @@ describe('askee monitor watch', () => {
     })
     child.kill('SIGTERM')
     expect((await end).code).toBe(0)
-    expect(JSON.parse((await askeeWarm([...watch, '--once'])).stdout)).toMatchObject({ events: 0 })
+    expect(JSON.parse((await runAskeeWarm([...watch, '--once'])).stdout)).toMatchObject({ events: 0 })
   })
 
   it('MON-4 explains why a folder or state file is unusable', async () => {
-    const missing = await askeeWarm(['monitor', 'watch', join(directory, 'missing'), '--once'])
+    const missing = await runAskeeWarm(['monitor', 'watch', join(directory, 'missing'), '--once'])
     expect([missing.code, missing.stderr]).toEqual([1, expect.stringContaining('does not exist')])
     writeFileSync(join(directory, 'bad.json'), '{}')
-    const bad = await askeeWarm([
+    const bad = await runAskeeWarm([
       'monitor',
       'watch',
       siteFolder('bad'),

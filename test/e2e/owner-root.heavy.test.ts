@@ -5,7 +5,7 @@ import { createIdentity, createOwnerRoot, signAdoption } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { forgeShare } from '../../packages/keys/test/support/forge-share.ts'
 import { askee } from './askee.ts'
-import { TestMesh, until } from './mesh.ts'
+import { TestMesh, waitForCondition } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
@@ -55,12 +55,14 @@ describe('askee keys root', () => {
       expect(await sign(files[0]!, files[2]!, typed)).toMatchObject({ node: lost.node, reason: 'lost' })
 
       const other = await mesh.start('other', friend.addresses)
-      await until('met', async () => (await other.client.status()).peers.includes(friend.node))
+      await waitForCondition('met', async () => (await other.client.status()).peers.includes(friend.node))
       const published = await root('publish', document, '--data', inMesh('friend'))
       expect(published).toMatchObject({ node: lost.node, root: made.root })
       const refused = async () =>
         (await other.client.peerKeys(lost.node, 'known')).keys.map(({ code }) => code)
-      await until('told', async () => (await refused()).every((code) => code === 'keys/identity-revoked'))
+      await waitForCondition('told', async () =>
+        (await refused()).every((code) => code === 'keys/identity-revoked'),
+      )
 
       // A thief starts an agent from the stolen disk. The node's former peers reject it.
       const thief = await mesh.start('lost', [...friend.addresses, ...other.addresses])

@@ -3,7 +3,13 @@ import { join } from 'node:path'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
@@ -21,7 +27,7 @@ async function work(requester: RunningAgent): Promise<void> {
   const digests: string[] = []
   for (const input of inputs) digests.push(await requester.client.putBlock(input))
   const { id } = await requester.client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module,
     inputs: digests,
@@ -40,18 +46,18 @@ describe('askee personality', () => {
       const friend = await mesh.start('friend')
       await friend.client.exchangeFragments({ setting: 'on' })
       const lost = await mesh.start('lost', friend.addresses)
-      await grant(lost, friend)
+      await grantTestConsent(lost, friend)
       await work(friend)
       const before = await lost.client.personality()
       const knew = await friend.client.partner(lost.node)
       expect(knew.trust).toBeGreaterThan(0.5)
-      await until(
+      await waitForCondition(
         'they know each other',
         async () => (await friend.client.partner(lost.node)).personality !== null,
       )
       const { files } = await personality('shares', inMesh('shares'), '--data', inMesh('lost'))
       expect(files).toHaveLength(5)
-      await until('it is kept', async () => {
+      await waitForCondition('it is kept', async () => {
         const { own } = (await lost.client.personality()).fragments
         return own.every(({ holders }) => holders.includes(friend.node))
       })
@@ -62,7 +68,7 @@ describe('askee personality', () => {
       expect((await restore(0, 4)).error.code).toBe('keys/shares-too-few')
       // Run the campaigns one at a time.
       await work(friend)
-      await until('it is seen to act', async () => {
+      await waitForCondition('it is seen to act', async () => {
         const [, , behavior] = (await lost.client.personality()).fragments.own
         return (behavior?.at ?? 0) > Date.now() - 10_000
       })
@@ -70,10 +76,13 @@ describe('askee personality', () => {
       const last = await friend.client.partner(lost.node)
       await lost.kill()
       rmSync(inMesh('lost'), { recursive: true })
-      await until('it is not alive any more', async () => (await restore(0, 2, 4)).error === undefined)
+      await waitForCondition(
+        'it is not alive any more',
+        async () => (await restore(0, 2, 4)).error === undefined,
+      )
 
       const recovery = async () => (await again.client.personality()).recovery
-      await until('it is remembered', async () => (await recovery())?.outcome === 'restored')
+      await waitForCondition('it is remembered', async () => (await recovery())?.outcome === 'restored')
       const { id, hash, birth, traits, quirks } = before
       expect(await again.client.personality()).toMatchObject({ id, hash, birth, traits, quirks })
       const knows = await friend.client.partner(again.node)

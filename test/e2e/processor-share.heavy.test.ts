@@ -3,9 +3,15 @@ import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { locateNative } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { leavesBelow, processorTime } from '../../packages/sandbox/bench/processes.ts'
-import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import { listLeafDescendants, readMainThreadCpuTime } from '../../packages/sandbox/bench/processes.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const mesh = new TestMesh()
 afterAll(() => mesh.stop())
@@ -39,7 +45,7 @@ function childrenNamed(parent: number, name: string): number {
 describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', () => {
   const TASKS = 2
   const MEASURED_MS = 10_000
-  let modules: Modules
+  let modules: CompiledTestModules
   beforeAll(async () => {
     modules = await compileModules(['endless'])
     // Rules apply only to a machine that is not marked as unattended.
@@ -64,10 +70,10 @@ describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', 
       await volunteer.client.setRules({
         text: ['away: quiet', 'here: quiet', 'metered: work', ...others].join('\n'),
       })
-      await grant(volunteer, requester)
+      await grantTestConsent(volunteer, requester)
       expect(await processorLine(volunteer)).toMatch(/up to 25 % of one processor for each task/)
       await requester.client.submit({
-        purpose: PURPOSE,
+        purpose: TEST_CONSENT_PURPOSE,
         kind: 'scientific-compute',
         module: await requester.client.putBlock(readFileSync(modules.path('endless'))),
         inputs: await Promise.all([0, 1].map((index) => requester.client.putBlock(Uint8Array.of(index)))),
@@ -77,8 +83,10 @@ describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', 
         minReputation: 0,
       })
       let tasks: number[] = []
-      await until('busy tasks', async () => {
-        tasks = leavesBelow(volunteer.pid).filter((pid) => (processorTime(pid) ?? 0n) > 300_000_000n)
+      await waitForCondition('busy tasks', async () => {
+        tasks = listLeafDescendants(volunteer.pid).filter(
+          (pid) => (readMainThreadCpuTime(pid) ?? 0n) > 300_000_000n,
+        )
         return tasks.length === TASKS
       })
       const isUnderPressure = async () =>
@@ -117,7 +125,7 @@ describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', 
         process.kill(freezer, 'SIGSTOP')
         setTimeout(() => process.kill(freezer, 'SIGCONT'), 60)
       }, 90)
-      await until('the reason', isUnderPressure).finally(() => clearInterval(late))
+      await waitForCondition('the reason', isUnderPressure).finally(() => clearInterval(late))
       expect((await volunteer.client.status()).worker.processor?.allowed).toBeLessThan(25)
     },
   )

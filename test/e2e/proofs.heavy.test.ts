@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grant, PURPOSE, type RunningAgent, TestMesh } from './mesh.ts'
+import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
 
 const FACTOR = 549_755_813_881n
 const NUMBER = FACTOR * 1_208_925_819_614_629_174_706_189n
@@ -17,7 +17,7 @@ let volunteer: RunningAgent
 beforeAll(async () => {
   const requester = await mesh.start('requester')
   volunteer = await mesh.start('volunteer', requester.addresses)
-  await grant(volunteer, requester, { ramMbMax: 1024 })
+  await grantTestConsent(volunteer, requester, { ramMbMax: 1024 })
 }, 240_000)
 afterAll(() => mesh.stop())
 
@@ -33,7 +33,7 @@ it(
     const input = join(mesh.directory, 'number.txt')
     writeFileSync(input, `${NUMBER}\n`)
     const at = ['--data', join(mesh.directory, 'requester')]
-    const work = ['--purpose', PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '1200']
+    const work = ['--purpose', TEST_CONSENT_PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '1200']
     const submit = () =>
       askee(['submit', SPLIT, ...at, ...work, '--prove', 'factors', '--input', input, '--wait', '--json'])
 

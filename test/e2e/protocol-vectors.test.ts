@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest'
 import { campaignStatusQuestionSchema } from '../../packages/compute/src/protocol/campaign-status.ts'
 import * as imageSources from '../../packages/compute/src/protocol/image-sources.ts'
 import * as messages from '../../packages/compute/src/protocol/messages.ts'
-import { FILE, vectors, write } from '../vectors/protocol/make.ts'
+import { buildProtocolVectors, formatVectorsJson, VECTORS_FILE_PATH } from '../vectors/protocol/make.ts'
 
 describe('the protocol test vectors', () => {
   it('NET-6 match what this version encodes', async () => {
-    const kept = readFileSync(FILE, 'utf8')
-    expect(write(await vectors(JSON.parse(kept).session))).toBe(kept)
+    const kept = readFileSync(VECTORS_FILE_PATH, 'utf8')
+    expect(formatVectorsJson(await buildProtocolVectors(JSON.parse(kept).session))).toBe(kept)
   })
 
   it('NET-6 have every message field documented in the protocol reference', () => {
@@ -17,9 +17,9 @@ describe('the protocol test vectors', () => {
     const [, fields = ''] = page.split('### Fields of requests')
     const requests = {
       offer: messages.offerSchema,
-      featuredOffer: messages.featuredOfferSchema,
+      featuredOffer: messages.offerWithFeaturesSchema,
       assign: messages.assignSchema,
-      savedAssign: messages.savedAssignSchema,
+      savedAssign: messages.assignWithLegacyCheckpointSchema,
       resumeAssign: messages.resumeAssignSchema,
       progress: messages.progressSchema,
       paused: messages.pausedSchema,

@@ -1,20 +1,20 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { compileBoth, runNative } from '../../packages/wasi/test/programs/compile.ts'
-import { missingForPython, PACKAGE, PythonFolder } from './python-folder.ts'
+import { compileNativeAndWasi, runNative } from '../../packages/wasi/test/programs/compile.ts'
+import { PYTHON_PACKAGE_PATH, PythonProjectFixture, pythonTestSkipReason } from './python-folder.ts'
 
-const folder = new PythonFolder()
+const folder = new PythonProjectFixture()
 const at = (name: string): string => folder.at(name)
 const python = (code: string) => folder.python(code)
-const reason = missingForPython()
+const reason = pythonTestSkipReason()
 
 describe.skipIf(reason !== null)(`askee for Python${reason === null ? '' : `: ${reason}`}`, () => {
   beforeAll(() => folder.start(), 600_000)
   afterAll(() => folder.stop())
 
   it('CMP-9 runs the README example verbatim in an environment with only the package', async () => {
-    const readme = readFileSync(join(PACKAGE, 'README.md'), 'utf8')
+    const readme = readFileSync(join(PYTHON_PACKAGE_PATH, 'README.md'), 'utf8')
     const { stdout } = await python(/```python\n(.*?)```/s.exec(readme)?.[1] ?? '')
     expect(stdout.trimEnd().split('\n').sort()).toEqual([
       '0 2 numbers, mean 2.000000, deviation 0.500000',
@@ -24,7 +24,7 @@ describe.skipIf(reason !== null)(`askee for Python${reason === null ? '' : `: ${
   })
 
   it('CMP-9 passes arguments and files to a program, and returns its output and errors', async () => {
-    const programs = compileBoth('words.c')!
+    const programs = compileNativeAndWasi('words.c')!
     writeFileSync(at('words.wasm'), programs.wasi)
     const text = 'To be, or not to be: größer\n'.repeat(4000)
     writeFileSync(at('größe.txt'), text)

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grant, type RunningAgent, submitPrimes, TestMesh, until } from './mesh.ts'
+import { grantTestConsent, type RunningAgent, submitPrimes, TestMesh, waitForCondition } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
@@ -24,8 +24,8 @@ describe('askee recovery', () => {
     lost = await mesh.start('lost')
     worker = await mesh.start('worker', lost.addresses)
     address = worker.addresses[0] as string
-    await grant(worker, lost)
-    await grant(lost, worker)
+    await grantTestConsent(worker, lost)
+    await grantTestConsent(lost, worker)
     mkdirSync(disk)
   }, DEADLINE_MS)
 
@@ -73,10 +73,10 @@ describe('askee recovery', () => {
       const id = await submitPrimes(lost)
       const accepted = async (agent: RunningAgent) =>
         (await agent.client.campaign(id)).tasks.filter(({ state }) => state === 'accepted')
-      await until('some tasks accepted', async () => (await accepted(lost)).length >= 2)
+      await waitForCondition('some tasks accepted', async () => (await accepted(lost)).length >= 2)
       const before = await accepted(lost)
       expect((await recovery('backup', ...own)).places).toMatchObject([{ problem: null }, { problem: null }])
-      await until('more accepted', async () => (await accepted(lost)).length > before.length + 1)
+      await waitForCondition('more accepted', async () => (await accepted(lost)).length > before.length + 1)
       const restore = ['restore', address, '--key-file', inMesh('paper'), '--data', inMesh('new')]
       expect((await recovery(...restore)).error.code).toBe('recovery/alive')
       await lost.kill()
@@ -106,10 +106,13 @@ describe('askee recovery', () => {
       expect(stdout).toContain(`askee consent resume --data ${inMesh('new')} ${consent!.id.slice(0, 8)}`)
       // Witnesses of the old, longer log were notified of the new one, so nothing is suspended and no approval is
       // needed.
-      await until('witnesses of the new log', async () => (await back.client.status()).audit.state === 'good')
+      await waitForCondition(
+        'witnesses of the new log',
+        async () => (await back.client.status()).audit.state === 'good',
+      )
       expect((await back.client.status()).audit.alarms).toEqual([])
       // The new machine backs up automatically and reports the missing disk.
-      await until('backed up again', async () => {
+      await waitForCondition('backed up again', async () => {
         const { places } = await back.client.recovery()
         return places.some(({ place, last }) => place === address && last !== null)
       })
@@ -118,7 +121,10 @@ describe('askee recovery', () => {
       )
 
       const old = await mesh.start('found', worker.addresses)
-      await until('it ends by itself', async () => !(await old.client.status().then(Boolean, () => false)))
+      await waitForCondition(
+        'it ends by itself',
+        async () => !(await old.client.status().then(Boolean, () => false)),
+      )
       await expect(mesh.start('found')).rejects.toThrow('agent/superseded')
     },
     DEADLINE_MS,

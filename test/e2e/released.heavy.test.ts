@@ -1,18 +1,18 @@
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { grant, type HostedAgent, PURPOSE, TestMesh } from './mesh.ts'
-import { openReleased, type ReleasedVersion, releasedIsMissing } from './released.ts'
+import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { buildReleasedVersion, type ReleasedVersion, releasedVersionSkipReason } from './released.ts'
 
 const DEADLINE_MS = 600_000
-const missing = releasedIsMissing()
+const missing = releasedVersionSkipReason()
 
-async function submitPrimes(requester: HostedAgent): Promise<string> {
+async function submitPrimes(requester: InProcessAgent): Promise<string> {
   const workload = WORKLOADS.get('primes')!
   const inputs = (workload.plan('default').next().value as readonly Uint8Array[]).slice(0, 4)
   const module = await requester.client.putBlock(await loadModule(workload.moduleName))
   const digests = await Promise.all(inputs.map((input) => requester.client.putBlock(input)))
   const { id } = await requester.client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module,
     inputs: digests,
@@ -30,7 +30,7 @@ describe.skipIf(missing !== undefined)(
     const mesh = new TestMesh()
     let released: ReleasedVersion
     beforeAll(() => {
-      released = openReleased()
+      released = buildReleasedVersion()
     })
     afterEach(() => mesh.stopAgents())
     afterAll(async () => {
@@ -47,7 +47,7 @@ describe.skipIf(missing !== undefined)(
           mesh.start(name, bootstrap, [], released.main)
         const requester = await old('requester')
         const workers = await Promise.all(names.map((name) => old(name, requester.addresses)))
-        await Promise.all(workers.map((worker) => grant(worker, requester)))
+        await Promise.all(workers.map((worker) => grantTestConsent(worker, requester)))
         const first = await requester.client.wait(await submitPrimes(requester))
         expect(first.tasks.every(({ state }) => state === 'accepted')).toBe(true)
         const consents = await Promise.all(workers.map(({ client }) => client.consents()))
@@ -84,7 +84,7 @@ describe.skipIf(missing !== undefined)(
       async () => {
         const requester = await mesh.start('old-requester', [], [], released.main)
         const workers = await Promise.all(['c', 'd'].map((name) => mesh.host(name, requester.addresses)))
-        await Promise.all(workers.map((worker) => grant(worker, requester)))
+        await Promise.all(workers.map((worker) => grantTestConsent(worker, requester)))
         const { tasks, accused } = await requester.client.wait(await submitPrimes(requester))
         expect(tasks.map(({ state }) => state)).toEqual(tasks.map(() => 'accepted'))
         expect(accused).toEqual([])

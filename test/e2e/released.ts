@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 /** Commit of the first release. Every later version must open its data and interoperate with it. */
 const RELEASED = 'a6873c7'
 /** Commit of the second release, the first to run WASI programs. */
-export const SECOND_RELEASE = 'e031970'
+export const SECOND_RELEASE_COMMIT = 'e031970'
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 export interface ReleasedVersion {
@@ -17,7 +17,7 @@ export interface ReleasedVersion {
 }
 
 /** Returns why the released version is unavailable in this checkout, or undefined if it is available. */
-export function releasedIsMissing(): string | undefined {
+export function releasedVersionSkipReason(): string | undefined {
   const { status } = spawnSync('git', ['-C', ROOT, 'cat-file', '-e', `${RELEASED}^{commit}`], {
     stdio: 'ignore',
   })
@@ -25,7 +25,7 @@ export function releasedIsMissing(): string | undefined {
 }
 
 /** Extracts and builds a released commit with this checkout's dependencies. Built agents start three times faster. */
-export function openReleased(commit: string = RELEASED): ReleasedVersion {
+export function buildReleasedVersion(commit: string = RELEASED): ReleasedVersion {
   const folder = mkdtempSync(join(tmpdir(), 'askee-released-'))
   const parts = ['apps', 'packages', 'scripts', 'package.json']
   const archive = execFileSync('git', ['-C', ROOT, 'archive', commit, ...parts], {

@@ -7,7 +7,13 @@ import { prepareTlc } from '../../scripts/tlc.ts'
 import { consentRecording, replicationRecording } from '../specs/models.ts'
 import { findViolation } from '../specs/replay.ts'
 import { labelByHonestNodes, readTraces } from '../specs/trace-files.ts'
-import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
 
 /** Test timeout. It is long because tasks run at idle priority and can take minutes on a busy machine. */
 const DEADLINE_MS = 1_200_000
@@ -31,7 +37,7 @@ async function submitPrimes(
   const digests: string[] = []
   for (const input of inputs) digests.push(await requester.client.putBlock(input))
   const { id } = await requester.client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module,
     inputs: digests,
@@ -65,15 +71,15 @@ describe('a mesh of real agents', () => {
     const start = (name: string) => mesh.start(name, requester.addresses)
     workers = await Promise.all(['a', 'b', 'c'].map(start))
     others = await Promise.all(['without', 'narrow'].map(start))
-    await Promise.all(workers.map((worker) => grant(worker, requester)))
-    await grant(others[1]!, requester, { ramMbMax: 32 })
+    await Promise.all(workers.map((worker) => grantTestConsent(worker, requester)))
+    await grantTestConsent(others[1]!, requester, { ramMbMax: 32 })
   }, DEADLINE_MS)
 
   it(
     'CON-1 CMP-6 gives work only to nodes whose consent covers it, and their credit survives kill -9',
     async () => {
       const all = [...workers, ...others].length
-      await until('all peers', async () => (await requester.client.status()).peers.length === all)
+      await waitForCondition('all peers', async () => (await requester.client.status()).peers.length === all)
       const { id } = await submitPrimes(requester, { size: 'small' })
       // Two equal answers decide a task.
       const paid = Object.keys((await requester.client.wait(id)).credit)
@@ -86,7 +92,7 @@ describe('a mesh of real agents', () => {
       const place = workers.findIndex(({ node }) => node === paid[0])
       const first = workers[place]!
       let earned: string | undefined
-      await until('all settled', async () => {
+      await waitForCondition('all settled', async () => {
         const { credit, leases } = (await first.client.status()).worker
         earned = credit[requester.node]
         const { credit: owed } = await requester.client.campaign(id)
@@ -105,7 +111,7 @@ describe('a mesh of real agents', () => {
     async () => {
       const { id, tasks } = await submitPrimes(requester)
 
-      await until('some tasks accepted', async () => (await accepted(requester, id)).length >= 4)
+      await waitForCondition('some tasks accepted', async () => (await accepted(requester, id)).length >= 4)
       const before = await accepted(requester, id)
       await requester.kill()
       requester = await mesh.start('requester')
@@ -136,7 +142,7 @@ describe('a mesh of real agents', () => {
     'CMP-4 finishes when a worker is killed in the middle',
     async () => {
       const { id, tasks } = await submitPrimes(requester)
-      await until('some tasks accepted', async () => (await accepted(requester, id)).length >= 2)
+      await waitForCondition('some tasks accepted', async () => (await accepted(requester, id)).length >= 2)
       await workers[0]?.kill()
       const { tasks: after, accused } = await requester.client.wait(id)
       expect(after.filter((task) => task.state === 'accepted')).toHaveLength(tasks)
@@ -150,10 +156,10 @@ describe('a mesh of real agents', () => {
     async () => {
       // The first requester has other volunteers; this one has only `worker`.
       const [alone, worker] = others as [RunningAgent, RunningAgent]
-      await grant(worker, alone)
+      await grantTestConsent(worker, alone)
       const { id, tasks } = await submitPrimes(alone, { f: 0 })
       unreplicated = id
-      await until('a task accepted', async () => (await accepted(alone, id)).length >= 1)
+      await waitForCondition('a task accepted', async () => (await accepted(alone, id)).length >= 1)
       await worker.stop()
       await mesh.start('narrow', alone.addresses)
       const { tasks: after, accused } = await alone.client.wait(id)

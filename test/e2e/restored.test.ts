@@ -1,8 +1,8 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { askee, askeeWarm } from './askee.ts'
-import { grant, TestMesh } from './mesh.ts'
+import { askee, runAskeeWarm } from './askee.ts'
+import { grantTestConsent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
 afterEach(() => mesh.stop())
@@ -15,7 +15,7 @@ describe('askee data accept-restored', () => {
     async () => {
       const requester = await mesh.host('requester')
       const first = await mesh.host('back')
-      await grant(first, requester)
+      await grantTestConsent(first, requester)
       await first.stop()
       const data = join(mesh.directory, 'back')
       copyFileSync(join(data, 'consents.db'), join(mesh.directory, 'copy'))
@@ -25,7 +25,7 @@ describe('askee data accept-restored', () => {
       copyFileSync(join(mesh.directory, 'copy'), join(data, 'consents.db'))
 
       const accept = ['data', 'accept-restored', '--data', data, '--json']
-      const unasked = await askeeWarm(accept)
+      const unasked = await runAskeeWarm(accept)
       expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('repeat with --yes')])
       expect(unasked.stderr).toContain('consents.db is older than the version last seen here')
       const accepted = await askee([...accept, '--yes', '--reason', 'a new disk'])
@@ -45,7 +45,7 @@ describe('askee data accept-restored', () => {
       const own = entries.find(({ action }) => action === 'state.accepted')
       expect(own).toMatchObject({ content: { reason: 'a new disk', found: 'consents.db older' } })
       // The command fails while an agent is using the directory.
-      expect(JSON.parse((await askeeWarm([...accept, '--yes'])).stdout).error.code).toBe('store/in-use')
+      expect(JSON.parse((await runAskeeWarm([...accept, '--yes'])).stdout).error.code).toBe('store/in-use')
     },
     DEADLINE_MS,
   )

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { EventView } from '@askee/client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grant, type RunningAgent, TestMesh, until } from './mesh.ts'
+import { grantTestConsent, type RunningAgent, TestMesh, waitForCondition } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
@@ -20,8 +20,8 @@ const acts = async (agent: RunningAgent, about: string) =>
 
 /** Waits until `by` witnesses have cosigned the agent's audit log up to its current end. */
 async function witnessed(agent: RunningAgent, by: number): Promise<void> {
-  await until('connected', async () => (await agent.client.status()).peers.length >= by)
-  await until('cosigned', async () => {
+  await waitForCondition('connected', async () => (await agent.client.status()).peers.length >= by)
+  await waitForCondition('cosigned', async () => {
     const { verdict, latest } = await agent.client.verifyAudit()
     if (verdict === 'whole' && (latest?.cosignedBy.length ?? 0) >= by) return true
     await new Promise((resolve) => setTimeout(resolve, 2_000))
@@ -42,9 +42,9 @@ describe('a node that is rolled back to an older state', () => {
       const two = await mesh.start('two', one.addresses)
       const both = [...one.addresses, ...two.addresses]
       const before = await mesh.start('node', both)
-      await grant(before, one)
+      await grantTestConsent(before, one)
       // The log activity of unknown peers does not add events to this log.
-      await grant(one, before)
+      await grantTestConsent(one, before)
       await witnessed(before, 2)
       await before.stop()
       cpSync(inMesh('node'), inMesh('copy'), { recursive: true })
@@ -79,7 +79,7 @@ describe('a node that is rolled back to an older state', () => {
       // In the old copy the revoked consent is active until the revocation arrives from the mesh. No work runs under
       // it, and no new consent can be granted.
       expect((await node.client.consents())[0]?.id).toBe(consent?.id)
-      await expect(grant(node, two)).rejects.toMatchObject({ code: held.alarms[0]?.code })
+      await expect(grantTestConsent(node, two)).rejects.toMatchObject({ code: held.alarms[0]?.code })
 
       await node.kill()
       const again = await mesh.start('node', both)
@@ -99,7 +99,7 @@ describe('a node that is rolled back to an older state', () => {
         content: { reason: 'a copy was put back', log: anew.began.log },
       })
       if (back?.phase === 'suspended') await again.client.revoke(back.id, 'still no longer')
-      await grant(again, two)
+      await grantTestConsent(again, two)
       expect((await audit('node', 'accept', '--reason', 'x', '--json')).stdout).toContain('nothing-to-accept')
     },
     DEADLINE_MS,
@@ -115,7 +115,7 @@ describe('a node that is rolled back to an older state', () => {
       expect(alone).toMatchObject({ code: 4, stdout: expect.stringContaining('NOT CONFIRMED') })
       expect(alone.stdout).not.toContain('nothing was changed')
       const node = await mesh.start('node', peer.addresses)
-      await grant(peer, node)
+      await grantTestConsent(peer, node)
       await witnessed(node, 1)
       const secret = inMesh('passphrase')
       writeFileSync(secret, 'correct horse battery staple\n', { mode: 0o600 })
@@ -128,7 +128,7 @@ describe('a node that is rolled back to an older state', () => {
 
       const restored = await mesh.start('new', peer.addresses)
       expect(restored.node).toBe(node.node)
-      await until('found', async () => (await restored.client.status()).audit.state === 'held')
+      await waitForCondition('found', async () => (await restored.client.status()).audit.state === 'held')
       expect((await restored.client.status()).audit.alarms).toMatchObject([
         { code: 'audit/log-anew', witness: peer.node },
       ])

@@ -2,49 +2,56 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { compileBoth, runNative } from '../../packages/wasi/test/programs/compile.ts'
-import { askee, type Ended } from './askee.ts'
-import { grant, type HostedAgent, PURPOSE, TestMesh, until } from './mesh.ts'
+import { compileNativeAndWasi, runNative } from '../../packages/wasi/test/programs/compile.ts'
+import { askee, type FinishedCommand } from './askee.ts'
+import {
+  grantTestConsent,
+  type InProcessAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
 
-export const PATIENCE = 600_000
+export const RUN_TEST_TIMEOUT_MS = 600_000
 
-export const TEXTS: Readonly<Record<string, string>> = {
+export const SAMPLE_TEXT_FILES: Readonly<Record<string, string>> = {
   'one.txt': 'to be or not to be\n',
   'two words & more.txt': 'that is the question\r\nwhether it is nobler\n',
   'größe.txt': '',
 }
 
 /** A researcher who uses `askee run` on a folder of texts, and consenting volunteers. */
-export class RunFleet {
+export class RunCommandFixture {
   readonly folder = mkdtempSync(join(tmpdir(), 'askee-run-test-'))
-  readonly requester: HostedAgent
+  readonly requester: InProcessAgent
   readonly #mesh: TestMesh
 
-  private constructor(mesh: TestMesh, requester: HostedAgent) {
+  private constructor(mesh: TestMesh, requester: InProcessAgent) {
     this.#mesh = mesh
     this.requester = requester
     mkdirSync(join(this.folder, 'texts'))
-    for (const [name, text] of Object.entries(TEXTS)) writeFileSync(join(this.folder, 'texts', name), text)
+    for (const [name, text] of Object.entries(SAMPLE_TEXT_FILES))
+      writeFileSync(join(this.folder, 'texts', name), text)
   }
 
   /** @param liars number of cheating nodes, which all return the same wrong results */
-  static async start(honest: number, liars: number): Promise<RunFleet> {
+  static async start(honest: number, liars: number): Promise<RunCommandFixture> {
     const mesh = new TestMesh()
     const requester = await mesh.host('requester', [], { executor: 'portable' })
     for (let i = 0; i < honest + liars; i++) {
       const at = [`worker-${i}`, requester.addresses] as const
       const worker = i < liars ? mesh.hostLiar(...at) : mesh.host(...at, { executor: 'portable' })
-      await grant(await worker, requester)
+      await grantTestConsent(await worker, requester)
     }
     const met = async (): Promise<boolean> =>
       (await requester.client.status()).peers.length === honest + liars
-    await until('all have met the requester', met)
-    return new RunFleet(mesh, requester)
+    await waitForCondition('all have met the requester', met)
+    return new RunCommandFixture(mesh, requester)
   }
 
   /** Runs `askee run` with these arguments. */
-  run(...words: readonly string[]): Promise<Ended> {
-    const from = ['--data', join(this.#mesh.directory, 'requester'), '--purpose', PURPOSE]
+  run(...words: readonly string[]): Promise<FinishedCommand> {
+    const from = ['--data', join(this.#mesh.directory, 'requester'), '--purpose', TEST_CONSENT_PURPOSE]
     return askee(['run', ...from, ...words])
   }
 
@@ -57,7 +64,7 @@ export class RunFleet {
     source: string,
     ...more: readonly string[]
   ): Promise<readonly string[] | undefined> {
-    const programs = compileBoth(source)
+    const programs = compileNativeAndWasi(source)
     if (programs === undefined) return undefined
     const program = join(this.folder, `${source}.wasm`)
     writeFileSync(program, programs.wasi)
@@ -66,7 +73,7 @@ export class RunFleet {
     const words = [program, '--each', texts, '--output-dir', out, ...more, '--', '{}']
     const run = await this.run(...words)
     expect(run, run.stderr).toMatchObject({ code: 0 })
-    for (const [name, text] of Object.entries(TEXTS)) {
+    for (const [name, text] of Object.entries(SAMPLE_TEXT_FILES)) {
       const files = [{ path: name, bytes: Buffer.from(text) }]
       const started = { args: [name], stdin: Buffer.from(''), files, env: {} }
       const native = runNative(programs.native, started)

@@ -5,19 +5,19 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { compileBoth } from '../../packages/wasi/test/programs/compile.ts'
+import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
 import { askee } from './askee.ts'
 import { fetchInterpreters } from './interpreters.ts'
-import { PATIENCE, RunFleet, TEXTS } from './run-fleet.ts'
+import { RUN_TEST_TIMEOUT_MS, RunCommandFixture, SAMPLE_TEXT_FILES } from './run-fleet.ts'
 
 const SCRIPT = fileURLToPath(new URL('../../packages/wasi/test/programs/words.py', import.meta.url))
 
 describe('askee run on seven nodes, two of which collude', () => {
-  let fleet: RunFleet
+  let fleet: RunCommandFixture
   beforeAll(async () => {
-    fleet = await RunFleet.start(5, 2)
-  }, PATIENCE)
-  afterAll(() => fleet?.stop(), PATIENCE)
+    fleet = await RunCommandFixture.start(5, 2)
+  }, RUN_TEST_TIMEOUT_MS)
+  afterAll(() => fleet?.stop(), RUN_TEST_TIMEOUT_MS)
 
   it.for(['words.c', 'words.cpp', 'words.rs', 'web.go'])(
     'CMP-9 CMP-3 gives the same bytes as a local run of %s',
@@ -34,7 +34,7 @@ describe('askee run on seven nodes, two of which collude', () => {
     const options = ['--f', '2', '--input-dir', texts, '--output-dir', out, '--files', SCRIPT]
     const run = await fleet.run(interpreters.python, ...options, '--', 'words.py', '{}')
     expect(run, run.stderr).toMatchObject({ code: 0 })
-    for (const name of Object.keys(TEXTS)) {
+    for (const name of Object.keys(SAMPLE_TEXT_FILES)) {
       const native = execFileSync('python3', [SCRIPT, join(texts, name)])
       expect(readFileSync(join(out, `${name}.out`))).toEqual(native)
     }
@@ -43,7 +43,7 @@ describe('askee run on seven nodes, two of which collude', () => {
 })
 
 it('WSM-6 SBX-1 a program with an HTTP client can reach itself but no other host', async ({ skip }) => {
-  const programs = compileBoth('web.go')
+  const programs = compileNativeAndWasi('web.go')
   if (programs === undefined) return skip('no compiler for Go here')
   let asked = 0
   const server = createServer((_, answer) => {

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { PATIENCE, RunFleet } from './run-fleet.ts'
+import { RUN_TEST_TIMEOUT_MS, RunCommandFixture } from './run-fleet.ts'
 
-let fleet: RunFleet
+let fleet: RunCommandFixture
 
 beforeAll(async () => {
   // f = 1: two equal answers decide, so two honest nodes outvote the liar.
-  fleet = await RunFleet.start(2, 1)
-}, PATIENCE)
+  fleet = await RunCommandFixture.start(2, 1)
+}, RUN_TEST_TIMEOUT_MS)
 
-afterAll(() => fleet?.stop(), PATIENCE)
+afterAll(() => fleet?.stop(), RUN_TEST_TIMEOUT_MS)
 
 describe('askee run', () => {
   it(
@@ -22,6 +22,6 @@ describe('askee run', () => {
       expect(await fleet.run(...words)).toMatchObject({ code: 0 })
       expect(await client.campaigns()).toHaveLength(sent)
     },
-    PATIENCE,
+    RUN_TEST_TIMEOUT_MS,
   )
 })

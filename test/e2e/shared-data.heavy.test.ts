@@ -1,21 +1,21 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import type { SubmitRequest } from '@askee/client'
-import { sharedDataOf } from '@askee/sandbox'
+import { assembleSharedData } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { grant, type HostedAgent, PURPOSE, TestMesh } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const MIB = 1024 * 1024
 const mesh = new TestMesh()
-let requester: HostedAgent
-let modules: Modules
+let requester: InProcessAgent
+let modules: CompiledTestModules
 
 beforeAll(async () => {
   modules = await compileModules(['shared-word', 'sized-result'])
   requester = await mesh.host('requester')
   const worker = await mesh.host('worker', requester.addresses, { executor: 'portable' })
-  await grant(worker, requester, { bandwidthMbpsMax: 200 })
+  await grantTestConsent(worker, requester, { bandwidthMbpsMax: 200 })
 })
 afterAll(async () => {
   await mesh.stop()
@@ -26,7 +26,7 @@ afterAll(async () => {
 async function outputOf(name: string, input: number, more: Partial<SubmitRequest> = {}): Promise<Buffer> {
   const { client } = requester
   const { id } = await client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module: await client.putBlock(readFileSync(modules.path(name))),
     inputs: [{ base64: Buffer.from(Uint32Array.of(input, 0).buffer).toString('base64') }],
@@ -48,7 +48,7 @@ async function outputOf(name: string, input: number, more: Partial<SubmitRequest
 describe('large data between agents', () => {
   it('CMP-11 gives a task the shared data that the researcher uploaded', async () => {
     const bytes = randomBytes(5 * MIB + 3)
-    const shared = await requester.client.putShared(sharedDataOf(bytes.length, [{ offset: 0, bytes }]))
+    const shared = await requester.client.putShared(assembleSharedData(bytes.length, [{ offset: 0, bytes }]))
     expect(await requester.client.blockSize(shared.digest)).toBe(6 * 32)
     expect(await outputOf('shared-word', 4 * MIB - 3, { shared })).toEqual(
       bytes.subarray(4 * MIB - 3, 4 * MIB + 5),
@@ -56,7 +56,7 @@ describe('large data between agents', () => {
   })
 
   it('CMP-11 refuses shared data above the storage limit without reading all of it', async () => {
-    await expect(requester.client.putShared(sharedDataOf(12e9, []))).rejects.toThrow('--storage-gb')
+    await expect(requester.client.putShared(assembleSharedData(12e9, []))).rejects.toThrow('--storage-gb')
   })
 
   it('CMP-9 delivers an output above 16 MiB', async () => {

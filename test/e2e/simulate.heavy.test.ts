@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { compileModules, type Modules } from './modules.ts'
-import { expectSound, PATIENCE, simulate } from './simulation.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
+import { expectCorrectReport, SIMULATION_TIMEOUT_MS, simulate } from './simulation.ts'
 
 describe('askee simulate', () => {
   it(
@@ -8,7 +8,7 @@ describe('askee simulate', () => {
     async () => {
       // Two honest nodes outvote one cheater, and each extra node would compile every program again.
       const { code, report } = await simulate('--nodes', '3', '--faulty', '1', '--faults', 'liar')
-      expectSound(report)
+      expectCorrectReport(report)
       expect(code).toBe(0)
       expect(report.workloads.length).toBeGreaterThanOrEqual(8)
       expect(report).toMatchObject({ nodes: 3, faulty: 1, f: 1 })
@@ -20,12 +20,12 @@ describe('askee simulate', () => {
       expect(report.tasksPerSecond).toBeGreaterThan(0)
       expect(BigInt(report.workloads[0]?.fuel ?? 0)).toBeGreaterThan(0n)
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 })
 
 describe('askee simulate with a custom module', () => {
-  let modules: Modules
+  let modules: CompiledTestModules
   beforeAll(async () => {
     modules = await compileModules(['traps', 'endless', 'flood', 'hungry', 'echo'])
   })
@@ -61,6 +61,6 @@ describe('askee simulate with a custom module', () => {
       const outputs = echo?.map((result) => Buffer.from(result?.output ?? '', 'hex').toString())
       expect(outputs).toEqual(['one', 'two'])
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 })

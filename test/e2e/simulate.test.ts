@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, interrupted } from './askee.ts'
-import { compileModules, type Modules } from './modules.ts'
-import { expectSound, PATIENCE, simulate } from './simulation.ts'
+import { askee, runAskeeAndInterrupt } from './askee.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
+import { expectCorrectReport, SIMULATION_TIMEOUT_MS, simulate } from './simulation.ts'
 
 it(
   'SIM-1 CMP-3 computes the known answer on real agents, and accuses only the cheater',
@@ -9,24 +9,24 @@ it(
     // Two honest nodes outvote one cheater.
     const lying = ['--nodes', '3', '--faulty', '1', '--faults', 'liar']
     const { code, report } = await simulate(...lying, '--workload', 'primes')
-    expectSound(report)
+    expectCorrectReport(report)
     expect(code).toBe(0)
     expect(report).toMatchObject({ nodes: 3, faulty: 1, f: 1, workloads: [{ name: 'primes' }] })
     expect(report.accused).toHaveLength(1)
     // f + 1 equal answers decide.
     expect(report.replicasPerTask).toBeGreaterThanOrEqual(2)
   },
-  PATIENCE,
+  SIMULATION_TIMEOUT_MS,
 )
 
 it(
   'SIM-1 CLI-1 after Ctrl-C, reports that there is no verdict instead of a missing agent',
   async () => {
-    const { code, stderr } = await interrupted(['simulate', '--nodes', '2'], 'starting')
+    const { code, stderr } = await runAskeeAndInterrupt(['simulate', '--nodes', '2'], 'starting')
     expect(stderr).toContain('askee: simulate/interrupted: interrupted; there is no verdict')
     expect(code).toBe(1)
   },
-  PATIENCE,
+  SIMULATION_TIMEOUT_MS,
 )
 
 it('GOV-3 askee simulate --scenario day exits with 0 if the simulated computing hours match the rules', async () => {
@@ -42,7 +42,7 @@ it('GOV-3 askee simulate --scenario day exits with 0 if the simulated computing 
 })
 
 describe('askee simulate with a custom module', () => {
-  let modules: Modules
+  let modules: CompiledTestModules
   beforeAll(async () => {
     modules = await compileModules(['greedy', 'echo'])
   })
@@ -60,7 +60,7 @@ describe('askee simulate with a custom module', () => {
       })
       expect(stderr).not.toContain('starting')
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 
   it(
@@ -76,6 +76,6 @@ describe('askee simulate with a custom module', () => {
         expect(stderr).not.toContain('starting')
       }
     },
-    PATIENCE,
+    SIMULATION_TIMEOUT_MS,
   )
 })

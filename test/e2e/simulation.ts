@@ -2,7 +2,7 @@ import { expect } from 'vitest'
 import { askee } from './askee.ts'
 
 /** The report fields that the tests read. The first test checks the complete shape. */
-export interface Report {
+export interface SimulationJson {
   nodes: number
   faulty: number
   f: number
@@ -33,7 +33,7 @@ export interface Report {
 /** Runs `askee simulate` and returns its report. */
 export async function simulate(
   ...args: string[]
-): Promise<{ code: number | null; report: Report; stderr: string }> {
+): Promise<{ code: number | null; report: SimulationJson; stderr: string }> {
   const { code, stdout, stderr } = await askee(['simulate', '--json', ...args])
   expect(stdout.trim().split('\n'), stderr).toHaveLength(1)
   const report = JSON.parse(stdout)
@@ -42,12 +42,12 @@ export async function simulate(
 }
 
 /** Timeout that only a hung simulation reaches, even on a busy machine. */
-export const PATIENCE = 600_000
+export const SIMULATION_TIMEOUT_MS = 600_000
 /** Options for the two workloads that are quick and unlike each other. */
-export const FEW = ['--workload', 'primes', '--workload', 'word-histogram']
+export const QUICK_WORKLOAD_ARGS = ['--workload', 'primes', '--workload', 'word-histogram']
 
 /** Asserts that every task was accepted, every answer is correct, and no honest node was accused. */
-export function expectSound(report: Report): void {
+export function expectCorrectReport(report: SimulationJson): void {
   for (const w of report.workloads) {
     expect(w).toMatchObject({ accepted: w.tasks, wrongAccepted: 0, undecided: 0, actual: w.expected })
     expect(w.tasks).toBeGreaterThan(0)

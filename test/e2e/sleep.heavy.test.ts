@@ -1,6 +1,12 @@
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { describe, expect, it } from 'vitest'
-import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
 
 const MINUTE_MS = 60_000
 const SLEEP_MS = 2 * MINUTE_MS
@@ -12,7 +18,7 @@ async function submitPrimes(requester: RunningAgent, f: number): Promise<string>
   const module = await requester.client.putBlock(await loadModule(workload.moduleName))
   const digests = await Promise.all(inputs.map((input) => requester.client.putBlock(input)))
   const { id } = await requester.client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module,
     inputs: digests,
@@ -30,7 +36,7 @@ async function volunteers(
   names: readonly string[],
 ): Promise<RunningAgent[]> {
   const workers = await Promise.all(names.map((name) => mesh.start(name, requester.addresses)))
-  await Promise.all(workers.map((worker) => grant(worker, requester)))
+  await Promise.all(workers.map((worker) => grantTestConsent(worker, requester)))
   return workers
 }
 
@@ -52,7 +58,7 @@ describe('volunteers who come and go', () => {
       const requester = await mesh.start('requester')
       const workers = await volunteers(mesh, requester, names)
       const id = await submitPrimes(requester, f)
-      await until('a task accepted', async () => (await accepted(requester, id)) > 0, 120)
+      await waitForCondition('a task accepted', async () => (await accepted(requester, id)) > 0, 120)
       const wake = workers.slice(0, sleeping).map((worker) => worker.sleep())
       await new Promise((resolve) => setTimeout(resolve, SLEEP_MS))
       const before = await requester.client.campaign(id)

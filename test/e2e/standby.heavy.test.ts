@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grant, type RunningAgent, submitPrimes, TestMesh, until } from './mesh.ts'
+import { grantTestConsent, type RunningAgent, submitPrimes, TestMesh, waitForCondition } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
@@ -34,7 +34,7 @@ const standby = (name: string): Promise<RunningAgent> =>
 beforeAll(async () => {
   first = await mesh.start('first')
   worker = await mesh.start('worker', first.addresses)
-  await grant(worker, first)
+  await grantTestConsent(worker, first)
   const own = ['--data', inMesh('first')]
   await recovery('keep-for', first.node, '--storage-gb', '1', '--data', inMesh('worker'))
   for (const disk of disks) mkdirSync(disk)
@@ -51,13 +51,13 @@ it(
   'REC-1 standbys take over a campaign when the primary is killed or sleeps past its lease',
   async () => {
     const id = await submitPrimes(first)
-    await until('some accepted', async () => {
+    await waitForCondition('some accepted', async () => {
       const { tasks } = await first.client.campaign(id)
       return tasks.some(({ state }) => state === 'accepted')
     })
     await recovery('backup', '--data', inMesh('first'))
     const takingOver = standby('second')
-    await until('it is seen', async () => (await first.client.recovery()).standby?.seen !== null)
+    await waitForCondition('it is seen', async () => (await first.client.recovery()).standby?.seen !== null)
     // One of the three backup targets may be lost with the machine.
     rmSync(disks[0], { recursive: true })
     await first.kill()
@@ -70,11 +70,11 @@ it(
 
     await recovery('backup', '--data', inMesh('second'))
     const next = standby('third')
-    await until('it is seen', async () => (await second.client.recovery()).standby?.seen !== null)
+    await waitForCondition('it is seen', async () => (await second.client.recovery()).standby?.seen !== null)
     const wake = second.sleep()
     const third = await next
     wake()
-    await until('the sleeper ended by itself', async () => !isRunning(second.pid))
+    await waitForCondition('the sleeper ended by itself', async () => !isRunning(second.pid))
     await expect(mesh.start('second')).rejects.toThrow('agent/superseded')
     expect((await third.client.status()).node).toBe(first.node)
   },

@@ -1,19 +1,24 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, askeeWarm } from './askee.ts'
-import { complaintsOf, hindrances, isChromiumHere, openChromium } from './browser/chromium.ts'
-import { PICTURES, picture, windowOf } from './browser/window.ts'
-import { grant, type HostedAgent, PURPOSE, TestMesh } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import { askee, runAskeeWarm } from './askee.ts'
+import {
+  collectPageErrors,
+  findAccessibilityViolations,
+  isChromiumInstalled,
+  openChromium,
+} from './browser/chromium.ts'
+import { openDashboardPage, SCREENSHOT_DIRECTORY, saveScreenshot } from './browser/window.ts'
+import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const mesh = new TestMesh()
-let modules: Modules
-let requester: HostedAgent
-let liar: HostedAgent
+let modules: CompiledTestModules
+let requester: InProcessAgent
+let liar: InProcessAgent
 
 const at = ['--data', join(mesh.directory, 'requester')]
-const trust = (...args: string[]) => askeeWarm(['trust', ...args, ...at])
+const trust = (...args: string[]) => runAskeeWarm(['trust', ...args, ...at])
 
 describe('trust in volunteers', () => {
   beforeAll(async () => {
@@ -25,9 +30,9 @@ describe('trust in volunteers', () => {
       await mesh.host('anna', requester.addresses),
       await mesh.host('bert', requester.addresses),
     ]
-    for (const volunteer of [...honest, liar]) await grant(volunteer, requester)
+    for (const volunteer of [...honest, liar]) await grantTestConsent(volunteer, requester)
     const { id } = await requester.client.submit({
-      purpose: PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kind: 'scientific-compute',
       module: await requester.client.putBlock(readFileSync(modules.path('echo'))),
       // Trust takes 11 right results, and a replica is cancelled when the referee decides its task first.
@@ -57,33 +62,33 @@ describe('trust in volunteers', () => {
     expect((await trust('show', 'nobody')).code).toBe(6)
   })
 
-  it.skipIf(!isChromiumHere)(
+  it.skipIf(!isChromiumInstalled)(
     'DSH-1 TRU-2 the dashboard shows the distrusted node and the reason (needs Chromium at /usr/bin/chromium)',
     async () => {
-      if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
+      if (SCREENSHOT_DIRECTORY !== undefined) mkdirSync(SCREENSHOT_DIRECTORY, { recursive: true })
       const browser = await openChromium()
       try {
-        const page = await windowOf(requester, browser, 'network')
-        const complaints = complaintsOf(page)
+        const page = await openDashboardPage(requester, browser, 'network')
+        const complaints = collectPageErrors(page)
         const row = `a[href="#volunteer/${liar.node}"]`
         await page.waitForSelector(row)
-        await picture(page, 'network')
+        await saveScreenshot(page, 'network')
         await page.click(row)
         await page.waitForSelector('[data-screen=volunteer] h1')
         expect(await page.textContent('main h1')).toBe('This computer gave a wrong result.')
         expect(await page.textContent('.say p')).toContain(
           'Your computer ran the task and got another result.',
         )
-        await picture(page, 'volunteer')
-        expect(await hindrances(page)).toEqual([])
+        await saveScreenshot(page, 'volunteer')
+        expect(await findAccessibilityViolations(page)).toEqual([])
         expect(complaints).toEqual([])
         const german = { locale: 'de', colorScheme: 'dark', viewport: { width: 360, height: 720 } }
-        const phone = await windowOf(requester, browser, `volunteer/${liar.node}`, german)
+        const phone = await openDashboardPage(requester, browser, `volunteer/${liar.node}`, german)
         expect(await phone.textContent('main h1')).toBe(
           'Dieser Computer hat ein falsches Ergebnis geliefert.',
         )
-        expect(await hindrances(phone)).toEqual([])
-        await picture(phone, 'volunteer-phone')
+        expect(await findAccessibilityViolations(phone)).toEqual([])
+        await saveScreenshot(phone, 'volunteer-phone')
       } finally {
         await browser.close()
       }

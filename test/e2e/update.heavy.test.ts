@@ -4,16 +4,22 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { systemClock, systemRandom } from '@askee/core'
-import { makeKeys, openKeys, proposeRelease, proposeRoot, sign } from '@askee/updates/maintain'
+import { makeKeys, openKeys, proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { grant, PURPOSE, type RunningAgent, TestMesh, until } from './mesh.ts'
-import { openReleased, releasedIsMissing } from './released.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
+import { buildReleasedVersion, releasedVersionSkipReason } from './released.ts'
 
 const run = promisify(execFile)
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const TIMEOUT_MS = 600_000
-const missing = releasedIsMissing()
+const missing = releasedVersionSkipReason()
 
 /** Submits about 30 seconds of tasks, each with a known answer. */
 async function submit(requester: RunningAgent, times: number): Promise<string> {
@@ -22,7 +28,7 @@ async function submit(requester: RunningAgent, times: number): Promise<string> {
   const module = await requester.client.putBlock(await loadModule(workload.moduleName))
   const digests = await Promise.all(inputs.map((input) => requester.client.putBlock(input)))
   const { id } = await requester.client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module,
     inputs: Array.from({ length: times }, () => digests).flat(),
@@ -64,7 +70,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       const { keys } = await openKeys(join(home, 'keys'), 'secret', systemRandom)
       const workshop = { folder: repository, keys, now: systemClock.now() }
       proposeRelease(workshop, [file], 'more of everything')
-      expect(sign(workshop)).toEqual([])
+      expect(signAndPublish(workshop)).toEqual([])
     }
 
     beforeAll(async () => {
@@ -72,7 +78,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       const { keys, publicKeys } = await openKeys(join(home, 'keys'), 'secret', systemRandom)
       const workshop = { folder: repository, keys, now: systemClock.now() }
       proposeRoot(workshop, publicKeys, repository)
-      expect(sign(workshop)).toEqual([])
+      expect(signAndPublish(workshop)).toEqual([])
       const file = join(home, 'askee.tgz')
       const env = { ...process.env, ASKEE_RELEASE_ROOT: join(repository, 'metadata/1.root.json') }
       await run(process.execPath, [join(ROOT, 'scripts/pack.ts'), file], { cwd: ROOT, env })
@@ -91,22 +97,22 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     it(
       'UPD-1 STO-2 a running campaign continues after an update from the released version',
       async () => {
-        const released = openReleased()
+        const released = buildReleasedVersion()
         const before = await mesh.start('requester', [], [], released.main)
         const old = await mesh.start('worker', before.addresses, [], released.main)
-        await grant(old, before)
+        await grantTestConsent(old, before)
         await Promise.all([before, old].map((agent) => agent.stop()))
         released.remove()
 
         const requester = await mesh.start('requester', [], [], program)
         const worker = await mesh.start('worker', requester.addresses, [], program)
         const other = await mesh.start('other', requester.addresses)
-        await grant(other, requester)
+        await grantTestConsent(other, requester)
         await publish('0.2.0')
         const campaign = await submit(requester, 20)
         const accepted = async () =>
           (await requester.client.campaign(campaign)).tasks.filter(({ state }) => state === 'accepted').length
-        await until('begun', async () => (await accepted()) > 0)
+        await waitForCondition('begun', async () => (await accepted()) > 0)
 
         expect((await requester.client.campaign(campaign)).state).toBe('running')
         expect(await update('worker')).toMatchObject({ installed: '0.2.0' })
@@ -131,7 +137,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         const before = (await agent.client.status()).version
         const killed = spawn(program, ['update', '--data', join(home, 'killed')], { stdio: 'ignore' })
         const ended = new Promise((resolve) => killed.once('exit', resolve))
-        await until('preparing', async () => existsSync(join(modules, '.askee-next-draft/lib')))
+        await waitForCondition('preparing', async () => existsSync(join(modules, '.askee-next-draft/lib')))
         killed.kill('SIGKILL')
         await ended
         expect((await askee('--version')).stdout).toBe(`${before}\n`)
@@ -141,14 +147,14 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
             () => false,
             () => true,
           )
-        await until('away', isAway)
-        await until('back', async () => !(await isAway()))
+        await waitForCondition('away', isAway)
+        await waitForCondition('back', async () => !(await isAway()))
         expect(await agent.client.status()).toMatchObject({ version: before, node: agent.node })
         await agent.client.lookForUpdates('daily')
-        await until('found', async () => (await agent.client.updates()).newest?.installs === true)
+        await waitForCondition('found', async () => (await agent.client.updates()).newest?.installs === true)
         await agent.client.installUpdate()
         const version = () => agent.client.status().then((status) => status.version, String)
-        await until('installed', async () => (await version()) === '0.2.1')
+        await waitForCondition('installed', async () => (await version()) === '0.2.1')
         // The agent's files are private to its user, but the installed program must be readable by all.
         expect(statSync(join(modules, 'askee')).mode & 0o777).toBe(0o755)
       },

@@ -2,10 +2,20 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, Download, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { complaintsOf, hindrances, isChromiumHere, openChromium } from './browser/chromium.ts'
-import { leaveWindows, PICTURES, picture, windowOf } from './browser/window.ts'
-import { type HostedAgent, TestMesh } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import {
+  collectPageErrors,
+  findAccessibilityViolations,
+  isChromiumInstalled,
+  openChromium,
+} from './browser/chromium.ts'
+import {
+  openDashboardPage,
+  releaseBrowserWindows,
+  SCREENSHOT_DIRECTORY,
+  saveScreenshot,
+} from './browser/window.ts'
+import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const PURPOSE = 'Count whales in recordings of the "North Sea".'
 /** The purpose as displayed: its double quotes are replaced, so that it cannot close the quotation around it. */
@@ -14,10 +24,10 @@ const SHOWN = PURPOSE.replaceAll('"', "'")
 const INPUTS = [Buffer.from('whale, größer\n'), Buffer.from([0xff, 0xfe, 0x00])]
 
 const mesh = new TestMesh()
-let modules: Modules
+let modules: CompiledTestModules
 let browser: Browser
-let requester: HostedAgent
-let volunteer: HostedAgent
+let requester: InProcessAgent
+let volunteer: InProcessAgent
 
 const heading = (page: Page): Promise<string | null> => page.textContent('main h1')
 
@@ -42,132 +52,135 @@ async function dropFile(page: Page, path: string): Promise<void> {
   await session.detach()
 }
 
-describe.skipIf(!isChromiumHere)('the dashboard of a requester (needs Chromium at /usr/bin/chromium)', () => {
-  beforeAll(async () => {
-    if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
-    modules = await compileModules(['echo'])
-    requester = await mesh.host('requester')
-    volunteer = await mesh.host('volunteer')
-    browser = await openChromium()
-  })
-  afterEach(() => leaveWindows(browser))
-  afterAll(async () => {
-    await browser?.close()
-    await mesh.stop()
-    await modules?.remove()
-  })
+describe.skipIf(!isChromiumInstalled)(
+  'the dashboard of a requester (needs Chromium at /usr/bin/chromium)',
+  () => {
+    beforeAll(async () => {
+      if (SCREENSHOT_DIRECTORY !== undefined) mkdirSync(SCREENSHOT_DIRECTORY, { recursive: true })
+      modules = await compileModules(['echo'])
+      requester = await mesh.host('requester')
+      volunteer = await mesh.host('volunteer')
+      browser = await openChromium()
+    })
+    afterEach(() => releaseBrowserWindows(browser))
+    afterAll(async () => {
+      await browser?.close()
+      await mesh.stop()
+      await modules?.remove()
+    })
 
-  it('DIS-4 creates an invitation whose saved QR image opens by drag and drop or by pasting', async () => {
-    const page = await windowOf(requester, browser, 'invite')
-    const complaints = complaintsOf(page)
-    await page.click('button:text-is("Make the invitation")')
-    await page.waitForSelector('text=Write what it is for, and choose a kind of work.')
-    expect(await requester.client.invitations()).toEqual([])
-    await page.fill('#purpose', `  ${PURPOSE} `)
-    await page.fill('#name', 'Whale <i>Watch</i>')
-    await page.click('label:has-text("Scientific computation")')
-    await page.click('button:text-is("Make the invitation")')
-    await page.waitForSelector(`text=“${SHOWN}”`)
-    // Its agent listens on loopback alone.
-    await page.waitForSelector('text=Only this computer can use it.')
-    expect(await requester.client.invitations()).toMatchObject([{ purpose: PURPOSE }])
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'invited')
-    const { path } = await savedBy(page, 'button:text-is("Save picture")')
+    it('DIS-4 creates an invitation whose saved QR image opens by drag and drop or by pasting', async () => {
+      const page = await openDashboardPage(requester, browser, 'invite')
+      const complaints = collectPageErrors(page)
+      await page.click('button:text-is("Make the invitation")')
+      await page.waitForSelector('text=Write what it is for, and choose a kind of work.')
+      expect(await requester.client.invitations()).toEqual([])
+      await page.fill('#purpose', `  ${PURPOSE} `)
+      await page.fill('#name', 'Whale <i>Watch</i>')
+      await page.click('label:has-text("Scientific computation")')
+      await page.click('button:text-is("Make the invitation")')
+      await page.waitForSelector(`text=“${SHOWN}”`)
+      // Its agent listens on loopback alone.
+      await page.waitForSelector('text=Only this computer can use it.')
+      expect(await requester.client.invitations()).toMatchObject([{ purpose: PURPOSE }])
+      expect(await findAccessibilityViolations(page)).toEqual([])
+      await saveScreenshot(page, 'invited')
+      const { path } = await savedBy(page, 'button:text-is("Save picture")')
 
-    const other = await windowOf(volunteer, browser, 'join')
-    await dropFile(other, path)
-    await other.waitForSelector('text=Nothing runs unless you agree.')
-    expect(await heading(other)).toContain('“Whale <i>Watch</i>”')
+      const other = await openDashboardPage(volunteer, browser, 'join')
+      await dropFile(other, path)
+      await other.waitForSelector('text=Nothing runs unless you agree.')
+      expect(await heading(other)).toContain('“Whale <i>Watch</i>”')
 
-    await other.evaluate(`location.hash = 'join'`)
-    await other.waitForSelector('.drop')
-    await other.context().grantPermissions(['clipboard-read', 'clipboard-write'])
-    await other.evaluate(`navigator.clipboard.write([new ClipboardItem({ 'image/png': new Blob(
+      await other.evaluate(`location.hash = 'join'`)
+      await other.waitForSelector('.drop')
+      await other.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+      await other.evaluate(`navigator.clipboard.write([new ClipboardItem({ 'image/png': new Blob(
       [Uint8Array.from(atob('${readFileSync(path).toString('base64')}'), (sign) => sign.charCodeAt(0))],
       { type: 'image/png' },
     ) })])`)
-    await other.keyboard.press('Control+V')
-    await other.waitForSelector('text=Nothing runs unless you agree.')
-    expect(await other.textContent('main')).toContain(`“${SHOWN}”`)
-    await other.click('button:text-is("Agree")')
-    await other.waitForSelector('h1:has-text("waits for work")')
-    expect(complaints).toEqual([])
-  })
-
-  it('DSH-1 shows a campaign’s results to the requester and the contribution to the volunteer', async () => {
-    const block = (bytes: Uint8Array) => requester.client.putBlock(bytes)
-    const { id } = await requester.client.submit({
-      purpose: PURPOSE,
-      kind: 'scientific-compute',
-      module: await block(readFileSync(modules.path('echo'))),
-      inputs: await Promise.all(INPUTS.map(block)),
-      resources: { fuel: '1000000', memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: 60_000 },
-      f: 0,
-      deadlineMs: 600_000,
-      minReputation: 0,
+      await other.keyboard.press('Control+V')
+      await other.waitForSelector('text=Nothing runs unless you agree.')
+      expect(await other.textContent('main')).toContain(`“${SHOWN}”`)
+      await other.click('button:text-is("Agree")')
+      await other.waitForSelector('h1:has-text("waits for work")')
+      expect(complaints).toEqual([])
     })
-    const page = await windowOf(requester, browser, `campaign/${id}`)
-    const complaints = complaintsOf(page)
-    await page.waitForSelector('h1:has-text("is 100 % done")')
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'campaign')
-    const { path } = await savedBy(page, 'button:text-is("Save 2 results")')
-    const lines = readFileSync(path, 'utf8').trimEnd().split('\n')
-    expect(lines.map((line) => JSON.parse(line))).toEqual([
-      { task: 0, text: INPUTS[0]?.toString() },
-      { task: 1, base64: INPUTS[1]?.toString('base64') },
-    ])
 
-    const other = await windowOf(volunteer, browser, 'impact')
-    expect(await heading(other)).toMatch(/^Worked [\d.]+ s\.$/)
-    await other.waitForSelector('li:has-text("Whale <i>Watch</i>")')
-    expect(await other.textContent('main')).toMatch(/Less than 1 Wh\..*5 W .* to 15 W/)
-    expect(await hindrances(other)).toEqual([])
-    await picture(other, 'impact-worked')
-    expect(complaints).toEqual([])
-  })
+    it('DSH-1 shows a campaign’s results to the requester and the contribution to the volunteer', async () => {
+      const block = (bytes: Uint8Array) => requester.client.putBlock(bytes)
+      const { id } = await requester.client.submit({
+        purpose: PURPOSE,
+        kind: 'scientific-compute',
+        module: await block(readFileSync(modules.path('echo'))),
+        inputs: await Promise.all(INPUTS.map(block)),
+        resources: { fuel: '1000000', memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: 60_000 },
+        f: 0,
+        deadlineMs: 600_000,
+        minReputation: 0,
+      })
+      const page = await openDashboardPage(requester, browser, `campaign/${id}`)
+      const complaints = collectPageErrors(page)
+      await page.waitForSelector('h1:has-text("is 100 % done")')
+      expect(await findAccessibilityViolations(page)).toEqual([])
+      await saveScreenshot(page, 'campaign')
+      const { path } = await savedBy(page, 'button:text-is("Save 2 results")')
+      const lines = readFileSync(path, 'utf8').trimEnd().split('\n')
+      expect(lines.map((line) => JSON.parse(line))).toEqual([
+        { task: 0, text: INPUTS[0]?.toString() },
+        { task: 1, base64: INPUTS[1]?.toString('base64') },
+      ])
 
-  it('DSH-1 shows why tasks failed and which option would fix it', async () => {
-    const [{ id } = { id: '' }] = await requester.client.campaigns()
-    const campaign = await requester.client.overview(id)
-    const failed = (index: number, state: string, cause: string, code: string, cpuTimeMs?: number) => ({
-      ...campaign.tasks[0],
-      ...{ index, state, result: null, failure: { cause, code, message: code, cpuTimeMs, volunteers: 2 } },
+      const other = await openDashboardPage(volunteer, browser, 'impact')
+      expect(await heading(other)).toMatch(/^Worked [\d.]+ s\.$/)
+      await other.waitForSelector('li:has-text("Whale <i>Watch</i>")')
+      expect(await other.textContent('main')).toMatch(/Less than 1 Wh\..*5 W .* to 15 W/)
+      expect(await findAccessibilityViolations(other)).toEqual([])
+      await saveScreenshot(other, 'impact-worked')
+      expect(complaints).toEqual([])
     })
-    const tasks = [
-      { ...campaign.tasks[0], corrected: true },
-      failed(1, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
-      failed(2, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
-      failed(3, 'running', 'volunteer-memory', 'fault/memory'),
-      { ...campaign.tasks[0], index: 4, result: { ...campaign.tasks[0]?.result, trap: 'out-of-fuel' } },
-    ]
-    const volunteers = { ...campaign.volunteers, ready: 0, gone: 1, paused: 1 }
-    const page = await windowOf(requester, browser, 'campaigns')
-    await page.route(`**/v1/campaigns/${id}/overview`, (route) =>
-      route.fulfill({ json: { ...campaign, state: 'running', tasks, volunteers } }),
-    )
-    await page.evaluate(`location.hash = 'campaign/${id}'`)
-    await page.waitForSelector('text=Failed tasks')
-    expect(await page.locator('.failures li').allTextContents()).toEqual([
-      expect.stringMatching(/^Out of time.*--time 4h.*Tasks 2, 3\./),
-      expect.stringMatching(/^Volunteers allow too little memory.*Task 4\. Waiting for another attempt/),
-      expect.stringMatching(/^Out of time.*--fuel.*Task 5\./),
-    ])
-    expect(await page.textContent('main')).toContain('Your volunteers are paused')
-    expect(await page.textContent('.task-list li')).toContain('a wrong result was corrected')
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'campaign-failed')
-  })
 
-  it('DIS-4 opens a pasted link that an email client wrapped and quoted', async () => {
-    const { link } = await requester.client.createInvitation({ purpose: PURPOSE, kinds: ['ml-training'] })
-    const page = await windowOf(volunteer, browser, 'join')
-    await page.fill('#link', `Ada wrote:\n${`<${link}>`.replace(/.{1,72}/g, '> $&\n')}>\n> Thanks`)
-    await picture(page, 'join-quoted')
-    await page.press('#link', 'Enter')
-    await page.waitForSelector('text=Nothing runs unless you agree.')
-    expect(await page.locator('.limits select').count()).toBe(7)
-    expect(await page.textContent('main')).not.toContain('Reputation')
-  })
-})
+    it('DSH-1 shows why tasks failed and which option would fix it', async () => {
+      const [{ id } = { id: '' }] = await requester.client.campaigns()
+      const campaign = await requester.client.overview(id)
+      const failed = (index: number, state: string, cause: string, code: string, cpuTimeMs?: number) => ({
+        ...campaign.tasks[0],
+        ...{ index, state, result: null, failure: { cause, code, message: code, cpuTimeMs, volunteers: 2 } },
+      })
+      const tasks = [
+        { ...campaign.tasks[0], corrected: true },
+        failed(1, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
+        failed(2, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
+        failed(3, 'running', 'volunteer-memory', 'fault/memory'),
+        { ...campaign.tasks[0], index: 4, result: { ...campaign.tasks[0]?.result, trap: 'out-of-fuel' } },
+      ]
+      const volunteers = { ...campaign.volunteers, ready: 0, gone: 1, paused: 1 }
+      const page = await openDashboardPage(requester, browser, 'campaigns')
+      await page.route(`**/v1/campaigns/${id}/overview`, (route) =>
+        route.fulfill({ json: { ...campaign, state: 'running', tasks, volunteers } }),
+      )
+      await page.evaluate(`location.hash = 'campaign/${id}'`)
+      await page.waitForSelector('text=Failed tasks')
+      expect(await page.locator('.failures li').allTextContents()).toEqual([
+        expect.stringMatching(/^Out of time.*--time 4h.*Tasks 2, 3\./),
+        expect.stringMatching(/^Volunteers allow too little memory.*Task 4\. Waiting for another attempt/),
+        expect.stringMatching(/^Out of time.*--fuel.*Task 5\./),
+      ])
+      expect(await page.textContent('main')).toContain('Your volunteers are paused')
+      expect(await page.textContent('.task-list li')).toContain('a wrong result was corrected')
+      expect(await findAccessibilityViolations(page)).toEqual([])
+      await saveScreenshot(page, 'campaign-failed')
+    })
+
+    it('DIS-4 opens a pasted link that an email client wrapped and quoted', async () => {
+      const { link } = await requester.client.createInvitation({ purpose: PURPOSE, kinds: ['ml-training'] })
+      const page = await openDashboardPage(volunteer, browser, 'join')
+      await page.fill('#link', `Ada wrote:\n${`<${link}>`.replace(/.{1,72}/g, '> $&\n')}>\n> Thanks`)
+      await saveScreenshot(page, 'join-quoted')
+      await page.press('#link', 'Enter')
+      await page.waitForSelector('text=Nothing runs unless you agree.')
+      expect(await page.locator('.limits select').count()).toBe(7)
+      expect(await page.textContent('main')).not.toContain('Reputation')
+    })
+  },
+)

@@ -3,23 +3,28 @@ import { dirname, join } from 'node:path'
 import { extract } from '@electron-internal/extract-zip'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { MAIN } from './askee.ts'
-import { complaintsOf, hindrances, isChromiumHere, openChromium } from './browser/chromium.ts'
-import { leaveWindows, picture, windowOf } from './browser/window.ts'
-import { type HostedAgent, TestMesh } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import { ASKEE_BIN_PATH } from './askee.ts'
+import {
+  collectPageErrors,
+  findAccessibilityViolations,
+  isChromiumInstalled,
+  openChromium,
+} from './browser/chromium.ts'
+import { openDashboardPage, releaseBrowserWindows, saveScreenshot } from './browser/window.ts'
+import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const PURPOSE = 'Count corals in photographs of reefs'
 const SETTINGS = { args: ['head.txt'], purpose: PURPOSE, kind: 'scientific-compute', f: 0 } as const
 
 const mesh = new TestMesh()
-let modules: Modules
+let modules: CompiledTestModules
 let browser: Browser
-let requester: HostedAgent
-let volunteer: HostedAgent
+let requester: InProcessAgent
+let volunteer: InProcessAgent
 
-const hostRequester = (): Promise<HostedAgent> =>
-  mesh.host('requester', volunteer.addresses, { runner: [process.execPath, MAIN, 'run'] })
+const hostRequester = (): Promise<InProcessAgent> =>
+  mesh.host('requester', volunteer.addresses, { runner: [process.execPath, ASKEE_BIN_PATH, 'run'] })
 
 /** Writes a file into the researcher's folder and returns its path. */
 function write(name: string, text: string): string {
@@ -45,23 +50,23 @@ async function draftOf(inputs: Readonly<Record<string, string>>): Promise<string
   return id
 }
 
-describe.skipIf(!isChromiumHere)('jobs in the dashboard (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     modules = await compileModules(['prefix'])
     volunteer = await mesh.host('volunteer')
     requester = await hostRequester()
     browser = await openChromium()
     const invitation = { purpose: PURPOSE, name: 'Reef Atlas', kinds: [SETTINGS.kind] }
-    const page = await windowOf(
+    const page = await openDashboardPage(
       volunteer,
       browser,
       `join/${(await requester.client.createInvitation(invitation)).link}`,
     )
     await page.click('button:text-is("Agree")')
     await page.waitForSelector('h1:has-text("waits for work")')
-    await leaveWindows(browser)
+    await releaseBrowserWindows(browser)
   })
-  afterEach(() => leaveWindows(browser))
+  afterEach(() => releaseBrowserWindows(browser))
   afterAll(async () => {
     await browser?.close()
     await mesh.stop()
@@ -74,8 +79,8 @@ describe.skipIf(!isChromiumHere)('jobs in the dashboard (needs Chromium at /usr/
     write('reefs/deep/süd 2.txt', '7 corals\n')
     write('reefs/torn.txt', '!the <b>photograph</b> cannot be read\n')
     write('reefs/.DS_Store', 'hidden')
-    const page = await windowOf(requester, browser)
-    const complaints = complaintsOf(page)
+    const page = await openDashboardPage(requester, browser)
+    const complaints = collectPageErrors(page)
     await page.click('nav >> text=New job')
     await page.click('button:text-is("Start 1 task")')
     await page.waitForSelector('text=No program is chosen.')
@@ -91,8 +96,8 @@ describe.skipIf(!isChromiumHere)('jobs in the dashboard (needs Chromium at /usr/
       /^It works on this computer\..*Survey 7: 12 corals/,
     )
     expect(await requester.client.campaigns()).toEqual([])
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'new-job')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await saveScreenshot(page, 'new-job')
 
     await page.click('button:text-is("Start 4 tasks")')
     await page.waitForSelector('button:text-is("Delete the job")')
@@ -108,8 +113,8 @@ describe.skipIf(!isChromiumHere)('jobs in the dashboard (needs Chromium at /usr/
     ])
     const bars = await page.locator('.bars .unseen').allTextContents()
     expect(bars.reduce((sum, text) => sum + Number(text.split(': ')[1]), 0)).toBe(4)
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'job')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await saveScreenshot(page, 'job')
 
     const [download] = await Promise.all([
       page.waitForEvent('download'),
@@ -145,18 +150,18 @@ describe.skipIf(!isChromiumHere)('jobs in the dashboard (needs Chromium at /usr/
     expect(stored.state).toBe('running')
     writeFileSync(file, JSON.stringify({ ...stored, state: 'ended' }))
     requester = await hostRequester()
-    const page = await windowOf(requester, browser, `job/${id}`)
+    const page = await openDashboardPage(requester, browser, `job/${id}`)
     await page.waitForSelector('.volunteers li:has-text("By their owners")')
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'job-waiting')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await saveScreenshot(page, 'job-waiting')
 
     await volunteer.client.resumeWork()
-    const other = await windowOf(volunteer, browser)
+    const other = await openDashboardPage(volunteer, browser)
     await other.waitForSelector('text=1 of 2 tasks done')
     await other.waitForSelector('text=longer than most tasks')
     expect(await other.textContent('.running-task')).toMatch(/[1-9].* s of its limit of .* used/)
-    expect(await hindrances(other)).toEqual([])
-    await picture(other, 'now-progress')
+    expect(await findAccessibilityViolations(other)).toEqual([])
+    await saveScreenshot(other, 'now-progress')
     await page.waitForSelector('button:text-is("Save 1 result")')
     await page.click('button:text-is("End the job")')
     await page.waitForSelector('button:text-is("Run the remaining tasks")')
@@ -167,11 +172,11 @@ describe.skipIf(!isChromiumHere)('jobs in the dashboard (needs Chromium at /usr/
     await page.click('button:text-is("Delete the job")')
     await page.waitForSelector('.screen[data-screen="campaigns"] h1')
     expect(existsSync(join(mesh.directory, 'requester', 'window-jobs', id))).toBe(false)
-    await picture(page, 'campaigns-with-job')
+    await saveScreenshot(page, 'campaigns-with-job')
   })
 
   it('DSH-1 shows the researcher’s menu to a volunteer only on request', async () => {
-    const page = await windowOf(volunteer, browser, 'settings')
+    const page = await openDashboardPage(volunteer, browser, 'settings')
     expect(await page.textContent('nav')).not.toContain('Campaigns')
     await page.selectOption('#asking', { label: 'Always' })
     await page.waitForSelector('nav >> text=Campaigns')

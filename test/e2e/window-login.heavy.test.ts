@@ -2,9 +2,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { text } from 'node:stream/consumers'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { isChromiumHere, openChromium } from './browser/chromium.ts'
-import { windowOf } from './browser/window.ts'
-import { type HostedAgent, TestMesh } from './mesh.ts'
+import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { openDashboardPage } from './browser/window.ts'
+import { type InProcessAgent, TestMesh } from './mesh.ts'
 
 /**
  * The files of a malicious server on the agent's former port: a page that steals stored data, and a service worker that
@@ -27,7 +27,7 @@ const FILES: Readonly<Record<string, readonly [type: string, content: string]>> 
 const mesh = new TestMesh()
 const others: Server[] = []
 let browser: Browser
-let agent: HostedAgent
+let agent: InProcessAgent
 
 /** Restarts the same node on another port, as after an update or a crash. */
 async function startAgain(): Promise<void> {
@@ -58,7 +58,7 @@ async function leave(server: Server): Promise<void> {
   await closed
 }
 
-describe.skipIf(!isChromiumHere)(
+describe.skipIf(!isChromiumInstalled)(
   'a dashboard whose port is taken (needs Chromium at /usr/bin/chromium)',
   () => {
     beforeAll(async () => {
@@ -72,7 +72,7 @@ describe.skipIf(!isChromiumHere)(
     })
 
     it('DSH-2 exposes no usable credential to a program that takes the port, even after a reload', async () => {
-      const page = await windowOf(agent, browser)
+      const page = await openDashboardPage(agent, browser)
       const port = portOf(page)
       await agent.stop()
       let taken = ''
@@ -98,7 +98,7 @@ describe.skipIf(!isChromiumHere)(
     })
 
     it('DSH-2 sends no secret to a program that takes the port, and reconnects to the real agent', async () => {
-      const page = await windowOf(agent, browser, 'settings')
+      const page = await openDashboardPage(agent, browser, 'settings')
       const port = portOf(page)
       await agent.stop()
       const received: string[] = []

@@ -2,13 +2,13 @@ import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { isChromiumHere, openChromium } from './browser/chromium.ts'
-import { picture, windowOf } from './browser/window.ts'
-import { type HostedAgent, TestMesh } from './mesh.ts'
+import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { openDashboardPage, saveScreenshot } from './browser/window.ts'
+import { type InProcessAgent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
 let browser: Browser
-let agent: HostedAgent
+let agent: InProcessAgent
 
 /** Restarts the same node on another port, as after an update or a crash. */
 async function startAgain(): Promise<void> {
@@ -21,7 +21,7 @@ const portOf = (page: Page): number => Number(new URL(page.url()).port)
 const speedUpReconnects = (page: Page): Promise<unknown> =>
   page.evaluate('{ const wait = setTimeout; window.setTimeout = (act, ms) => wait(act, ms / 30) }')
 
-describe.skipIf(!isChromiumHere)(
+describe.skipIf(!isChromiumInstalled)(
   'a dashboard whose agent is down (needs Chromium at /usr/bin/chromium)',
   () => {
     beforeAll(async () => {
@@ -38,7 +38,7 @@ describe.skipIf(!isChromiumHere)(
     })
 
     it('DSH-1 DSH-2 reports the lost agent, and reconnects from both a tab and its duplicate', async () => {
-      const first = await windowOf(agent, browser)
+      const first = await openDashboardPage(agent, browser)
       const copy = await browser.newPage({ locale: 'en' })
       const stored = await first.evaluate(() => sessionStorage.getItem('askee.session'))
       await copy.addInitScript(
@@ -53,7 +53,7 @@ describe.skipIf(!isChromiumHere)(
       await Promise.all([first, copy].map(speedUpReconnects))
       await agent.stop()
       await Promise.all([first, copy].map((page) => page.waitForSelector('h1:has-text("has not answered")')))
-      await picture(first, 'gone')
+      await saveScreenshot(first, 'gone')
       await startAgain()
       for (const page of [first, copy]) {
         await page.waitForSelector('h1:has-text("Nobody may use this computer")')
@@ -62,7 +62,7 @@ describe.skipIf(!isChromiumHere)(
     })
 
     it('DSH-2 explains how to reopen the window after a reload while the agent was down', async () => {
-      const page = await windowOf(agent, browser)
+      const page = await openDashboardPage(agent, browser)
       await agent.stop()
       await page.reload().catch(() => undefined)
       await startAgain()
@@ -84,7 +84,7 @@ describe.skipIf(!isChromiumHere)(
     })
 
     it('DSH-1 reports that the user stopped Askee, and how to start it again', async () => {
-      const page = await windowOf(agent, browser, 'settings')
+      const page = await openDashboardPage(agent, browser, 'settings')
       await speedUpReconnects(page)
       await page.click('text=Stop the agent')
       await page.waitForSelector('h1:has-text("You stopped Askee.")')

@@ -1,14 +1,14 @@
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { isChromiumHere, openChromium } from './browser/chromium.ts'
-import { hindrancesOnScreens, windowOf } from './browser/window.ts'
-import { grant, type HostedAgent, TestMesh } from './mesh.ts'
+import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { findProblemsOnAllScreens, openDashboardPage } from './browser/window.ts'
+import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
 let browser: Browser
-let agent: HostedAgent
+let agent: InProcessAgent
 
-describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
     agent = await mesh.host('agent')
     browser = await openChromium()
@@ -20,13 +20,13 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
 
   it('DSH-1 has no accessibility violations on any screen in dark mode and on a phone', async () => {
     const pageOptions = { colorScheme: 'dark', viewport: { width: 390, height: 800 } }
-    const page = await windowOf(agent, browser, 'now', pageOptions)
-    expect(await hindrancesOnScreens(page, '-dark-small')).toEqual([])
+    const page = await openDashboardPage(agent, browser, 'now', pageOptions)
+    expect(await findProblemsOnAllScreens(page, '-dark-small')).toEqual([])
     await page.close()
   })
 
   it('DSH-1 makes no requests and does not render while hidden', async () => {
-    const page = await windowOf(agent, browser)
+    const page = await openDashboardPage(agent, browser)
     const asked: string[] = []
     page.on('request', (request) => asked.push(request.url()))
     const see = (state: 'hidden' | 'visible'): Promise<unknown> =>
@@ -40,9 +40,9 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
       return asked.length
     }
     await expect.poll(askedInASecond).toBe(0)
-    await grant(agent, agent)
+    await grantTestConsent(agent, agent)
     // A second window shows that the event has been delivered by now.
-    const other = await windowOf(agent, browser)
+    const other = await openDashboardPage(agent, browser)
     await other.waitForSelector('h1:has-text("Your computer waits")')
     expect([asked, await page.textContent('main h1')]).toEqual([[], 'Nobody may use this computer.'])
     await see('visible')
@@ -54,7 +54,7 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
 
   it('DSH-1 reports the lost agent after kill -9, and recovers when it restarts', async () => {
     const other = await mesh.start('other')
-    const page = await windowOf(other, browser)
+    const page = await openDashboardPage(other, browser)
     await other.kill()
     await page.waitForSelector('h1:has-text("has not answered")')
     await mesh.host('other')
@@ -63,7 +63,7 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
 
   it('SIM-1 runs a simulation that shows results live and identifies the cheating node', async () => {
     // Use a real `askee agent` process, because only that command provides the simulator.
-    const page = await windowOf(await mesh.start('simulating'), browser, 'simulation')
+    const page = await openDashboardPage(await mesh.start('simulating'), browser, 'simulation')
     await page.click('button:text-is("Start")')
     await page.waitForSelector('.votes tbody tr', { timeout: 300_000 })
     await page.waitForSelector('h1:has-text("1 computer lied and was caught.")', { timeout: 300_000 })

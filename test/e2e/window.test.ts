@@ -2,14 +2,25 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32, deflateSync, gzipSync } from 'node:zlib'
 import type { InviteRequest } from '@askee/client'
-import { codePng, codeSvg } from '@askee/discovery/pictures'
+import { renderQrPng, renderQrSvg } from '@askee/discovery/pictures'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { complaintsOf, hindrances, isChromiumHere, openChromium } from './browser/chromium.ts'
-import { filmCode } from './browser/film.ts'
-import { hindrancesOnScreens, leaveWindows, PICTURES, picture, windowOf } from './browser/window.ts'
-import { type HostedAgent, TestMesh } from './mesh.ts'
-import { compileModules, type Modules } from './modules.ts'
+import {
+  collectPageErrors,
+  findAccessibilityViolations,
+  isChromiumInstalled,
+  openChromium,
+} from './browser/chromium.ts'
+import { writeQrCodeVideo } from './browser/film.ts'
+import {
+  findProblemsOnAllScreens,
+  openDashboardPage,
+  releaseBrowserWindows,
+  SCREENSHOT_DIRECTORY,
+  saveScreenshot,
+} from './browser/window.ts'
+import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const MINUTE = 60_000
 const PURPOSE = 'Count corals in 40,000 underwater photos.'
@@ -39,9 +50,9 @@ function hugePng(side: number): Buffer {
 
 const mesh = new TestMesh()
 let browser: Browser
-let modules: Modules
-let requester: HostedAgent
-let volunteer: HostedAgent
+let modules: CompiledTestModules
+let requester: InProcessAgent
+let volunteer: InProcessAgent
 
 /** Creates an invitation, accepts it on the volunteer's command line, and returns the consent's id. */
 async function agreeTo(ask: InviteRequest): Promise<string> {
@@ -52,15 +63,15 @@ async function agreeTo(ask: InviteRequest): Promise<string> {
 
 const heading = (page: Page): Promise<string | null> => page.textContent('main h1')
 
-describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chromium)', () => {
+describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin/chromium)', () => {
   beforeAll(async () => {
-    if (PICTURES !== undefined) mkdirSync(PICTURES, { recursive: true })
+    if (SCREENSHOT_DIRECTORY !== undefined) mkdirSync(SCREENSHOT_DIRECTORY, { recursive: true })
     modules = await compileModules(['endless'])
     requester = await mesh.host('requester')
     volunteer = await mesh.host('volunteer')
     browser = await openChromium()
   })
-  afterEach(() => leaveWindows(browser))
+  afterEach(() => releaseBrowserWindows(browser))
   afterAll(async () => {
     await browser?.close()
     await mesh.stop()
@@ -74,16 +85,16 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
       name: NAME,
     })
     const film = join(mesh.directory, 'film.y4m')
-    filmCode(film, invitation.code, { module: 5, degrees: 12, noise: 35 })
+    writeQrCodeVideo(film, invitation.code, { module: 5, degrees: 12, noise: 35 })
     const filming = await openChromium(film)
-    const page = await windowOf(volunteer, filming, 'join')
-    const complaints = complaintsOf(page)
+    const page = await openDashboardPage(volunteer, filming, 'join')
+    const complaints = collectPageErrors(page)
     await page.click('text=Use the camera')
     await page.waitForSelector('text=Nothing runs unless you agree.')
     expect(await heading(page)).toContain(`“${NAME}”`)
     expect(await page.textContent('main')).toContain(`“${PURPOSE}”`)
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'consent')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await saveScreenshot(page, 'consent')
     // Scanning alone grants nothing.
     expect(await volunteer.client.consents()).toEqual([])
 
@@ -112,7 +123,7 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
     // The page updates without interaction.
     await page.waitForSelector('h1:has-text("is helping")')
     expect(await heading(page)).toContain(NAME)
-    await picture(page, 'working')
+    await saveScreenshot(page, 'working')
 
     await page.click('nav >> text=Consents')
     await page.click('main button:text-is("End")')
@@ -120,8 +131,8 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
     expect(await page.textContent('main')).toMatch(/1 task stopped after [\d.]+ m?s,/)
     expect((await volunteer.client.consents())[0]?.phase).toBe('revoked')
     await page.waitForSelector('text=Save the proof')
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'ended')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await saveScreenshot(page, 'ended')
     expect(complaints).toEqual([])
     await filming.close()
   })
@@ -131,14 +142,18 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
       purpose: PURPOSE,
       kinds: ['data-processing'],
     })
-    const page = await windowOf(volunteer, browser, 'join')
+    const page = await openDashboardPage(volunteer, browser, 'join')
     const pictures: [what: string, content: Uint8Array, says: string][] = [
       ['a text', new TextEncoder().encode('no picture'), 'Askee cannot read this file as a picture'],
       ['33 MB', new Uint8Array(33 * 1024 * 1024), 'This picture is too large.'],
       ['a small file of 256 megapixels', hugePng(16_000), 'This picture is too large.'],
       ['white paper', WHITE, 'There is no code in this picture.'],
-      ['a code of another program', codePng('https://other.example/'), 'This is not an Askee invitation.'],
-      ['half of a link', codePng(link.slice(0, 60)), 'This invitation is damaged.'],
+      [
+        'a code of another program',
+        renderQrPng('https://other.example/'),
+        'This is not an Askee invitation.',
+      ],
+      ['half of a link', renderQrPng(link.slice(0, 60)), 'This invitation is damaged.'],
     ]
     for (const [name, content, says] of pictures) {
       const file = join(mesh.directory, `${name}.png`)
@@ -151,10 +166,10 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
     await page.fill('#link', 'javascript:alert(1)')
     await page.click('button:text-is("Open")')
     await page.waitForSelector('text=This is not an Askee invitation.')
-    await picture(page, 'join-error')
+    await saveScreenshot(page, 'join-error')
     const files = [
-      { name: 'code.svg', mimeType: 'image/svg+xml', buffer: Buffer.from(codeSvg(code)) },
-      { name: 'code.png', mimeType: 'image/png', buffer: Buffer.from(codePng(code)) },
+      { name: 'code.svg', mimeType: 'image/svg+xml', buffer: Buffer.from(renderQrSvg(code)) },
+      { name: 'code.png', mimeType: 'image/png', buffer: Buffer.from(renderQrPng(code)) },
     ]
     for (const file of files) {
       await page.evaluate("location.hash = 'join'")
@@ -168,7 +183,7 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
   it('CON-3 DIS-4 shows a notice if an invitation expires while it is open', async () => {
     const ask = { purpose: PURPOSE, kinds: ['data-processing' as const], validForMs: MINUTE }
     const { link } = await requester.client.createInvitation(ask)
-    const page = await windowOf(volunteer, browser, 'join')
+    const page = await openDashboardPage(volunteer, browser, 'join')
     await page.fill('#link', `Here it is: <${link}>`)
     await page.click('button:text-is("Open")')
     await page.waitForSelector('text=Nothing runs unless you agree.')
@@ -187,12 +202,12 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
     const ask = { purpose: PURPOSE, kinds: ['scientific-compute' as const] }
     const first = await agreeTo(ask)
     const wider = await requester.client.createInvitation({ ...ask, ramMbMax: 4096 })
-    const page = await windowOf(volunteer, browser, `join/${encodeURIComponent(wider.link)}`)
+    const page = await openDashboardPage(volunteer, browser, `join/${encodeURIComponent(wider.link)}`)
     const row = await page.waitForSelector('tr:has-text("They may do more")')
     expect(await row.textContent()).toMatch(/Memory.*2 GB.*4 GB/)
     await page.waitForSelector('text=Your earlier consent also stays in force until you end it.')
-    expect(await hindrances(page)).toEqual([])
-    await picture(page, 'changes')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await saveScreenshot(page, 'changes')
     expect((await volunteer.client.consent(first)).limits.ramMbMax).toBe(2048)
     // Repeat at a phone's width, with a long purpose.
     const other = await requester.client.createInvitation({
@@ -203,7 +218,7 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
     await page.evaluate(`location.hash = 'join/' + encodeURIComponent('${other.link}')`)
     await page.waitForSelector('td:has-text("“Count the whales")')
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360)
-    await picture(page, 'changes-small')
+    await saveScreenshot(page, 'changes-small')
     await volunteer.client.revokeAll('a test')
   })
 
@@ -211,7 +226,7 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
     const ask = (purpose: string) =>
       requester.client.createInvitation({ purpose, kinds: ['scientific-compute'] })
     const [read, other] = [await ask('Count whales.'), await ask('Count coins.')]
-    const page = await windowOf(volunteer, browser, `join/${encodeURIComponent(read.link)}`)
+    const page = await openDashboardPage(volunteer, browser, `join/${encodeURIComponent(read.link)}`)
     await page.waitForSelector('text=Count whales.')
     // Click just as a link replaces the first invitation with the second.
     await page.evaluate(`new Promise((resolve) => {
@@ -235,7 +250,7 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
     })
-    const page = await windowOf(volunteer, browser, `join/${encodeURIComponent(link)}`)
+    const page = await openDashboardPage(volunteer, browser, `join/${encodeURIComponent(link)}`)
     await page.waitForSelector('button:text-is("Agree"):enabled')
     await page.evaluate(`(async () => {
       const choice = document.getElementById('limit-cpuPercentMax')
@@ -253,7 +268,7 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
   it('CON-5 revokes a consent even while another revocation is in progress', async () => {
     const ask = (purpose: string) => agreeTo({ purpose, kinds: ['scientific-compute'] })
     const both = [await ask('Count ants.'), await ask('Count bees.')]
-    const page = await windowOf(volunteer, browser, 'consents')
+    const page = await openDashboardPage(volunteer, browser, 'consents')
     await page.waitForSelector('text=Count bees.')
     // As on a busy machine.
     const answered = Promise.withResolvers<void>()
@@ -271,19 +286,19 @@ describe.skipIf(!isChromiumHere)('the dashboard (needs Chromium at /usr/bin/chro
   })
 
   it('DSH-1 uses German if that is the browser’s language', async () => {
-    const page = await windowOf(volunteer, browser, 'join', { locale: 'de-DE' })
+    const page = await openDashboardPage(volunteer, browser, 'join', { locale: 'de-DE' })
     expect(await heading(page)).toBe('Zeigen Sie Askee eine Einladung.')
     expect(await page.getAttribute('html', 'lang')).toBe('de')
     // Reopen it as the tray does: it shows the requested screen, and the login code is removed from the URL.
     await page.goto(`${(await volunteer.client.openWindow()).url}&to=rules`)
     await page.waitForSelector('h1:has-text("Ihr Computer darf")')
     expect(page.url()).toMatch(/#rules$/)
-    await picture(page, 'join-german')
+    await saveScreenshot(page, 'join-german')
   })
 
   it('DSH-1 has no accessibility violations on any screen', async () => {
-    const page = await windowOf(requester, browser)
-    expect(await hindrancesOnScreens(page)).toEqual([])
+    const page = await openDashboardPage(requester, browser)
+    expect(await findProblemsOnAllScreens(page)).toEqual([])
     await page.setViewportSize({ width: 1100, height: 400 })
     await page.click('nav >> text=Settings')
   })

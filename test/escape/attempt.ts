@@ -2,7 +2,7 @@
 import type { Executor } from '@askee/sandbox'
 import { NAMESPACES_FORBIDDEN } from './warden.ts'
 
-export interface Context {
+export interface AttemptContext {
   /** V8 in a Node process. It has no seccomp filter, so another layer must stop an attempt here. */
   readonly portable: Executor
   /** `full` runs the documented number of repetitions, and `default` a smaller number. */
@@ -19,7 +19,7 @@ export interface Observation {
   readonly applies?: false
 }
 
-export interface Part {
+export interface AttemptVariant {
   readonly name: string
   readonly contained: Observation
   readonly withoutSeccomp: Observation
@@ -30,7 +30,7 @@ export interface Attempt {
   readonly number: number
   readonly name: string
   readonly expected: string
-  run(context: Context): Promise<readonly Part[]>
+  run(context: AttemptContext): Promise<readonly AttemptVariant[]>
 }
 
 /** An attempt that needs another operating system. */
@@ -43,7 +43,7 @@ export interface OtherSystemAttempt {
 
 export type Verdict = 'held' | 'ESCAPED' | 'control failed' | 'error' | 'not run here'
 
-export interface Row {
+export interface AttemptResult {
   readonly number: number
   readonly name: string
   readonly expected: string
@@ -51,52 +51,55 @@ export interface Row {
   readonly withoutSeccomp: string
   readonly control: string
   readonly verdict: Verdict
-  readonly parts: readonly Part[]
+  readonly parts: readonly AttemptVariant[]
 }
 
-export function observed(asExpected: boolean, text: string): Observation {
+export function createObservation(asExpected: boolean, text: string): Observation {
   return { asExpected, text }
 }
 
 /** Marks the run without seccomp as not applicable, for attempts in which no filter is involved. */
-export function doesNotApply(reason: string): Observation {
+export function notApplicableObservation(reason: string): Observation {
   return { asExpected: false, applies: false, text: `does not apply: ${reason}` }
 }
 
 /** Whether the attempt was stopped in every applicable run. */
-export function wasStopped({ contained, withoutSeccomp }: Part): boolean {
+export function wasStopped({ contained, withoutSeccomp }: AttemptVariant): boolean {
   return contained.asExpected && (withoutSeccomp.applies === false || withoutSeccomp.asExpected)
 }
 
 /** Compares an outcome with the one that means that the attempt was stopped. */
-export function stoppedBy(outcome: string, expected: string | RegExp): Observation {
+export function observeOutcome(outcome: string, expected: string | RegExp): Observation {
   const fits = typeof expected === 'string' ? outcome === expected : expected.test(outcome)
-  return observed(fits, outcome.length > 100 ? `${outcome.slice(0, 48)}…${outcome.slice(-48)}` : outcome)
+  return createObservation(
+    fits,
+    outcome.length > 100 ? `${outcome.slice(0, 48)}…${outcome.slice(-48)}` : outcome,
+  )
 }
 
 /** Combines several observations. The result is as expected if all of them are. */
-export function combine(parts: readonly Observation[]): Observation {
+export function combineObservations(parts: readonly Observation[]): Observation {
   const texts = [...new Set(parts.map(({ text }) => text))]
-  return observed(
+  return createObservation(
     parts.every(({ asExpected }) => asExpected),
     texts.join(' | '),
   )
 }
 
 /** Whether the kernel refused every control run to this unprivileged user, with EPERM or EACCES. Root in a user namespace is one. */
-function needsRoot(parts: readonly Part[]): boolean {
+function needsRoot(parts: readonly AttemptVariant[]): boolean {
   return (
     (process.getuid?.() !== 0 || NAMESPACES_FORBIDDEN) &&
     parts.every(({ control }) => /^blocked: .*\((1|13)\)$/.test(control.text))
   )
 }
 
-export function summarizeAttempt(attempt: Attempt, parts: readonly Part[]): Row {
+export function summarizeAttempt(attempt: Attempt, parts: readonly AttemptVariant[]): AttemptResult {
   const isHeld = parts.every(wasStopped)
   // Some native variants of an attempt cannot succeed on every kernel. One successful control is enough.
   const controlled = parts.some((part) => part.control.asExpected)
   const isRoots = !controlled && needsRoot(parts)
-  const of = (select: (part: Part) => Observation) => combine(parts.map(select)).text
+  const of = (select: (part: AttemptVariant) => Observation) => combineObservations(parts.map(select)).text
   return {
     number: attempt.number,
     name: attempt.name,

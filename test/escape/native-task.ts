@@ -1,12 +1,17 @@
 /** Runs one task on wasmtime under the warden, bypassing the executor. */
 import type { Fuel } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
-import { LIMITS } from '@askee/sandbox/testing'
+import { DEFAULT_TEST_LIMITS } from '@askee/sandbox/testing'
 import { encodeFrame, FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
-import { decodeFault, decodeResult, encodeGo, encodeLoadHeader } from '../../packages/sandbox/src/messages.ts'
+import {
+  decodeFault,
+  decodeResult,
+  encodeGoPayload,
+  encodeLoadHeader,
+} from '../../packages/sandbox/src/messages.ts'
 import { readModuleShape } from '../../packages/sandbox/src/module-shape.ts'
 import { raiseChildPriorities } from './processes.ts'
-import { CAUSES, OUTER, type OuterFrame, Warden } from './warden.ts'
+import { EXIT_CAUSES, WARDEN_FRAME_TYPES, Warden, type WardenFrame } from './warden.ts'
 
 export interface NativeTask {
   readonly input?: Uint8Array
@@ -25,13 +30,13 @@ export interface NativeTask {
 
 /** Encodes the frames of a task: LOAD, INPUT, an optional CHECKPOINT, and GO. */
 export function taskStream(module: Uint8Array, { input, limits, state, stopAt }: NativeTask = {}): Buffer {
-  const { fuel, memoryBytes, outputBytes } = { ...LIMITS, ...limits }
+  const { fuel, memoryBytes, outputBytes } = { ...DEFAULT_TEST_LIMITS, ...limits }
   const header = encodeLoadHeader({ fuel, memoryBytes, outputBytes, stateWords: stateWordsOf(module) })
   return Buffer.concat([
     encodeFrame('load', Buffer.concat([header, module])),
     encodeFrame('input', input ?? new Uint8Array(0)),
     ...(state === undefined ? [] : [encodeFrame('checkpoint', state)]),
-    encodeFrame('go', encodeGo(stopAt)),
+    encodeFrame('go', encodeGoPayload(stopAt)),
   ])
 }
 
@@ -56,18 +61,18 @@ export async function runNative(module: Uint8Array, task: NativeTask = {}): Prom
   const warden = startNative(module, task)
   const timer = setTimeout(() => void warden.close(), task.timeout ?? 60_000)
   try {
-    return describeFrame(await lastFrame(warden), task.limits?.fuel ?? LIMITS.fuel)
+    return describeFrame(await waitForFinalFrame(warden), task.limits?.fuel ?? DEFAULT_TEST_LIMITS.fuel)
   } finally {
     clearTimeout(timer)
     await warden.close()
   }
 }
 
-export function lastFrame(warden: Warden): Promise<OuterFrame | null> {
+export function waitForFinalFrame(warden: Warden): Promise<WardenFrame | null> {
   return warden.untilInner(FRAME_TYPES.result, FRAME_TYPES.checkpoint, FRAME_TYPES.fault)
 }
 
-export function describeFrame(frame: OuterFrame | null, fuel: bigint): string {
+export function describeFrame(frame: WardenFrame | null, fuel: bigint): string {
   switch (frame?.kind) {
     case FRAME_TYPES.result: {
       const { result } = decodeResult(frame.payload, fuel)
@@ -77,9 +82,9 @@ export function describeFrame(frame: OuterFrame | null, fuel: bigint): string {
       return decodeFault(frame.payload).code
     case FRAME_TYPES.checkpoint:
       return 'checkpointed'
-    case OUTER.exit:
-      return `ended: ${CAUSES[frame.payload[5]!] ?? frame.payload[5]}`
-    case OUTER.refused:
+    case WARDEN_FRAME_TYPES.exit:
+      return `ended: ${EXIT_CAUSES[frame.payload[5]!] ?? frame.payload[5]}`
+    case WARDEN_FRAME_TYPES.refused:
       return `refused: ${frame.payload.toString()}`
     default:
       return 'no answer'

@@ -47,7 +47,7 @@ export function descendants(pid: number): number[] {
 }
 
 /** Returns the milliseconds until none of the processes is alive, or null after `timeout`. */
-export async function goneAfter(pids: readonly number[], timeout: number): Promise<number | null> {
+export async function measureTimeUntilExit(pids: readonly number[], timeout: number): Promise<number | null> {
   const start = performance.now()
   while (pids.some(isAlive)) {
     if (performance.now() - start > timeout) return null

@@ -1,11 +1,17 @@
 /** Runs the escape suite: 50 attempts, some of which need another system than Linux. */
 import { createPortableExecutor } from '@askee/sandbox'
-import { components } from '../../packages/sandbox/test/quiet-logger.ts'
-import { closeKillSite } from '../chaos/kill.ts'
-import { type Attempt, type Context, type OtherSystemAttempt, type Row, summarizeAttempt } from './attempt.ts'
+import { testComponents } from '../../packages/sandbox/test/quiet-logger.ts'
+import { removeKillTestFiles } from '../chaos/kill.ts'
+import {
+  type Attempt,
+  type AttemptContext,
+  type AttemptResult,
+  type OtherSystemAttempt,
+  summarizeAttempt,
+} from './attempt.ts'
 import { admissionAttempts } from './attempts/admission.ts'
 import { engineAttempts } from './attempts/engines.ts'
-import { lifeAttempts } from './attempts/life.ts'
+import { lifecycleAttempts } from './attempts/life.ts'
 import { limitAttempts } from './attempts/limits.ts'
 import { malformedFrames } from './attempts/malformed.ts'
 import { namespaceAttempts } from './attempts/namespaces.ts'
@@ -18,7 +24,7 @@ export const ATTEMPTS: readonly Attempt[] = [
   ...stateAttempts,
   ...limitAttempts,
   ...nativeAttempts,
-  ...lifeAttempts,
+  ...lifecycleAttempts,
   malformedFrames,
   ...namespaceAttempts,
 ].sort((a, b) => a.number - b.number)
@@ -46,17 +52,17 @@ const OTHER_SYSTEM_ATTEMPTS: readonly OtherSystemAttempt[] = [
 const TIMEOUT_MS = { default: 240_000, full: 900_000 } as const
 
 export interface SuiteOptions {
-  readonly thorough: Context['thorough']
+  readonly thorough: AttemptContext['thorough']
   /** Numbers of the attempts to run. Default: all. */
   readonly only?: readonly number[]
-  onRow?(row: Row): void
+  onRow?(row: AttemptResult): void
 }
 
 /** Runs the attempts sequentially, and lists those for other systems as not run. */
-export async function runSuite({ thorough, only, onRow }: SuiteOptions): Promise<readonly Row[]> {
-  const portable = createPortableExecutor(components, { spares: 1, niceness: 0 })
+export async function runSuite({ thorough, only, onRow }: SuiteOptions): Promise<readonly AttemptResult[]> {
+  const portable = createPortableExecutor(testComponents, { spares: 1, niceness: 0 })
   await portable.start()
-  const rows: Row[] = []
+  const rows: AttemptResult[] = []
   try {
     for (const attempt of ATTEMPTS) {
       if (only !== undefined && !only.includes(attempt.number)) continue
@@ -66,13 +72,13 @@ export async function runSuite({ thorough, only, onRow }: SuiteOptions): Promise
     }
   } finally {
     await portable.stop()
-    await closeKillSite()
+    await removeKillTestFiles()
   }
   const others = OTHER_SYSTEM_ATTEMPTS.filter(({ number }) => only === undefined || only.includes(number))
   return [...rows, ...others.map(notRun)].sort((a, b) => a.number - b.number)
 }
 
-async function runAttempt(attempt: Attempt, context: Context): Promise<Row> {
+async function runAttempt(attempt: Attempt, context: AttemptContext): Promise<AttemptResult> {
   try {
     return summarizeAttempt(attempt, await withTimeout(attempt.run(context), TIMEOUT_MS[context.thorough]))
   } catch (error) {
@@ -94,13 +100,13 @@ async function withTimeout<T>(work: Promise<T>, timeout: number): Promise<T> {
   }
 }
 
-function notRun({ number, name, expected, reason }: OtherSystemAttempt): Row {
+function notRun({ number, name, expected, reason }: OtherSystemAttempt): AttemptResult {
   const verdict = 'not run here'
   return { number, name, expected, stoppedBy: reason, withoutSeccomp: '', control: '', verdict, parts: [] }
 }
 
 export interface Summary {
-  readonly attempts: readonly Row[]
+  readonly attempts: readonly AttemptResult[]
   readonly passed: number
   readonly failed: number
   readonly notRun: number
@@ -109,14 +115,14 @@ export interface Summary {
 }
 
 /** Returns the numbers of the executed attempts that have no run without seccomp. */
-export function attemptsWithoutUnfilteredRun(rows: readonly Row[]): readonly number[] {
+export function attemptsWithoutUnfilteredRun(rows: readonly AttemptResult[]): readonly number[] {
   const none = rows.filter(
     ({ parts }) => parts.length > 0 && parts.every(({ withoutSeccomp }) => withoutSeccomp.applies === false),
   )
   return none.map(({ number }) => number)
 }
 
-export function summarize(rows: readonly Row[]): Summary {
+export function summarize(rows: readonly AttemptResult[]): Summary {
   const passed = rows.filter(({ verdict }) => verdict === 'held').length
   const notRunHere = rows.filter(({ verdict }) => verdict === 'not run here').length
   const hasNone = attemptsWithoutUnfilteredRun(rows)

@@ -23,7 +23,7 @@ export function missingPrograms(): string | null {
 /** Set by `--no-user-namespaces`. Wardens then run at the tier `process`, as they do for `best`. */
 export const NAMESPACES_FORBIDDEN = process.env.ASKEE_ESCAPE_NAMESPACES === 'forbidden'
 
-export const OUTER = {
+export const WARDEN_FRAME_TYPES = {
   policy: 64,
   task: 65,
   freeze: 66,
@@ -40,16 +40,16 @@ export const OUTER = {
   refused: 87,
 } as const
 
-export const CAUSES = ['none', 'killed', 'seccomp', 'memory', 'protocol', 'crash', 'not sealed'] as const
+export const EXIT_CAUSES = ['none', 'killed', 'seccomp', 'memory', 'protocol', 'crash', 'not sealed'] as const
 const HEADER_BYTES = 8
 const CHUNK_BYTES = 64 * 1024
 
-export interface OuterFrame {
+export interface WardenFrame {
   readonly kind: number
   readonly payload: Buffer
 }
 
-export function outerFrame(kind: number, payload: Uint8Array = new Uint8Array(0)): Buffer {
+export function encodeWardenFrame(kind: number, payload: Uint8Array = new Uint8Array(0)): Buffer {
   const header = Buffer.from([0x41, 0x4b, 1, kind, 0, 0, 0, 0])
   header.writeUInt32LE(payload.byteLength, 4)
   return Buffer.concat([header, payload])
@@ -59,9 +59,9 @@ export function outerFrame(kind: number, payload: Uint8Array = new Uint8Array(0)
 export class FrameSplitter {
   #bytes = Buffer.alloc(0)
 
-  push(bytes: Buffer): OuterFrame[] {
+  push(bytes: Buffer): WardenFrame[] {
     this.#bytes = Buffer.concat([this.#bytes, bytes])
-    const frames: OuterFrame[] = []
+    const frames: WardenFrame[] = []
     while (this.#bytes.length >= HEADER_BYTES) {
       const end = HEADER_BYTES + this.#bytes.readUInt32LE(4)
       if (this.#bytes.length < end) break
@@ -72,17 +72,17 @@ export class FrameSplitter {
   }
 }
 
-export interface WardenEnd {
+export interface WardenExit {
   readonly code: number | null
   readonly signal: string | null
 }
 
 export class Warden {
   readonly child: ChildProcess
-  readonly ended: Promise<WardenEnd>
+  readonly ended: Promise<WardenExit>
   /** Unread frames from the runner. */
-  readonly inner: OuterFrame[] = []
-  readonly #outer: OuterFrame[] = []
+  readonly inner: WardenFrame[] = []
+  readonly #outer: WardenFrame[] = []
   readonly #splitter = new FrameSplitter()
   readonly #innerSplitter = new FrameSplitter()
   #wake: () => void = () => undefined
@@ -95,7 +95,8 @@ export class Warden {
     this.child.stdin!.on('error', () => undefined)
     this.child.stdout!.on('data', (bytes: Buffer) => {
       for (const frame of this.#splitter.push(bytes)) {
-        if (frame.kind === OUTER.runner) this.inner.push(...this.#innerSplitter.push(frame.payload))
+        if (frame.kind === WARDEN_FRAME_TYPES.runner)
+          this.inner.push(...this.#innerSplitter.push(frame.payload))
         else this.#outer.push(frame)
       }
       this.#wake()
@@ -108,7 +109,10 @@ export class Warden {
       this.#isEnded = true
       this.#wake()
     })
-    this.send(OUTER.policy, Buffer.from(NAMESPACES_FORBIDDEN ? `tier process\n${policy}`.trim() : policy))
+    this.send(
+      WARDEN_FRAME_TYPES.policy,
+      Buffer.from(NAMESPACES_FORBIDDEN ? `tier process\n${policy}`.trim() : policy),
+    )
   }
 
   get pid(): number {
@@ -116,18 +120,18 @@ export class Warden {
   }
 
   send(kind: number, payload?: Uint8Array): void {
-    this.child.stdin!.write(outerFrame(kind, payload))
+    this.child.stdin!.write(encodeWardenFrame(kind, payload))
   }
 
   /** Sends bytes of the task stream. It ignores flow control, which small tasks do not need. */
   sendTask(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.byteLength; at += CHUNK_BYTES) {
-      this.send(OUTER.task, bytes.subarray(at, at + CHUNK_BYTES))
+      this.send(WARDEN_FRAME_TYPES.task, bytes.subarray(at, at + CHUNK_BYTES))
     }
   }
 
   /** Returns the warden's next frame of one of these kinds, or null if it exits first. */
-  async until(...kinds: readonly number[]): Promise<OuterFrame | null> {
+  async until(...kinds: readonly number[]): Promise<WardenFrame | null> {
     for (;;) {
       const at = this.#outer.findIndex((frame) => kinds.includes(frame.kind))
       if (at >= 0) return this.#outer.splice(at, 1)[0]!
@@ -140,11 +144,13 @@ export class Warden {
    * Returns the runner's next frame of one of these kinds, the warden's EXIT or REFUSED frame, or null if it exits
    * first.
    */
-  async untilInner(...kinds: readonly number[]): Promise<OuterFrame | null> {
+  async untilInner(...kinds: readonly number[]): Promise<WardenFrame | null> {
     for (;;) {
       const at = this.inner.findIndex((frame) => kinds.includes(frame.kind))
       if (at >= 0) return this.inner.splice(at, 1)[0]!
-      const last = this.#outer.find(({ kind }) => kind === OUTER.exit || kind === OUTER.refused)
+      const last = this.#outer.find(
+        ({ kind }) => kind === WARDEN_FRAME_TYPES.exit || kind === WARDEN_FRAME_TYPES.refused,
+      )
       if (last !== undefined || this.#isEnded) return last ?? null
       await this.#next()
     }
@@ -152,8 +158,8 @@ export class Warden {
 
   /** Returns the task's CPU time in milliseconds, or infinity once it has ended, so that polling loops stop. */
   async cpuTimeMs(): Promise<number> {
-    this.send(OUTER.usage)
-    const used = await this.until(OUTER.used)
+    this.send(WARDEN_FRAME_TYPES.usage)
+    const used = await this.until(WARDEN_FRAME_TYPES.used)
     return used === null ? Number.POSITIVE_INFINITY : Number(used.payload.readBigUInt64LE(0)) / 1000
   }
 
@@ -165,7 +171,7 @@ export class Warden {
     return performance.now() - start
   }
 
-  async close(): Promise<WardenEnd> {
+  async close(): Promise<WardenExit> {
     this.child.kill('SIGKILL')
     return this.ended
   }

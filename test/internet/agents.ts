@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { createControlClient } from '@askee/client'
-import { type RunningAgent, until } from '../e2e/mesh.ts'
-import { Internet } from './internet.ts'
+import { type RunningAgent, waitForCondition } from '../e2e/mesh.ts'
+import { SimulatedInternet } from './internet.ts'
 
 const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const RELAY_PORT = 4001
@@ -17,8 +17,8 @@ const DIRECT = 'connected directly'
 const NO_PROXIES = { HTTPS_PROXY: '', https_proxy: '', NO_PROXY: '', no_proxy: '' }
 
 /** Runs real agents in a simulated internet. Their control sockets are files, so they are reachable from outside it. */
-export class InternetOfAgents {
-  readonly net: Internet
+export class SimulatedInternetAgents {
+  readonly net: SimulatedInternet
   readonly #directory = mkdtempSync(join(tmpdir(), 'askee-internet-'))
   readonly #direct = Promise.withResolvers<void>()
   readonly #running = new Map<string, RunningAgent>()
@@ -27,11 +27,11 @@ export class InternetOfAgents {
 
   /** @param environment variables added to this process's environment */
   constructor(
-    init: ConstructorParameters<typeof Internet>[0] = {},
+    init: ConstructorParameters<typeof SimulatedInternet>[0] = {},
     environment: Readonly<Record<string, string | undefined>> = {},
   ) {
     this.#environment = environment
-    this.net = new Internet(init)
+    this.net = new SimulatedInternet(init)
   }
 
   /** Starts a relay on a public host. After `stop` it restarts with the same identity. */
@@ -118,7 +118,7 @@ export class InternetOfAgents {
  * Submits one small task and waits for its result.
  * @returns the elapsed seconds
  */
-export async function compute(
+export async function measureTaskRoundTrip(
   requester: RunningAgent,
   module: Uint8Array,
   purpose: string,
@@ -137,6 +137,6 @@ export async function compute(
     minReputation: 0,
   })
   const isAccepted = async () => (await client.campaign(id)).tasks[0]?.state === 'accepted'
-  await until('a task computed by the other home', isAccepted, limitSeconds)
+  await waitForCondition('a task computed by the other home', isAccepted, limitSeconds)
   return (performance.now() - started) / 1000
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Internet } from './internet.ts'
+import type { SimulatedInternet } from './internet.ts'
 
 const DNSMASQ = '/usr/sbin/dnsmasq'
 const WEBSITE = fileURLToPath(new URL('website.ts', import.meta.url))
@@ -12,7 +12,7 @@ const ADDRESS = '20.0.0.2'
 const MAX_STRING = 255
 
 /** A test domain's DNS records: an address, by default that of the web server, and TXT records. */
-export interface Zone {
+export interface DnsZone {
   readonly address?: string
   readonly texts?: readonly string[]
 }
@@ -23,7 +23,7 @@ export interface Zone {
  */
 export class DomainServers {
   readonly #directory = mkdtempSync(join(tmpdir(), 'askee-names-'))
-  readonly #zones = new Map<string, Zone>()
+  readonly #zones = new Map<string, DnsZone>()
   #server: ChildProcess | undefined
   #website: ChildProcess | undefined
 
@@ -69,7 +69,7 @@ export class DomainServers {
     )
   }
 
-  /** Path of the resolv.conf to pass to `Internet`. */
+  /** Path of the resolv.conf to pass to `SimulatedInternet`. */
   get resolver(): string {
     return join(this.#directory, 'resolv.conf')
   }
@@ -81,8 +81,8 @@ export class DomainServers {
 
   /** Sets each domain's DNS records and the file on its website. */
   async publish(
-    net: Internet,
-    zones: Readonly<Record<string, Zone & { readonly file?: string }>>,
+    net: SimulatedInternet,
+    zones: Readonly<Record<string, DnsZone & { readonly file?: string }>>,
   ): Promise<void> {
     for (const [domain, { file, ...zone }] of Object.entries(zones)) {
       this.#zones.set(domain, zone)
@@ -120,7 +120,7 @@ function quoted(text: string): string {
   return (text.match(new RegExp(`.{1,${MAX_STRING}}`, 'g')) ?? []).map((part) => `"${part}"`).join(',')
 }
 
-function start(net: Internet, program: string, args: readonly string[]): ChildProcess {
+function start(net: SimulatedInternet, program: string, args: readonly string[]): ChildProcess {
   const [first = '', ...before] = net.on(HOST)
   return spawn(first, [...before, program, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
 }

@@ -1,18 +1,18 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { DiscoveredView } from '@askee/client'
+import type { DomainLookupResultView } from '@askee/client'
 import { shellQuote, systemRandom } from '@askee/core'
 import { signParticipation } from '@askee/discovery'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, type Ended } from '../e2e/askee.ts'
-import { hindrances, isChromiumHere, openChromium } from '../e2e/browser/chromium.ts'
-import { picture, windowOf } from '../e2e/browser/window.ts'
-import { PURPOSE, type RunningAgent } from '../e2e/mesh.ts'
+import { askee, type FinishedCommand } from '../e2e/askee.ts'
+import { findAccessibilityViolations, isChromiumInstalled, openChromium } from '../e2e/browser/chromium.ts'
+import { openDashboardPage, saveScreenshot } from '../e2e/browser/window.ts'
+import { type RunningAgent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import { compute, InternetOfAgents } from './agents.ts'
+import { measureTaskRoundTrip, SimulatedInternetAgents } from './agents.ts'
 import { DomainServers } from './domain-servers.ts'
-import { Internet } from './internet.ts'
+import { SimulatedInternet } from './internet.ts'
 
 const DAY = 86_400_000
 /** The address of the volunteer's own router. */
@@ -22,31 +22,31 @@ const CERTIFIED =
     .split(' ')
     .map((name) => `${name}.example`)
 
-const skipReason = Internet.skipReason() ?? DomainServers.skipReason()
+const skipReason = SimulatedInternet.skipReason() ?? DomainServers.skipReason()
 
 describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason})` : ''}`, () => {
   let names: DomainServers
-  let at: InternetOfAgents
+  let at: SimulatedInternetAgents
   let requester: RunningAgent
   let volunteer: RunningAgent
-  const runAskee = (host: string, ...args: string[]): Promise<Ended> =>
+  const askeeOnHost = (host: string, ...args: string[]): Promise<FinishedCommand> =>
     askee([...args, '--data', at.dataOf(host)])
   const announce = async (domain: string) =>
-    JSON.parse((await runAskee('public1', 'announce', domain, '--json')).stdout) as {
+    JSON.parse((await askeeOnHost('public1', 'announce', domain, '--json')).stdout) as {
       record: { value: string }
       file: { line: string }
     }
   const invite = (domain: string) =>
     requester.client.createInvitation({
-      purpose: PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kinds: ['scientific-compute'],
       domain,
       name: 'Reef Atlas',
     })
   /** Runs `askee discover` on the volunteer's host and summarizes the result. */
   const discover = async (domain: string) => {
-    const { stdout, code } = await runAskee('home1', 'discover', domain, '--json')
-    const { participants, problems }: DiscoveredView = JSON.parse(stdout)
+    const { stdout, code } = await askeeOnHost('home1', 'discover', domain, '--json')
+    const { participants, problems }: DomainLookupResultView = JSON.parse(stdout)
     return {
       code,
       confirmed: participants.filter((one) => one.confirmed).map(({ node }) => node),
@@ -57,7 +57,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
 
   beforeAll(async () => {
     names = new DomainServers(CERTIFIED)
-    at = new InternetOfAgents(
+    at = new SimulatedInternetAgents(
       { hosts: 2, homes: 1, names: names.resolver },
       { NODE_EXTRA_CA_CERTS: names.authority },
     )
@@ -72,15 +72,15 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
 
   it('DIS-1 DIS-2 an announced domain is discovered and confirmed, and leads to a consent and a computed task', async () => {
     await invite('uni.example')
-    const printed = await runAskee('public1', 'announce', 'uni.example')
+    const printed = await askeeOnHost('public1', 'announce', 'uni.example')
     const [line = '', record = ''] = printed.stdout.split('\n')
     expect(record).toMatch(/^_askee\.uni\.example\. 3600 IN TXT "v=1;consent=ready;/)
-    const before = await runAskee('public1', 'announce', 'uni.example', '--check', '--json')
+    const before = await askeeOnHost('public1', 'announce', 'uni.example', '--check', '--json')
     expect([before.code, JSON.parse(before.stdout).error.code]).toEqual([6, 'domain/absent'])
 
     const texts = [[...record.matchAll(/"([^"]*)"/g)].map(([, part]) => part).join('')]
     await names.publish(at.net, { 'uni.example': { texts, file: `${line}\n` } })
-    const after = await runAskee('public1', 'announce', 'uni.example', '--check')
+    const after = await askeeOnHost('public1', 'announce', 'uni.example', '--check')
     expect([after.code, after.stdout]).toEqual([0, expect.stringContaining('its website confirms it')])
     expect(await discover('uni.example')).toEqual({
       code: 0,
@@ -88,22 +88,22 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
       unconfirmed: [],
       problems: [],
     })
-    const { stdout } = await runAskee('home1', 'discover', 'uni.example')
+    const { stdout } = await askeeOnHost('home1', 'discover', 'uni.example')
     expect(stdout).toContain('Confirmed: the website of uni.example names it.')
-    expect(stdout).toContain(`It calls itself "Reef Atlas" and asks for help with: ${PURPOSE}`)
+    expect(stdout).toContain(`It calls itself "Reef Atlas" and asks for help with: ${TEST_CONSENT_PURPOSE}`)
 
-    const asked = await runAskee('home1', 'join', 'uni.example', '--json')
+    const asked = await askeeOnHost('home1', 'join', 'uni.example', '--json')
     expect(asked.stderr).toContain(
       '"Reef Atlas" (a name that nobody checked) of uni.example (confirmed by its website) asks to use',
     )
     const hash = /--accept-terms ([0-9a-f]{64})/.exec(asked.stdout)?.[1] ?? ''
-    const joined = await runAskee('home1', 'join', 'uni.example', '--accept-terms', hash)
+    const joined = await askeeOnHost('home1', 'join', 'uni.example', '--accept-terms', hash)
     expect([joined.code, joined.stdout]).toEqual([0, expect.stringContaining('You agreed')])
     await invite('uni.example')
-    const outdated = await runAskee('public1', 'announce', 'uni.example', '--check', '--json')
+    const outdated = await askeeOnHost('public1', 'announce', 'uni.example', '--check', '--json')
     expect([outdated.code, JSON.parse(outdated.stdout).error.code]).toEqual([1, 'domain/outdated'])
     const modules = await compileModules(['echo'])
-    await compute(requester, readFileSync(modules.path('echo')), PURPOSE, 60)
+    await measureTaskRoundTrip(requester, readFileSync(modules.path('echo')), TEST_CONSENT_PURPOSE, 60)
     modules.remove()
   })
 
@@ -128,12 +128,12 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
         name: 'Reef Atlas',
       })
     }
-    const asked = await runAskee('home1', 'join', 'dns.example')
+    const asked = await askeeOnHost('home1', 'join', 'dns.example')
     expect(asked.stderr).toContain('Nothing confirms that dns.example is theirs.')
     expect(asked.stderr).not.toContain('confirmed by its website')
   })
 
-  it.skipIf(!isChromiumHere)(
+  it.skipIf(!isChromiumInstalled)(
     'DIS-2 CON-3 the dashboard contacts a domain only when the user clicks to verify it',
     async () => {
       const { link } = await invite('uni.example')
@@ -146,7 +146,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
         await volunteer.client.discover('uni.example')
         // The invitation was opened elsewhere and awaits a decision.
         const { id } = await volunteer.client.join(link)
-        const page = await windowOf(volunteer, browser, `consent/${id}`)
+        const page = await openDashboardPage(volunteer, browser, `consent/${id}`)
         await page.click('text=Ask uni.example')
         await page.waitForSelector('text=uni.example does not confirm it.')
         expect(await page.textContent('pre')).not.toContain('(confirmed by its website)')
@@ -156,8 +156,8 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
         await page.waitForSelector('pre:has-text("of uni.example (confirmed by its website)")', {
           state: 'attached',
         })
-        expect(await hindrances(page)).toEqual([])
-        await picture(page, 'domain')
+        expect(await findAccessibilityViolations(page)).toEqual([])
+        await saveScreenshot(page, 'domain')
       } finally {
         await browser.close()
       }
@@ -203,7 +203,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
     expect(await refused('endless.example')).toEqual(['wellknown domain/too-large'])
     expect(await refused('absent.example')).toEqual([])
     expect(await refused('nowhere.example')).toEqual(['wellknown domain/unreachable'])
-    const { code, stdout } = await runAskee('home1', 'discover', 'uпi.example', '--json')
+    const { code, stdout } = await askeeOnHost('home1', 'discover', 'uпi.example', '--json')
     expect([code, JSON.parse(stdout).error.code]).toEqual([1, 'domain/look-alike'])
   })
 
@@ -212,14 +212,14 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
     await names.publish(at.net, {
       'watched.example': { file: (await announce('watched.example')).file.line },
     })
-    const watched = await runAskee('home1', 'discover', 'watched.example', '--watch')
+    const watched = await askeeOnHost('home1', 'discover', 'watched.example', '--watch')
     expect([watched.code, watched.stderr]).toEqual([0, expect.stringContaining('once a day from now on')])
     const open = (await volunteer.client.consents('all')).filter(({ domain }) => domain === 'watched.example')
     expect(open).toMatchObject([{ phase: 'invited', live: false, requester: requester.node }])
-    const read = await runAskee('home1', 'join', open[0]?.id.slice(0, 8) ?? '')
+    const read = await askeeOnHost('home1', 'join', open[0]?.id.slice(0, 8) ?? '')
     expect([read.code, read.stderr]).toEqual([5, expect.stringContaining('of watched.example (confirmed')])
-    expect((await runAskee('home1', 'discover')).stdout).toContain('watched.example')
-    expect((await runAskee('home1', 'discover', 'watched.example', '--forget')).stdout).toBe(
+    expect((await askeeOnHost('home1', 'discover')).stdout).toContain('watched.example')
+    expect((await askeeOnHost('home1', 'discover', 'watched.example', '--forget')).stdout).toBe(
       'no domain is watched\n',
     )
   })

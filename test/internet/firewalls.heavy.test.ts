@@ -3,17 +3,17 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askeeWarm } from '../e2e/askee.ts'
-import { PURPOSE, type RunningAgent, until } from '../e2e/mesh.ts'
+import { runAskeeWarm } from '../e2e/askee.ts'
+import { type RunningAgent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import { compute, InternetOfAgents } from './agents.ts'
-import { Internet } from './internet.ts'
+import { measureTaskRoundTrip, SimulatedInternetAgents } from './agents.ts'
+import { SimulatedInternet } from './internet.ts'
 
 const LIMIT_SECONDS = 120
 const missing = ['nginx', 'tinyproxy', 'openssl'].find(
   (name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0,
 )
-const skipReason = missing === undefined ? Internet.skipReason() : `${missing} is not installed`
+const skipReason = missing === undefined ? SimulatedInternet.skipReason() : `${missing} is not installed`
 
 /**
  * The hosts of the simulated network:
@@ -28,7 +28,7 @@ describe.skipIf(skipReason !== undefined)(
   () => {
     const servers: ChildProcess[] = []
     let directory: string
-    let at: InternetOfAgents
+    let at: SimulatedInternetAgents
     let relay: RunningAgent
     let researcher: RunningAgent
     let volunteer: RunningAgent
@@ -37,7 +37,7 @@ describe.skipIf(skipReason !== undefined)(
       writeFileSync(path(name), text)
       return path(name)
     }
-    const askeeOn = (host: string, ...args: string[]) => askeeWarm([...args, '--data', at.dataOf(host)])
+    const askeeOn = (host: string, ...args: string[]) => runAskeeWarm([...args, '--data', at.dataOf(host)])
     const serve = (host: string, ...command: string[]): void => {
       const [program = '', ...args] = [...at.net.on(host), ...command]
       servers.push(spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] }))
@@ -54,7 +54,7 @@ describe.skipIf(skipReason !== undefined)(
         stdio: 'pipe',
       })
       const hosts = write('hosts', '20.0.0.1 relay.example\n20.0.0.3 direct.example\n')
-      at = new InternetOfAgents(
+      at = new SimulatedInternetAgents(
         { hosts: 3, routers: 'symmetric', hostsFiles: { public2: hosts, home2: hosts } },
         { NODE_EXTRA_CA_CERTS: cert },
       )
@@ -90,7 +90,7 @@ describe.skipIf(skipReason !== undefined)(
         at.start('home2', ['--bootstrap', `${announced}/p2p/${relay.node}`]),
         at.start('home1', [], { HTTPS_PROXY: 'http://ada:secret@20.0.0.2:3128' }),
       ])
-      await until('a reservation on the relay', async () =>
+      await waitForCondition('a reservation on the relay', async () =>
         (await researcher.client.status()).addresses.some((one) => one.includes('p2p-circuit')),
       )
     })
@@ -108,7 +108,7 @@ describe.skipIf(skipReason !== undefined)(
         'invite',
         'create',
         '--purpose',
-        PURPOSE,
+        TEST_CONSENT_PURPOSE,
         '--name',
         'Reef Atlas',
         ...page,
@@ -124,7 +124,7 @@ describe.skipIf(skipReason !== undefined)(
       const modules = await compileModules(['echo'])
       const echo = readFileSync(modules.path('echo'))
       modules.remove()
-      const seconds = await compute(researcher, echo, PURPOSE, LIMIT_SECONDS)
+      const seconds = await measureTaskRoundTrip(researcher, echo, TEST_CONSENT_PURPOSE, LIMIT_SECONDS)
       process.stderr.write(`through both proxies: ${seconds.toFixed(1)} s to the result\n`)
       expect((await volunteer.client.status()).worker.completed).toBe(1)
       expect(readFileSync(path('proxy.log'), 'utf8')).toContain('CONNECT relay.example:443')

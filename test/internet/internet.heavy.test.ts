@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, it, type TestContext } from 'vitest'
-import { grant, PURPOSE, type RunningAgent, until } from '../e2e/mesh.ts'
+import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import { compute, InternetOfAgents } from './agents.ts'
-import { Internet } from './internet.ts'
+import { measureTaskRoundTrip, SimulatedInternetAgents } from './agents.ts'
+import { SimulatedInternet } from './internet.ts'
 
 /** Timeout for each step of a test. Steps take only seconds on an idle machine. */
 const LIMIT_SECONDS = 120
@@ -14,33 +14,35 @@ const SLEEP_MS = 3 * 60_000
 /** Clock ticks per second in /proc, which is the same on every Linux that runs Node. */
 const TICKS_PER_SECOND = 100
 
-const skipReason = Internet.skipReason()
+const skipReason = SimulatedInternet.skipReason()
 let echo: Uint8Array
 
 function createInternet(
   { onTestFinished }: Pick<TestContext, 'onTestFinished'>,
-  init?: ConstructorParameters<typeof InternetOfAgents>[0],
-): InternetOfAgents {
-  const made = new InternetOfAgents(init)
+  init?: ConstructorParameters<typeof SimulatedInternetAgents>[0],
+): SimulatedInternetAgents {
+  const made = new SimulatedInternetAgents(init)
   onTestFinished(() => made.remove())
   return made
 }
 
 /** Submits a task from each home agent, and returns the seconds until the last result. */
 async function computeForEachOther(when: string, homes: readonly RunningAgent[]): Promise<number> {
-  const seconds = await Promise.all(homes.map((home) => compute(home, echo, PURPOSE, LIMIT_SECONDS)))
+  const seconds = await Promise.all(
+    homes.map((home) => measureTaskRoundTrip(home, echo, TEST_CONSENT_PURPOSE, LIMIT_SECONDS)),
+  )
   process.stderr.write(`${when}: ${seconds.map((each) => each.toFixed(1)).join(' and ')} s to the result\n`)
   return Math.max(...seconds)
 }
 
-async function twoHomes(at: InternetOfAgents, relay: RunningAgent, address?: string) {
+async function twoHomes(at: SimulatedInternetAgents, relay: RunningAgent, address?: string) {
   return withMutualConsent(['home1', 'home2'].map((host) => at.home(host, relay, address)))
 }
 
 async function withMutualConsent(starting: readonly Promise<RunningAgent>[]) {
   const homes = await Promise.all(starting)
   const [a, b] = homes as [RunningAgent, RunningAgent]
-  await Promise.all([grant(a, b), grant(b, a)])
+  await Promise.all([grantTestConsent(a, b), grantTestConsent(b, a)])
   return homes
 }
 
@@ -72,11 +74,11 @@ describe.skipIf(skipReason !== undefined)(
       const relay = await at.relay()
       const [requester, volunteer] = (await twoHomes(at, relay)) as [RunningAgent, RunningAgent]
       await volunteer.stop()
-      const computed = compute(requester, echo, PURPOSE, LIMIT_SECONDS)
+      const computed = measureTaskRoundTrip(requester, echo, TEST_CONSENT_PURPOSE, LIMIT_SECONDS)
       const started = performance.now()
       const again = await at.home('home2', relay)
       const ready = performance.now()
-      await until('a peer', async () => (await again.client.status()).peers.length > 0)
+      await waitForCondition('a peer', async () => (await again.client.status()).peers.length > 0)
       const met = performance.now()
       await computed
       const seconds = [ready, met, performance.now()].map((at) => ((at - started) / 1000).toFixed(1))
@@ -97,7 +99,9 @@ describe.skipIf(skipReason !== undefined)(
       at.net.move(1, 77)
       await computeForEachOther('after an address changed', homes)
       at.net.disconnect('router1')
-      await expect(compute(homes[1] as RunningAgent, echo, PURPOSE, 5)).rejects.toThrow('not within')
+      await expect(
+        measureTaskRoundTrip(homes[1] as RunningAgent, echo, TEST_CONSENT_PURPOSE, 5),
+      ).rejects.toThrow('not within')
       at.net.reconnect('router1')
       await computeForEachOther('after the line was cut', homes)
     })
@@ -114,13 +118,13 @@ describe.skipIf(skipReason !== undefined)(
           relays.every(({ node }) => addresses.some((address) => address.includes(`${node}/p2p-circuit`))),
         )
       }
-      await until('homes reached over both relays', areReached)
+      await waitForCondition('homes reached over both relays', areReached)
       await computeForEachOther('first', homes)
       for (const [i, relay] of relays.entries()) {
         const wake = relay.sleep()
         await computeForEachOther(`while relay ${i + 1} stands still`, homes)
         wake()
-        await until('homes reached over both relays again', areReached)
+        await waitForCondition('homes reached over both relays again', areReached)
       }
     })
 

@@ -17,9 +17,9 @@ const MASK6 = 64
  * Public host N is 20.0.0.N and 2a10:b0::N. Home N is 192.168.N.2 and 2a10:b0:N::2. It appears outside as 20.0.0.10N,
  * and its router blocks inbound IPv6 connections.
  */
-export class Internet {
+export class SimulatedInternet {
   static #made = 0
-  readonly #prefix = `${prefixOf(process.pid)}${Internet.#made++}-`
+  readonly #prefix = `${prefixOf(process.pid)}${SimulatedInternet.#made++}-`
   readonly #homes: number
   readonly #names: string | undefined
   readonly #hostsFiles: Readonly<Record<string, string>>

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { afterEach, describe, expect, it } from 'vitest'
-import { grant, PURPOSE, type RunningAgent, until } from '../e2e/mesh.ts'
+import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import { InternetOfAgents } from './agents.ts'
-import { Internet } from './internet.ts'
+import { SimulatedInternetAgents } from './agents.ts'
+import { SimulatedInternet } from './internet.ts'
 
 /** How long traffic is sent. An agent samples network use every ten seconds and needs two consecutive samples. */
 const SAMPLING_PERIOD_MS = 40_000
@@ -12,8 +12,8 @@ const INPUT_BYTES = 4 * 1024 * 1024
 /** Sending rate of the unrelated program, in Mbit/s. */
 const MEGABITS = 8
 
-const skipReason = Internet.skipReason()
-const internets: InternetOfAgents[] = []
+const skipReason = SimulatedInternet.skipReason()
+const internets: SimulatedInternetAgents[] = []
 const programs: ChildProcess[] = []
 afterEach(async () => {
   for (const program of programs.splice(0)) program.kill('SIGKILL')
@@ -47,7 +47,7 @@ async function send(requester: RunningAgent, volunteer: RunningAgent, module: st
   let sent = 0
   while (Date.now() < end) {
     const { id } = await client.submit({
-      purpose: PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kind: 'scientific-compute',
       module,
       inputs: [await client.putBlock(randomBytes(INPUT_BYTES))],
@@ -56,7 +56,7 @@ async function send(requester: RunningAgent, volunteer: RunningAgent, module: st
       deadlineMs: 600_000,
       minReputation: 0,
     })
-    await until('a result', async () => (await client.campaign(id)).tasks[0]?.state === 'accepted')
+    await waitForCondition('a result', async () => (await client.campaign(id)).tasks[0]?.state === 'accepted')
     sent += INPUT_BYTES
     seen.push((await volunteer.client.signals()).network)
   }
@@ -79,11 +79,11 @@ describe.skipIf(skipReason !== undefined)(
       const modules = await compileModules(['size'])
       const module = readFileSync(modules.path('size'))
       modules.remove()
-      const at = new InternetOfAgents({}, { ASKEE_UNATTENDED: undefined })
+      const at = new SimulatedInternetAgents({}, { ASKEE_UNATTENDED: undefined })
       internets.push(at)
       const relay = await at.relay()
       const [requester, volunteer] = await Promise.all([at.home('home1', relay), at.home('home2', relay)])
-      await Promise.all([grant(volunteer, requester), grant(volunteer, relay)])
+      await Promise.all([grantTestConsent(volunteer, requester), grantTestConsent(volunteer, relay)])
       const rules = {
         text: 'here: full\naway: full\nprocessor: off\nmemory: off\nnetwork: 1 Mbit/s for 5 min',
       }
@@ -105,10 +105,10 @@ describe.skipIf(skipReason !== undefined)(
       const sender = run(at.net.on('public1'), SENDER)
       await new Promise((resolve) => sender.stdout?.once('data', resolve))
       run(at.net.on('home2'), RECEIVER)
-      await until('the rule', async () => (await codes()).includes('rules/network-busy'))
+      await waitForCondition('the rule', async () => (await codes()).includes('rules/network-busy'))
       // The first sample covered only the end of its ten seconds.
       const others = async () => (await volunteer.client.signals()).network ?? 0
-      await until('all that it sends', async () => (await others()) > MEGABITS * 0.9)
+      await waitForCondition('all that it sends', async () => (await others()) > MEGABITS * 0.9)
       expect(await others()).toBeLessThan(MEGABITS * 1.1)
     })
   },

@@ -2,13 +2,16 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { matchesGlob } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { PARSER, PROFILE } from '../cgroup/apparmor.ts'
+import { APPARMOR_PARSER_PATH, APPARMOR_PROFILE_PATH } from '../cgroup/apparmor.ts'
 
-const isMissing = !existsSync(PARSER)
-if (isMissing) console.warn(`AppArmor profile: not checked here: no ${PARSER} (Debian package apparmor)`)
+const isMissing = !existsSync(APPARMOR_PARSER_PATH)
+if (isMissing)
+  console.warn(`AppArmor profile: not checked here: no ${APPARMOR_PARSER_PATH} (Debian package apparmor)`)
 
 function parse(...args: readonly string[]): string {
-  const { status, stdout, stderr } = spawnSync(PARSER, [...args, PROFILE], { encoding: 'utf8' })
+  const { status, stdout, stderr } = spawnSync(APPARMOR_PARSER_PATH, [...args, APPARMOR_PROFILE_PATH], {
+    encoding: 'utf8',
+  })
   if (status !== 0) throw new Error(stderr)
   return stdout
 }
@@ -20,7 +23,7 @@ describe('the AppArmor profile', () => {
   })
 
   it('SBX-1 allows no network, no bypass of file permissions, and no runner access outside its root', () => {
-    const rules = readFileSync(PROFILE, 'utf8').replaceAll(/^\s*#.*$/gm, '')
+    const rules = readFileSync(APPARMOR_PROFILE_PATH, 'utf8').replaceAll(/^\s*#.*$/gm, '')
     expect(rules).not.toMatch(/\b(network|unix|dbus|change_profile)\b|\bcapability\s*,|dac_|net_|sys_module/)
     expect(rules).not.toMatch(/\b(complain|unconfined_restrictions)\b|\s[rwm]*[uU]x\b/)
     expect(kindsOf('askee-runner', rules)).toEqual(new Set(['/', '/dev/null', 'ptrace', 'signal']))

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { lostTime, type ProgressSample } from '../bench/lost-time.ts'
+import { estimateLostCpuTime, type ProgressSample } from '../bench/lost-time.ts'
 
 const INTERRUPTED_AT = 52_000
 
@@ -13,15 +13,15 @@ function reports(lost: number, count = 30): ProgressSample[] {
 
 describe('the lost CPU time that the benchmark M-20 reports', () => {
   it.for([0, 1_500, 30_000, INTERRUPTED_AT])('equals a loss of %i ms', (lost) => {
-    expect(lostTime(reports(lost), INTERRUPTED_AT)).toBeCloseTo(lost)
+    expect(estimateLostCpuTime(reports(lost), INTERRUPTED_AT)).toBeCloseTo(lost)
   })
 
   it('ignores a late report from before the interruption', () => {
     const late = { cpuTime: INTERRUPTED_AT + 200, fuel: 7 * INTERRUPTED_AT }
-    expect(lostTime(reports(30_000).toSpliced(10, 0, late), INTERRUPTED_AT)).toBeCloseTo(30_000)
+    expect(estimateLostCpuTime(reports(30_000).toSpliced(10, 0, late), INTERRUPTED_AT)).toBeCloseTo(30_000)
   })
 
   it('is undefined until the task has caught up', () => {
-    expect(lostTime(reports(30_000, 16), INTERRUPTED_AT)).toBeUndefined()
+    expect(estimateLostCpuTime(reports(30_000, 16), INTERRUPTED_AT)).toBeUndefined()
   })
 })

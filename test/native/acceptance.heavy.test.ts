@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { cargoTest, missingForWarden } from './cargo.ts'
+import { cargoTest, wardenTestSkipReason } from './cargo.ts'
 
-const missing = missingForWarden()
+const missing = wardenTestSkipReason()
 if (missing !== null) console.warn(`warden and runner over their protocol: not run here: ${missing}`)
 
 /** Generous timeout, because tasks run at the lowest priority. */

@@ -15,14 +15,14 @@ const cargo = ['cargo', join(homedir(), '.cargo/bin/cargo')].find(answers)
 const QUICK_BUILD = { CARGO_PROFILE_DEV_DEBUG: 'line-tables-only', CARGO_INCREMENTAL: '0' }
 
 /** Returns why `cargo test` cannot run here, or null if it can. */
-export function missingForCargo(): string | null {
+export function cargoTestSkipReason(): string | null {
   if (cargo === undefined) return 'cargo is not installed'
   return existsSync(join(WORKSPACE, RUNNER)) ? null : 'not built: node scripts/build-native.ts'
 }
 
-/** Like {@link missingForCargo}, for tests that need a warden at the tier `contained`. */
-export function missingForWarden(): string | null {
-  const missing = missingForCargo()
+/** Like {@link cargoTestSkipReason}, for tests that need a warden at the tier `contained`. */
+export function wardenTestSkipReason(): string | null {
+  const missing = cargoTestSkipReason()
   if (missing !== null) return missing
   const { stdout } = spawnSync(join(WORKSPACE, WARDEN), ['--probe'], { encoding: 'utf8' })
   return stdout.startsWith('{"tier":"contained"')
@@ -30,7 +30,7 @@ export function missingForWarden(): string | null {
     : `the tier contained cannot be had here: ${stdout.slice(0, 400)}`
 }
 
-export interface CargoEnd {
+export interface CargoTestResult {
   readonly status: number | null
   readonly passed: number
   /** The complete output, including any failures. */
@@ -41,7 +41,7 @@ export interface CargoEnd {
  * Runs `cargo test` in the unoptimized profile, without building wasmtime. A Rust test with a missing prerequisite
  * fails instead of being skipped.
  */
-export async function cargoTest(...args: readonly string[]): Promise<CargoEnd> {
+export async function cargoTest(...args: readonly string[]): Promise<CargoTestResult> {
   const child = spawn(cargo ?? '', ['test', '--locked', '--offline', ...args], {
     cwd: WORKSPACE,
     env: { ...process.env, ...QUICK_BUILD, ASKEE_TEST_EVERYTHING: '1' },

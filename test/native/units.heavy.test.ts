@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { cargoTest, missingForCargo } from './cargo.ts'
+import { cargoTest, cargoTestSkipReason } from './cargo.ts'
 
-const missing = missingForCargo()
+const missing = cargoTestSkipReason()
 if (missing !== null) console.warn(`tests of the native workspace: not run here: ${missing}`)
 
 /** Test timeout, which must cover the first Rust build on a busy machine. */

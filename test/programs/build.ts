@@ -5,13 +5,13 @@ import { existsSync, globSync, readFileSync } from 'node:fs'
 import { cp, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { shellQuote } from '@askee/core'
-import type { Job, Program, Tools } from './catalog.ts'
+import type { CompilerCommands, ProgramJob, ThirdPartyProgram } from './catalog.ts'
 import { BUILD_FOLDER, binaryPackage, runTool, sourcePackage } from './debian.ts'
 
 const CLI = join(import.meta.dirname, '../../apps/cli')
 const BIN = join(BUILD_FOLDER, 'bin')
-const NATIVE: Tools = { cc: 'gcc -O2', cxx: 'g++ -O2', isNative: true }
-const ASKEE: Tools = { cc: 'askee cc', cxx: 'askee c++', isNative: false }
+const NATIVE: CompilerCommands = { cc: 'gcc -O2', cxx: 'g++ -O2', isNative: true }
+const ASKEE: CompilerCommands = { cc: 'askee cc', cxx: 'askee c++', isNative: false }
 
 export interface BuiltProgram {
   readonly name: string
@@ -20,7 +20,7 @@ export interface BuiltProgram {
   /** Path of the WASI module. */
   readonly wasm: string
   /** Generates the input. Scale 1 takes a few native CPU seconds. */
-  job(scale: number): Job
+  job(scale: number): ProgramJob
 }
 
 /** Returns the build tools that are not installed. */
@@ -30,9 +30,12 @@ export function missingTools(): string[] {
 }
 
 /** Downloads and compiles the program, unless an earlier build used the same command and compiler. */
-export async function buildProgram(program: Program, log: (text: string) => void): Promise<BuiltProgram> {
+export async function buildProgram(
+  program: ThirdPartyProgram,
+  log: (text: string) => void,
+): Promise<BuiltProgram> {
   const source = await sourcePackage(program.source)
-  const build = async (tools: Tools): Promise<string> => {
+  const build = async (tools: CompilerCommands): Promise<string> => {
     const command = await program.buildCommand(tools)
     const path = join(BIN, `${program.name}-${cacheKey(command, tools)}${tools.isNative ? '' : '.wasm'}`)
     if (existsSync(path)) return path
@@ -59,7 +62,7 @@ export async function buildProgram(program: Program, log: (text: string) => void
 }
 
 /** Hashes the build command and, for a WebAssembly build, the sources of `askee cc`. */
-function cacheKey(command: string, { isNative }: Tools): string {
+function cacheKey(command: string, { isNative }: CompilerCommands): string {
   const hash = createHash('sha256').update(command.replaceAll(BUILD_FOLDER, ''))
   const sources = isNative ? [] : globSync('{runtime,src/toolchain}/**/*.*', { cwd: CLI })
   for (const path of sources.sort()) hash.update(readFileSync(join(CLI, path)))

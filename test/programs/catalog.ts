@@ -5,7 +5,7 @@ import { binaryPackage, type SourcePackage } from './debian.ts'
 import { genomeFrom, longReads, proteinAlignment, seededRandom } from './sequences.ts'
 
 /** One run of a program. Its result is its standard output. */
-export interface Job {
+export interface ProgramJob {
   readonly args: readonly string[]
   /** Contents of the files in the working directory, by name. */
   readonly files: Readonly<Record<string, string>>
@@ -18,25 +18,25 @@ export interface Job {
 }
 
 /** The compilers of one build. */
-export interface Tools {
+export interface CompilerCommands {
   readonly cc: string
   readonly cxx: string
   readonly isNative: boolean
 }
 
-export interface Program {
+export interface ThirdPartyProgram {
   readonly name: string
   readonly source: SourcePackage
   /** Returns the shell command that builds the program in a copy of its sources. */
-  buildCommand(tools: Tools): string | Promise<string>
+  buildCommand(tools: CompilerCommands): string | Promise<string>
   /** Path of the built executable, relative to the sources. */
   readonly executable: string
   /** Path of the executable in Debian's binary package. If set, it is used instead of a slow native build. */
   readonly debianBinary?: string
-  job(scale: number, source: string): Job
+  job(scale: number, source: string): ProgramJob
 }
 
-export const FASTTREE: Program = {
+export const FASTTREE: ThirdPartyProgram = {
   name: 'fasttree',
   source: { name: 'fasttree' },
   buildCommand: ({ cc }) => `make CC="${cc}" fasttree`,
@@ -47,7 +47,7 @@ export const FASTTREE: Program = {
   }),
 }
 
-const PRODIGAL: Program = {
+const PRODIGAL: ThirdPartyProgram = {
   name: 'prodigal',
   source: { name: 'prodigal' },
   // training.c is 25 MB of tables that the job does not use, and gcc needs minutes to optimize it.
@@ -62,7 +62,7 @@ const PRODIGAL: Program = {
   },
 }
 
-const MINIMAP2: Program = {
+const MINIMAP2: ThirdPartyProgram = {
   name: 'minimap2',
   source: { name: 'minimap2' },
   // Debian builds it with this makefile. The other one detects the CPU in x86 assembly.
@@ -78,7 +78,7 @@ const MINIMAP2: Program = {
   },
 }
 
-const LUA: Program = {
+const LUA: ThirdPartyProgram = {
   name: 'lua',
   // Debian's patches make it a shared library.
   source: { name: 'lua5.4', isUpstream: true },
@@ -92,7 +92,7 @@ const LUA: Program = {
 
 const SQLITE_OPTIONS = ['THREADSAFE=0', 'TEMP_STORE=3', 'OMIT_LOAD_EXTENSION', 'OMIT_WAL', 'OMIT_POPEN']
 
-const SQLITE: Program = {
+const SQLITE: ThirdPartyProgram = {
   name: 'sqlite',
   source: { name: 'sqlite3' },
   buildCommand: ({ cc }) =>
@@ -108,7 +108,7 @@ const SQLITE: Program = {
   }),
 }
 
-const SEQTK: Program = {
+const SEQTK: ThirdPartyProgram = {
   name: 'seqtk',
   source: { name: 'seqtk', release: 'trixie' },
   buildCommand: ({ cc }) => `make CC="${cc}"`,
@@ -119,7 +119,7 @@ const SEQTK: Program = {
   }),
 }
 
-const BWA: Program = {
+const BWA: ThirdPartyProgram = {
   name: 'bwa',
   source: { name: 'bwa', release: 'trixie', isUpstream: true },
   buildCommand: ({ cc }) => `make CC="${cc}"`,
@@ -136,7 +136,7 @@ const BWA: Program = {
   },
 }
 
-const CADICAL: Program = {
+const CADICAL: ThirdPartyProgram = {
   name: 'cadical',
   source: { name: 'cadical' },
   // Its configure script runs the programs that it compiles, so that step uses this machine's compiler.
@@ -150,7 +150,7 @@ const CADICAL: Program = {
   }),
 }
 
-const HMMER: Program = {
+const HMMER: ThirdPartyProgram = {
   name: 'hmmer',
   source: { name: 'hmmer' },
   buildCommand: ({ cc }) =>
@@ -178,13 +178,13 @@ const HMMER: Program = {
 }
 
 /** The programs that the benchmark M-19 measures. */
-const BENCHMARKS: readonly Program[] = [FASTTREE, PRODIGAL, MINIMAP2, LUA, SQLITE]
+const BENCHMARKS: readonly ThirdPartyProgram[] = [FASTTREE, PRODIGAL, MINIMAP2, LUA, SQLITE]
 /** The programs whose output as a task equals their native output. */
-export const WORKING_PROGRAMS: readonly Program[] = [...BENCHMARKS, SEQTK, BWA, CADICAL]
-const ALL_PROGRAMS: readonly Program[] = [...WORKING_PROGRAMS, HMMER]
+export const WORKING_PROGRAMS: readonly ThirdPartyProgram[] = [...BENCHMARKS, SEQTK, BWA, CADICAL]
+const ALL_PROGRAMS: readonly ThirdPartyProgram[] = [...WORKING_PROGRAMS, HMMER]
 
 /** Returns the named programs, or those of M-19 for an empty list. */
-export function selectPrograms(names: readonly string[]): readonly Program[] {
+export function selectPrograms(names: readonly string[]): readonly ThirdPartyProgram[] {
   if (names.length === 0) return BENCHMARKS
   return names.map((name) => {
     const program = ALL_PROGRAMS.find((candidate) => candidate.name === name)

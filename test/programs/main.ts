@@ -6,11 +6,11 @@ import { spawn, spawnSync } from 'node:child_process'
 import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { raiseSandboxPriority } from '../../packages/sandbox/test/support/hurry.ts'
-import { ended, MAIN } from '../e2e/askee.ts'
-import { grant, PURPOSE, TestMesh, until } from '../e2e/mesh.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
+import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
+import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh, waitForCondition } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, missingTools } from './build.ts'
-import { type Job, selectPrograms, WORKING_PROGRAMS } from './catalog.ts'
+import { type ProgramJob, selectPrograms, WORKING_PROGRAMS } from './catalog.ts'
 import { writeJobFiles } from './run.ts'
 
 const VOLUNTEERS = 3
@@ -37,18 +37,18 @@ for (const program of positionals.length > 0 ? selectPrograms(positionals) : WOR
 
 const mesh = new TestMesh()
 // At idle priority, tasks would hardly advance on a busy machine.
-const stopHurrying = raiseSandboxPriority()
+const restorePriority = raiseSandboxPriority()
 try {
   const requester = await mesh.host('requester')
   for (let index = 0; index < VOLUNTEERS; index++)
-    await grant(await mesh.host(`volunteer-${index}`, requester.addresses), requester)
-  await until(
+    await grantTestConsent(await mesh.host(`volunteer-${index}`, requester.addresses), requester)
+  await waitForCondition(
     'the volunteers have connected',
     async () => (await requester.client.status()).peers.length === VOLUNTEERS,
   )
   for (const program of programs) await compare(program).catch((error) => fail(program.name, error))
 } finally {
-  stopHurrying()
+  restorePriority()
   await mesh.stop()
 }
 
@@ -78,7 +78,7 @@ async function compare(program: BuiltProgram): Promise<void> {
   console.log(`${program.name}: native output on the mesh, ${expected.join('\n').length} bytes`)
 }
 
-function comparable(output: string, { varyingLines }: Job): string[] {
+function comparable(output: string, { varyingLines }: ProgramJob): string[] {
   return output.split('\n').filter((line) => !varyingLines?.test(line))
 }
 
@@ -103,15 +103,15 @@ async function runOnMesh(
       '--data',
       join(mesh.directory, 'requester'),
       '--purpose',
-      PURPOSE,
+      TEST_CONSENT_PURPOSE,
       '--output-dir',
       results,
     ],
     ...(exitCode === 0 ? [] : ['--ok-exit', String(exitCode)]),
     ...['--files', ...readdirSync(cwd), '--', ...args],
   ]
-  const { code, stdout, stderr } = await ended(
-    spawn(process.execPath, [MAIN, ...command], { cwd, stdio: ['ignore', 'pipe', 'pipe'] }),
+  const { code, stdout, stderr } = await waitForCommandExit(
+    spawn(process.execPath, [ASKEE_BIN_PATH, ...command], { cwd, stdio: ['ignore', 'pipe', 'pipe'] }),
   )
   if (code !== 0) throw new Error(`askee run ended with ${code}: ${stdout}${stderr}`)
   return join(results, 'output')

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { Job } from './catalog.ts'
+import type { ProgramJob } from './catalog.ts'
 
 export interface TimedRun {
   readonly stdout: Uint8Array
@@ -12,7 +12,7 @@ export interface TimedRun {
 }
 
 /** Writes the job's files into `folder`, which is created if necessary. */
-export function writeJobFiles({ files }: Job, folder: string): void {
+export function writeJobFiles({ files }: ProgramJob, folder: string): void {
   mkdirSync(folder, { recursive: true })
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
 }

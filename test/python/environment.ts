@@ -2,9 +2,9 @@ import { execFileSync, spawn } from 'node:child_process'
 import { cpSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ended, MAIN } from '../e2e/askee.ts'
+import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
 
-export const PACKAGE = fileURLToPath(new URL('../../packages/python', import.meta.url))
+export const PYTHON_PACKAGE_DIRECTORY = fileURLToPath(new URL('../../packages/python', import.meta.url))
 
 /** A clean virtual environment with the `askee` package, whose default agent is the mesh's `requester`. */
 export class PythonEnvironment {
@@ -15,7 +15,7 @@ export class PythonEnvironment {
     this.#directory = directory
     const at = (name: string): string => join(directory, name)
     // Building leaves files next to the sources.
-    cpSync(PACKAGE, at('package'), { recursive: true })
+    cpSync(PYTHON_PACKAGE_DIRECTORY, at('package'), { recursive: true })
     execFileSync('python3', ['-m', 'venv', at('venv')])
     execFileSync(at('venv/bin/pip'), ['install', '--quiet', '--no-compile', at('package'), ...packages], {
       stdio: 'pipe',
@@ -29,7 +29,7 @@ export class PythonEnvironment {
     const env = {
       ...process.env,
       PYTHONDONTWRITEBYTECODE: undefined,
-      ASKEE_COMMAND: MAIN,
+      ASKEE_COMMAND: ASKEE_BIN_PATH,
       XDG_DATA_HOME: join(this.#directory, 'home'),
       OPENBLAS_NUM_THREADS: '1',
     }
@@ -38,7 +38,7 @@ export class PythonEnvironment {
 
   /** Runs Python and returns its standard output. Throws if it fails. */
   async run(...args: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await ended(this.start(...args))
+    const { code, stdout, stderr } = await waitForCommandExit(this.start(...args))
     if (code !== 0) throw new Error(`Python ended with ${code}: ${stderr}`)
     return stdout
   }

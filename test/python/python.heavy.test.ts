@@ -1,19 +1,25 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import type { Executor } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from '../e2e/askee.ts'
-import { grant, type HostedAgent, PURPOSE, TestMesh, until } from '../e2e/mesh.ts'
-import { PACKAGE, PythonEnvironment } from './environment.ts'
+import {
+  grantTestConsent,
+  type InProcessAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from '../e2e/mesh.ts'
+import { PYTHON_PACKAGE_DIRECTORY, PythonEnvironment } from './environment.ts'
 
 const MEMORY = { ramMbMax: 2048 }
 const mesh = new TestMesh()
 const at = (name: string): string => join(mesh.directory, name)
 let python: PythonEnvironment
-let requester: HostedAgent
-let honest: HostedAgent[]
-let liar: HostedAgent
+let requester: InProcessAgent
+let honest: InProcessAgent[]
+let liar: InProcessAgent
 
 describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () => {
   beforeAll(async () => {
@@ -22,8 +28,8 @@ describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () =
     requester = await mesh.host('requester')
     honest = await Promise.all(['a', 'b'].map((name) => mesh.start(name, requester.addresses)))
     liar = await mesh.hostLiar('liar', requester.addresses)
-    for (const volunteer of [...honest, liar]) await grant(volunteer, requester, MEMORY)
-    await requester.client.createInvitation({ purpose: PURPOSE, kinds: ['scientific-compute'] })
+    for (const volunteer of [...honest, liar]) await grantTestConsent(volunteer, requester, MEMORY)
+    await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
   }, 900_000)
   afterAll(() => mesh.stop())
 
@@ -77,7 +83,8 @@ print([cell.get("outputs") for cell in notebook.cells])`
   it("WSM-8 runs the README's example on one volunteer", async () => {
     await Promise.all([liar, ...honest.slice(1)].map((volunteer) => volunteer.stop()))
     const [, code = ''] =
-      /```python\n(.*?)```/s.exec(readFileSync(join(PACKAGE, '../../README.md'), 'utf8')) ?? []
+      /```python\n(.*?)```/s.exec(readFileSync(join(PYTHON_PACKAGE_DIRECTORY, '../../README.md'), 'utf8')) ??
+      []
     writeFileSync(at('readme.py'), code)
     symlinkSync(at('requester'), at('researcher'))
     const here = code.replace(/askee\.map\((.*), data=.*/, 'list(map($1))')
@@ -96,13 +103,13 @@ def count(rounds):
 print(askee.map(count, [${rounds}], f=0).values())`
     writeFileSync(at('long.py'), code)
     const printed = python.run('long.py')
-    await until('some seconds of work', async () =>
+    await waitForCondition('some seconds of work', async () =>
       (await requester.client.campaigns()).some(({ progress }) => (progress?.cpuTimeMs ?? 0) > 3000),
     )
     await honest[0]?.stop()
     const resumed: boolean[] = []
     const executor = (real: Executor): Executor =>
-      decorate(real, {
+      overrideMethods(real, {
         execute: (request) => {
           resumed.push(request.resumeFrom !== undefined)
           return real.execute(request)

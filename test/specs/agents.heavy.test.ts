@@ -5,8 +5,14 @@ import { fileURLToPath } from 'node:url'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
-import { grant, PURPOSE, type RunningAgent, TestMesh, until } from '../e2e/mesh.ts'
-import { expectSound, simulate } from '../e2e/simulation.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from '../e2e/mesh.ts'
+import { expectCorrectReport, simulate } from '../e2e/simulation.ts'
 import { consentRecording, governorRecording } from './models.ts'
 import { refereeRecording } from './referee-recorder.ts'
 import { findViolation, type Recording, uncoveredEvents } from './replay.ts'
@@ -37,7 +43,7 @@ async function submit(requester: RunningAgent): Promise<void> {
   const workload = WORKLOADS.get('primes')!
   const inputs = workload.plan('default').next().value as readonly Uint8Array[]
   await requester.client.submit({
-    purpose: PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module: await requester.client.putBlock(await loadModule(workload.moduleName)),
     inputs: await Promise.all(inputs.map((input) => requester.client.putBlock(input))),
@@ -50,7 +56,7 @@ describe.skipIf(missing !== null)('traces of agent processes conform to the spec
   it('SPC-1 SIM-1 a simulation with two colluders and a crashing node conforms to the referee and consent specifications', async () => {
     const faults = ['--nodes', '5', '--faulty', '3', '--f', '1', '--faults', 'colluder,crasher']
     const { report } = await simulate(...faults, '--workload', 'primes')
-    expectSound(report)
+    expectCorrectReport(report)
     expect(report.accused).toHaveLength(2)
     const traces = readTraces(folder, 'RefereeTrace')
     // The simulation has compared each final result with its reference run.
@@ -67,12 +73,16 @@ describe.skipIf(missing !== null)('traces of agent processes conform to the spec
     try {
       const requester = await mesh.start('requester')
       const worker = await mesh.start('worker', requester.addresses)
-      await grant(worker, requester)
+      await grantTestConsent(worker, requester)
       const [consent] = await worker.client.consents()
       await submit(requester)
-      const working = () => until('a task runs', async () => (await worker.client.state()).running.length > 0)
+      const working = () =>
+        waitForCondition('a task runs', async () => (await worker.client.state()).running.length > 0)
       const id = consent!.id
-      await until('a task is done', async () => (await worker.client.status()).worker.completed > 0)
+      await waitForCondition(
+        'a task is done',
+        async () => (await worker.client.status()).worker.completed > 0,
+      )
       const wishes = [
         () => worker.client.suspend(id, 'a test'),
         () => worker.client.resume(id),

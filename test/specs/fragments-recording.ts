@@ -1,7 +1,12 @@
 import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
-import { FIND, FIND_LIMITS, KEEP, KEEP_LIMITS } from '../../packages/fragments/src/protocol.ts'
-import { holders, VERSIONED } from '../../packages/fragments/test/nodes.ts'
+import {
+  FIND_FRAGMENT_LIMITS,
+  FIND_FRAGMENT_PROTOCOL,
+  STORE_FRAGMENT_LIMITS,
+  STORE_FRAGMENT_PROTOCOL,
+} from '../../packages/fragments/src/protocol.ts'
+import { createHolderNetwork, versionedFragmentSchema } from '../../packages/fragments/test/nodes.ts'
 import type { Recording, TraceEvent } from './replay.ts'
 
 /** One tick of the model: a quarter of the lifetime of the `relationships` fragment. */
@@ -29,14 +34,14 @@ export async function recordFragments(): Promise<Recording> {
 }
 
 async function follow(acts: readonly string[]): Promise<TraceEvent[]> {
-  const { time, node, all, add, own } = await holders(HOLDERS.length)
+  const { time, node, all, add, own } = await createHolderNetwork(HOLDERS.length)
   const liar = await node(LIAR)
   let first = new Uint8Array(0)
-  liar.handle(KEEP, KEEP_LIMITS, async ({ body }) => {
+  liar.handle(STORE_FRAGMENT_PROTOCOL, STORE_FRAGMENT_LIMITS, async ({ body }) => {
     if (first.length === 0) first = new Uint8Array(body)
     return new Uint8Array(0)
   })
-  liar.handle(FIND, FIND_LIMITS, async () => first)
+  liar.handle(FIND_FRAGMENT_PROTOCOL, FIND_FRAGMENT_LIMITS, async () => first)
 
   const trace: TraceEvent[] = []
   let version = 0
@@ -47,7 +52,7 @@ async function follow(acts: readonly string[]): Promise<TraceEvent[]> {
   const fragments = await own('owner', { relationships })
   const reader = await own('reader', {})
   const observe = async (): Promise<void> => {
-    const search = reader.find('relationships', VERSIONED)
+    const search = reader.find('relationships', versionedFragmentSchema)
     await time.advance(400)
     const keepers = HOLDERS.filter((name) => (all.get(name as NodeId)?.holder.holds().count ?? 0) > 0)
     trace.push({ event: 'searched', keepers, found: (await search)?.version ?? 0 })

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@askee/core'
 import type { GovernorStep } from '../../packages/governor/src/machine.ts'
 import type { GovernorEvent, GovernorState, Source } from '../../packages/governor/src/state.ts'
-import { anywayUntil } from '../../packages/governor/src/verdict.ts'
+import { runAnywayExpiry } from '../../packages/governor/src/verdict.ts'
 import type { TraceEvent } from './replay.ts'
 
 /** The governor's input sources that can forbid work: all of them except `work`. */
@@ -59,7 +59,7 @@ export class GovernorRecorder {
 
 function nameOf({ wish }: Pick<GovernorState, 'wish'>, now: Timestamp): string {
   if (wish === null) return 'none'
-  if (wish.type === 'finish') return anywayUntil(wish, now) === null ? 'finish' : 'finish anyway'
+  if (wish.type === 'finish') return runAnywayExpiry(wish, now) === null ? 'finish' : 'finish anyway'
   return wish.until !== null && now >= wish.until ? 'none' : wish.type
 }
 

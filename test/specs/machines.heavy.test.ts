@@ -9,7 +9,7 @@ import { recordConsents } from './consent-recording.ts'
 import { recordFragments } from './fragments-recording.ts'
 import { type GovernorMessage, GovernorRecorder, OBJECTION_SOURCES } from './governor-recorder.ts'
 import { governorRecording } from './models.ts'
-import { recordAdaptive, recordTrust, recordVotes } from './recordings.ts'
+import { recordAdaptiveCampaigns, recordTrust, recordVotes } from './recordings.ts'
 import { recordReferee } from './referee-recording.ts'
 import { findViolation, type TraceEvent, uncoveredEvents } from './replay.ts'
 
@@ -81,7 +81,7 @@ describe.skipIf(missing !== null)('traces of the state machines conform to the s
   })
 
   it.each([
-    ['an adaptive campaign with a trusted node that starts lying', recordAdaptive],
+    ['an adaptive campaign with a trusted node that starts lying', recordAdaptiveCampaigns],
     ['fragment storage with departing and lying holders', recordFragments],
     ['the trust store with two colluding nodes', recordTrust],
   ])('SPC-1 %s conforms to its specification', async (_, record) => {

@@ -37,7 +37,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     file: 'packages/compute/src/coordinator/provisional.ts',
     replace: 'return orderOf(one, other) < 0',
     with: 'return true',
-    ...{ module: './recordings.ts', record: 'recordAdaptive' },
+    ...{ module: './recordings.ts', record: 'recordAdaptiveCampaigns' },
     refused: { event: 'taken' },
   },
   {
@@ -58,7 +58,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
   },
   {
     mistake: 'a fragment is refreshed only when it expires',
-    file: 'packages/fragments/src/own-fragments.ts',
+    file: 'packages/fragments/src/publisher.ts',
     replace: 'const refresh = lifetime / 2',
     with: 'const refresh = lifetime',
     ...{ module: './fragments-recording.ts', record: 'recordFragments' },

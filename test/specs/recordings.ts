@@ -3,7 +3,11 @@ import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
 import fc from 'fast-check'
-import { type Conduct, RIGHT, simulateCrowd } from '../../packages/compute/test/support/crowd.ts'
+import {
+  CORRECT_OUTPUT_DIGEST,
+  type CrowdNodeBehavior,
+  simulateCrowd,
+} from '../../packages/compute/test/support/crowd.ts'
 import { AdaptiveRecorder } from './adaptive-recorder.ts'
 import { CampaignRecorder, labelAnswers } from './campaign-recorder.ts'
 import { replicationRecording } from './models.ts'
@@ -13,19 +17,21 @@ const DAY = 24 * 3_600_000
 
 /** Records a campaign with a node that crashes intermittently. */
 export function recordVotes(): Recording {
-  const conducts: readonly Conduct[] = ['crasher', 'honest', 'honest', 'honest']
+  const conducts: readonly CrowdNodeBehavior[] = ['crasher', 'honest', 'honest', 'honest']
   const nodes = conducts.map((_, i) => `node-${i}`)
   const recorder = new CampaignRecorder()
   simulateCrowd({
     ...{ seed: 16, f: 1, nodes: conducts, campaigns: [20] },
     watch: (event, result) => recorder.record(event, result),
   })
-  const traces = recorder.traces.map((trace) => labelAnswers(trace, (output) => output === RIGHT))
+  const traces = recorder.traces.map((trace) =>
+    labelAnswers(trace, (output) => output === CORRECT_OUTPUT_DIGEST),
+  )
   return replicationRecording(nodes, [], traces)
 }
 
 /** Records adaptive campaigns in which a trusted node starts lying. */
-export function recordAdaptive(): Recording {
+export function recordAdaptiveCampaigns(): Recording {
   const provisional = 6
   const recorders = new Map<string, AdaptiveRecorder>()
   simulateCrowd({
@@ -38,7 +44,8 @@ export function recordAdaptive(): Recording {
     },
     watch: (event, result) => {
       const { campaign } = result.state.config
-      const recorder = recorders.get(campaign) ?? new AdaptiveRecorder(({ output }) => output === RIGHT)
+      const recorder =
+        recorders.get(campaign) ?? new AdaptiveRecorder(({ output }) => output === CORRECT_OUTPUT_DIGEST)
       recorders.set(campaign, recorder)
       recorder.record(event, result)
     },

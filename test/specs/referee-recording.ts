@@ -1,7 +1,12 @@
 import type { NodeId } from '@askee/core'
 import type { CoordinatorConfig } from '../../packages/compute/src/coordinator/state.ts'
-import { outputOf } from '../../packages/compute/test/support/coordinator-driver.ts'
-import { answer, campaign, play, referee } from '../../packages/compute/test/support/refereed.ts'
+import { outputDigestOf } from '../../packages/compute/test/support/coordinator-driver.ts'
+import {
+  commitAndReveal,
+  createRefereedCampaign,
+  finishRefereeRun,
+  runCampaignToEnd,
+} from '../../packages/compute/test/support/refereed.ts'
 import { RefereeRecorder, refereeRecording } from './referee-recorder.ts'
 import type { Recording } from './replay.ts'
 
@@ -11,36 +16,36 @@ import type { Recording } from './replay.ts'
 export function recordReferee(): Recording {
   const recorders: RefereeRecorder[] = []
   const recorded = (nodes: string, config: Partial<CoordinatorConfig>, share?: number) => {
-    const driver = campaign(nodes, { count: 3, ...config }, share)
+    const driver = createRefereedCampaign(nodes, { count: 3, ...config }, share)
     const recorder = new RefereeRecorder()
     recorders.push(recorder)
     driver.watch = (event, effects) => recorder.record(event, effects)
     return driver
   }
-  play(recorded('ABcd', {}))
+  runCampaignToEnd(recorded('ABcd', {}))
 
   const delivered = recorded('AB', { audited: true }, 1 / 6)
-  answer(delivered, delivered.assign())
+  commitAndReveal(delivered, delivered.assign())
   delivered.feed({ type: 'departed', node: 'B' as NodeId, reason: 'left' })
   delivered.join('c')
-  answer(delivered, delivered.assign())
-  referee(delivered, 100)
+  commitAndReveal(delivered, delivered.assign())
+  finishRefereeRun(delivered, 100)
   delivered.join('d')
-  play(delivered)
+  runCampaignToEnd(delivered)
 
   const bisected = recorded('', { audited: true, disputes: true })
   for (const node of 'Ac') bisected.join(node, undefined, 'c0', ['disputes'])
   const leases = bisected.assign().filter(({ task }) => task === 0)
   bisected.now += 60_000
-  answer(bisected, leases)
+  commitAndReveal(bisected, leases)
   const guilty = leases
     .filter(({ node }) => node === 'A')
-    .map(({ lease }) => ({ lease, proof: outputOf('proof') }))
+    .map(({ lease }) => ({ lease, proof: outputDigestOf('proof') }))
   const { dispute } = bisected.task()
   if (typeof dispute === 'object')
     bisected.feed({ type: 'disputed', task: 0, leases: dispute, guilty, silent: [] })
   bisected.feed({ type: 'cancelled', reason: 'a test' })
 
   const traces = recorders.map(({ trace }) => trace)
-  return refereeRecording(traces, ['A', 'B'], (output) => output === outputOf('right'))
+  return refereeRecording(traces, ['A', 'B'], (output) => output === outputDigestOf('right'))
 }

@@ -7,8 +7,8 @@ import type { Recording, TraceEvent } from './replay.ts'
  * Marker events in a trace file. `known` holds the requester's current state, and `restored` the state that a restarted
  * requester read from its journal.
  */
-export const KNOWN = 'known'
-export const RESTORED = 'restored'
+export const KNOWN_STATE_EVENT = 'known'
+export const RESTORED_STATE_EVENT = 'restored'
 
 /**
  * Reads the traces that the tracer wrote for one specification. After a restart, a task's trace continues from the last
@@ -29,8 +29,8 @@ export function readTraces(
       const trace = traces.get(of) ?? { events: [], known: new Map([['[]', 0]]) }
       traces.set(of, trace)
       const { events, known } = trace
-      if (event.event === KNOWN) known.set(event.known, events.length)
-      else if (event.event === RESTORED) {
+      if (event.event === KNOWN_STATE_EVENT) known.set(event.known, events.length)
+      else if (event.event === RESTORED_STATE_EVENT) {
         const kept = known.get(event.known)
         if (kept === undefined) throw new Error(`${of} never was as its journal has it: ${event.known}`)
         for (const [state, length] of known) if (length > kept) known.delete(state)

@@ -2,12 +2,12 @@ import { subscribe } from 'node:diagnostics_channel'
 import { grantForTest } from '@askee/consent/testing'
 import { digestOf } from '@askee/core'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Cluster, campaignOf } from '../../packages/compute/test/support/cluster.ts'
+import { Cluster, createCampaignSpec } from '../../packages/compute/test/support/cluster.ts'
 import {
+  createCheatingTask,
   createFunctionExecutor,
-  honest,
+  honestTask,
   type TaskFunction,
-  wrong,
 } from '../../packages/compute/test/support/function-executor.ts'
 import { prepareTlc } from '../../scripts/tlc.ts'
 import { type CampaignMessage, CampaignRecorder, labelAnswers } from './campaign-recorder.ts'
@@ -46,14 +46,14 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     const open = Promise.withResolvers<void>()
     const whenOpen: TaskFunction = async (request) => {
       await open.promise
-      return honest(request)
+      return honestTask(request)
     }
     const requester = await cluster.requester(':memory:', { silence: SILENCE })
     const [sleeper, leaver, ...others] = await cluster.volunteers(5, whenOpen)
-    const liar = await cluster.volunteer(wrong(1))
-    const spec = campaignOf(8, { deadline: HOUR })
+    const liar = await cluster.volunteer(createCheatingTask(1))
+    const spec = createCampaignSpec(8, { deadline: HOUR })
     const right = await Promise.all(
-      spec.inputs.map(async (input) => digestOf((await honest({ input } as never)).output)),
+      spec.inputs.map(async (input) => digestOf((await honestTask({ input } as never)).output)),
     )
     const id = await requester.submit(spec)
     const isBusy = (one = sleeper): boolean => (one?.worker.status().leases.length ?? 0) > 0
@@ -83,11 +83,11 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
   it('SPC-1 consents conform from the request to refusal, revocation or expiry', async () => {
     const recorder = new ConsentRecorder()
     const requester = await cluster.requester()
-    const executor = recorder.wrap(createFunctionExecutor(honest))
-    const { registry, consent } = await cluster.volunteer(honest, { executor })
+    const executor = recorder.wrap(createFunctionExecutor(honestTask))
+    const { registry, consent } = await cluster.volunteer(honestTask, { executor })
     recorder.follow(registry)
     const run = async (): Promise<unknown> =>
-      requester.wait(await requester.submit(campaignOf(3, { f: 0, deadline: HOUR })))
+      requester.wait(await requester.submit(createCampaignSpec(3, { f: 0, deadline: HOUR })))
     await run()
     registry.suspend(consent, 'a test')
     const waiting = run()

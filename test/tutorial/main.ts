@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { receivedBytes, SOCKET_STATISTICS } from '../bench/tcp-bytes.ts'
+import { receivedBytes, SOCKET_STATISTICS_COMMAND } from '../bench/tcp-bytes.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const REFERENCE_BYTES = 200e6
@@ -21,7 +21,7 @@ const file = (name: string): string => join(directory, name)
 
 /** Returns a shell command that records the agents' process ids and network byte counts after tutorial block `i`. */
 const probe = (i: number): string =>
-  `jobs -p > '${file(`jobs-${i}`)}'; ${SOCKET_STATISTICS.join(' ')} > '${file(`sockets-${i}`)}'\n`
+  `jobs -p > '${file(`jobs-${i}`)}'; ${SOCKET_STATISTICS_COMMAND.join(' ')} > '${file(`sockets-${i}`)}'\n`
 const prelude = `set -e -o pipefail\ntrap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT\n`
 writeFileSync(file('tutorial.sh'), prelude + blocks.map((block, i) => block + probe(i)).join(''))
 

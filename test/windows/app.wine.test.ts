@@ -8,7 +8,13 @@ import type { ControlClient } from '@askee/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { AppPage } from '../desktop/page.ts'
-import { PURPOSE, type RunningAgent, submitPrimes, TestMesh, until } from '../e2e/mesh.ts'
+import {
+  type RunningAgent,
+  submitPrimes,
+  TEST_CONSENT_PURPOSE,
+  TestMesh,
+  waitForCondition,
+} from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import { connectToWindowsAgent, isReachable } from './control.ts'
 import { INSTALLER_PATH } from './prepare.ts'
@@ -81,7 +87,7 @@ describe('the Windows app under Wine', () => {
   }
   const acceptInvitation = async (name: string, cpuPercentMax: number): Promise<void> => {
     const { link } = await requester.client.createInvitation({
-      purpose: PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kinds: ['scientific-compute'],
       name,
       validForMs: 3_600_000,
@@ -97,7 +103,7 @@ describe('the Windows app under Wine', () => {
     await shows(new RegExp(`${name}[^]*Agree`), 'consent')
     expect(await liveConsents()).toEqual([])
     // The button ignores clicks for the first second.
-    await until('the consent', async () => {
+    await waitForCondition('the consent', async () => {
       await page.press('Agree')
       return (await liveConsents()).length === 1
     })
@@ -105,7 +111,7 @@ describe('the Windows app under Wine', () => {
   const startEndlessTask = async (): Promise<string> => {
     const modules = await compileModules(['endless'])
     const { id } = await requester.client.submit({
-      purpose: PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kind: 'scientific-compute',
       module: await requester.client.putBlock(readFileSync(modules.path('endless'))),
       inputs: [await requester.client.putBlock(Uint8Array.of(0))],
@@ -191,7 +197,7 @@ describe('the Windows app under Wine', () => {
     for (let round = 0; round < 2; round++) {
       const before = processes(AGENT)
       await client.restart()
-      await until('a new agent', async () => processes(AGENT).some((pid) => !before.includes(pid)))
+      await waitForCondition('a new agent', async () => processes(AGENT).some((pid) => !before.includes(pid)))
       await expect.poll(state).toBe('unused')
     }
     expect(processes(AGENT)).toHaveLength(2)
@@ -229,7 +235,7 @@ describe('the Windows app under Wine', () => {
     await install()
     expect(processes(/Programs.Askee/)).toEqual([])
     startApp()
-    await until('the agent', () => isReachable(client))
+    await waitForCondition('the agent', () => isReachable(client))
     expect(await liveConsents()).toHaveLength(1)
   })
 

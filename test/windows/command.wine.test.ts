@@ -3,11 +3,11 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import type { ControlClient } from '@askee/client'
 import { systemClock } from '@askee/core'
-import { proposeRelease, proposeRoot, sign } from '@askee/updates/maintain'
+import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import loadWabt from 'wabt'
-import { newKeys, publicKeys } from '../../packages/updates/test/published.ts'
-import { grant, TestMesh, until } from '../e2e/mesh.ts'
+import { generateRoleKeys, publicKeys } from '../../packages/updates/test/published.ts'
+import { grantTestConsent, TestMesh, waitForCondition } from '../e2e/mesh.ts'
 import { connectToWindowsAgent, isReachable } from './control.ts'
 import { WINDOWS_CHECKOUT, WINDOWS_PYTHON } from './prepare.ts'
 import {
@@ -40,7 +40,7 @@ print(json.dumps([result.output.hex() for result in sorted(results, key=lambda r
 
 describe('the command line under Wine', () => {
   const mesh = new TestMesh()
-  const workshop = { folder: join(WORK, 'releases'), keys: newKeys(), now: systemClock.now() }
+  const workshop = { folder: join(WORK, 'releases'), keys: generateRoleKeys(), now: systemClock.now() }
   let agent: WindowsProcess
   let client: ControlClient
   const askee = (args: string) => ['cmd', '/c', `npm\\askee ${args}`]
@@ -94,8 +94,8 @@ describe('the command line under Wine', () => {
       { cwd: WORK },
     )
     client = await connectToWindowsAgent(join(WORK, 'data'))
-    await until('the agent', () => isReachable(client))
-    await grant(volunteer, await client.status(), { ramMbMax: 2048, purpose: 'copying' })
+    await waitForCondition('the agent', () => isReachable(client))
+    await grantTestConsent(volunteer, await client.status(), { ramMbMax: 2048, purpose: 'copying' })
 
     const command = 'run cat.wasm --data data --f 0 --purpose copying --kind scientific-compute'
     expect(await runInWine(askee(`${command} < inputs\\a.txt`), { cwd: WORK })).toBe('a.txt\r\n')
@@ -123,7 +123,7 @@ describe('the command line under Wine', () => {
   it('UPD-1 updates twice while the agent runs, which restarts in each new version', async () => {
     const { node, version: first } = await client.status()
     proposeRoot(workshop, publicKeys(workshop.keys), toWindowsPath(workshop.folder))
-    expect(sign(workshop)).toEqual([])
+    expect(signAndPublish(workshop)).toEqual([])
     const update = askee('update --data data --root releases/metadata/1.root.json')
     let current = first
     for (const version of ['98.0.0', '99.0.0']) {
@@ -150,6 +150,6 @@ describe('the command line under Wine', () => {
     const tarball = join(WORK, `askee-${to}.tgz`)
     execFileSync('tar', ['-czf', tarball, '-C', WORK, 'package'])
     proposeRelease(workshop, [tarball], 'a test')
-    expect(sign(workshop)).toEqual([])
+    expect(signAndPublish(workshop)).toEqual([])
   }
 })

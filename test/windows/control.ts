@@ -4,7 +4,7 @@ import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { type ControlClient, controlAddress, createControlClient } from '@askee/client'
-import { until } from '../e2e/mesh.ts'
+import { waitForCondition } from '../e2e/mesh.ts'
 import { DRIVE_DIRECTORY, startInWine, toWindowsPath, WINDOWS_NODE } from './wine.ts'
 
 const FORWARD = `const net = require('net')
@@ -17,7 +17,7 @@ net.createServer((outer) => {
 export async function connectToWindowsAgent(data: string): Promise<ControlClient> {
   const pipe = controlAddress(toWindowsPath(join(data, 'control.sock')), 'win32')
   const forwarder = startInWine([WINDOWS_NODE, '-e', FORWARD, pipe])
-  await until('the forwarder', async () => forwarder.output().stdout.endsWith('\n'))
+  await waitForCondition('the forwarder', async () => forwarder.output().stdout.endsWith('\n'))
   const port = Number(forwarder.output().stdout)
   const socket = join(mkdtempSync(join(DRIVE_DIRECTORY, 'streams/control-')), 'socket')
   const server = createServer((outer) => pipeline(outer, connect(port, '127.0.0.1'), outer, () => undefined))

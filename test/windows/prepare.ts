@@ -15,8 +15,8 @@ import {
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { npm } from '../../scripts/npm.ts'
-import { CHOSEN_BY_NPM } from '../../scripts/third-party.ts'
-import { electronForTests } from '../desktop/electron.ts'
+import { PLATFORM_DEPENDENCIES } from '../../scripts/third-party.ts'
+import { obtainTestElectron } from '../desktop/electron.ts'
 import { DRIVE_DIRECTORY, NODE_FOLDER, patchNodeForWine } from './wine.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
@@ -28,7 +28,7 @@ export const WINDOWS_PYTHON = join(DRIVE_DIRECTORY, 'python/python.exe')
 /** Fills npm's cache with the metadata of the packed command's dependencies, so that it can be installed offline. */
 export function cachePackageMetadata(): void {
   const folder = mkdtempSync(join(DRIVE_DIRECTORY, 'metadata-'))
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ optionalDependencies: CHOSEN_BY_NPM }))
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ optionalDependencies: PLATFORM_DEPENDENCIES }))
   npm(
     folder,
     'install',
@@ -52,7 +52,7 @@ export function preparePython(): void {
 
 /** Builds the installer with the test Electron. */
 export function prepareInstaller(): void {
-  const env = { ...process.env, ASKEE_ELECTRON: electronForTests('win32') }
+  const env = { ...process.env, ASKEE_ELECTRON: obtainTestElectron('win32') }
   const args = [join(ROOT, 'scripts/installer/main.ts'), 'windows', '--uncompressed']
   const built = execFileSync(process.execPath, args, {
     env,

@@ -2,8 +2,14 @@ import { activitySchema } from '@askee/client'
 import type { Requester, Worker } from '@askee/compute'
 import type { Mesh, NodeId, Startable } from '@askee/core'
 import { errorCode, fileError, startAll } from '@askee/core'
-import { type AgentPaths, agentPaths, assertCanReopen, type Closable, stateFile } from '@askee/data-directory'
-import { createDomains } from '@askee/discovery'
+import {
+  type AgentPaths,
+  agentPaths,
+  assertCanReopen,
+  type Closable,
+  openStateFile,
+} from '@askee/data-directory'
+import { createDomainDiscovery } from '@askee/discovery'
 import { createFleetMembership } from '@askee/fleet/membership'
 import { openPersonality } from '@askee/personality/node'
 import {
@@ -213,7 +219,7 @@ async function compose(
 
   // Features for the user and the operator.
   const invitations = openInvitations(context, mesh, consents)
-  const domains = createDomains(context)
+  const domains = createDomainDiscovery(context)
   const domainWatch = openDomainPoller(context, domains, consents, invitations)
   const governorService = createGovernorService(context, stores, compute, {
     mesh,
@@ -223,7 +229,7 @@ async function compose(
   })
   const activity = createActivityRecorder({
     ...context,
-    memory: stateFile(context, 'activity', activitySchema),
+    memory: openStateFile(context, 'activity', activitySchema),
     state: governorService.state,
     worker,
   })

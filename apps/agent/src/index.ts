@@ -13,14 +13,14 @@ export {
 export { applyProxyToFetch, hasPublicAddress, isPrivateHost } from '@askee/network'
 export {
   type AcceptedState,
+  type AcceptRestoredInit,
   acceptRestored,
-  type FoundDatabase,
-  type RestoreAllInit,
-  type RestoredAll,
-  type RestoredInit,
+  type DatabaseFinding,
+  type RestoredNode,
   type RestoreInit,
-  restoreAll,
+  type RestoreNodeInit,
   restoreBackup,
+  restoreNode,
   type StandByInit,
   standBy,
   waitingForLeaseError,
@@ -28,6 +28,6 @@ export {
 export { type Agent, type AgentDecorators, checkDataCompatibility, startAgent } from './agent.ts'
 export * from './deprecated.ts'
 export type { AgentEnvironment } from './runtime/environment.ts'
-export { type AgentInit, DEFAULT_INIT } from './runtime/init.ts'
+export { type AgentInit, DEFAULT_AGENT_INIT } from './runtime/init.ts'
 export { type PreflightProblem, runPreflightChecks } from './runtime/preflight.ts'
 export { VERSION } from './version.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import type { Executor } from '@askee/sandbox'
 import { expect, it } from 'vitest'
-import { DEFAULT_INIT, startAgent } from '../src/index.ts'
+import { DEFAULT_AGENT_INIT, startAgent } from '../src/index.ts'
 
 it('REC-1 an agent starts over if its leader lease expires during a slow start', async () => {
   const lease = 3000
@@ -12,7 +12,7 @@ it('REC-1 an agent starts over if its leader lease expires during a slow start',
   const place = join(own, 'place')
   mkdirSync(place)
   const init = {
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory: join(own, 'data'),
     listen: ['/ip4/127.0.0.1/tcp/0'],
     network: 'local',

@@ -6,7 +6,7 @@ import { errorCode } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import { lockDirectory, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
-import { DEFAULT_INIT, startAgent } from '../src/index.ts'
+import { DEFAULT_AGENT_INIT, startAgent } from '../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-start-'))
 afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
@@ -14,7 +14,7 @@ afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
 describe('an agent that cannot start', () => {
   it('STO-2 closes what it opened before it unlocks the directory', async () => {
     writeFileSync(join(dataDirectory, 'witness.db'), Buffer.alloc(8192, 7))
-    const start = startAgent({ ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' })
+    const start = startAgent({ ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' })
     expect(await start.catch((error) => errorCode(error))).toBe('store/wrong-key')
     for (const name of ['audit', 'consents']) {
       expect(existsSync(join(dataDirectory, `${name}.db`))).toBe(true)
@@ -25,7 +25,12 @@ describe('an agent that cannot start', () => {
 
   it('STO-2 stops cleanly when aborted during the start, and can start again', async () => {
     const own = mkdtempSync(join(tmpdir(), 'askee-start-told-'))
-    const init = { ...DEFAULT_INIT, dataDirectory: own, localDiscovery: 'off', logLevel: 'silent' } as const
+    const init = {
+      ...DEFAULT_AGENT_INIT,
+      dataDirectory: own,
+      localDiscovery: 'off',
+      logLevel: 'silent',
+    } as const
     const reason = new Error('told to stop')
     await expect(startAgent(init, {}, AbortSignal.abort(reason))).rejects.toBe(reason)
     lockDirectory(own)()
@@ -46,7 +51,9 @@ describe('an agent that cannot start', () => {
 
   it('STO-1 refuses a consents database that was replaced with an unencrypted one, whichever other files are deleted', async () => {
     const started = () =>
-      startAgent({ ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' }).catch((error) => errorCode(error))
+      startAgent({ ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' }).catch((error) =>
+        errorCode(error),
+      )
     const consents = join(dataDirectory, 'consents.db')
     rmSync(join(dataDirectory, 'witness.db'))
     rmSync(consents)

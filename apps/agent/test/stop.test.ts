@@ -9,7 +9,7 @@ import { agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { type ControlServerComponents, createControlServer } from '../src/http/server.ts'
-import { DEFAULT_INIT, startAgent } from '../src/index.ts'
+import { DEFAULT_AGENT_INIT, startAgent } from '../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-stop-'))
 afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
@@ -29,7 +29,7 @@ const TERMS = {
 describe('an agent that stops', () => {
   it('AUD-1 signs a final checkpoint that covers every log entry', async () => {
     const agent = await startAgent({
-      ...DEFAULT_INIT,
+      ...DEFAULT_AGENT_INIT,
       dataDirectory,
       listen: ['/ip4/127.0.0.1/tcp/0'],
       network: 'local',

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ended, MAIN } from '../../../test/e2e/askee.ts'
+import { ASKEE_BIN_PATH, waitForCommandExit } from '../../../test/e2e/askee.ts'
 import { writeFileArgument } from '../src/commands/files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-closed-output-'))
@@ -16,7 +16,7 @@ type Sink = 'open' | 'closed' | 'full'
 function start(args: readonly string[], stdout: Sink, stderr: Sink = 'open'): ChildProcess {
   const full = openSync('/dev/full', 'w')
   const sinks = [stdout, stderr].map((sink) => (sink === 'full' ? full : 'pipe'))
-  const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', ...sinks] })
+  const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...args], { stdio: ['ignore', ...sinks] })
   closeSync(full)
   if (stdout === 'closed') child.stdout?.destroy()
   if (stderr === 'closed') child.stderr?.destroy()
@@ -28,16 +28,16 @@ describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () =>
 
   // Commander writes help through process.stdout; commands write through terminal/output.ts.
   it('CLI-1 a closed pipe ends a command silently with exit code 0', async () => {
-    expect(await ended(start(['--help'], 'closed'))).toMatchObject({ code: 0, stderr: '' })
+    expect(await waitForCommandExit(start(['--help'], 'closed'))).toMatchObject({ code: 0, stderr: '' })
   })
 
   it('CLI-1 a full disk causes a one-line error and exit code 1', async () => {
-    const { code, stderr } = await ended(start(['--help'], 'full'))
+    const { code, stderr } = await waitForCommandExit(start(['--help'], 'full'))
     expect([code, stderr]).toEqual([1, expect.stringMatching(DISK_FULL)])
   })
 
   it('CLI-1 a failed command keeps its exit code even if it cannot print the error', async () => {
-    const { code } = await ended(start(['status', '--json', '--data', folder], 'full', 'full'))
+    const { code } = await waitForCommandExit(start(['status', '--json', '--data', folder], 'full', 'full'))
     expect(code).toBe(3)
   })
 
@@ -45,7 +45,7 @@ describe.skipIf(!existsSync('/dev/full'))('output that cannot be written', () =>
     const telemetry = join(folder, 'telemetry')
     mkdirSync(telemetry)
     const args = ['monitor', 'watch', telemetry, '--json', '--state', join(folder, 'state.json')]
-    expect(await ended(start(args, 'closed'))).toMatchObject({ code: 0, stderr: '' })
+    expect(await waitForCommandExit(start(args, 'closed'))).toMatchObject({ code: 0, stderr: '' })
   })
 
   it('CLI-1 a full disk is reported with the path of the output file', async () => {

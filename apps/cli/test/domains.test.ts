@@ -1,10 +1,10 @@
-import type { DiscoveredView } from '@askee/client'
+import type { DomainLookupResultView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { formatZoneFileLine } from '../src/commands/announce.ts'
 import { formatDiscoveredDomain, formatDiscoveryProblems } from '../src/commands/discover.ts'
 
 const asks = { name: 'Reef Atlas', purpose: 'count corals', kinds: ['data-processing' as const], expires: 0 }
-const participant: DiscoveredView['participants'][number] = {
+const participant: DomainLookupResultView['participants'][number] = {
   node: '12D3KooW',
   confirmed: true,
   sources: ['wellknown'],
@@ -13,7 +13,7 @@ const participant: DiscoveredView['participants'][number] = {
   peers: [],
   invitation: { link: 'askee://join/1/x?peer=y', asks },
 }
-const found = (...participants: DiscoveredView['participants']): string =>
+const found = (...participants: DomainLookupResultView['participants']): string =>
   formatDiscoveredDomain({ domain: 'uni.example', written: null, participants, problems: [] }).join('\n')
 
 describe('the output of askee discover and askee announce', () => {

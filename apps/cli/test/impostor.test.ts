@@ -1,11 +1,15 @@
-import { cases } from '@askee/core/testing'
+import { caseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { simulateImpostors } from '../../../packages/scenarios/src/impostor/scenario.ts'
 import { formatImpostors } from '../src/simulate/impostor-report.ts'
 
 describe('the impostor scenario', () => {
   it('BEH-4 BEH-5 detects every kind of impostor without false alarms for genuine partners', async () => {
-    const report = await simulateImpostors({ seed: 3, trials: cases(8, 20), messages: cases(5000, 30_000) })
+    const report = await simulateImpostors({
+      seed: 3,
+      trials: caseCount(8, 20),
+      messages: caseCount(5000, 30_000),
+    })
     expect(report).toMatchObject({ passed: true, falseAlarms: 0 })
     const median = Object.fromEntries(report.attackers.map((one) => [one.kind, one.medianMessages]))
     expect(median).toMatchObject({ replay: 1, naive: 6, mimic: 6, 'stolen-key': 6 })

@@ -1,9 +1,16 @@
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { FOREGROUNDS, type Foreground } from '../../../packages/scenarios/src/foreground/workloads.ts'
+import {
+  FOREGROUND_WORKLOADS,
+  type ForegroundWorkload,
+} from '../../../packages/scenarios/src/foreground/workloads.ts'
 import { CONDITIONS, type Condition } from '../../../packages/scenarios/src/interference/conditions.ts'
 import { judgeInterference, type Round } from '../../../packages/scenarios/src/interference/report.ts'
-import { p99Slowdown, slowdown, verdictOf } from '../../../packages/scenarios/src/interference/statistics.ts'
+import {
+  estimateSlowdown,
+  judgeSlowdown,
+  p99Slowdown,
+} from '../../../packages/scenarios/src/interference/statistics.ts'
 import { formatInterference } from '../src/commands/interference.ts'
 
 const ROUNDS = 20
@@ -14,20 +21,25 @@ const noise = (spread: number): number => 1 + spread * (random.below(2001) / 100
 /** Synthetic measurements. @param factors the slowdown factor under each condition */
 function roundsOf(
   factors: Partial<Record<Condition, number>>,
-  { spread = 0.01, drift = 0.3, own = 80 as number | null, only = undefined as Foreground | undefined } = {},
+  {
+    spread = 0.01,
+    drift = 0.3,
+    own = 80 as number | null,
+    only = undefined as ForegroundWorkload | undefined,
+  } = {},
 ): Round[] {
   return Array.from({ length: ROUNDS }, () => {
     // Drift affects all conditions of a round alike.
     const common = noise(drift)
     const block = (condition: Condition) => {
-      const factor = (name: Foreground) =>
+      const factor = (name: ForegroundWorkload) =>
         only === undefined || only === name || condition.startsWith('control') ? (factors[condition] ?? 1) : 1
-      const pieces = (name: Foreground) =>
+      const pieces = (name: ForegroundWorkload) =>
         Array.from({ length: 20 }, () => 10 * common * factor(name) * noise(spread))
       return {
         own,
         others: 0,
-        times: Object.fromEntries(FOREGROUNDS.map((name) => [name, pieces(name)])),
+        times: Object.fromEntries(FOREGROUND_WORKLOADS.map((name) => [name, pieces(name)])),
       }
     }
     return Object.fromEntries(
@@ -44,7 +56,7 @@ describe('interference statistics', () => {
   it('GOV-6 estimates a known slowdown with a confidence interval', () => {
     const alone = Array.from({ length: ROUNDS }, () => 10 * noise(0.05))
     const beside = alone.map((value) => value * 1.2 * noise(0.02))
-    const { low, middle, high } = slowdown(alone, beside, random)
+    const { low, middle, high } = estimateSlowdown(alone, beside, random)
     expect(middle).toBeCloseTo(0.2, 1)
     expect([low > 0.17, low < middle, middle < high, high < 0.23]).toEqual([true, true, true, true])
   })
@@ -80,14 +92,14 @@ describe('interference statistics', () => {
   it('GOV-6 is inconclusive when the repeated baseline is too noisy', () => {
     const nothing = { least: -0.02, low: -0.01, middle: 0, high: 0.01 }
     const busy = { least: -0.03, low: -0.02, middle: 0, high: 0.02 }
-    expect(verdictOf(nothing, nothing, 0.05)).toBe('pass')
-    expect(verdictOf(nothing, busy, 0.05)).toBe('inconclusive')
+    expect(judgeSlowdown(nothing, nothing, 0.05)).toBe('pass')
+    expect(judgeSlowdown(nothing, busy, 0.05)).toBe('inconclusive')
     const slow = { least: 0.06, low: 0.08, middle: 0.1, high: 0.2 }
-    expect(verdictOf({ ...slow, low: 0.01, least: 0, high: 0.06 }, nothing, 0.05)).toBe('inconclusive')
-    expect(verdictOf(slow, nothing, 0.05)).toBe('fail')
-    expect(verdictOf(slow, { ...busy, high: 0.07 }, 0.05)).toBe('inconclusive')
+    expect(judgeSlowdown({ ...slow, low: 0.01, least: 0, high: 0.06 }, nothing, 0.05)).toBe('inconclusive')
+    expect(judgeSlowdown(slow, nothing, 0.05)).toBe('fail')
+    expect(judgeSlowdown(slow, { ...busy, high: 0.07 }, 0.05)).toBe('inconclusive')
     // One interval in forty lies above the true value, so among 24 comparisons this is not significant.
-    expect(verdictOf({ ...slow, least: 0.04 }, nothing, 0.05)).toBe('inconclusive')
+    expect(judgeSlowdown({ ...slow, least: 0.04 }, nothing, 0.05)).toBe('inconclusive')
   })
 
   it('GOV-6 passes a 1 % slowdown and fails a 10 % slowdown of a single workload', () => {

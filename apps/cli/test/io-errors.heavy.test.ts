@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { askee, MAIN } from '../../../test/e2e/askee.ts'
+import { ASKEE_BIN_PATH, askee } from '../../../test/e2e/askee.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-hindered-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -13,7 +13,8 @@ const AGENT = ['--network', 'local', '--no-mdns', '--executor', 'portable', '--l
 const NOBODY = 65_534
 const mayBeNobody =
   process.geteuid?.() === 0 &&
-  spawnSync(process.execPath, [MAIN, '--version'], { uid: NOBODY, gid: NOBODY, cwd: '/' }).status === 0
+  spawnSync(process.execPath, [ASKEE_BIN_PATH, '--version'], { uid: NOBODY, gid: NOBODY, cwd: '/' })
+    .status === 0
 
 describe('a command that hits an I/O error', () => {
   it.skipIf(process.platform !== 'linux' || process.geteuid?.() !== 0)(
@@ -44,7 +45,7 @@ describe('a command that hits an I/O error', () => {
       chmodSync(folder, 0o755)
       const run = (...args: string[]): string => {
         const options = { uid: NOBODY, gid: NOBODY, cwd: '/', encoding: 'utf8' } as const
-        return spawnSync(process.execPath, [MAIN, ...args], options).stderr
+        return spawnSync(process.execPath, [ASKEE_BIN_PATH, ...args], options).stderr
       }
       expect(run('agent', '--data', join(closed, 'data'))).toMatch(
         /closed\/data: this user has no permission/,

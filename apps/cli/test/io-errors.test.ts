@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { askee, ended, MAIN } from '../../../test/e2e/askee.ts'
+import { ASKEE_BIN_PATH, askee, waitForCommandExit } from '../../../test/e2e/askee.ts'
 import { writeNewPrivateFile } from '../src/commands/keys/root/share-files.ts'
 import { controlClient } from '../src/commands/options.ts'
 import { withNpxPrefix } from '../src/terminal/hints.ts'
@@ -67,8 +67,8 @@ describe('a command that hits an I/O error', () => {
 
   it('CLI-1 an agent warns about an address that this machine does not have, even with the log off', async () => {
     const args = ['agent', '--data', join(folder, 'foreign'), '--listen', '/ip4/192.0.2.77/tcp/0', ...AGENT]
-    const agent = spawn(process.execPath, [MAIN, ...args])
-    const ending = ended(agent)
+    const agent = spawn(process.execPath, [ASKEE_BIN_PATH, ...args])
+    const ending = waitForCommandExit(agent)
     await once(agent.stdout, 'data')
     const status = await controlClient({ data: join(folder, 'foreign') })
       .status()

@@ -7,20 +7,25 @@ import { prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
-import { rustForWasi } from '../../../packages/wasi/test/programs/compile.ts'
-import { BUILDS, commandInDirectory, formatNextSteps, newCommand } from '../src/commands/new.ts'
+import { findWasiRustc } from '../../../packages/wasi/test/programs/compile.ts'
+import {
+  commandInDirectory,
+  formatNextSteps,
+  newCommand,
+  TEMPLATE_BUILD_COMMANDS,
+} from '../src/commands/new.ts'
 
 const BINARIES = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url))
 const MEMORY = { memoryBytes: 64 * 1_048_576 }
 
 describe('askee new', () => {
-  it.for(Object.entries(BUILDS))(
+  it.for(Object.entries(TEMPLATE_BUILD_COMMANDS))(
     'CLI-1 creates a task in %s that compiles and prints the expected output',
     async ([language, build], { skip }) => {
       const folder = mkdtempSync(join(tmpdir(), 'askee-new-'))
       try {
         await newCommand().parseAsync([language, join(folder, 'my task')], { from: 'user' })
-        const { rustc, target } = rustForWasi() ?? { rustc: 'rustc', target: 'wasm32-wasip1' }
+        const { rustc, target } = findWasiRustc() ?? { rustc: 'rustc', target: 'wasm32-wasip1' }
         const command = commandInDirectory('my task', build)
           // compiler.heavy.test.ts covers askee cc, whose first use takes minutes.
           .replace('askee cc', 'clang --target=wasm32-wasi')

@@ -2,8 +2,13 @@ import { errorCode } from '@askee/core'
 import { FAULT_KINDS } from '@askee/simulator/faults'
 import { describe, expect, it } from 'vitest'
 import { toExecutionLimits } from '../src/commands/limits.ts'
-import { executorOfNode, faultsByNode, shortageOf, simulationOptions } from '../src/simulate/options.ts'
-import { meshInit } from '../src/simulate/virtual/options.ts'
+import {
+  executorOfNode,
+  faultsByNode,
+  honestNodeShortageWarning,
+  simulationOptions,
+} from '../src/simulate/options.ts'
+import { parseVirtualMeshOptions } from '../src/simulate/virtual/options.ts'
 
 const limits = toExecutionLimits({ fuel: 1, memoryMb: 1, outputKb: 1, wallSeconds: 1 })
 const known = ['primes', 'n-queens']
@@ -57,10 +62,10 @@ describe('options of the simulation', () => {
       hours: 0.5,
       assurance: 'strict',
     } as const
-    expect(meshInit(many)).toMatchObject({ faulty: 30_000, f: 1, span: 1_800_000 })
+    expect(parseVirtualMeshOptions(many)).toMatchObject({ faulty: 30_000, f: 1, span: 1_800_000 })
     expect(codeOf(() => simulationOptions(many, known, limits))).toBe('cli/usage')
-    expect(codeOf(() => meshInit({ ...many, nodes: 5, f: 5 }))).toBe('cli/usage')
-    expect(codeOf(() => meshInit({ ...many, faults: ['returner'] }))).toBe('cli/usage')
+    expect(codeOf(() => parseVirtualMeshOptions({ ...many, nodes: 5, f: 5 }))).toBe('cli/usage')
+    expect(codeOf(() => parseVirtualMeshOptions({ ...many, faults: ['returner'] }))).toBe('cli/usage')
     expect(simulationOptions({ ...given, faulty: { percent: 30 } }, known, limits).faulty).toBe(2)
   })
 
@@ -77,7 +82,9 @@ describe('options of the simulation', () => {
 })
 
 it('SIM-1 warns when too few nodes are honest to decide a task, and suggests a node count', () => {
-  expect(shortageOf({ nodes: 7, faulty: 4, f: 4 })).toMatch(/5 equal answers, but only 3 of 7 .* --nodes 9/)
-  expect(shortageOf({ nodes: 8, faulty: 4, f: 4 })).not.toBeNull()
-  expect(shortageOf({ nodes: 9, faulty: 4, f: 4 })).toBeNull()
+  expect(honestNodeShortageWarning({ nodes: 7, faulty: 4, f: 4 })).toMatch(
+    /5 equal answers, but only 3 of 7 .* --nodes 9/,
+  )
+  expect(honestNodeShortageWarning({ nodes: 8, faulty: 4, f: 4 })).not.toBeNull()
+  expect(honestNodeShortageWarning({ nodes: 9, faulty: 4, f: 4 })).toBeNull()
 })

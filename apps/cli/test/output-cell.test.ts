@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { outputCell } from '../src/terminal/output-cell.ts'
+import { formatOutputCell } from '../src/terminal/output-cell.ts'
 
-const cell = (text: string): string => outputCell(new TextEncoder().encode(text))
+const cell = (text: string): string => formatOutputCell(new TextEncoder().encode(text))
 
 describe('an output in a cell of a table', () => {
   it('CLI-1 shows text on one line and binary data in hexadecimal, both truncated', () => {
@@ -9,7 +9,7 @@ describe('an output in a cell of a table', () => {
     expect(cell('a 23\nb 2\r\n')).toBe('a 23⏎b 2')
     expect(cell('x'.repeat(41))).toBe(`${'x'.repeat(40)}…`)
     expect(cell('\u001b[31m')).toBe('1b5b33316d')
-    expect(outputCell(Uint8Array.of(0xff, 0))).toBe('ff00')
-    expect(outputCell(new Uint8Array(100))).toBe(`${'00'.repeat(20)}…`)
+    expect(formatOutputCell(Uint8Array.of(0xff, 0))).toBe('ff00')
+    expect(formatOutputCell(new Uint8Array(100))).toBe(`${'00'.repeat(20)}…`)
   })
 })

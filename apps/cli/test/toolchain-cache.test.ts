@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { cached } from '../src/toolchain/cache.ts'
+import { ensureCachedFolder } from '../src/toolchain/cache.ts'
 import { fetchWheel } from '../src/toolchain/wheel.ts'
 
 let cache = ''
@@ -22,14 +22,17 @@ describe('the cache of tools', () => {
 
   it('WSM-6 fills an entry once for concurrent callers', async () => {
     const counted = vi.fn(fill)
-    const [folder] = await Promise.all([cached('tool', counted), cached('tool', counted)])
+    const [folder] = await Promise.all([
+      ensureCachedFolder('tool', counted),
+      ensureCachedFolder('tool', counted),
+    ])
     expect(readFileSync(join(folder, 'file'), 'utf8')).toBe('content')
     expect(counted).toHaveBeenCalledOnce()
   })
 
   it('WSM-6 leaves nothing after a failed attempt', async () => {
     const failing = (folder: string) => fill(folder).then(() => Promise.reject(new Error('disk full')))
-    await expect(cached('tool', failing)).rejects.toThrow('disk full')
+    await expect(ensureCachedFolder('tool', failing)).rejects.toThrow('disk full')
     expect(readdirSync(cache)).toEqual([])
   })
 
@@ -37,7 +40,7 @@ describe('the cache of tools', () => {
     const { pid } = spawnSync(process.execPath, ['--version'])
     writeFileSync(join(cache, 'tool.lock'), String(pid))
     mkdirSync(join(cache, `tool.partial-${pid}`))
-    await cached('tool', fill)
+    await ensureCachedFolder('tool', fill)
     expect(readdirSync(cache)).toEqual(['tool'])
   })
 

@@ -3,15 +3,15 @@ import { chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { DEFAULT_INIT, startAgent } from '@askee/agent'
+import { DEFAULT_AGENT_INIT, startAgent } from '@askee/agent'
 import { createControlClient } from '@askee/client'
 import { systemClock } from '@askee/core'
-import { proposeRelease, proposeRoot, sign } from '@askee/updates/maintain'
+import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { create } from 'tar'
 import { afterAll, describe, expect, it } from 'vitest'
-import { newKeys, publicKeys } from '../../../packages/updates/test/published.ts'
+import { generateRoleKeys, publicKeys } from '../../../packages/updates/test/published.ts'
 import { canInstall, restartOutdatedAgent } from '../src/update/install.ts'
-import { installationOf, manualInstallCommand, releaseFileName } from '../src/update/installation.ts'
+import { detectInstallation, manualInstallCommand, releaseFileName } from '../src/update/installation.ts'
 import { resolveVersionFolders, stageNextVersion } from '../src/update/next.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
@@ -27,14 +27,14 @@ const update = (...args: string[]) => {
 describe('askee update', () => {
   it('UPD-1 reports the newest version and its notes on the command line and to the dashboard', async () => {
     const folder = join(home, 'repository')
-    const keys = newKeys()
+    const keys = generateRoleKeys()
     const workshop = { folder, keys, now: systemClock.now() }
     proposeRoot(workshop, publicKeys(keys), folder)
-    expect(sign(workshop)).toEqual([])
+    expect(signAndPublish(workshop)).toEqual([])
     const file = join(home, 'askee-99.0.0.tgz')
     writeFileSync(file, 'a package')
     proposeRelease(workshop, [file], 'It is faster')
-    expect(sign(workshop)).toEqual([])
+    expect(signAndPublish(workshop)).toEqual([])
 
     expect(update()).toMatchObject({ error: { code: 'update/no-root' } })
     const root = ['--root', join(folder, 'metadata/1.root.json')]
@@ -48,7 +48,7 @@ describe('askee update', () => {
     const passphraseFile = join(home, 'passphrase')
     writeFileSync(passphraseFile, 'secret', { mode: 0o600 })
     const agent = await startAgent({
-      ...DEFAULT_INIT,
+      ...DEFAULT_AGENT_INIT,
       dataDirectory: join(home, 'agent'),
       listen: ['/ip4/127.0.0.1/tcp/0'],
       network: 'local',
@@ -67,10 +67,10 @@ describe('askee update', () => {
 
       // The agent already runs the installed version, so a restart would change nothing.
       const one = { client, data: join(home, 'agent') }
-      await expect(restartOutdatedAgent(installationOf(MAIN), one, '99.0.0')).rejects.toMatchObject({
+      await expect(restartOutdatedAgent(detectInstallation(MAIN), one, '99.0.0')).rejects.toMatchObject({
         code: 'update/older-agent',
       })
-      expect(await restartOutdatedAgent(installationOf(MAIN), one, '0.0.1')).toBe(false)
+      expect(await restartOutdatedAgent(detectInstallation(MAIN), one, '0.0.1')).toBe(false)
       // The agent also refuses to restart if it could not unlock its data afterwards.
       rmSync(passphraseFile)
       await expect(client.restart()).rejects.toMatchObject({ code: 'agent/secret-file' })
@@ -85,7 +85,7 @@ describe('askee update', () => {
     () => {
       const [data, own] = [join(home, 'service'), join(home, 'of-root')]
       mkdirSync(data)
-      const installation = installationOf(MAIN)
+      const installation = detectInstallation(MAIN)
       const npm = { ...installation, kind: 'npm' as const }
       expect(canInstall(npm, data)).toBe(true)
       chownSync(data, 12_345, 12_345)
@@ -133,7 +133,7 @@ describe('askee update', () => {
     (path, file, command) => {
       mkdirSync(join(home, path, 'bin'), { recursive: true })
       writeFileSync(join(home, path, 'bin/askee.js'), '')
-      const installation = installationOf(join(home, path, 'bin/askee.js'))
+      const installation = detectInstallation(join(home, path, 'bin/askee.js'))
       expect(releaseFileName(installation, '1.2.3')).toBe(file)
       expect(manualInstallCommand(installation, 'FILE')).toBe(command)
     },

@@ -3,12 +3,17 @@ import type { EnginePolicy } from '@askee/compute'
 import type { Fuel } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { formatReport } from '../src/simulate/report.ts'
-import { isSound, type JudgedTask, judge, type WorkloadRun } from '../src/simulate/verdict.ts'
+import {
+  buildSimulationReport,
+  isSimulationCorrect,
+  type TaskWithReference,
+  type WorkloadRun,
+} from '../src/simulate/verdict.ts'
 
 const right = { output: new Uint8Array([1]), trap: null, fuel: 5n as Fuel }
 const wrong = { ...right, output: new Uint8Array([2]) }
 
-const task = (result: JudgedTask['result'], accepted = true): JudgedTask => ({
+const task = (result: TaskWithReference['result'], accepted = true): TaskWithReference => ({
   accepted,
   result,
   reference: right,
@@ -56,12 +61,12 @@ function report(run: Partial<WorkloadRun>, faulty: string[] = [], engines: Engin
   }
   const workers = faulty.map((node) => ({ node, faults: ['liar' as const] }))
   const setting = { nodes: 4, faulty: 1, f: 1, seed: 1, executor: 'portable', engines, ...PLAIN } as const
-  return judge({ ...setting, workers }, [whole], 2)
+  return buildSimulationReport({ ...setting, workers }, [whole], 2)
 }
 
 describe('verdict of the simulation', () => {
   it('SIM-1 is sound when every task was decided correctly', () => {
-    expect(isSound(report({}))).toBe(true)
+    expect(isSimulationCorrect(report({}))).toBe(true)
     expect(report({}).workloads[0]).toMatchObject({ fuel: '5', accepted: 1, wrongAccepted: 0, undecided: 0 })
     expect(report({}).tasksPerSecond).toBe(0.5)
   })
@@ -76,7 +81,7 @@ describe('verdict of the simulation', () => {
       ['diverse', [alone], false],
       ['diverse', [task(right)], true],
     ] as const) {
-      expect(isSound(report({ tasks }, [], engines))).toBe(sound)
+      expect(isSimulationCorrect(report({ tasks }, [], engines))).toBe(sound)
     }
   })
 
@@ -89,7 +94,7 @@ describe('verdict of the simulation', () => {
       report({ actual: '5' }),
       report({ actual: null }),
     ]
-    for (const one of unsound) expect(isSound(one)).toBe(false)
+    for (const one of unsound) expect(isSimulationCorrect(one)).toBe(false)
     expect(unsound.slice(0, 4).map((r) => r.workloads[0]?.wrongAccepted)).toEqual([1, 1, 1, 0])
     expect(formatReport(unsound[0]!)).toContain('NOT sound')
   })
@@ -98,7 +103,7 @@ describe('verdict of the simulation', () => {
     const two = [campaign(['liar', 'honest'], { honest: '5' }), campaign(['liar'], { honest: '7' })]
     const judged = report({ campaigns: two }, ['liar'])
     expect(judged).toMatchObject({ accused: ['honest', 'liar'], honestAccused: 1, credit: { honest: '12' } })
-    expect(isSound(judged)).toBe(false)
+    expect(isSimulationCorrect(judged)).toBe(false)
   })
 
   it('M-2 reports the replicas per task separately for the last quarter of the tasks', () => {

@@ -2,7 +2,7 @@ import type { CampaignSummaryView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { formatUndecidedReasons } from '../src/commands/results.ts'
 import { createProgressFormatter, describeMissingVolunteers } from '../src/commands/waiting.ts'
-import { count } from '../src/terminal/count.ts'
+import { formatCount } from '../src/terminal/count.ts'
 
 const NOBODY = {
   ready: 0,
@@ -116,7 +116,7 @@ describe('messages while waiting for a campaign', () => {
   })
 
   it('CLI-1 pluralizes counts', () => {
-    expect([0, 1, 2].map((n) => count(n, 'node'))).toEqual(['0 nodes', '1 node', '2 nodes'])
-    expect(count(2, 'reply', 'replies')).toBe('2 replies')
+    expect([0, 1, 2].map((n) => formatCount(n, 'node'))).toEqual(['0 nodes', '1 node', '2 nodes'])
+    expect(formatCount(2, 'reply', 'replies')).toBe('2 replies')
   })
 })

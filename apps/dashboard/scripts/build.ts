@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'rolldown'
-import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
+import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 /** The style sheets in cascade order: among rules of equal specificity, the later one wins. */
@@ -40,7 +40,7 @@ function styles(names: readonly string[]): string {
   return names.map((name) => readFileSync(`${root}style/${name}.css`, 'utf8')).join('\n')
 }
 
-await makeWhenChanged(`${root}build`, async () => {
+await buildIfChanged(`${root}build`, async () => {
   const app = await bundle('main.tsx', 'esm')
   // Not a module, so that the page can be previewed from a disk.
   const invitation = await bundle('invitation-page/main.tsx', 'iife')
@@ -54,6 +54,6 @@ await makeWhenChanged(`${root}build`, async () => {
   writeFileSync(`${root}build/invitation/invitation.js`, invitation.code)
   writeFileSync(`${root}build/invitation/invitation.css`, styles(PAGE_STYLES))
   writeFileSync(`${root}build/invitation/poster.css`, styles(['poster']))
-  const folders = ['page', 'scripts', 'style'].flatMap((folder) => allBelow(`${root}${folder}`))
+  const folders = ['page', 'scripts', 'style'].flatMap((folder) => listRecursively(`${root}${folder}`))
   return [...app.sources, ...invitation.sources, ...folders]
 })

@@ -3,11 +3,11 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'rolldown'
-import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
+import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 
-await makeWhenChanged(`${root}build`, async () => {
+await buildIfChanged(`${root}build`, async () => {
   rmSync(`${root}build`, { recursive: true, force: true })
   mkdirSync(`${root}build`)
   cpSync(`${root}assets/pictures`, `${root}build/pictures`, { recursive: true })
@@ -25,8 +25,8 @@ await makeWhenChanged(`${root}build`, async () => {
   return [
     ...sources.flat(),
     `${root}package.json`,
-    ...allBelow(`${root}scripts`),
-    ...allBelow(`${root}assets/pictures`),
+    ...listRecursively(`${root}scripts`),
+    ...listRecursively(`${root}assets/pictures`),
   ]
 })
 

@@ -1,9 +1,9 @@
-import type { Words } from '@askee/dashboard/words'
+import type { Messages } from '@askee/dashboard/words'
 import type { ContextMenuParams, MenuItemConstructorOptions } from 'electron'
 
 /** The window's context menu. Electron has none by default, and users paste links with the mouse. */
 export function buildEditMenu(
-  { edit }: Words,
+  { edit }: Messages,
   { isEditable, selectionText }: Pick<ContextMenuParams, 'isEditable' | 'selectionText'>,
 ): MenuItemConstructorOptions[] {
   const copy = { label: edit.copy, role: 'copy' } as const

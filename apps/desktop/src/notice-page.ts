@@ -1,4 +1,4 @@
-import type { Sentence } from '@askee/dashboard/words'
+import type { StatusText } from '@askee/dashboard/words'
 
 /** Mirrors `apps/dashboard/style/tokens.css`, for notices shown while there is no agent. */
 const STYLE = `
@@ -10,7 +10,7 @@ p { color: #58605c }
 @media (prefers-color-scheme: dark) { body { background: #131615; color: #eceeed } p { color: #a3aca7 } }`
 
 /** A data URL for a static page with this message. */
-export function buildNoticeUrl({ say, because }: Sentence): string {
+export function buildNoticeUrl({ say, because }: StatusText): string {
   const page = `<!doctype html><meta charset="utf-8">
 <meta http-equiv="content-security-policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>Askee</title><style>${STYLE}</style><h1>${escaped(say)}</h1> <p>${escaped(because)}</p>`

@@ -1,5 +1,5 @@
 import type { ControlClient } from '@askee/client'
-import type { Sentence, Words } from '@askee/dashboard/words'
+import type { Messages, StatusText } from '@askee/dashboard/words'
 import type { BrowserWindow as Window } from 'electron'
 import { buildEditMenu } from './edit-menu.ts'
 import type { Electron } from './electron.ts'
@@ -12,7 +12,7 @@ export const STORAGE_PARTITION = 'persist:askee'
 /** The app's only window. It is destroyed when closed, to free its memory. */
 export interface AgentWindow {
   /** Shows a notice, unless the agent's page is already open. */
-  say(sentence: Sentence): void
+  say(sentence: StatusText): void
   /** Opens or focuses the window, and navigates to the named dashboard screen. */
   open(screen: string): Promise<void>
   /** Call this after the agent restarts. Reloads an open window if the agent's port has changed. */
@@ -23,7 +23,7 @@ export interface AgentWindow {
 export function createAgentWindow(
   { BrowserWindow, Menu }: Electron,
   client: ControlClient,
-  words: () => Words,
+  words: () => Messages,
 ): AgentWindow {
   let window: Window | undefined
   /** URL of the agent's page; empty until it is opened. */

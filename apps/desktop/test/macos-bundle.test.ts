@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { assembleBundle } from '../../../scripts/installer/macos.ts'
-import { installationOf } from '../../cli/src/update/installation.ts'
+import { detectInstallation } from '../../cli/src/update/installation.ts'
 import { locateBundledCommand } from '../src/agent/command.ts'
 
 const target = { platform: 'darwin', arch: 'arm64' }
@@ -58,7 +58,7 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
     const expected = [node, script, join(app, 'Contents/MacOS/Askee'), join(resources, 'app/main.js')]
     expect(expected.filter((path) => !existsSync(path))).toEqual([])
     expect(existsSync(join(resources, 'default_app.asar'))).toBe(false)
-    expect(installationOf(script).kind).toBe('app')
+    expect(detectInstallation(script).kind).toBe('app')
     const framework = join(app, FRAMEWORK, 'Electron Framework')
     expect(readlinkSync(framework)).toBe('Versions/A/Electron Framework')
     expect(readFileSync(framework, 'utf8')).toBe(`${FUSES}0000`)

@@ -1,12 +1,12 @@
 import type { ConsentView, StateView } from '@askee/client'
-import { wordsIn } from '@askee/dashboard/words'
+import { getMessages } from '@askee/dashboard/words'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
 import { buildTrayModel, type TrayItem } from '../src/tray/model.ts'
 import { loadMessages } from '../src/tray/words.ts'
 
-const context = { words: wordsIn('en'), startsAtLogin: false }
+const context = { words: getMessages('en'), startsAtLogin: false }
 const tonight = new Date().setHours(21, 9)
 const idle: StateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
 const consent = { id: 'c1', live: true, name: 'Reef Atlas', purpose: 'counting corals' } as ConsentView
@@ -48,9 +48,9 @@ describe('the tray', () => {
         value !== undefined && name === 'askee.language' ? [{ name, value, sameSite: 'strict' as const }] : []
       return (await loadMessages({ get }, locale)).now.open
     }
-    expect(await speaks('de', 'en-GB')).toBe(wordsIn('de').now.open)
-    expect(await speaks('en', 'de-AT')).toBe(wordsIn('en').now.open)
-    expect(await speaks(undefined, 'de-AT')).toBe(wordsIn('de').now.open)
+    expect(await speaks('de', 'en-GB')).toBe(getMessages('de').now.open)
+    expect(await speaks('en', 'de-AT')).toBe(getMessages('en').now.open)
+    expect(await speaks(undefined, 'de-AT')).toBe(getMessages('de').now.open)
   })
 
   it.each([

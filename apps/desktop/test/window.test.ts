@@ -1,5 +1,5 @@
 import type { ControlClient } from '@askee/client'
-import { wordsIn } from '@askee/dashboard/words'
+import { getMessages } from '@askee/dashboard/words'
 import type { BrowserWindowConstructorOptions } from 'electron'
 import { expect, it, vi } from 'vitest'
 import { buildEditMenu } from '../src/edit-menu.ts'
@@ -37,7 +37,7 @@ it('DSK-1 reuses an open window for a link without leaking the login code in err
   const openWindow = async () => ({ url: 'http://127.0.0.1:4711/#login=secret' })
   const make = () =>
     createAgentWindow({ BrowserWindow } as unknown as Electron, { openWindow } as ControlClient, () =>
-      wordsIn('en'),
+      getMessages('en'),
     )
   const window = make()
   await window.open('now')
@@ -71,7 +71,7 @@ it('DSK-1 follows the agent to another port and keeps the current screen', async
   const window = createAgentWindow(
     { BrowserWindow } as unknown as Electron,
     { openWindow } as ControlClient,
-    () => wordsIn('en'),
+    () => getMessages('en'),
   )
   await window.open('now')
   await window.follow()
@@ -83,7 +83,7 @@ it('DSK-1 follows the agent to another port and keeps the current screen', async
 
 it('DSK-1 DIS-4 offers paste and copy in the context menu', () => {
   const offers = (isEditable: boolean, selectionText: string) =>
-    buildEditMenu(wordsIn('de'), { isEditable, selectionText }).map(({ label, role }) => [label, role])
+    buildEditMenu(getMessages('de'), { isEditable, selectionText }).map(({ label, role }) => [label, role])
   expect(offers(true, '')).toContainEqual(['Einfügen', 'paste'])
   expect(offers(false, '12D3KooW')).toEqual([['Kopieren', 'copy']])
   expect(offers(false, ' ')).toEqual([])

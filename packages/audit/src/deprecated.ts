@@ -51,3 +51,5 @@ export type { WitnessedNotes as KeptNotes } from './witness/rollback-detector.ts
 export type { WitnessResponses as Answers } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link createRollbackDetector}. */
 export { createRollbackDetector as createInquiry } from './witness/rollback-detector.ts'
+/** @deprecated Use {@link DecryptedLogEntry}. */
+export type { DecryptedLogEntry as ReadEntry } from './log.ts'

@@ -52,8 +52,8 @@ export {
   type AuditLogComponents,
   type AuditLogInit,
   createAuditLog,
+  type DecryptedLogEntry,
   type InclusionProof,
-  type ReadEntry,
 } from './log.ts'
 export { type Hash, leafHash, verifyConsistency, verifyInclusion } from './merkle.ts'
 export type { Alarm, AlarmCode } from './own/alarms.ts'

@@ -46,7 +46,7 @@ export interface AuditLogInit {
   readonly subjectKey: Uint8Array
 }
 
-export interface ReadEntry {
+export interface DecryptedLogEntry {
   readonly index: number
   readonly entry: LogEntry
   /** The event, or why it is no longer readable. */
@@ -74,7 +74,7 @@ export interface AuditLog extends AuditSink {
    * Returns the entry at `index` with its decrypted event.
    * @throws AskeeError `audit/range`, `audit/content`, `store/*`
    */
-  read(index: number): ReadEntry
+  read(index: number): DecryptedLogEntry
   /**
    * Returns an entry's decrypted but unparsed content, or why it is gone. `parseContent` verifies and decodes it.
    * @throws AskeeError `audit/range`, `store/*`
@@ -210,7 +210,7 @@ class DatabaseLog implements AuditLog {
     return merkleRootHash(size, this.#subtrees)
   }
 
-  read(index: number): ReadEntry {
+  read(index: number): DecryptedLogEntry {
     const entry = parseEntry(this.#entryBytes(index))
     const content = this.content(index)
     return { index, entry, event: typeof content === 'string' ? content : parseContent(content, entry) }

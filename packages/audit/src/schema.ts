@@ -1,4 +1,4 @@
-import { appendOnly, type Migration, VAULT_MIGRATIONS } from '@askee/store'
+import { appendOnlyTriggersSql, type Migration, VAULT_MIGRATIONS } from '@askee/store'
 
 /** The audit database's migrations, starting with those of the vault that encrypts the event contents. */
 export const AUDIT_MIGRATIONS: readonly Migration[] = [
@@ -22,11 +22,11 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
       CREATE TABLE audit_cosignatures (
         size INTEGER NOT NULL, witness TEXT NOT NULL, line TEXT NOT NULL, PRIMARY KEY (size, witness)
       ) STRICT, WITHOUT ROWID;
-      ${appendOnly('audit_entries')}
-      ${appendOnly('audit_nodes')}
-      ${appendOnly('audit_contents')}
-      ${appendOnly('audit_checkpoints')}
-      ${appendOnly('audit_cosignatures')}
+      ${appendOnlyTriggersSql('audit_entries')}
+      ${appendOnlyTriggersSql('audit_nodes')}
+      ${appendOnlyTriggersSql('audit_contents')}
+      ${appendOnlyTriggersSql('audit_checkpoints')}
+      ${appendOnlyTriggersSql('audit_cosignatures')}
     `,
   },
   {
@@ -47,8 +47,8 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
         number INTEGER PRIMARY KEY, log TEXT NOT NULL, code TEXT NOT NULL, witness TEXT NOT NULL, -- '' for this node
         text TEXT NOT NULL, note TEXT, at INTEGER NOT NULL, UNIQUE (log, code, witness)
       ) STRICT;
-      ${appendOnly('audit_beginnings')}
-      ${appendOnly('audit_alarms')}
+      ${appendOnlyTriggersSql('audit_beginnings')}
+      ${appendOnlyTriggersSql('audit_alarms')}
     `,
   },
   {
@@ -78,7 +78,7 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
 
       -- all logs that the owner ended; a start record lists only some
       CREATE TABLE audit_former (log TEXT PRIMARY KEY, size INTEGER NOT NULL) STRICT, WITHOUT ROWID;
-      ${appendOnly('audit_former')}
+      ${appendOnlyTriggersSql('audit_former')}
 
       -- drops the unique constraint: one witness may know several missing logs
       CREATE TABLE audit_open_alarms (
@@ -88,7 +88,7 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
       INSERT INTO audit_open_alarms SELECT number, log, code, witness, text, note, at FROM audit_alarms;
       DROP TABLE audit_alarms;
       ALTER TABLE audit_open_alarms RENAME TO audit_alarms;
-      ${appendOnly('audit_alarms')}
+      ${appendOnlyTriggersSql('audit_alarms')}
     `,
   },
   {
@@ -96,7 +96,7 @@ export const AUDIT_MIGRATIONS: readonly Migration[] = [
     sql: `
       -- seals signed by the audit keys, in order
       CREATE TABLE audit_seals (number INTEGER PRIMARY KEY, size INTEGER NOT NULL, statement BLOB NOT NULL) STRICT;
-      ${appendOnly('audit_seals')}
+      ${appendOnlyTriggersSql('audit_seals')}
     `,
   },
 ]

@@ -2,10 +2,10 @@ import { join } from 'node:path'
 import { type AuditEvent, systemRandom as random, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import {
+  computeKeyId,
   createIdentity,
   createKeyRing,
   type KeyRing,
-  kidOf,
   openKeyStore,
   openSoftwareDeviceKey,
 } from '@askee/keys'
@@ -104,12 +104,12 @@ describe('log seals', () => {
     const seal = async (key: typeof one, next: typeof one) => {
       await own.log.append(sampleEvent(0))
       const parts = { ...own, node: node.id, clock: new VirtualTime() }
-      sealLog(parts, key!, kidOf('audit', next!.publicKey))
+      sealLog(parts, key!, computeKeyId('audit', next!.publicKey))
     }
     await seal(one, lost)
     await seal(one, two)
     await seal(two, three)
-    const { found, sealed } = await verified(own, kidOf('audit', one!.publicKey))
+    const { found, sealed } = await verified(own, computeKeyId('audit', one!.publicKey))
     expect([found, sealed?.size]).toEqual([0, 3])
   })
 

@@ -41,7 +41,7 @@ import {
 
 export type { IssuedCertificate, OpenAuthority } from './issuer.ts'
 export { withAuthorityKeys } from './keys.ts'
-export { verifyIssued } from './verify.ts'
+export { verifyIssuedCertificate } from './verify.ts'
 export type { AuthorityInit }
 
 const parts = { clock: systemClock, random: systemRandom }

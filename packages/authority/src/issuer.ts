@@ -7,9 +7,9 @@ import {
   type Certificate,
   type CertificateRevocationReason,
   createAuthority,
-  isSerialOf,
-  LIST_LIFETIME,
+  isSerialFromIssuer,
   NODE_REVOCATION_RETENTION,
+  REVOCATION_LIST_LIFETIME,
   toPem,
 } from '@askee/keys/authority'
 import {
@@ -106,7 +106,7 @@ export function createOpenAuthority(
   const listsFor = async (serial: string, origin?: 'own' | 'any'): Promise<readonly IssuerName[]> => {
     if (intermediates.some(({ certificate }) => certificateSerial(certificate) === serial)) return ['root']
     const issuer = all.find(({ certificate }) =>
-      isSerialOf({ publicKey: certificatePublicKey(certificate) }, serial),
+      isSerialFromIssuer({ publicKey: certificatePublicKey(certificate) }, serial),
     )
     if (issuer !== undefined && serial !== certificateSerial(root)) return [issuer.name]
     // The issuer is unknown: put it on all lists, or let the newest intermediate refuse it.
@@ -125,7 +125,7 @@ export function createOpenAuthority(
       if (end.getTime() <= now) throw intermediateUnusable(directory, `was valid until ${end.toISOString()}`)
       const authority = await open(newest.name, allowed)
       const certificate = await authority.issue(request)
-      if ((await readCrlExpiry(locationOf(newest.name), now)) <= now + LIST_LIFETIME / 2) {
+      if ((await readCrlExpiry(locationOf(newest.name), now)) <= now + REVOCATION_LIST_LIFETIME / 2) {
         await authority.revocationList()
       }
       return {

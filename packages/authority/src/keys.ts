@@ -7,9 +7,9 @@ import { type KeyStore, openKeyStore } from '@askee/keys'
 import {
   type Certificate,
   type CertificateSigner,
+  type KeyOpenMode,
   openPkcs11Signer,
   openSoftwareSigner,
-  type WantedKey,
 } from '@askee/keys/authority'
 import { lockDirectory } from '@askee/store'
 import { type IssuerName, intermediateName } from './files.ts'
@@ -27,13 +27,13 @@ export interface UnlockedAuthorityKeys {
    * Opens an issuer's key on first use.
    * @param wanted whether the key must be new or must exist. Default: the value passed to `withAuthorityKeys`
    */
-  signer(which: IssuerName, wanted?: WantedKey): Promise<CertificateSigner>
+  signer(which: IssuerName, wanted?: KeyOpenMode): Promise<CertificateSigner>
 }
 
 /** Locks the folder, unlocks the authority's keys and calls `use`. Everything is closed afterwards, also on failure. */
 export async function withAuthorityKeys<T>(
   init: AuthorityInit,
-  wanted: WantedKey,
+  wanted: KeyOpenMode,
   use: (opened: UnlockedAuthorityKeys) => Promise<T>,
 ): Promise<T> {
   const { directory, deviceKey: choice } = init
@@ -63,7 +63,7 @@ function openSigner(
   choice: DeviceKeyChoice,
   store: KeyStore,
   which: IssuerName,
-  wanted: WantedKey,
+  wanted: KeyOpenMode,
 ): Promise<CertificateSigner> {
   if (choice.provider !== 'pkcs11') return openSoftwareSigner(store, `authority-${which}`, wanted)
   return openPkcs11Signer({

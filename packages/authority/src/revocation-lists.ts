@@ -7,9 +7,9 @@ import {
   type AuthorityState,
   type Certificate,
   fromPem,
-  listToPem,
   type RevocationList,
   readRevocationList,
+  revocationListToPem,
 } from '@askee/keys/authority'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
@@ -162,7 +162,7 @@ export async function publishRevocationList(
   list: Uint8Array,
 ): Promise<void> {
   const { directory, which, store } = location
-  writeDurably(revocationListPath(directory, which), Buffer.from(listToPem(list)))
+  writeDurably(revocationListPath(directory, which), Buffer.from(revocationListToPem(list)))
   await store.replace(
     stateName(which),
     encode({ v: 2, listNumber: state.listNumber, digest: digestOf(list) }),

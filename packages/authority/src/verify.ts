@@ -22,7 +22,7 @@ import {
  * @param capability a capability that the certificate must grant
  * @throws AskeeError with a CertificateErrorCode, `agent/no-authority`
  */
-export async function verifyIssued(
+export async function verifyIssuedCertificate(
   directory: string,
   pem: string,
   capability?: Capability,

@@ -21,7 +21,7 @@ import {
   initAuthority,
   openAuthority,
   recoverAuthority,
-  verifyIssued,
+  verifyIssuedCertificate,
 } from '../src/index.ts'
 
 let folder = ''
@@ -52,15 +52,17 @@ describe('a certificate authority', () => {
     const request = requestCertificate(node, { ...want, now: systemClock.now() })
     const { pem, serial } = await openAuthority(init, (open) => open.issue(request, ['compute', 'witness']))
     const found = { node: node.id, serial, capabilities: ['compute'] }
-    expect(await verifyIssued(init.directory, pem)).toMatchObject(found)
-    expect(await codeOf(verifyIssued(init.directory, pem, 'operate'))).toBe('certificate/capability')
+    expect(await verifyIssuedCertificate(init.directory, pem)).toMatchObject(found)
+    expect(await codeOf(verifyIssuedCertificate(init.directory, pem, 'operate'))).toBe(
+      'certificate/capability',
+    )
     const other = await openAuthority(init, (open) => open.issue(request, []))
     await openAuthority(init, (open) => open.revoke(serial, 'compromised'))
-    expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
+    expect(await codeOf(verifyIssuedCertificate(init.directory, pem))).toBe('certificate/revoked')
     // Republished lists still contain this revocation and no other.
     await openAuthority(init, (open) => open.publishLists())
-    expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
-    expect(await verifyIssued(init.directory, other.pem)).toMatchObject({ capabilities: [] })
+    expect(await codeOf(verifyIssuedCertificate(init.directory, pem))).toBe('certificate/revoked')
+    expect(await verifyIssuedCertificate(init.directory, other.pem)).toMatchObject({ capabilities: [] })
   })
 
   it('KEY-3 is created by init only once, and never by opening a missing folder', async () => {
@@ -154,14 +156,14 @@ describe('a certificate authority', () => {
     // The number exceeds any that was published in between.
     expect(listIn(init).number).toBeGreaterThan(number + 1000)
     expect(await works()).toBe('none')
-    expect(await codeOf(verifyIssued(init.directory, first.pem))).toBe('certificate/revoked')
+    expect(await codeOf(verifyIssuedCertificate(init.directory, first.pem))).toBe('certificate/revoked')
 
     // No list is left anywhere.
     rmSync(at(init, LIST))
     expect(await codeOf(recoverAuthority(init))).toBe('agent/authority-list-older')
     const before = (await recoverAuthority({ ...init, loss: 'accept' })).intermediate
     expect(before.revoked).toBe(0)
-    expect(await codeOf(verifyIssued(init.directory, first.pem))).toBe('none')
+    expect(await codeOf(verifyIssuedCertificate(init.directory, first.pem))).toBe('none')
   })
 
   it('KEY-3 loses no revocation when root.pem is lost, whichever way it is recovered', async () => {
@@ -181,7 +183,7 @@ describe('a certificate authority', () => {
     copyFileSync(join(folder, 'list'), at(init, LIST))
     rmSync(at(init, STATE))
     expect(await take('Test House')).toBe('none')
-    expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
+    expect(await codeOf(verifyIssuedCertificate(init.directory, pem))).toBe('certificate/revoked')
   })
 
   it('KEY-3 treats a revocation list dated in the future as not current', async () => {
@@ -195,12 +197,16 @@ describe('a certificate authority', () => {
     }
     // Issuing also republishes the intermediate's list.
     await ahead(() => openAuthority(init, (open) => open.revoke(serial, 'ended')))
-    expect(await codeOf(issue(init).then(({ pem }) => verifyIssued(init.directory, pem)))).toBe('none')
+    expect(await codeOf(issue(init).then(({ pem }) => verifyIssuedCertificate(init.directory, pem)))).toBe(
+      'none',
+    )
     // The root's list is not republished, so the error asks for it.
     await ahead(() => openAuthority(init, (open) => open.publishLists()))
     expect(await codeOf(issue(init))).toBe('agent/authority-root-list')
     await openAuthority(init, (open) => open.publishLists())
-    expect(await codeOf(issue(init).then(({ pem }) => verifyIssued(init.directory, pem)))).toBe('none')
+    expect(await codeOf(issue(init).then(({ pem }) => verifyIssuedCertificate(init.directory, pem)))).toBe(
+      'none',
+    )
   })
 
   it('KEY-3 accepts a serial number in upper case with colons', async () => {
@@ -212,7 +218,7 @@ describe('a certificate authority', () => {
     ]) {
       const { serial, pem } = await issue(init)
       await openAuthority(init, (open) => open.revoke(print(serial), 'ended'))
-      expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
+      expect(await codeOf(verifyIssuedCertificate(init.directory, pem))).toBe('certificate/revoked')
     }
   })
 
@@ -226,7 +232,7 @@ describe('a certificate authority', () => {
     copyFileSync(join(folder, 'state'), at(init, STATE))
     await issue(init)
     await openAuthority(init, (open) => open.publishLists())
-    expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
+    expect(await codeOf(verifyIssuedCertificate(init.directory, pem))).toBe('certificate/revoked')
   })
 
   it('KEY-3 migrates the state of an earlier version without losing a revocation', async () => {
@@ -282,7 +288,7 @@ describe('a certificate authority', () => {
     rmSync(root)
     const { serial, pem } = await issue(init)
     await openAuthority(init, (open) => open.revoke(serial, 'ended'))
-    expect(await codeOf(verifyIssued(init.directory, pem))).toBe('certificate/revoked')
+    expect(await codeOf(verifyIssuedCertificate(init.directory, pem))).toBe('certificate/revoked')
     expect(await codeOf(openAuthority(init, (open) => open.publishLists()))).toBe('keys/no-key')
     // It does not issue a certificate that would fail verification.
     rmSync(at(init, 'root-list.pem'))

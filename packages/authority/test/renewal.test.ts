@@ -11,7 +11,7 @@ import {
   openAuthority,
   recoverAuthority,
   renewIntermediate,
-  verifyIssued,
+  verifyIssuedCertificate,
 } from '../src/index.ts'
 
 const DAY = 86_400_000
@@ -37,7 +37,7 @@ const issue = () => {
   const request = requestCertificate(createIdentity(systemRandom), want)
   return openAuthority(init, (open) => open.issue(request, []))
 }
-const verify = (pem: string) => codeOf(verifyIssued(init.directory, pem))
+const verify = (pem: string) => codeOf(verifyIssuedCertificate(init.directory, pem))
 const publish = () => openAuthority(init, (open) => open.publishLists())
 const revoke = (serial: string) => openAuthority(init, (open) => open.revoke(serial, 'compromised'))
 const certificates = () =>

@@ -44,7 +44,7 @@ function exchange([a, b]: readonly [MessageEncoding, MessageEncoding], time: Vir
 }
 
 /** Returns both message codecs of a session whose partners are in the `active` phase. */
-export async function partnersForms(): Promise<readonly [MessageEncoding, MessageEncoding]> {
+export async function createPartnerCodecs(): Promise<readonly [MessageEncoding, MessageEncoding]> {
   const time = new VirtualTime(Date.now() - 2 * DAY)
   const [a, b] = [node('alice', time), node('bob', time)]
   const first = openCodecs(a, b, 'alice', 'bob')
@@ -54,7 +54,7 @@ export async function partnersForms(): Promise<readonly [MessageEncoding, Messag
 }
 
 /** Measures the memory, in megabytes, that one node needs to track this many active partners. */
-export async function measurePartners(partners: number): Promise<number> {
+export async function measurePartnerMemory(partners: number): Promise<number> {
   setFlagsFromString('--expose-gc')
   const collect: () => void = runInNewContext('gc')
   const time = new VirtualTime()
@@ -85,7 +85,9 @@ const BATCHES = 10
  * Measures the CPU time to read a batch with interleaved senders, relative to a batch sorted by sender. `mixed` reuses
  * each partner's state; `unprepared` rebuilds it for every message.
  */
-export async function measureGrouping(partners: number): Promise<{ mixed: number; unprepared: number }> {
+export async function measureSenderInterleaving(
+  partners: number,
+): Promise<{ mixed: number; unprepared: number }> {
   const time = new VirtualTime()
   const [own, other] = [node('own', time), node('other', time)]
   const pairs = Array.from({ length: partners }, (_, i) => openCodecs(own, other, `own ${i}`, `partner ${i}`))

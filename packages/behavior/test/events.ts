@@ -11,13 +11,13 @@ export interface TrafficPattern {
   readonly types: Readonly<Record<string, number>>
 }
 
-export const SHOP: TrafficPattern = {
+export const SHOP_TRAFFIC: TrafficPattern = {
   perMinute: 8,
   types: { page_view: 80, login: 10, login_failed: 4, comment: 6 },
 }
 
 /** Generates events between `from` and `to` with Poisson arrivals, following a time-varying pattern. */
-export function eventsOf(
+export function generateEvents(
   agent: string,
   from: number,
   to: number,

@@ -5,9 +5,9 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { alarmThreshold, verifyStyle } from '../src/markers/evidence.ts'
 import { Ratchet } from '../src/markers/ratchet.ts'
 import { readSections, writeSections } from '../src/markers/sections.ts'
-import { MARKER_MODES, styleOf } from '../src/markers/style.ts'
+import { deriveMessageStyle, MARKER_MODES } from '../src/markers/style.ts'
 import { DAY } from './events.ts'
-import { type FakeDisk, type MarkerTestNode, speaker, talk } from './pair.ts'
+import { createMarkerTestNode, type FakeDisk, type MarkerTestNode, openMarkerTestSession } from './pair.ts'
 
 let time: VirtualTime
 let disk: FakeDisk
@@ -17,13 +17,13 @@ let bob: MarkerTestNode
 beforeEach(async () => {
   time = new VirtualTime()
   disk = { kept: undefined }
-  alice = await speaker('alice', time, disk)
-  bob = await speaker('bob', time)
+  alice = await createMarkerTestNode('alice', time, disk)
+  bob = await createMarkerTestNode('bob', time)
 })
 
 /** Brings Alice and Bob into the `active` phase. */
 async function becomePartners(): Promise<void> {
-  const first = talk(alice, bob, time)
+  const first = openMarkerTestSession(alice, bob, time)
   for (let i = 0; i < 5; i++) first.ask()
   await time.advance(1.1 * DAY)
   expect(bob.markers.partners()).toMatchObject([{ peer: 'alice', phase: 'active', alarm: null }])
@@ -43,7 +43,7 @@ describe('markers in messages', () => {
   it.each(MARKER_MODES)('BEH-1 BEH-3 survive encoding and decoding in %s mode', (mode) => {
     const ratchet = new Ratchet(new Uint8Array(32).fill(7), 64)
     for (let seq = 1; seq < 1000; seq++) {
-      const style = styleOf(ratchet.at(seq) as Uint8Array, mode)
+      const style = deriveMessageStyle(ratchet.at(seq) as Uint8Array, mode)
       const content = {
         typ: `type ${seq}`,
         checkpoint: seq % 2 === 0 ? { document: utf8('document'), leaves: new Uint8Array(seq) } : undefined,
@@ -62,7 +62,9 @@ describe('markers in messages', () => {
 
   it('BEH-3 vary only the section order in stealth mode', () => {
     const ratchet = new Ratchet(new Uint8Array(32), 64)
-    const styles = Array.from({ length: 500 }, (_, i) => styleOf(ratchet.at(i) as Uint8Array, 'stealth'))
+    const styles = Array.from({ length: 500 }, (_, i) =>
+      deriveMessageStyle(ratchet.at(i) as Uint8Array, 'stealth'),
+    )
     expect(new Set(styles.map(({ order: _, ...rest }) => JSON.stringify(rest))).size).toBe(1)
     expect(new Set(styles.map(({ order }) => String(order))).size).toBeGreaterThan(480)
   })
@@ -98,7 +100,7 @@ describe('markers in messages', () => {
   })
 
   it('BEH-2 score a message half by its section order and half by its other markers', () => {
-    const right = styleOf(new Uint8Array([0, 0, 1, 2, 3, 0, 0, 0]), 'normal')
+    const right = deriveMessageStyle(new Uint8Array([0, 0, 1, 2, 3, 0, 0, 0]), 'normal')
     const wrong = { ...right, order: right.order.toReversed() }
     expect(verifyStyle(right, right, 'normal')).toEqual({ score: 1, evidence: -3 })
     expect(verifyStyle(right, wrong, 'normal')).toEqual({ score: 0.5, evidence: 3 })
@@ -108,23 +110,28 @@ describe('markers in messages', () => {
   })
 
   it('BEH-6 raise alarms only after the first day of a partnership', async () => {
-    const first = talk(alice, bob, time)
+    const first = openMarkerTestSession(alice, bob, time)
     expect(first.ask('swordfish')).toBe('swordfish')
     for (let i = 0; i < 3; i++) first.ask()
     expect(bob.markers.partners()[0]?.phase).toBe('baseline')
-    const restored = await speaker('alice', time, undefined, { seed: 9 })
-    const again = talk(restored, bob, time)
+    const restored = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
+    const again = openMarkerTestSession(restored, bob, time)
     expect(messagesToAlarm(bob, () => again.ask())).toBe(Number.POSITIVE_INFINITY)
     await time.advance(1.1 * DAY)
     expect(messagesToAlarm(bob, () => again.ask())).toBe(Number.POSITIVE_INFINITY)
-    const thief = talk(await speaker('alice', time, undefined, { seed: 10 }), bob, time)
+    const thief = openMarkerTestSession(
+      await createMarkerTestNode('alice', time, undefined, { seed: 10 }),
+      bob,
+      time,
+    )
     expect(messagesToAlarm(bob, () => thief.ask())).toBe(6)
   })
 
   it.each(['initiator', 'responder'])('BEH-5 detect a thief of the identity key as %s', async (role) => {
     await becomePartners()
-    const thief = await speaker('alice', time, undefined, { seed: 9 })
-    const session = role === 'initiator' ? talk(thief, bob, time) : talk(bob, thief, time)
+    const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
+    const session =
+      role === 'initiator' ? openMarkerTestSession(thief, bob, time) : openMarkerTestSession(bob, thief, time)
     expect(messagesToAlarm(bob, () => session.ask())).toBeLessThanOrEqual(8)
     expect(bob.markers.partners()).toMatchObject([{ peer: 'alice', alarm: { cause: 'impostor' } }])
   })
@@ -133,10 +140,18 @@ describe('markers in messages', () => {
     await becomePartners()
     const alarms: string[] = []
     bob.markers.onAlarm((peer) => alarms.push(peer))
-    const own = talk(alice, bob, time)
-    const thief = talk(await speaker('alice', time, undefined, { seed: 9 }), bob, time)
+    const own = openMarkerTestSession(alice, bob, time)
+    const thief = openMarkerTestSession(
+      await createMarkerTestNode('alice', time, undefined, { seed: 9 }),
+      bob,
+      time,
+    )
     // A peer without the partner's key cannot cause an alarm.
-    const stranger = talk(await speaker('mallory', time, undefined, { seed: 10 }), bob, time)
+    const stranger = openMarkerTestSession(
+      await createMarkerTestNode('mallory', time, undefined, { seed: 10 }),
+      bob,
+      time,
+    )
     for (let i = 0; i < 20; i++) stranger.ask()
     for (let i = 0; i < 5; i++) thief.ask()
     expect(alarms).toEqual([])
@@ -148,10 +163,16 @@ describe('markers in messages', () => {
 
   it('PER-1 BEH-3 keep a node with higher paranoia alert for longer after an alarm', async () => {
     const alertHours = async (paranoia: number): Promise<number> => {
-      bob = await speaker('bob', time, undefined, { manner: { paranoia, patience: 0, formality: 0 } })
-      alice = await speaker('alice', time)
+      bob = await createMarkerTestNode('bob', time, undefined, {
+        manner: { paranoia, patience: 0, formality: 0 },
+      })
+      alice = await createMarkerTestNode('alice', time)
       await becomePartners()
-      const session = talk(await speaker('alice', time, undefined, { seed: 9 }), bob, time)
+      const session = openMarkerTestSession(
+        await createMarkerTestNode('alice', time, undefined, { seed: 9 }),
+        bob,
+        time,
+      )
       messagesToAlarm(bob, () => session.ask())
       let hours = 0
       while (session.forms[1].renewAfter < DAY) {
@@ -166,25 +187,29 @@ describe('markers in messages', () => {
 
   it('BEH-5 detect a thief that opens a new session for each message while the partner is active', async () => {
     await becomePartners()
-    const thief = await speaker('alice', time, undefined, { seed: 9 })
-    const own = talk(alice, bob, time)
+    const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
+    const own = openMarkerTestSession(alice, bob, time)
     const asked = messagesToAlarm(bob, () => {
       own.ask()
-      talk(thief, bob, time).ask()
+      openMarkerTestSession(thief, bob, time).ask()
     })
     expect(asked).toBeLessThanOrEqual(8)
   })
 
   it('BEH-5 detect a thief that poses as an older version', async () => {
     await becomePartners()
-    const thief = await speaker('alice', time, undefined, { seed: 9 })
-    const session = talk(thief, bob, time, { isMutual: false })
+    const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
+    const session = openMarkerTestSession(thief, bob, time, { isMutual: false })
     expect(messagesToAlarm(bob, () => session.ask())).toBe(6)
   })
 
   it('BEH-5 detect a thief that skips sequence numbers to avoid verification', async () => {
     await becomePartners()
-    const [own, theirs] = talk(await speaker('alice', time, undefined, { seed: 9 }), bob, time).forms
+    const [own, theirs] = openMarkerTestSession(
+      await createMarkerTestNode('alice', time, undefined, { seed: 9 }),
+      bob,
+      time,
+    ).forms
     const session = messagesToAlarm(bob, () => {
       const header = { kind: FRAME_KINDS.request, seq: 2 ** 20, ts: time.now(), checkpoint: false }
       const content = { typ: 'test', checkpoint: undefined, body: utf8('hello') }
@@ -195,50 +220,52 @@ describe('markers in messages', () => {
 
   it('BEH-5 detect a cloned node the second time that it presents an unexpected token', async () => {
     await becomePartners()
-    talk(alice, bob, time).ask()
+    openMarkerTestSession(alice, bob, time).ask()
     await time.advance(60_000)
-    const copy = await speaker('alice', time, disk, { seed: 9 })
-    talk(copy, bob, time).ask()
-    talk(copy, bob, time).ask()
+    const copy = await createMarkerTestNode('alice', time, disk, { seed: 9 })
+    openMarkerTestSession(copy, bob, time).ask()
+    openMarkerTestSession(copy, bob, time).ask()
     expect(bob.markers.counts().alarms).toBe(0)
     // One mismatch could come from two crashes.
-    talk(alice, bob, time).ask()
+    openMarkerTestSession(alice, bob, time).ask()
     expect(bob.markers.counts().alarms).toBe(0)
-    talk(copy, bob, time).ask()
+    openMarkerTestSession(copy, bob, time).ask()
     expect(bob.markers.partners()).toMatchObject([{ peer: 'alice', alarm: { cause: 'copy' } }])
   })
 
   it('BEH-2 raise no alarm after restarts that lose recent state', async () => {
     await becomePartners()
     for (let i = 0; i < 50; i++) {
-      const session = talk(i % 2 === 0 ? alice : bob, i % 2 === 0 ? bob : alice, time)
+      const session = openMarkerTestSession(i % 2 === 0 ? alice : bob, i % 2 === 0 ? bob : alice, time)
       for (let j = 0; j < 10; j++) session.ask()
       await time.advance(i % 3 === 0 ? 1000 : 60_000)
-      if (i % 5 === 0) alice = await speaker('alice', time, disk, { seed: i })
+      if (i % 5 === 0) alice = await createMarkerTestNode('alice', time, disk, { seed: i })
     }
     expect([alice, bob].map(({ markers }) => markers.counts().alarms)).toEqual([0, 0])
     expect(bob.markers.counts().verified).toBeGreaterThan(400)
   })
 
   it("BEH-2 end only the impostor's sessions under the `enforce` policy", async () => {
-    bob = await speaker('bob', time, undefined, { policy: 'enforce' })
+    bob = await createMarkerTestNode('bob', time, undefined, { policy: 'enforce' })
     await becomePartners()
-    const thief = await speaker('alice', time, undefined, { seed: 9 })
-    const session = talk(thief, bob, time)
+    const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
+    const session = openMarkerTestSession(thief, bob, time)
     for (let i = 0; i < 5; i++) session.ask()
     expect(() => session.ask()).toThrow(expect.objectContaining({ code: 'session/unusual' }))
-    expect(() => talk(thief, bob, time).ask()).toThrow(expect.objectContaining({ code: 'session/unusual' }))
-    expect(talk(alice, bob, time).ask('me')).toBe('me')
+    expect(() => openMarkerTestSession(thief, bob, time).ask()).toThrow(
+      expect.objectContaining({ code: 'session/unusual' }),
+    )
+    expect(openMarkerTestSession(alice, bob, time).ask('me')).toBe('me')
   })
 
   it('BEH-2 accept a peer as a new partner after a week of only mismatching messages', async () => {
-    bob = await speaker('bob', time, undefined, { policy: 'enforce' })
+    bob = await createMarkerTestNode('bob', time, undefined, { policy: 'enforce' })
     await becomePartners()
     // Alice lost her disk and restored her keys from a backup.
-    const restored = await speaker('alice', time, undefined, { seed: 9 })
+    const restored = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
     const isAccepted = (): boolean => {
       try {
-        talk(restored, bob, time).ask()
+        openMarkerTestSession(restored, bob, time).ask()
         return true
       } catch {
         return false
@@ -257,15 +284,15 @@ describe('markers in messages', () => {
     'BEH-2 accept a partner at once when the user dismisses the alarm (%s files)',
     async (files) => {
       await becomePartners()
-      const other = await speaker('alice', time, undefined, { seed: 9 })
-      for (let i = 0; i < 10; i++) talk(other, bob, time).ask()
+      const other = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
+      for (let i = 0; i < 10; i++) openMarkerTestSession(other, bob, time).ask()
       expect(() => bob.markers.accept('carl')).toThrow(expect.objectContaining({ code: 'behavior/no-alarm' }))
       await time.advance(1000)
-      if (files === 'kept') talk(alice, bob, time).ask()
+      if (files === 'kept') openMarkerTestSession(alice, bob, time).ask()
       bob.markers.accept('ali')
       expect(bob.markers.tierOf(alice.id)).toBe(1)
       const partner = files === 'kept' ? alice : other
-      for (let i = 0; i < 50; i++) talk(partner, bob, time).ask()
+      for (let i = 0; i < 50; i++) openMarkerTestSession(partner, bob, time).ask()
       const phase = files === 'kept' ? 'active' : 'baseline'
       expect(bob.markers.partners()).toMatchObject([{ peer: 'alice', phase, alarm: null }])
       expect(partner.markers.partners()).toMatchObject([{ peer: 'bob', phase, alarm: null }])
@@ -275,9 +302,9 @@ describe('markers in messages', () => {
 
   it('BEH-1 BEH-6 establish a secret when peers start working together late in a session', async () => {
     let areWorking = false
-    alice = await speaker('alice', time, undefined, { isKnown: () => areWorking })
-    bob = await speaker('bob', time, undefined, { isKnown: () => areWorking })
-    const session = talk(alice, bob, time)
+    alice = await createMarkerTestNode('alice', time, undefined, { isKnown: () => areWorking })
+    bob = await createMarkerTestNode('bob', time, undefined, { isKnown: () => areWorking })
+    const session = openMarkerTestSession(alice, bob, time)
     for (let i = 0; i < 10_000; i++) session.ask()
     areWorking = true
     for (let i = 0; i < 5; i++) session.ask()
@@ -287,8 +314,8 @@ describe('markers in messages', () => {
   })
 
   it('BEH-1 store no state for unknown peers', async () => {
-    bob = await speaker('bob', time, undefined, { isKnown: () => false })
-    talk(alice, bob, time).ask()
+    bob = await createMarkerTestNode('bob', time, undefined, { isKnown: () => false })
+    openMarkerTestSession(alice, bob, time).ask()
     expect(bob.markers.partners()).toEqual([])
   })
 })

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { createMonitor, isLearning, isSilent, monitorStateSchema } from '../src/monitor/index.ts'
 import { behaviorTier } from '../src/monitor/tiers.ts'
-import { DAY, eventsOf, MINUTE, SHOP, START_TIME } from './events.ts'
+import { DAY, generateEvents, MINUTE, SHOP_TRAFFIC, START_TIME } from './events.ts'
 
-function monitorOf(events: ReturnType<typeof eventsOf>, init = {}) {
+function monitorOf(events: ReturnType<typeof generateEvents>, init = {}) {
   const monitor = createMonitor(init)
   for (const [i, event] of events.entries()) {
     monitor.record(event)
@@ -15,15 +15,17 @@ function monitorOf(events: ReturnType<typeof eventsOf>, init = {}) {
 
 describe('the monitor', () => {
   it('MON-1 starts the profile of a new agent in the learning state', () => {
-    const monitor = monitorOf(eventsOf('shop', START_TIME, START_TIME + 30 * MINUTE, () => SHOP))
+    const monitor = monitorOf(
+      generateEvents('shop', START_TIME, START_TIME + 30 * MINUTE, () => SHOP_TRAFFIC),
+    )
     const [profile] = monitor.profiles()
     expect(profile).toMatchObject({ agent: 'shop', tier: 1, episodes: [] })
     expect(profile && isLearning(profile)).toBe(true)
   })
 
   it('MON-1 resumes from saved state with identical results', () => {
-    const events = eventsOf('shop', START_TIME, START_TIME + DAY, (at) =>
-      at > START_TIME + 0.9 * DAY ? { perMinute: 200, types: { login_failed: 1 } } : SHOP,
+    const events = generateEvents('shop', START_TIME, START_TIME + DAY, (at) =>
+      at > START_TIME + 0.9 * DAY ? { perMinute: 200, types: { login_failed: 1 } } : SHOP_TRAFFIC,
     )
     const whole = monitorOf(events)
     const half = monitorOf(events.slice(0, 7000))
@@ -38,8 +40,8 @@ describe('the monitor', () => {
   it('MON-2 detects a flood of failed logins and reports the evidence', () => {
     const attack = START_TIME + 2 * DAY
     const events = [
-      ...eventsOf('shop', START_TIME, attack, () => SHOP),
-      ...eventsOf('shop', attack, attack + 20 * MINUTE, () => ({
+      ...generateEvents('shop', START_TIME, attack, () => SHOP_TRAFFIC),
+      ...generateEvents('shop', attack, attack + 20 * MINUTE, () => ({
         perMinute: 100,
         types: { login_failed: 1 },
       })),
@@ -57,10 +59,10 @@ describe('the monitor', () => {
   it('MON-2 detects an attack despite a future-dated event', () => {
     const attack = START_TIME + 2 * DAY
     const end = attack + 20 * MINUTE
-    const monitor = monitorOf(eventsOf('shop', START_TIME, attack, () => SHOP))
+    const monitor = monitorOf(generateEvents('shop', START_TIME, attack, () => SHOP_TRAFFIC))
     monitor.record({ agent: 'shop', type: 'page_view', at: attack + DAY, failed: false })
     monitor.judge(attack)
-    const flood = eventsOf('shop', attack + MINUTE, end, () => ({
+    const flood = generateEvents('shop', attack + MINUTE, end, () => ({
       perMinute: 100,
       types: { login_failed: 1 },
     }))
@@ -71,13 +73,13 @@ describe('the monitor', () => {
 
   it('MON-2 reports no anomaly for daily and day-to-day variation', () => {
     const pattern = (at: number) => ({
-      ...SHOP,
+      ...SHOP_TRAFFIC,
       perMinute:
         1 + 12 * Math.max(0, Math.sin(((at % DAY) / DAY) * 2 * Math.PI)) * (1 + ((at / DAY) % 3) / 3),
     })
     const found = [1, 2, 3, 4, 5].flatMap((seed) =>
       (
-        monitorOf(eventsOf('shop', START_TIME, START_TIME + 10 * DAY, pattern, seed)).profiles()[0]
+        monitorOf(generateEvents('shop', START_TIME, START_TIME + 10 * DAY, pattern, seed)).profiles()[0]
           ?.episodes ?? []
       ).filter(
         // The first day is needed to learn the difference between day and night.
@@ -89,9 +91,9 @@ describe('the monitor', () => {
 
   it('MON-2 applies the configured weights', () => {
     const events = [
-      ...eventsOf('shop', START_TIME, START_TIME + DAY, () => SHOP),
-      ...eventsOf('shop', START_TIME + DAY, START_TIME + DAY + 9 * MINUTE, () => ({
-        ...SHOP,
+      ...generateEvents('shop', START_TIME, START_TIME + DAY, () => SHOP_TRAFFIC),
+      ...generateEvents('shop', START_TIME + DAY, START_TIME + DAY + 9 * MINUTE, () => ({
+        ...SHOP_TRAFFIC,
         perMinute: 80,
       })),
     ]
@@ -109,15 +111,15 @@ describe('the monitor', () => {
     const end = attack + 10 * MINUTE
     const tierAfter = (minutes: number) =>
       monitorOf([
-        ...eventsOf('shop', START_TIME, attack, () => SHOP),
-        ...eventsOf('shop', attack, end, () => ({ perMinute: 100, types: { login_failed: 1 } })),
-        ...eventsOf('shop', end, end + minutes * MINUTE, () => SHOP),
+        ...generateEvents('shop', START_TIME, attack, () => SHOP_TRAFFIC),
+        ...generateEvents('shop', attack, end, () => ({ perMinute: 100, types: { login_failed: 1 } })),
+        ...generateEvents('shop', end, end + minutes * MINUTE, () => SHOP_TRAFFIC),
       ]).profiles()[0]?.tier
     expect([tierAfter(20), tierAfter(50), tierAfter(80)]).toEqual([3, 2, 1])
   })
 
   it('MON-5 raises the score to an external forecast unless the forecast fails', () => {
-    const events = eventsOf('shop', START_TIME, START_TIME + DAY, () => SHOP)
+    const events = generateEvents('shop', START_TIME, START_TIME + DAY, () => SHOP_TRAFFIC)
     const tierWith = (prognose: () => number) => monitorOf(events, { prognose }).profiles()[0]?.tier
     const broken = (): number => {
       throw new Error('no forecast today')
@@ -126,7 +128,9 @@ describe('the monitor', () => {
   })
 
   it('MON-1 reports an agent as silent after an hour without events', () => {
-    const [profile] = monitorOf(eventsOf('shop', START_TIME, START_TIME + DAY, () => SHOP)).profiles()
+    const [profile] = monitorOf(
+      generateEvents('shop', START_TIME, START_TIME + DAY, () => SHOP_TRAFFIC),
+    ).profiles()
     if (profile === undefined) throw new Error('expected a profile')
     expect(isSilent(profile, START_TIME + DAY + 50 * MINUTE)).toBe(false)
     expect(isSilent(profile, START_TIME + DAY + 70 * MINUTE)).toBe(true)

@@ -14,7 +14,7 @@ export interface MarkerTestNode {
 }
 
 /** Creates a test node. Passing another node's disk makes it a clone. */
-export async function speaker(
+export async function createMarkerTestNode(
   id: string,
   time: VirtualTime,
   disk: FakeDisk = { kept: undefined },
@@ -56,7 +56,7 @@ export interface MarkerTestSession {
 
 let sessions = 0
 
-export function talk(
+export function openMarkerTestSession(
   from: MarkerTestNode,
   to: MarkerTestNode,
   time: VirtualTime,

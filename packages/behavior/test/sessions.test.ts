@@ -1,12 +1,19 @@
 import { systemRandom as random, silentLogger } from '@askee/core'
 import { describe, expect, it, vi } from 'vitest'
-import { echo, house, say } from '../../keys/test/support/sealed-house.ts'
-import { keepNodes, type SessionNode } from '../../keys/test/support/session-node.ts'
+import {
+  createSessionTestNetwork,
+  registerEchoHandler,
+  sendText,
+} from '../../keys/test/support/session-network.ts'
+import { type SessionNode, useTemporaryKeyFolder } from '../../keys/test/support/session-node.ts'
 import { createMarkers, type Markers } from '../src/index.ts'
 
-keepNodes()
+useTemporaryKeyFolder()
 
-async function nodeWithMarkers({ time, node }: ReturnType<typeof house>): Promise<[SessionNode, Markers]> {
+async function nodeWithMarkers({
+  time,
+  node,
+}: ReturnType<typeof createSessionTestNetwork>): Promise<[SessionNode, Markers]> {
   let markers: Markers | undefined
   const made = await node({
     formOf(self) {
@@ -30,17 +37,17 @@ async function nodeWithMarkers({ time, node }: ReturnType<typeof house>): Promis
 
 describe('markers in real sessions', () => {
   it('BEH-1 verify hundreds of messages in both directions without a false alarm', async () => {
-    const mesh = house()
+    const mesh = createSessionTestNetwork()
     const [[alice, ofAlice], [bob, ofBob]] = [await nodeWithMarkers(mesh), await nodeWithMarkers(mesh)]
-    echo(alice)
-    echo(bob)
+    registerEchoHandler(alice)
+    registerEchoHandler(bob)
     const texts = Array.from({ length: 300 }, (_, i) => `message ${i}`)
-    const both = texts.flatMap((text) => [say(alice, bob, text), say(bob, alice, text)])
+    const both = texts.flatMap((text) => [sendText(alice, bob, text), sendText(bob, alice, text)])
     expect(await Promise.all(both)).toEqual(texts.flatMap((text) => [`${text} heard`, `${text} heard`]))
     await mesh.time.advance(26 * 3_600_000)
     // The keys rotated meanwhile, and announcing them takes real time.
-    await vi.waitFor(() => say(alice, bob, 'a new day'), { timeout: 60_000 })
-    for (const text of texts) await say(alice, bob, text)
+    await vi.waitFor(() => sendText(alice, bob, 'a new day'), { timeout: 60_000 })
+    for (const text of texts) await sendText(alice, bob, text)
     for (const markers of [ofAlice, ofBob]) {
       expect(markers.partners()).toMatchObject([{ phase: 'active', alarm: null }])
       expect(markers.counts()).toMatchObject({ unusual: 0, alarms: 0 })
@@ -49,12 +56,12 @@ describe('markers in real sessions', () => {
   })
 
   it('BEH-1 interoperate with older agents, whichever side opens the session', async () => {
-    const mesh = house()
+    const mesh = createSessionTestNetwork()
     const [[alice, markers], older] = [await nodeWithMarkers(mesh), await mesh.node()]
-    echo(alice)
-    echo(older)
-    expect(await say(alice, older, 'new to old')).toBe('new to old heard')
-    expect(await say(older, alice, 'old to new')).toBe('old to new heard')
+    registerEchoHandler(alice)
+    registerEchoHandler(older)
+    expect(await sendText(alice, older, 'new to old')).toBe('new to old heard')
+    expect(await sendText(older, alice, 'old to new')).toBe('old to new heard')
     expect(markers.partners()).toEqual([])
   })
 })

@@ -3,7 +3,7 @@ import type { ConfidenceView } from './api/campaigns.ts'
 type Figures = Omit<ConfidenceView, 'summary'>
 
 /** Adds a one-sentence summary to a campaign's confidence figures. */
-export function withSummary(figures: Figures): ConfidenceView {
+export function addConfidenceSummary(figures: Figures): ConfidenceView {
   const { results, audited, lies, recomputed, corrected, wrongAtMost } = figures
   const done = `${audited} of ${count(results, 'result')} audited, ${count(lies, 'lie')} found, ${count(recomputed, 'result')} recomputed`
   const changed = corrected.length === 0 ? '' : `, ${corrected.length} corrected`
@@ -21,14 +21,14 @@ function boundOf(results: number, wrongAtMost: number, refereed: number): string
  * Sums the confidence reports of several campaigns. The task indexes in `corrected` are concatenated, not renumbered.
  * @returns undefined if no campaign had a referee
  */
-export function totalConfidence(
+export function mergeConfidenceReports(
   reports: readonly (ConfidenceView | undefined)[],
 ): ConfidenceView | undefined {
   const known = reports.filter((report) => report !== undefined)
   if (known.length === 0) return undefined
   const sum = (field: Exclude<keyof Figures, 'corrected'>): number =>
     known.reduce((total, report) => total + report[field], 0)
-  return withSummary({
+  return addConfidenceSummary({
     results: sum('results'),
     audited: sum('audited'),
     lies: sum('lies'),

@@ -35,3 +35,43 @@ export { backupTargetSchema as backupPlaceSchema } from './api/recovery.ts'
 export { updateCheckSchema as updateLookSchema } from './api/updates.ts'
 /** @deprecated Use {@link QuarterHourView}. */
 export type { QuarterHourView as QuarterView } from './api/work.ts'
+/** @deprecated Use {@link auditAcceptResponseSchema}. */
+export { auditAcceptResponseSchema as auditAcceptedSchema } from './api/audit.ts'
+/** @deprecated Use {@link purgeResultSchema}. */
+export { purgeResultSchema as purgedSchema } from './api/compliance.ts'
+/** @deprecated Use {@link PurgeResultView}. */
+export type { PurgeResultView as PurgedView } from './api/compliance.ts'
+/** @deprecated Use {@link erasureResultSchema}. */
+export { erasureResultSchema as erasedSchema } from './api/compliance.ts'
+/** @deprecated Use {@link ErasureResultView}. */
+export type { ErasureResultView as ErasedView } from './api/compliance.ts'
+/** @deprecated Use {@link auditSubjectRequestSchema}. */
+export { auditSubjectRequestSchema as subjectRequestSchema } from './api/compliance.ts'
+/** @deprecated Use {@link AuditSubjectRequest}. */
+export type { AuditSubjectRequest as SubjectRequest } from './api/compliance.ts'
+/** @deprecated Use {@link revocationResultSchema}. */
+export { revocationResultSchema as revokedSchema } from './api/consents.ts'
+/** @deprecated Use {@link RevocationResultView}. */
+export type { RevocationResultView as RevokedView } from './api/consents.ts'
+/** @deprecated Use {@link tokenVerdictSchema}. */
+export { tokenVerdictSchema as verdictSchema } from './api/consents.ts'
+/** @deprecated Use {@link TokenVerdictView}. */
+export type { TokenVerdictView as VerdictView } from './api/consents.ts'
+/** @deprecated Use {@link consentWithUsageSchema}. */
+export { consentWithUsageSchema as consentInUseSchema } from './api/consents.ts'
+/** @deprecated Use {@link ConsentWithUsageView}. */
+export type { ConsentWithUsageView as ConsentInUseView } from './api/consents.ts'
+/** @deprecated Use {@link domainLookupResultSchema}. */
+export { domainLookupResultSchema as discoveredSchema } from './api/domains.ts'
+/** @deprecated Use {@link DomainLookupResultView}. */
+export type { DomainLookupResultView as DiscoveredView } from './api/domains.ts'
+/** @deprecated Use {@link openedInvitationSchema}. */
+export { openedInvitationSchema as joinedSchema } from './api/invitations.ts'
+/** @deprecated Use {@link OpenedInvitationView}. */
+export type { OpenedInvitationView as JoinedView } from './api/invitations.ts'
+/** @deprecated Use {@link ParanoidModeView}. */
+export type { ParanoidModeView as ParanoidView } from './api/keys.ts'
+/** @deprecated Use {@link paranoidModeSchema}. */
+export { paranoidModeSchema as paranoidSchema } from './api/keys.ts'
+/** @deprecated Use {@link loginUrlRequestSchema}. */
+export { loginUrlRequestSchema as windowSchema } from './api/node.ts'

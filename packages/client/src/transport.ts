@@ -30,7 +30,7 @@ export interface ResponseBody {
 export type Transport = (call: HttpCall) => Promise<ResponseBody>
 
 /** Yields the data of each server-sent event (WHATWG HTML, "Server-sent events"). */
-export async function* eventData(parts: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+export async function* readServerSentEvents(parts: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
   let pending = ''
   for await (const part of parts) {
@@ -48,7 +48,7 @@ export async function* eventData(parts: AsyncIterable<Uint8Array>): AsyncGenerat
 }
 
 /** Yields each complete line of text. */
-export async function* lines(parts: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+export async function* decodeLines(parts: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
   let pending = ''
   for await (const part of parts) {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { withSummary } from '../src/confidence.ts'
+import { addConfidenceSummary } from '../src/confidence.ts'
 
 it.each([
   [
@@ -24,7 +24,7 @@ it.each([
       refereed,
       refereeBudget: 36,
     }
-    expect(withSummary(figures).summary).toBe(
+    expect(addConfidenceSummary(figures).summary).toBe(
       `${refereed} of ${results} results audited, 0 lies found, 0 results recomputed; ${bound}.`,
     )
   },

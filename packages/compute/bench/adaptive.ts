@@ -1,5 +1,5 @@
 import { seededRandom } from '@askee/core/testing'
-import { type Conduct, simulateCrowd } from '../test/support/crowd.ts'
+import { type CrowdNodeBehavior, simulateCrowd } from '../test/support/crowd.ts'
 
 const NODES = 20
 /** Number of tasks in one simulated campaign. */
@@ -13,10 +13,10 @@ export interface ReplicationFigures {
   readonly wrong: number
 }
 
-type Rule = (seed: number, nodes: readonly Conduct[]) => ReplicationFigures
+type Rule = (seed: number, nodes: readonly CrowdNodeBehavior[]) => ReplicationFigures
 
 /** The replication policies to compare, with f = 1. */
-export const RULES = {
+export const REPLICATION_POLICIES = {
   strict: crowdRule(undefined),
   adaptive: crowdRule(1000),
   'adaptive, no result on one word': crowdRule(0),
@@ -24,7 +24,7 @@ export const RULES = {
 } satisfies Record<string, Rule>
 
 /** Cheating strategies, each with the number of colluding nodes. */
-export const LIARS: readonly (readonly [Conduct, number])[] = [
+export const CHEATING_SCENARIOS: readonly (readonly [CrowdNodeBehavior, number])[] = [
   ['turncoat', 1],
   ['sneak', 1],
   ['oscillator', 1],
@@ -50,8 +50,8 @@ function crowdRule(provisional: number | undefined): Rule {
  * Measures replicas per task and wrong final results (M-2).
  * @param bad the number of nodes that collude with this strategy; the others are honest
  */
-export function measureReplication(rule: Rule, conduct: Conduct, bad: number): ReplicationFigures {
-  const nodes = Array.from({ length: NODES }, (_, i): Conduct => (i < bad ? conduct : 'honest'))
+export function measureReplication(rule: Rule, conduct: CrowdNodeBehavior, bad: number): ReplicationFigures {
+  const nodes = Array.from({ length: NODES }, (_, i): CrowdNodeBehavior => (i < bad ? conduct : 'honest'))
   const runs = Array.from({ length: SEEDS }, (_, seed) => rule(seed, nodes))
   const mean = (of: (run: ReplicationFigures) => number): number =>
     runs.reduce((sum, run) => sum + of(run), 0) / SEEDS
@@ -71,7 +71,7 @@ const TURN = 10
  * consecutive valid results is checked with probability 1/n; otherwise its result is final at once. Replicated tasks
  * need two equal results.
  */
-function boincRule(seed: number, nodes: readonly (Conduct | 'coalition')[]): ReplicationFigures {
+function boincRule(seed: number, nodes: readonly (CrowdNodeBehavior | 'coalition')[]): ReplicationFigures {
   const bytes = seededRandom(seed)
   const random = (): number => Buffer.from(bytes.bytes(4)).readUInt32LE(0) / 2 ** 32
   const valid = nodes.map(() => 0)
@@ -128,7 +128,7 @@ function boincRule(seed: number, nodes: readonly (Conduct | 'coalition')[]): Rep
 }
 
 /** Returns the fraction of wrong results under BOINC's policy when a fraction `share` of 20 nodes colludes (M-22). */
-export function boincWithColluders(conduct: 'colluder' | 'coalition', share: number): number {
+export function measureBoincErrorRate(conduct: 'colluder' | 'coalition', share: number): number {
   const nodes = Array.from({ length: NODES }, (_, i) => (i < share * NODES ? conduct : 'honest'))
   const runs = Array.from({ length: SEEDS }, (_, seed) => boincRule(seed, nodes).wrong)
   return runs.reduce((sum, wrong) => sum + wrong) / (SEEDS * TASKS)

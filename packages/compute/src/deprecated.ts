@@ -3,3 +3,9 @@
 export { incidentOf as mishapOf } from './coordinator/blame.ts'
 /** @deprecated Import it from `@askee/trust`. */
 export { wilsonLowerBound } from '@askee/trust'
+/** @deprecated Use {@link classifyLeaseLoss}. */
+export { classifyLeaseLoss as blameOf } from './coordinator/blame.ts'
+/** @deprecated Use {@link VerifiedFraud}. */
+export type { VerifiedFraud as Fraud } from './disputes/proof.ts'
+/** @deprecated Use {@link MAX_DURATION_BY_KIND}. */
+export { MAX_DURATION_BY_KIND as KIND_DEADLINES } from './protocol/manifest.ts'

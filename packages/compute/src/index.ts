@@ -3,10 +3,10 @@
  * the requesters they consented to help. Results are decided by a vote after commit and reveal, with the requester as referee.
  */
 export * from './api.ts'
-export { type Blame, blameOf, incidentOf } from './coordinator/blame.ts'
+export { type Blame, classifyLeaseLoss, incidentOf } from './coordinator/blame.ts'
 export { type CoordinatorPolicy, DEFAULT_POLICY } from './coordinator/state.ts'
 export * from './deprecated.ts'
-export { type Fraud, verifyFraud } from './disputes/proof.ts'
+export { type VerifiedFraud, verifyFraud } from './disputes/proof.ts'
 export { verifyBrokenCommitment } from './protocol/broken-commitment.ts'
 export {
   type Commitment,
@@ -16,8 +16,8 @@ export {
   verifyReceipts,
 } from './protocol/documents.ts'
 export {
-  KIND_DEADLINES,
   MAX_CAMPAIGN_DURATION,
+  MAX_DURATION_BY_KIND,
   type Manifest,
   type SignedManifest,
   verifyManifest,

@@ -3,7 +3,7 @@
  * and randomness. The caller executes the effects that they return.
  */
 export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoint-votes.ts'
-export { confidenceOf } from './coordinator/confidence.ts'
+export { computeVerificationStats } from './coordinator/confidence.ts'
 export type { CoordinatorEffect, CoordinatorEvent, Reveal } from './coordinator/events.ts'
 export {
   findLostLeases,
@@ -18,7 +18,7 @@ export {
   stopMonitoring,
 } from './coordinator/liveness.ts'
 export { step as stepCoordinator } from './coordinator/machine.ts'
-export { recordsOf, restoreState, type StateRecord } from './coordinator/records.ts'
+export { restoreState, type StateRecord, serializeStateRecords } from './coordinator/records.ts'
 export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
 export {
   type CoordinatorConfig,
@@ -34,9 +34,9 @@ export { toCampaignEvent } from './requester/campaign-events.ts'
 export { runToEnd } from './requester/generators.ts'
 export { resolveRequesterInit } from './requester/init.ts'
 export { recordRouting } from './requester/routing-feedback.ts'
-export { endedBy, NOT_NOW } from './worker/admitted.ts'
+export { leasesToEnd, WORKER_PAUSED_CODE } from './worker/admitted.ts'
 export { nextCheckpoint } from './worker/checkpoint-policy.ts'
 export type { WorkerEffect, WorkerEvent } from './worker/events.ts'
 export { resolveWorkerInit } from './worker/init.ts'
 export { step as stepWorker } from './worker/machine.ts'
-export { initialWorker, type WorkerLease, type WorkerState } from './worker/state.ts'
+export { initialWorkerState, type WorkerLease, type WorkerState } from './worker/state.ts'

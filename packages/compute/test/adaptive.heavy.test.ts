@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type Conduct, createTwentyNodePool, simulateCrowd } from './support/crowd.ts'
+import { type CrowdNodeBehavior, createTwentyNodePool, simulateCrowd } from './support/crowd.ts'
 
 describe('adaptive replication over thousands of tasks', () => {
   it('M-2 needs fewer than 1.2 replicas per result, even while it catches a node that starts cheating', () => {
@@ -30,7 +30,7 @@ describe('adaptive replication over thousands of tasks', () => {
   })
 
   it('CMP-5 stops accepting unreplicated results from a node that disappears whenever it is spot-checked', () => {
-    const nodes: Conduct[] = ['dodger', ...createTwentyNodePool().slice(0, 5)]
+    const nodes: CrowdNodeBehavior[] = ['dodger', ...createTwentyNodePool().slice(0, 5)]
     const lost = Array.from(
       { length: 6 },
       (_, seed) => simulateCrowd({ seed, f: 1, campaigns: [700], provisional: 1000, lies: 0.5, nodes }).wrong,

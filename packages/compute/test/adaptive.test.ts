@@ -1,13 +1,21 @@
 import type { NodeId } from '@askee/core'
-import { cases } from '@askee/core/testing'
+import { caseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isProvisional } from '../src/coordinator/provisional.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
-import { type Conduct, type CrowdInit, createTwentyNodePool, simulateCrowd } from './support/crowd.ts'
+import {
+  type CrowdInit,
+  type CrowdNodeBehavior,
+  createTwentyNodePool,
+  simulateCrowd,
+} from './support/crowd.ts'
 
 /** Generates pools with at most f colluding cheaters of the given kinds. */
-function crowds(behaviors: readonly Conduct[], provisional: readonly number[]): fc.Arbitrary<CrowdInit> {
+function crowds(
+  behaviors: readonly CrowdNodeBehavior[],
+  provisional: readonly number[],
+): fc.Arbitrary<CrowdInit> {
   return fc.integer({ min: 1, max: 2 }).chain((f) =>
     fc.record({
       seed: fc.nat(),
@@ -17,7 +25,10 @@ function crowds(behaviors: readonly Conduct[], provisional: readonly number[]): 
           fc.array(fc.constantFrom(...behaviors), { minLength: 1, maxLength: f }),
           fc.integer({ min: 2 * f + 1, max: 12 }),
         )
-        .map(([bad, honest]): Conduct[] => [...bad, ...Array<Conduct>(honest).fill('honest')]),
+        .map(([bad, honest]): CrowdNodeBehavior[] => [
+          ...bad,
+          ...Array<CrowdNodeBehavior>(honest).fill('honest'),
+        ]),
       campaigns: fc.array(fc.integer({ min: 1, max: 150 }), { minLength: 1, maxLength: 4 }),
       provisional: fc.constantFrom(...provisional),
       lies: fc.constantFrom(0.01, 0.1, 0.5),
@@ -46,7 +57,7 @@ describe('adaptive replication', () => {
         const { wrong, undecided, honestAccused } = simulateCrowd(init)
         expect({ wrong, undecided, honestAccused }).toEqual({ wrong: 0, undecided: 0, honestAccused: 0 })
       }),
-      { numRuns: cases(12, 30) },
+      { numRuns: caseCount(12, 30) },
     )
   })
 
@@ -56,7 +67,7 @@ describe('adaptive replication', () => {
         const { wrong, provisional } = simulateCrowd(init)
         expect({ wrong, provisional }).toEqual({ wrong: 0, provisional: 0 })
       }),
-      { numRuns: cases(12, 30) },
+      { numRuns: caseCount(12, 30) },
     )
   })
 
@@ -65,7 +76,7 @@ describe('adaptive replication', () => {
       fc.property(crowds(['turncoat', 'sneak'], [1, 7]), (init) => {
         expect(simulateCrowd(init).provisional).toBeLessThanOrEqual(init.provisional as number)
       }),
-      { numRuns: cases(12, 30) },
+      { numRuns: caseCount(12, 30) },
     )
   })
 
@@ -174,7 +185,7 @@ describe('adaptive replication', () => {
   )
 
   it('M-2 CMP-4 needs fewer than 1.2 replicas per result over many short campaigns, despite silent and crashing nodes', () => {
-    const nodes: Conduct[] = ['silent', 'silent', 'crasher', ...createTwentyNodePool().slice(3)]
+    const nodes: CrowdNodeBehavior[] = ['silent', 'silent', 'crasher', ...createTwentyNodePool().slice(3)]
     const campaigns = Array<number>(8).fill(250)
     const { replicas, results, undecided } = simulateCrowd({
       seed: 1,

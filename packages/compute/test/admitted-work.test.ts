@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Worker } from '../src/api.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { honest, type TaskFunction } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -14,7 +14,7 @@ const statesOf = (worker: Worker): string[] => worker.status().leases.map(({ sta
 /** Returns a task function that blocks until `open` is called. */
 function gated(): { task: TaskFunction; open: () => void } {
   const gate = Promise.withResolvers<void>()
-  return { task: async (request) => gate.promise.then(() => honest(request)), open: gate.resolve }
+  return { task: async (request) => gate.promise.then(() => honestTask(request)), open: gate.resolve }
 }
 
 describe('a worker whose admitted work changes', () => {
@@ -22,7 +22,7 @@ describe('a worker whose admitted work changes', () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
-    const id = await requester.submit(campaignOf(4, { f: 0 }))
+    const id = await requester.submit(createCampaignSpec(4, { f: 0 }))
     await expect.poll(() => statesOf(worker)).toContain('running')
     const [running] = worker.status().leases
     expect(running).toMatchObject({ purpose: 'tests', kind: 'scientific-compute' })
@@ -38,7 +38,7 @@ describe('a worker whose admitted work changes', () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
-    const id = await requester.submit(campaignOf(6, { f: 0 }))
+    const id = await requester.submit(createCampaignSpec(6, { f: 0 }))
     const running = () => statesOf(worker).filter((state) => state === 'running').length
     await expect.poll(running).toBe(1)
     worker.setSlots(2)
@@ -54,7 +54,7 @@ describe('a worker whose admitted work changes', () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
-    const id = await requester.submit(campaignOf(4, { f: 0 }))
+    const id = await requester.submit(createCampaignSpec(4, { f: 0 }))
     await expect.poll(() => statesOf(worker).toSorted()).toEqual(['queued', 'running'])
     worker.admit('begun')
     expect(statesOf(worker)).toEqual(['running'])

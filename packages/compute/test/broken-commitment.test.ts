@@ -1,5 +1,5 @@
 import { decode, digestOf, encode, type Fuel, type LeaseId, type Mesh } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { encodeProof, MAX_PROOF_BYTES } from '../../trust/src/proofs/proof.ts'
 import type { Accusation } from '../src/api.ts'
@@ -13,7 +13,7 @@ import {
 } from '../src/protocol/documents.ts'
 import { commitSchema, revealAnswerSchema } from '../src/protocol/messages.ts'
 import { MAX_MESSAGE_BYTES, PROTOCOLS } from '../src/protocol/names.ts'
-import { Cluster, campaignOf, type Volunteer } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'
 
@@ -38,7 +38,7 @@ async function startCommitmentBreaker(): Promise<Volunteer> {
         return encode({ ...response, document: signReceipts(volunteer.identity, { ...value, receipts }) })
       })
   const volunteer = await cluster.volunteer(undefined, {
-    wrapMesh: (mesh) => decorate(mesh, { handle: handle(mesh) }),
+    wrapMesh: (mesh) => overrideMethods(mesh, { handle: handle(mesh) }),
   })
   return volunteer
 }
@@ -52,7 +52,7 @@ describe('a proof of a broken commitment', () => {
     requester.onEvent((event) => {
       if (event.type === 'accused') accused.push(event.accusation)
     })
-    const campaign = await requester.submit(campaignOf(10))
+    const campaign = await requester.submit(createCampaignSpec(10))
     await requester.wait(campaign)
     const [accusation] = accused as [Accusation]
     expect(accusation).toMatchObject({ node: liar.id, offence: 'broken-commitment' })

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignReport } from '../src/api.ts'
 import { verifyCommitment, verifyReceipts } from '../src/protocol/documents.ts'
-import { Cluster, campaignOf, FAST_REQUESTER_OPTIONS } from './support/cluster.ts'
-import { honest, neverEndingTask, wrong } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec, FAST_REQUESTER_OPTIONS } from './support/cluster.ts'
+import { createCheatingTask, honestTask, neverEndingTask } from './support/function-executor.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -25,7 +25,7 @@ describe('a campaign over the mesh', () => {
     const patient = { policy, silence: 20_000, requestTimeout: 20_000, retryFor: 20_000 }
     const requester = await cluster.requester(':memory:', patient)
     const workers = await cluster.volunteers(3)
-    const spec = campaignOf(20)
+    const spec = createCampaignSpec(20)
     const report = await requester.wait(await requester.submit(spec))
     expectRight(report, spec.inputs)
     expect(report.tasks.every((task) => task.replicas === 3)).toBe(true)
@@ -40,8 +40,8 @@ describe('a campaign over the mesh', () => {
   it('CMP-3 accuses a cheating node with publicly verifiable evidence', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(4)
-    const liar = await cluster.volunteer(wrong(1))
-    const spec = campaignOf(12)
+    const liar = await cluster.volunteer(createCheatingTask(1))
+    const spec = createCampaignSpec(12)
     const report = await requester.wait(await requester.submit(spec))
     expectRight(report, spec.inputs)
     expect(new Set(report.accused.map(({ node }) => node))).toEqual(new Set([liar.id]))
@@ -55,8 +55,11 @@ describe('a campaign over the mesh', () => {
   it('CMP-3 outvotes two colluders with f = 2', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(5)
-    const colluders = [await cluster.volunteer(wrong(9)), await cluster.volunteer(wrong(9))]
-    const spec = campaignOf(10, { f: 2 })
+    const colluders = [
+      await cluster.volunteer(createCheatingTask(9)),
+      await cluster.volunteer(createCheatingTask(9)),
+    ]
+    const spec = createCampaignSpec(10, { f: 2 })
     const report = await requester.wait(await requester.submit(spec))
     expectRight(report, spec.inputs)
     expect(new Set(report.accused.map(({ node }) => node))).toEqual(new Set(colluders.map(({ id }) => id)))
@@ -66,7 +69,7 @@ describe('a campaign over the mesh', () => {
     const requester = await cluster.requester()
     await cluster.volunteers(2)
     await cluster.volunteer(neverEndingTask)
-    const spec = campaignOf(6)
+    const spec = createCampaignSpec(6)
     const id = await requester.submit(spec)
     await cluster.volunteer()
     expectRight(await requester.wait(id), spec.inputs)
@@ -76,7 +79,7 @@ describe('a campaign over the mesh', () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
     const lost = await cluster.volunteer(neverEndingTask)
-    const spec = campaignOf(6)
+    const spec = createCampaignSpec(6)
     const seen: string[] = []
     requester.onEvent((event) => {
       if (event.type === 'assigned' && event.node === lost.id) cluster.network.partition([lost.id])
@@ -87,7 +90,7 @@ describe('a campaign over the mesh', () => {
 
   it('CMP-4 ends at its deadline when there are no volunteers', async () => {
     const requester = await cluster.requester()
-    const report = await requester.wait(await requester.submit(campaignOf(2, { deadline: 300 })))
+    const report = await requester.wait(await requester.submit(createCampaignSpec(2, { deadline: 300 })))
     expect(report.state).toBe('expired')
     expect(report.tasks.map(({ reason }) => reason)).toEqual(['the deadline passed', 'the deadline passed'])
   })
@@ -95,7 +98,7 @@ describe('a campaign over the mesh', () => {
   it('CMP-9 transfers large inputs and outputs as blocks', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
-    const spec = campaignOf(0, {
+    const spec = createCampaignSpec(0, {
       inputs: [new Uint8Array(100_000).fill(3), new Uint8Array(40_000).fill(4)],
       resources: { fuel: 1_000_000n as never, memoryBytes: 65_536, outputBytes: 200_000, wallTime: 5000 },
     })
@@ -104,9 +107,9 @@ describe('a campaign over the mesh', () => {
 
   it('CMP-2 runs several campaigns concurrently on several workers', async () => {
     const requester = await cluster.requester()
-    await cluster.volunteers(4, async (request) => honest(request))
-    const spec = campaignOf(10)
-    const ids = [await requester.submit(spec), await requester.submit(campaignOf(15))]
+    await cluster.volunteers(4, async (request) => honestTask(request))
+    const spec = createCampaignSpec(10)
+    const ids = [await requester.submit(spec), await requester.submit(createCampaignSpec(15))]
     for (const id of ids) expect((await requester.wait(id)).state).toBe('finished')
     expect(requester.list().map(({ accepted }) => accepted)).toEqual([15, 10])
   })

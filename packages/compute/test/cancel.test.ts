@@ -2,14 +2,14 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestOf, encode, systemTimers } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { type ChaosNodeBehavior, ChaosSimulation, FAULTY_BEHAVIORS } from './support/chaos.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
-import { honest, neverEndingTask } from './support/function-executor.ts'
+import { honestTask, neverEndingTask } from './support/function-executor.ts'
 
 const WHY = 'a wrong input'
 const CANCELLED = { kind: 'undecidable', reason: 'cancelled by its requester: a wrong input' }
@@ -172,7 +172,7 @@ describe('campaign cancellation over the mesh', () => {
   it('CMP-4 stops the running tasks on every worker', async () => {
     const requester = await cluster.requester()
     const workers = await cluster.volunteers(3, neverEndingTask)
-    const id = await requester.submit(campaignOf(6))
+    const id = await requester.submit(createCampaignSpec(6))
     const held = () => workers.map(({ worker }) => worker.status().leases.length)
     const runs = () =>
       workers.every(({ worker }) => worker.status().leases.some(({ state }) => state === 'running'))
@@ -193,7 +193,7 @@ describe('campaign cancellation over the mesh', () => {
     const journal = join(directory, 'journal.db')
     const first = await cluster.requester(journal, { silence: 30_000 })
     const volunteer = await cluster.volunteer(neverEndingTask)
-    const id = await first.submit(campaignOf(1, { f: 0 }))
+    const id = await first.submit(createCampaignSpec(1, { f: 0 }))
     const states = () => volunteer.worker.status().leases.map(({ state }) => state)
     await expect.poll(states).toEqual(['running'])
     cluster.network.partition([volunteer.id])
@@ -212,7 +212,7 @@ describe('campaign cancellation over the mesh', () => {
     const checkpoint = Uint8Array.of(1, 2)
     const [asked, proceed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const requester = await cluster.requester(':memory:', {}, (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         getBlock: async (digest, options) => {
           asked.resolve()
           await proceed.promise
@@ -223,7 +223,7 @@ describe('campaign cancellation over the mesh', () => {
       }),
     )
     const { worker, mesh } = await cluster.volunteer(neverEndingTask)
-    const spec = campaignOf(1, { f: 0, deadline: 500_000 })
+    const spec = createCampaignSpec(1, { f: 0, deadline: 500_000 })
     const id = await requester.submit({ ...spec, resources: { ...spec.resources, wallTime: 400_000 } })
     await expect.poll(() => worker.status().leases).toHaveLength(1)
     const lease = worker.status().leases[0]?.lease
@@ -239,8 +239,8 @@ describe('campaign cancellation over the mesh', () => {
 
   it('CMP-4 refuses to cancel a campaign that has ended', async () => {
     const requester = await cluster.requester()
-    await cluster.volunteer(honest)
-    const id = await requester.submit(campaignOf(1, { f: 0 }))
+    await cluster.volunteer(honestTask)
+    const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
     await requester.wait(id)
     await expect(requester.cancel(id, WHY)).rejects.toMatchObject({ code: 'compute/over' })
     expect(requester.report(id).state).toBe('finished')

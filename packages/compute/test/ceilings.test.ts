@@ -1,17 +1,17 @@
 import { decode, encode, type Fuel, type Mesh } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec } from '../src/api.ts'
 import { extendManifest, verifyManifest } from '../src/protocol/manifest.ts'
 import { MEMORY_GUARD_TRAP } from '../src/protocol/memory-guard.ts'
-import { featuredOfferSchema } from '../src/protocol/messages.ts'
+import { offerWithFeaturesSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC_V2 } from '../src/protocol/topic.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
-import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
-import { honest, neverEndingTask, type TaskFunction } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
+import { honestTask, neverEndingTask, type TaskFunction } from './support/function-executor.ts'
 import { SteppingExecutor } from './support/stepping-executor.ts'
 
 const MIB = 1024 * 1024
@@ -31,7 +31,7 @@ const LIMITS = {
 } as const
 
 function campaign(count: number, spec: Partial<CampaignSpec> = {}): CampaignSpec {
-  return campaignOf(count, { ...LIMITS, f: 0, ...spec })
+  return createCampaignSpec(count, { ...LIMITS, f: 0, ...spec })
 }
 
 function guardedModule(): Uint8Array {
@@ -42,12 +42,12 @@ function guardedModule(): Uint8Array {
 
 /** Wraps a mesh so that the requester sees a node without the feature `long-tasks`. */
 function older(mesh: Mesh): Mesh {
-  return decorate(mesh, {
+  return overrideMethods(mesh, {
     subscribe: (topic, listener) =>
       topic === CAMPAIGN_TOPIC_V2 ? () => {} : mesh.subscribe(topic, listener),
     request: (to, protocol, body, options) => {
       if (protocol !== PROTOCOLS.featuredOffer) return mesh.request(to, protocol, body, options)
-      const offer = decode(body, featuredOfferSchema, MIB)
+      const offer = decode(body, offerWithFeaturesSchema, MIB)
       return mesh.request(to, protocol, encode({ ...offer, features: [] }), options)
     },
   })
@@ -65,7 +65,7 @@ describe('resource limits as ceilings', () => {
     const limits: unknown[] = []
     const task: TaskFunction = (request) => {
       limits.push(request.limits)
-      return honest(request)
+      return honestTask(request)
     }
     await cluster.volunteer(task, {
       permissions: { ...TEST_PERMISSIONS, resources: { ...TEST_PERMISSIONS.resources, storageGbMax: 0.005 } },
@@ -97,7 +97,7 @@ describe('resource limits as ceilings', () => {
     const requester = await cluster.requester()
     const cramped: TaskFunction = (request) =>
       request.input[0] === 0
-        ? honest(request)
+        ? honestTask(request)
         : { output: new Uint8Array(), trap: MEMORY_GUARD_TRAP, fuel: 1n as Fuel }
     await cluster.volunteer(cramped, { wrapMesh: older })
     const baseline = { memoryBytes: 256 * MIB, wallTime: HOUR }
@@ -108,7 +108,7 @@ describe('resource limits as ceilings', () => {
     const memory: number[] = []
     await cluster.volunteer((request) => {
       memory.push(request.limits.memoryBytes)
-      return honest(request)
+      return honestTask(request)
     })
     const { tasks, accused } = await requester.wait(id)
     expect([tasks.map(({ result }) => result?.trap), accused, memory]).toEqual([
@@ -160,12 +160,12 @@ describe('a manifest extension', () => {
   })
 
   it('CMP-1 is omitted when the manifest alone expresses the terms', () => {
-    expect(sign(campaignOf(1)).base).toBeUndefined()
+    expect(sign(createCampaignSpec(1)).base).toBeUndefined()
   })
 
   it('CMP-1 is rejected unless the requester signed it', () => {
     const terms = { deadline: DAY, wallTime: HOUR, ceilings: true }
-    expect(() => extendManifest(createIdentity(cluster.random), sign(campaignOf(1)), terms)).toThrow(
+    expect(() => extendManifest(createIdentity(cluster.random), sign(createCampaignSpec(1)), terms)).toThrow(
       /signed it/,
     )
   })

@@ -1,15 +1,15 @@
 import { type Fuel, systemTimers, utf8 } from '@askee/core'
-import { createMemoryBlockStore, decorate } from '@askee/core/testing'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import type { TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignReport, CampaignSpec } from '../src/api.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import {
+  createCheatingTask,
   createFunctionExecutor,
   EMPTY_MODULE,
-  honest,
+  honestTask,
   type TaskFunction,
-  wrong,
 } from './support/function-executor.ts'
 import { createLargeOutputCampaign } from './support/large-tasks.ts'
 
@@ -43,12 +43,12 @@ const trapped: TaskFunction = () => ({ output: new Uint8Array(), trap: 'unreacha
 
 describe('a requester with a checker', () => {
   it('CMP-7 accepts no wrong result even when most volunteers collude', async () => {
-    const liars = await cluster.volunteers(3, wrong(1))
+    const liars = await cluster.volunteers(3, createCheatingTask(1))
     await cluster.volunteers(2, async (request) => {
       await new Promise((resolve) => setTimeout(resolve, 5))
-      return honest(request)
+      return honestTask(request)
     })
-    const spec = campaignOf(100, CHECKED)
+    const spec = createCampaignSpec(100, CHECKED)
     const { tasks, accused, assurance } = await compute(checker, spec)
     expect(tasks.map(({ result }) => [...(result?.output ?? [])])).toEqual(
       spec.inputs.map((input) => [...input].map((byte) => (byte + 1) & 0xff)),
@@ -63,7 +63,7 @@ describe('a requester with a checker', () => {
   it('CMP-7 cancels the campaign without accusing any node when the checker crashes', async () => {
     await cluster.volunteers(3)
     const fail: TaskFunction = () => textResult('', 'out-of-fuel')
-    const report = await compute(fail, campaignOf(5, { ...CHECKED, f: 0 }))
+    const report = await compute(fail, createCampaignSpec(5, { ...CHECKED, f: 0 }))
     expect(report).toMatchObject({ state: 'cancelled', accused: [] })
     expect(report.cancelled).toContain('finds none of 3 answers right')
     expect(report.cancelled).toContain('out-of-fuel')
@@ -71,7 +71,7 @@ describe('a requester with a checker', () => {
 
   it('CMP-7 needs f+1 equal votes for a trap, which has no output to check', async () => {
     await cluster.volunteers(3, trapped)
-    const { tasks } = await compute(checker, campaignOf(1, CHECKED))
+    const { tasks } = await compute(checker, createCampaignSpec(1, CHECKED))
     expect(tasks).toMatchObject([{ state: 'accepted', checked: false, replicas: 2 }])
     expect(tasks[0]?.result?.trap).toBe('unreachable')
   })
@@ -79,7 +79,7 @@ describe('a requester with a checker', () => {
   it('CMP-7 starts no checker after stopping, even if a result was being read', async () => {
     const [asked, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const store = createMemoryBlockStore()
-    const results = decorate(store, {
+    const results = overrideMethods(store, {
       get: async (digest) => {
         asked.resolve()
         await goOn.promise
@@ -88,7 +88,7 @@ describe('a requester with a checker', () => {
     })
     let starts = 0
     const start = async (): Promise<void> => void starts++
-    const checkExecutor = decorate(createFunctionExecutor(checker), { start })
+    const checkExecutor = overrideMethods(createFunctionExecutor(checker), { start })
     const requester = await cluster.requester(':memory:', { checkExecutor, results })
     await cluster.volunteer()
     await requester.submit({ ...createLargeOutputCampaign(1), ...CHECKED, f: 0 })
@@ -108,7 +108,9 @@ describe('a requester with a checker', () => {
       [{ check: Uint8Array.of(1, 2, 3) }, 'wasm/malformed'],
     ]
     for (const [spec, code] of refusals) {
-      await expect(requester.submit(campaignOf(1, { ...CHECKED, ...spec }))).rejects.toMatchObject({ code })
+      await expect(requester.submit(createCampaignSpec(1, { ...CHECKED, ...spec }))).rejects.toMatchObject({
+        code,
+      })
     }
     expect(requester.list()).toEqual([])
   })

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AskeeError, type BlockStore, type CampaignId, type Digest, decode, digestOf } from '@askee/core'
-import { createMemoryBlockStore, decorate } from '@askee/core/testing'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec, Requester } from '../src/api.ts'
 import { verifyReceipts } from '../src/protocol/documents.ts'
 import { revealAnswerSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { openLedger } from '../src/worker/ledger.ts'
-import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
 
 const STEPS = 40
@@ -31,7 +31,7 @@ afterEach(async () => {
 })
 
 function campaign(f: number): CampaignSpec {
-  const spec = campaignOf(1, { f })
+  const spec = createCampaignSpec(1, { f })
   return { ...spec, resources: { ...spec.resources, wallTime: 100 * STEP_TIME } }
 }
 
@@ -66,7 +66,7 @@ function damageable(): { blocks: BlockStore; damage: () => void } {
   const store = createMemoryBlockStore()
   const large = new Set<Digest>()
   const damaged = new Set<Digest>()
-  const blocks = decorate(store, {
+  const blocks = overrideMethods(store, {
     put: (bytes) => {
       if (bytes.byteLength > MIB) large.add(digestOf(bytes))
       damaged.delete(digestOf(bytes))
@@ -132,7 +132,7 @@ describe('local checkpoints', () => {
     const requester = await cluster.requester()
     const store = createMemoryBlockStore()
     let written = 0
-    const blocks = decorate(store, {
+    const blocks = overrideMethods(store, {
       put: (bytes) => {
         written += bytes.byteLength
         return store.put(bytes)
@@ -159,7 +159,7 @@ describe('local checkpoints', () => {
     async (full) => {
       const requester = await cluster.requester()
       const store = createMemoryBlockStore()
-      const failing = decorate(store, {
+      const failing = overrideMethods(store, {
         put: (bytes) =>
           bytes.byteLength > MIB ? Promise.reject(new AskeeError('blocks/full', 'full')) : store.put(bytes),
       })
@@ -204,7 +204,7 @@ describe('agreed checkpoints', () => {
   it('CMP-3 make the node that resumes from one sign version 2 receipts, which cannot convict it', async () => {
     const versions: number[] = []
     const requester = await cluster.requester(':memory:', {}, (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: async (to, protocol, ...rest) => {
           const answer = await mesh.request(to, protocol, ...rest)
           if (protocol !== PROTOCOLS.reveal) return answer

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest'
 import type { CoordinatorEffect } from '../src/coordinator/events.ts'
 import type { CoordinatorConfig } from '../src/coordinator/state.ts'
 import type { CheckVerdict } from '../src/coordinator/types.ts'
-import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
+import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 
-const CHECK = outputOf('the checker')
+const CHECK = outputDigestOf('the checker')
 
 function campaign(names: string, config: Partial<CoordinatorConfig> = {}): CoordinatorDriver {
   const driver = new CoordinatorDriver({ check: CHECK, ...config })

@@ -1,16 +1,16 @@
 import { encode, type Mesh } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
 import { signSoftwareClaims, verifySoftwareClaims } from '../src/protocol/claims.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { createFunctionExecutor, honest, type TaskFunction } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { createFunctionExecutor, honestTask, type TaskFunction } from './support/function-executor.ts'
 
 const cluster = new Cluster()
 afterAll(() => cluster.stop())
 
-const contained = (task: TaskFunction = honest) => {
+const contained = (task: TaskFunction = honestTask) => {
   const executor = createFunctionExecutor(task)
   return { ...executor, describe: () => ({ ...executor.describe(), tier: 'contained' as const }) }
 }
@@ -18,24 +18,24 @@ const contained = (task: TaskFunction = honest) => {
 describe('a campaign that requires signed software claims', () => {
   it('UPD-2 uses only nodes that claim native containment and a recent enough version', async () => {
     const requester = await cluster.requester(':memory:', { version: '1.10.0' })
-    const fit = await cluster.volunteer(honest, { executor: contained(), init: { version: '1.10.1' } })
-    await cluster.volunteer(honest, { init: { version: '1.10.1' } })
-    await cluster.volunteer(honest, { executor: contained(), init: { version: '1.9.9' } })
+    const fit = await cluster.volunteer(honestTask, { executor: contained(), init: { version: '1.10.1' } })
+    await cluster.volunteer(honestTask, { init: { version: '1.10.1' } })
+    await cluster.volunteer(honestTask, { executor: contained(), init: { version: '1.9.9' } })
     // Like an older agent, which does not support the claims protocol.
-    await cluster.volunteer(honest, {
+    await cluster.volunteer(honestTask, {
       executor: contained(),
       wrapMesh: (mesh) =>
-        decorate(mesh, {
+        overrideMethods(mesh, {
           handle: (name, limits, handler) =>
             name === PROTOCOLS.claims ? () => {} : mesh.handle(name, limits, handler),
         }),
     })
     const { tasks, credit } = await requester.wait(
-      await requester.submit(campaignOf(20, { f: 0, claims: true })),
+      await requester.submit(createCampaignSpec(20, { f: 0, claims: true })),
     )
     expect(tasks.every(({ state }) => state === 'accepted')).toBe(true)
     expect([...credit.keys()]).toEqual([fit.id])
-    const all = await requester.wait(await requester.submit(campaignOf(40, { f: 1 })))
+    const all = await requester.wait(await requester.submit(createCampaignSpec(40, { f: 1 })))
     expect(all.credit.size).toBeGreaterThan(1)
     // CON-1: a requester without a pending offer gets no claims.
     const question = encode({ v: 1, challenge: new Uint8Array(32) })
@@ -49,17 +49,17 @@ describe('a campaign that requires signed software claims', () => {
     const small = new Cluster()
     const requester = await small.requester(':memory:', { version: '1.10.0' })
     for (const version of ['1.9.8', '1.9.9']) {
-      await small.volunteer(honest, { executor: contained(), init: { version } })
+      await small.volunteer(honestTask, { executor: contained(), init: { version } })
     }
-    const attested = await requester.submit(campaignOf(1, { f: 0, claims: true }))
-    const trusted = await requester.submit(campaignOf(1, { f: 0, minReputation: 0.9 }))
+    const attested = await requester.submit(createCampaignSpec(1, { f: 0, claims: true }))
+    const trusted = await requester.submit(createCampaignSpec(1, { f: 0, minReputation: 0.9 }))
     const volunteers = () => requester.list().map((campaign) => campaign.volunteers)
     await expect.poll(volunteers).toMatchObject([
       { ready: 0, unattested: 0, disreputable: 2 },
       { ready: 0, unattested: 2, disreputable: 0 },
     ])
     await requester.cancel(trusted, 'enough')
-    await small.volunteer(honest, { executor: contained(), init: { version: '1.10.0' } })
+    await small.volunteer(honestTask, { executor: contained(), init: { version: '1.10.0' } })
     expect((await requester.wait(attested)).state).toBe('finished')
     await small.stop()
   })
@@ -69,28 +69,30 @@ describe('a campaign that requires signed software claims', () => {
     const requester = await small.requester(':memory:', { maxNodes: 1 })
     const [secondAsked, firstWorks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const answering = (wait: () => Promise<void>) => (mesh: Mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         handle: (name, limits, handler) =>
           mesh.handle(name, limits, async (request) => {
             if (name === PROTOCOLS.claims) await wait()
             return handler(request)
           }),
       })
-    const first = await small.volunteer(honest, {
+    const first = await small.volunteer(honestTask, {
       executor: contained((...task) => {
         firstWorks.resolve()
-        return honest(...task)
+        return honestTask(...task)
       }),
       wrapMesh: answering(() => secondAsked.promise),
     })
-    await small.volunteer(honest, {
+    await small.volunteer(honestTask, {
       executor: contained(),
       wrapMesh: answering(() => {
         secondAsked.resolve()
         return firstWorks.promise
       }),
     })
-    const { credit } = await requester.wait(await requester.submit(campaignOf(200, { f: 0, claims: true })))
+    const { credit } = await requester.wait(
+      await requester.submit(createCampaignSpec(200, { f: 0, claims: true })),
+    )
     expect([...credit.keys()]).toEqual([first.id])
     await small.stop()
   })

@@ -1,12 +1,12 @@
 import { decode, digestOf, encode, systemClock, systemTimers } from '@askee/core'
-import { createMemoryBlockStore, decorate } from '@askee/core/testing'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { assignAnswerSchema } from '../src/protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
 import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
-import { Cluster, campaignOf, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
-import { honest } from './support/function-executor.ts'
-import { gatedWork } from './support/gated.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
+import { honestTask } from './support/function-executor.ts'
+import { createTestGatedWork } from './support/gated.ts'
 import { createLargeOutputCampaign } from './support/large-tasks.ts'
 import { signTestManifest } from './support/manifest.ts'
 
@@ -20,7 +20,7 @@ afterEach(() => cluster.stop())
 async function volunteerWith(limits: { storageGbMax?: number; bandwidthMbpsMax?: number }) {
   const store = createMemoryBlockStore()
   let peakBytes = 0
-  const blocks = decorate(store, {
+  const blocks = overrideMethods(store, {
     put: async (bytes) => {
       const digest = await store.put(bytes)
       peakBytes = Math.max(peakBytes, store.size())
@@ -28,7 +28,7 @@ async function volunteerWith(limits: { storageGbMax?: number; bandwidthMbpsMax?:
     },
   })
   const resources = { ...TEST_PERMISSIONS.resources, ...limits }
-  const volunteer = await cluster.volunteer(honest, {
+  const volunteer = await cluster.volunteer(honestTask, {
     blocks,
     permissions: { ...TEST_PERMISSIONS, resources },
     init: { slots: 2 },
@@ -101,7 +101,7 @@ describe('a volunteer with tight consent limits', () => {
     const { volunteer } = await volunteerWith({ bandwidthMbpsMax: 0 })
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
-    await requester.wait(await requester.submit(campaignOf(1, { deadline: 400 })))
+    await requester.wait(await requester.submit(createCampaignSpec(1, { deadline: 400 })))
     expect(events).not.toContain('offer')
     expect(volunteer.worker.status().leases).toEqual([])
   })
@@ -127,7 +127,7 @@ describe('a volunteer with tight consent limits', () => {
     const { registry: consents, consent, mesh } = volunteer
     const bandwidth = new ConsentBandwidth({ consents, clock: systemClock, timers: systemTimers })
     await bandwidth.take(consent, 1024 * 1024, 'block')
-    const gated = gatedWork({ mesh, consents, bandwidth })
+    const gated = createTestGatedWork({ mesh, consents, bandwidth })
     const { id: campaign, manifest } = manifestOf(10)
     const wanted = new AbortController()
     const options = { maxBytes: 1024 * 1024, signal: wanted.signal }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createConsentInventory } from '@askee/consent'
 import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
 import { type BlockStore, type Digest, digestOf, type LeaseId, systemClock } from '@askee/core'
-import { createMemoryBlockStore, decorate, seededRandom } from '@askee/core/testing'
+import { createMemoryBlockStore, overrideMethods, seededRandom } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { createBlockStore } from '@askee/store'
 import fc from 'fast-check'
@@ -141,7 +141,7 @@ describe('the disk limit of a consent', () => {
     const unread = (): never => {
       throw new Error('a block was read')
     }
-    const again = decorate(await createBlockStore({ clock: systemClock }, init), {
+    const again = overrideMethods(await createBlockStore({ clock: systemClock }, init), {
       get: unread,
       readRange: unread,
     })
@@ -192,7 +192,7 @@ describe('the disk limit of a consent', () => {
         const sizes = new Map<Digest, number>()
         const store = createMemoryBlockStore()
         let isWithin = (): void => {}
-        const watched = decorate(store, {
+        const watched = overrideMethods(store, {
           put: async (bytes) => {
             const digest = await store.put(bytes)
             sizes.set(digest, bytes.byteLength)

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
 import type { Feature } from '../src/protocol/features.ts'
 import { DisputeResolver } from '../src/requester/dispute-resolver.ts'
-import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
+import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 
 const PROOF = digestOf(utf8('proof'))
 
@@ -61,7 +61,7 @@ describe('a dispute between two results', () => {
     expect(driver.task().outcome).toBeNull()
     join(driver, 'c')
     driver.vote(driver.assign(), () => `of ${second.node}`)
-    expect(driver.task().outcome).toMatchObject({ vote: { output: outputOf(`of ${second.node}`) } })
+    expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf(`of ${second.node}`) } })
     expect(driver.state.accusations).toMatchObject([{ node: first.node, proof: PROOF }])
   })
 
@@ -74,8 +74,8 @@ describe('a dispute between two results', () => {
     join(driver, 'c')
     driver.vote(driver.assign(), () => `of ${honest}`)
     expect(driver.state.tasks.map(({ outcome }) => outcome)).toMatchObject([
-      { vote: { output: outputOf(`of ${honest}`) } },
-      { vote: { output: outputOf(`of ${honest}`) } },
+      { vote: { output: outputDigestOf(`of ${honest}`) } },
+      { vote: { output: outputDigestOf(`of ${honest}`) } },
     ])
     expect(driver.state.accusations).toHaveLength(1)
   })
@@ -99,7 +99,7 @@ describe('a dispute between two results', () => {
     join(driver, 'c')
     driver.vote(driver.assign(), () => `of ${other.node}`)
     expect(driver.state.tasks.map(({ outcome }) => outcome)).toMatchObject(
-      Array(2).fill({ vote: { output: outputOf(`of ${other.node}`) } }),
+      Array(2).fill({ vote: { output: outputDigestOf(`of ${other.node}`) } }),
     )
   })
 
@@ -131,7 +131,7 @@ describe('a dispute between two results', () => {
     const others = driver.assign()
     expect(others).toHaveLength(2)
     driver.vote(others, () => 'right')
-    expect(driver.task().outcome).toMatchObject({ vote: { output: outputOf('right') } })
+    expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf('right') } })
   })
 
   it("CMP-8 starts between two replacement replicas after the task's first voter was convicted elsewhere", () => {
@@ -159,7 +159,7 @@ describe('a dispute between two results', () => {
     expect(driver.task().wanted).toBe(3)
     join(driver, 'c')
     driver.vote(driver.assign(), () => 'of a')
-    expect(driver.task().outcome).toMatchObject({ vote: { output: outputOf('of a') } })
+    expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf('of a') } })
     expect(driver.state.accusations).toMatchObject([{ node: 'b', offence: 'wrong-result' }])
   })
 })

@@ -8,8 +8,8 @@ import {
   systemClock,
   systemTimers,
 } from '@askee/core'
-import { decorate } from '@askee/core/testing'
-import { createPortableExecutor, type Executor, sealCheckpoint, stateOf } from '@askee/sandbox'
+import { overrideMethods } from '@askee/core/testing'
+import { createPortableExecutor, type Executor, extractCheckpointState, sealCheckpoint } from '@askee/sandbox'
 import { prepareTask } from '@askee/wasi'
 import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
@@ -18,7 +18,7 @@ import { z } from 'zod'
 import type { CampaignReport, CampaignSpec, Requester } from '../src/api.ts'
 import { verifyFraud } from '../src/disputes/proof.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 /** A small workload with several steps. */
 const WORKLOAD = WORKLOADS.get('softmax-regression') as Workload
@@ -35,7 +35,7 @@ beforeAll(async () => {
   await executor.start()
   const module = await loadModule(WORKLOAD.moduleName)
   const more = { module, inputs: [INPUT], resources: RESOURCES, deadline: 60_000 }
-  spec = campaignOf(0, { ...more, assurance: 'adaptive' })
+  spec = createCampaignSpec(0, { ...more, assurance: 'adaptive' })
 })
 afterAll(() => executor.stop())
 
@@ -47,7 +47,7 @@ afterEach(() => cluster.stop())
 
 /** An executor that returns a forged result, and repeats it when asked for a trace. */
 function forger(): Executor {
-  return decorate(executor, {
+  return overrideMethods(executor, {
     async execute(request) {
       const execution = await executor.execute(request)
       const outcome = execution.outcome.then((one) =>
@@ -55,19 +55,21 @@ function forger(): Executor {
           ? { ...one, result: { ...one.result, output: Uint8Array.of(...one.result.output, 1) } }
           : one,
       )
-      return decorate(execution, { outcome })
+      return overrideMethods(execution, { outcome })
     },
   })
 }
 
 /** An executor that cheats by running the task on a different input. */
 function idler(): Executor {
-  return decorate(executor, {
+  return overrideMethods(executor, {
     execute: ({ resumeFrom, ...request }) =>
       executor.execute({
         ...request,
         input: OTHER,
-        ...(resumeFrom && { resumeFrom: sealCheckpoint(request.module, OTHER, stateOf(resumeFrom)) }),
+        ...(resumeFrom && {
+          resumeFrom: sealCheckpoint(request.module, OTHER, extractCheckpointState(resumeFrom)),
+        }),
       }),
   })
 }
@@ -90,7 +92,7 @@ async function wasiSpec(): Promise<CampaignSpec> {
 }
 
 async function begin(request = spec): Promise<{ requester: Requester; id: CampaignId }> {
-  const checkExecutor = decorate(executor, { stop: async () => {} })
+  const checkExecutor = overrideMethods(executor, { stop: async () => {} })
   const requester = await cluster.requester(':memory:', { checkExecutor, requestTimeout: 5000 })
   return { requester, id: await requester.submit(request) }
 }
@@ -144,7 +146,7 @@ describe('a dispute between two volunteers', () => {
     const guilty = await cluster.volunteer(undefined, {
       executor: forger(),
       wrapMesh: (mesh) =>
-        decorate(mesh, {
+        overrideMethods(mesh, {
           handle: (protocol, limits, handler) =>
             protocol === PROTOCOLS.trace ? () => {} : mesh.handle(protocol, limits, handler),
         }),

@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { EngineName } from '../src/api.ts'
 import { verifyManifest } from '../src/protocol/manifest.ts'
 import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { honest, type TaskFunction, wrong } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { createCheatingTask, honestTask, type TaskFunction } from './support/function-executor.ts'
 
 let cluster: Cluster
 let directory: string
@@ -19,7 +19,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true })
 })
 
-async function volunteers(count: number, engine: EngineName, task: TaskFunction = honest): Promise<void> {
+async function volunteers(count: number, engine: EngineName, task: TaskFunction = honestTask): Promise<void> {
   for (let i = 0; i < count; i++) await cluster.volunteer(task, { engine })
 }
 
@@ -30,7 +30,7 @@ describe('a campaign that asks for engine diversity', () => {
     const requester = await cluster.requester()
     await volunteers(3, 'wasmtime')
     await volunteers(2, 'v8')
-    const report = await requester.wait(await requester.submit(campaignOf(10, DIVERSE)))
+    const report = await requester.wait(await requester.submit(createCampaignSpec(10, DIVERSE)))
     expect(report).toMatchObject({ engines: 'diverse', state: 'finished', accused: [] })
     for (const { state, engines } of report.tasks) {
       expect(state).toBe('accepted')
@@ -44,21 +44,21 @@ describe('a campaign that asks for engine diversity', () => {
     const asked = new Set<unknown>()
     const noting: TaskFunction = (request) => {
       asked.add(request.engine)
-      return honest(request)
+      return honestTask(request)
     }
     await volunteers(2, 'wasmtime', noting)
     await volunteers(1, 'v8', noting)
-    await requester.wait(await requester.submit(campaignOf(2, DIVERSE)))
+    await requester.wait(await requester.submit(createCampaignSpec(2, DIVERSE)))
     expect([...asked]).toEqual(['described'])
-    await requester.wait(await requester.submit(campaignOf(2)))
+    await requester.wait(await requester.submit(createCampaignSpec(2)))
     expect([...asked]).toEqual(['described', undefined])
   })
 
   it('CMP-3 accepts no result and accuses no node when one engine is faulty', async () => {
     const requester = await cluster.requester()
-    await volunteers(2, 'wasmtime', wrong(1))
+    await volunteers(2, 'wasmtime', createCheatingTask(1))
     await volunteers(2, 'v8')
-    const report = await requester.wait(await requester.submit(campaignOf(2, DIVERSE)))
+    const report = await requester.wait(await requester.submit(createCampaignSpec(2, DIVERSE)))
     expect(report.tasks).toMatchObject(
       [0, 1].map(() => ({ state: 'undecidable', reason: expect.stringContaining('the engines disagree') })),
     )
@@ -74,7 +74,7 @@ describe('a campaign that asks for engine diversity', () => {
     first.onEvent(({ type }) => {
       if (type === 'offer') offered.resolve()
     })
-    const id = await first.submit(campaignOf(1, { ...DIVERSE, deadline: 120_000 }))
+    const id = await first.submit(createCampaignSpec(1, { ...DIVERSE, deadline: 120_000 }))
     await offered.promise
     await first.stop()
     await first.mesh.stop()
@@ -92,8 +92,8 @@ describe('a campaign that asks for engine diversity', () => {
       const { id, manifest } = verifyManifest(body)
       announced.set(id, manifest)
     })
-    const plain = await requester.submit(campaignOf(1))
-    const diverse = await requester.submit(campaignOf(1, DIVERSE))
+    const plain = await requester.submit(createCampaignSpec(1))
+    const diverse = await requester.submit(createCampaignSpec(1, DIVERSE))
     await expect.poll(() => announced.size).toBe(2)
     expect(announced.get(plain)).toMatchObject({ v: 1 })
     expect(announced.get(plain)).not.toHaveProperty('engines')

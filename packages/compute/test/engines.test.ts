@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { findSharedEngine, meetsEnginePolicy } from '../src/coordinator/engines.ts'
 import type { EngineName } from '../src/coordinator/types.ts'
-import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
+import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 
 const SETTLE = 2000
 const HOUR = 3_600_000
@@ -122,7 +122,7 @@ describe('engine diversity: decision', () => {
     expect(campaign.task().outcome).toBeNull()
     campaign.vote([late], () => 'x')
     expect(campaign.task()).toMatchObject({
-      outcome: { kind: 'accepted', vote: { output: outputOf('x') } },
+      outcome: { kind: 'accepted', vote: { output: outputDigestOf('x') } },
       agreed: { wasmtime: 2, v8: 1 },
     })
   })

@@ -5,8 +5,8 @@ import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
 import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
 import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
-import { EMPTY_MODULE, honest } from './support/function-executor.ts'
-import { gatedWork } from './support/gated.ts'
+import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
+import { createTestGatedWork } from './support/gated.ts'
 import { signTestManifest } from './support/manifest.ts'
 
 const INPUT = Uint8Array.of(1, 2, 3)
@@ -23,7 +23,7 @@ function manifestOf() {
 }
 
 /** A volunteer with this bandwidth limit, and a requester that counts the messages it receives. */
-async function pairOf(bandwidthMbpsMax: number, task = honest) {
+async function pairOf(bandwidthMbpsMax: number, task = honestTask) {
   const received = { offer: 0, commit: 0, heartbeat: 0 }
   const mesh = await cluster.node(cluster.requesterIdentity)
   for (const name of ['offer', 'commit', 'heartbeat'] as const) {
@@ -63,7 +63,7 @@ describe('a consent whose bandwidth is exhausted', () => {
     let tasks = 0
     const { received, mesh, volunteer } = await pairOf(0.000001, async (request) => {
       if (++tasks === 2) await proceed.promise
-      return honest(request)
+      return honestTask(request)
     })
     const first = await assign(mesh, volunteer, leaseOf(1))
     await mesh.publish(CAMPAIGN_TOPIC, manifestOf().bytes)
@@ -106,7 +106,7 @@ describe('a consent whose bandwidth is exhausted', () => {
     const { registry: consents, consent } = volunteer
     const time = new VirtualTime()
     const bandwidth = new ConsentBandwidth({ consents, clock: time, timers: time })
-    const gated = gatedWork({ mesh: volunteer.mesh, consents, bandwidth })
+    const gated = createTestGatedWork({ mesh: volunteer.mesh, consents, bandwidth })
     await bandwidth.take(consent, 1024 * 1024, 'block')
     const { id: campaign, manifest } = manifestOf()
     const block = await mesh.putBlock(Uint8Array.of(5))

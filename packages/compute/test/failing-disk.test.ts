@@ -1,13 +1,18 @@
 import { createConsentInventory } from '@askee/consent'
 import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
 import { type BlockStore, digestOf, type LeaseId, type Logger, silentLogger } from '@askee/core'
-import { createMemoryBlockStore, createMemoryMeshNetwork, decorate, seededRandom } from '@askee/core/testing'
+import {
+  createMemoryBlockStore,
+  createMemoryMeshNetwork,
+  overrideMethods,
+  seededRandom,
+} from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { expect, it } from 'vitest'
 import { ConsentStorage } from '../src/worker/consent-storage.ts'
 import type { Permit } from '../src/worker/gated-work.ts'
-import { createFunctionExecutor, EMPTY_MODULE, honest } from './support/function-executor.ts'
-import { gatedWork } from './support/gated.ts'
+import { createFunctionExecutor, EMPTY_MODULE, honestTask } from './support/function-executor.ts'
+import { createTestGatedWork } from './support/gated.ts'
 
 const BYTES = new Uint8Array(1000).fill(7)
 const DIGEST = digestOf(BYTES)
@@ -28,14 +33,14 @@ function setUp() {
     throw new Error('the disk is full')
   }
   const notes = createConsentInventory(database)
-  const holdings = decorate(notes, {
+  const holdings = overrideMethods(notes, {
     drop: (...about: Parameters<typeof notes.drop>) => (failing.drops ? fail() : notes.drop(...about)),
   })
   const store = createMemoryBlockStore()
-  const blocks: BlockStore = decorate(store, {
+  const blocks: BlockStore = overrideMethods(store, {
     sizeOf: async (digest) => (failing.sizes ? fail() : store.sizeOf(digest)),
   })
-  const executor = Object.assign(createFunctionExecutor(honest), {
+  const executor = Object.assign(createFunctionExecutor(honestTask), {
     mostKeptBytes: () => 100,
     keptBytes: async () => (failing.sizes ? fail() : 0),
   })
@@ -43,7 +48,7 @@ function setUp() {
   const warnings: unknown[] = []
   const logger: Logger = { ...silentLogger, warn: (details) => void warnings.push(details) }
   const mesh = createMemoryMeshNetwork().node(identity.id, { topics: new Map() })
-  const gated = gatedWork({ mesh, blocks, executor, consents, holdings, storage, logger })
+  const gated = createTestGatedWork({ mesh, blocks, executor, consents, holdings, storage, logger })
   const [kind] = permissions.tasks.kinds
   const manifest = {
     requester,

@@ -1,12 +1,12 @@
 import { decode, encode, type Mesh, type ProtocolName, systemClock, systemTimers } from '@askee/core'
-import { decorate, seededRandom } from '@askee/core/testing'
+import { overrideMethods, seededRandom } from '@askee/core/testing'
 import { createIdentity, signDocument } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { manifestVersion, requiredFeatures, signManifest, verifyManifest } from '../src/protocol/manifest.ts'
-import { featuredOfferSchema } from '../src/protocol/messages.ts'
+import { offerWithFeaturesSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2, computeTopics, topicForManifest } from '../src/protocol/topic.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 /** The protocols that the first release supports. */
 const RELEASED: readonly ProtocolName[] = [
@@ -20,7 +20,7 @@ const RELEASED: readonly ProtocolName[] = [
 
 /** Wraps a mesh to serve only the first release's protocols, and records requests for any other. */
 function asReleased(mesh: Mesh): Mesh {
-  return decorate(mesh, {
+  return overrideMethods(mesh, {
     handle: (protocol, limits, handler) =>
       RELEASED.includes(protocol) ? mesh.handle(protocol, limits, handler) : () => {},
   })
@@ -35,7 +35,7 @@ describe('protocol features', () => {
     const requester = await cluster.requester(':memory:', {}, asReleased)
     const asked: string[] = []
     const noted = (mesh: Mesh): Mesh =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: async (to, protocol, body, options) => {
           asked.push(protocol)
           // Meanwhile the campaign is announced again.
@@ -45,7 +45,7 @@ describe('protocol features', () => {
       })
     await cluster.volunteer(undefined, { wrapMesh: noted })
     for (let round = 0; round < 2; round++) {
-      const { tasks } = await requester.wait(await requester.submit(campaignOf(2, { f: 0 })))
+      const { tasks } = await requester.wait(await requester.submit(createCampaignSpec(2, { f: 0 })))
       expect(tasks.map(({ state }) => state)).toEqual(['accepted', 'accepted'])
     }
     expect(asked.filter((protocol) => protocol === PROTOCOLS.featuredOffer)).toHaveLength(1)
@@ -56,15 +56,15 @@ describe('protocol features', () => {
     cluster = new Cluster()
     const requester = await cluster.requester()
     const newer = (mesh: Mesh): Mesh =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: (to, protocol, body, options) => {
           if (protocol !== PROTOCOLS.featuredOffer) return mesh.request(to, protocol, body, options)
-          const offer = decode(body, featuredOfferSchema, 100_000)
+          const offer = decode(body, offerWithFeaturesSchema, 100_000)
           return mesh.request(to, protocol, encode({ ...offer, features: ['from-the-future'] }), options)
         },
       })
     await cluster.volunteer(undefined, { wrapMesh: newer })
-    const { tasks } = await requester.wait(await requester.submit(campaignOf(1, { f: 0 })))
+    const { tasks } = await requester.wait(await requester.submit(createCampaignSpec(1, { f: 0 })))
     expect(tasks[0]?.state).toBe('accepted')
   })
 })
@@ -74,7 +74,7 @@ describe('campaigns that need a feature', () => {
   const identity = createIdentity(random)
   const manifest = (version: object, more: object = {}) => {
     const now = Date.now()
-    const { purpose, kind, resources, f, minReputation } = campaignOf(1)
+    const { purpose, kind, resources, f, minReputation } = createCampaignSpec(1)
     const digest = '00'.repeat(32)
     return {
       ...{ requester: identity.id, purpose, kind, module: digest, inputs: digest, count: 1, resources, f },

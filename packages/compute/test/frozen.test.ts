@@ -1,9 +1,9 @@
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import type { Requester } from '../src/api.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { honest, type TaskFunction } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 const SILENCE = 1000
 const MINUTE = 60_000
@@ -29,7 +29,7 @@ describe('a volunteer who uses the computer', () => {
       const requester = await cluster.requester(':memory:', { silence: SILENCE }, (mesh) =>
         known
           ? mesh
-          : decorate(mesh, {
+          : overrideMethods(mesh, {
               handle: (protocol, limits, handler) =>
                 protocol === PROTOCOLS.frozen || protocol === PROTOCOLS.featuredOffer
                   ? () => {}
@@ -39,11 +39,11 @@ describe('a volunteer who uses the computer', () => {
       const gate = Promise.withResolvers<void>()
       const task: TaskFunction = async (request) => {
         await gate.promise
-        return honest(request)
+        return honestTask(request)
       }
       const { worker } = await cluster.volunteer(task)
       const lost = reasonsOfLosses(requester)
-      const spec = campaignOf(1, { f: 0, deadline: MINUTE })
+      const spec = createCampaignSpec(1, { f: 0, deadline: MINUTE })
       const id = await requester.submit({
         ...spec,
         resources: { ...spec.resources, wallTime: SILENCE },

@@ -2,10 +2,10 @@ import { type Digest, digestOf } from '@askee/core'
 import { createMemoryBlockStore, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
-import { COMMON_INPUT_BYTES, MAX_INPUT_BYTES } from '../src/protocol/names.ts'
+import { BASELINE_MAX_INPUT_BYTES, MAX_INPUT_BYTES } from '../src/protocol/names.ts'
 import { storeInputs } from '../src/requester/inputs.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 const time = new VirtualTime()
 let cluster = new Cluster()
@@ -21,9 +21,9 @@ describe('inputs of a campaign', () => {
     const [small, large] = [Uint8Array.of(1), new Uint8Array(30_000).fill(2)]
     const inputs = [await cluster.blocks.put(small), Uint8Array.of(3), await cluster.blocks.put(large)]
     const id = await requester.submit({
-      ...campaignOf(0),
+      ...createCampaignSpec(0),
       inputs,
-      resources: { ...campaignOf(0).resources, outputBytes: 40_000 },
+      resources: { ...createCampaignSpec(0).resources, outputBytes: 40_000 },
     })
     const report = await requester.wait(id)
     expect(report.tasks.map(({ result }) => result?.output[0])).toEqual([2, 4, 3])
@@ -54,10 +54,10 @@ describe('inputs of a campaign', () => {
     const components = { identity: createIdentity(cluster.random), random: seededRandom(2) }
     const manifestOf = (largest: number, deepStack = false) => {
       const inputs = { list: digestOf(new Uint8Array()), count: 1, largest }
-      return buildSignedManifest(components, campaignOf(1), inputs, { deepStack }, 0).manifest
+      return buildSignedManifest(components, createCampaignSpec(1), inputs, { deepStack }, 0).manifest
     }
-    expect(manifestOf(COMMON_INPUT_BYTES).v).toBe(1)
-    expect(manifestOf(COMMON_INPUT_BYTES + 1)).toMatchObject({ v: 3, needs: ['large-inputs'] })
+    expect(manifestOf(BASELINE_MAX_INPUT_BYTES).v).toBe(1)
+    expect(manifestOf(BASELINE_MAX_INPUT_BYTES + 1)).toMatchObject({ v: 3, needs: ['large-inputs'] })
     expect(manifestOf(1, true)).toMatchObject({ v: 3, needs: ['deep-stack'] })
     const blocks = { ...createMemoryBlockStore(), sizeOf: async () => MAX_INPUT_BYTES + 1 }
     const mesh = await cluster.node(createIdentity(cluster.random), blocks)

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { verifySettlement } from '../src/protocol/documents.ts'
 import { openLedger } from '../src/worker/ledger.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { honest } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { honestTask } from './support/function-executor.ts'
 
 let cluster: Cluster
 let directory: string
@@ -21,12 +21,12 @@ afterEach(async () => {
 it("CMP-6 a worker's credit and signed settlements survive a restart", async () => {
   const journal = join(directory, 'ledger.db')
   const requester = await cluster.requester()
-  const { worker } = await cluster.volunteer(honest, { init: { journal } })
+  const { worker } = await cluster.volunteer(honestTask, { init: { journal } })
   await cluster.volunteers(2)
   const requesterId = cluster.requesterIdentity.id
-  await requester.wait(await requester.submit(campaignOf(5)))
+  await requester.wait(await requester.submit(createCampaignSpec(5)))
   await expect.poll(() => worker.status().credit.get(requesterId)).toBe(20n)
-  await requester.wait(await requester.submit(campaignOf(5)))
+  await requester.wait(await requester.submit(createCampaignSpec(5)))
   await expect.poll(() => worker.status().credit.get(requesterId)).toBe(40n)
   await worker.stop()
   const ledger = openLedger(journal)
@@ -34,20 +34,20 @@ it("CMP-6 a worker's credit and signed settlements survive a restart", async () 
   const signed = ledger.documents().flatMap((bytes) => verifySettlement(bytes, requesterId).value.settlements)
   expect(signed.reduce((sum, { credit }) => sum + credit, 0n)).toBe(40n)
   ledger.close()
-  const next = await cluster.volunteer(honest, { init: { journal } })
+  const next = await cluster.volunteer(honestTask, { init: { journal } })
   expect(next.worker.status().credit.get(requesterId)).toBe(40n)
 })
 
 it("DSH-1 a worker's CPU time per requester survives a restart", async () => {
   const journal = join(directory, 'ledger.db')
   const requester = await cluster.requester()
-  const { worker } = await cluster.volunteer(honest, { init: { journal } })
+  const { worker } = await cluster.volunteer(honestTask, { init: { journal } })
   await cluster.volunteers(2)
   const requesterId = cluster.requesterIdentity.id
-  await requester.wait(await requester.submit(campaignOf(5)))
+  await requester.wait(await requester.submit(createCampaignSpec(5)))
   // The function executor reports 3 ms per task.
   await expect.poll(() => worker.status().worked).toEqual(new Map([[requesterId, 15]]))
   await worker.stop()
-  const next = await cluster.volunteer(honest, { init: { journal } })
+  const next = await cluster.volunteer(honestTask, { init: { journal } })
   expect(next.worker.status().worked).toEqual(new Map([[requesterId, 15]]))
 })

@@ -2,8 +2,8 @@ import { digestOf, type NodeId } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { encodeInputList } from '../src/requester/campaign.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { EMPTY_MODULE, honest, neverEndingTask } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { EMPTY_MODULE, honestTask, neverEndingTask } from './support/function-executor.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -16,7 +16,7 @@ describe('block access control', () => {
     const requester = await cluster.requester()
     const known = await cluster.volunteer(neverEndingTask)
     const unknownPeer = createIdentity(cluster.random).id
-    const spec = campaignOf(3)
+    const spec = createCampaignSpec(3)
     const id = await requester.submit(spec)
     const inputs = spec.inputs.map((input) => digestOf(input))
     const artefacts = [digestOf(EMPTY_MODULE), digestOf(encodeInputList(inputs)), ...inputs]
@@ -33,7 +33,7 @@ describe('block access control', () => {
   it('GOV-4 CMP-9 serves the module to a paused node only while it still holds leases', async () => {
     const requester = await cluster.requester()
     const { id: node, worker } = await cluster.volunteer(neverEndingTask)
-    const id = await requester.submit(campaignOf(3))
+    const id = await requester.submit(createCampaignSpec(3))
     const states = (): string[] => worker.status().leases.map(({ state }) => state)
     await expect.poll(states).toEqual(expect.arrayContaining(['running', 'queued']))
     worker.admit('begun')
@@ -47,7 +47,10 @@ describe('block access control', () => {
   it('CMP-9 serves a module that two campaigns share until both have ended', async () => {
     const requester = await cluster.requester()
     const known = await cluster.volunteer(neverEndingTask)
-    const [first, second] = [await requester.submit(campaignOf(1)), await requester.submit(campaignOf(1))]
+    const [first, second] = [
+      await requester.submit(createCampaignSpec(1)),
+      await requester.submit(createCampaignSpec(1)),
+    ]
     for (const id of [first, second]) {
       await expect.poll(() => requester.report(id).volunteers.ready).toBe(1)
     }
@@ -59,11 +62,11 @@ describe('block access control', () => {
 
   it("CMP-3 CMP-9 serves an output only to its lease's requester, while the lease is held", async () => {
     const requester = await cluster.requester()
-    const { worker } = await cluster.volunteer(honest)
+    const { worker } = await cluster.volunteer(honestTask)
     await cluster.volunteer(neverEndingTask)
     await cluster.volunteer(neverEndingTask)
     const unknownPeer = createIdentity(cluster.random).id
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     const output = digestOf(Uint8Array.of(1, 1, 8))
     const requesterId = cluster.requesterIdentity.id
     expect(worker.mayFetch(requesterId, output)).toBe(false)

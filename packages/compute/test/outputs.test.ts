@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { type BlockStore, digestOf, systemClock } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { createBlockStore, openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 import { Cluster } from './support/cluster.ts'
-import { honest, type TaskFunction } from './support/function-executor.ts'
+import { honestTask, type TaskFunction } from './support/function-executor.ts'
 import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
 let cluster: Cluster
@@ -67,7 +67,7 @@ describe('large outputs', () => {
     await cluster.volunteers(3)
     await requester.wait(await requester.submit(createLargeOutputCampaign(1)))
     const own: TaskFunction = async (request) => ({
-      ...(await honest(request)),
+      ...(await honestTask(request)),
       output: new Uint8Array(LARGE_OUTPUT_BYTES).fill(99),
     })
     await cluster.volunteer(own)
@@ -84,7 +84,7 @@ describe('large outputs', () => {
   it("STO-2 are retried while the requester's disk is full, without blaming the workers", async () => {
     const store = await files()
     let refusals = 0
-    const results = decorate(store, {
+    const results = overrideMethods(store, {
       put: (bytes) => (refusals++ < 3 ? Promise.reject(new Error('ENOSPC')) : store.put(bytes)),
     })
     const requester = await cluster.requester(journal, { results })

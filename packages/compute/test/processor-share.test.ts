@@ -1,11 +1,11 @@
 import { type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { createNativeExecutor, type Execution, type Executor, locateNative } from '@askee/sandbox'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { taskCpuPercent } from '../src/worker/task-cpu-percent.ts'
-import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
-import { honest } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
+import { honestTask } from './support/function-executor.ts'
 
 /** A module with one page of memory whose `run` loops forever. */
 const SPINNING_MODULE = Uint8Array.from([
@@ -49,16 +49,16 @@ describe('the CPU limit of one task', () => {
     const requester = await cluster.requester()
     const given: Record<string, Set<unknown>> = { narrow: new Set(), wide: new Set(), crowded: new Set() }
     const memory = new Set<unknown>()
-    const noting = (name: string) => (request: Parameters<typeof honest>[0]) => {
+    const noting = (name: string) => (request: Parameters<typeof honestTask>[0]) => {
       given[name]?.add(request.limits.cpuPercent)
       memory.add(request.limits.processBytes)
-      return honest(request)
+      return honestTask(request)
     }
     await cluster.volunteer(noting('narrow'), { permissions: allowing(12.5) })
     await cluster.volunteer(noting('wide'), { permissions: allowing(100) })
     const init = { slots: 4, processors: 2 }
     await cluster.volunteer(noting('crowded'), { permissions: allowing(50), init })
-    await requester.wait(await requester.submit(campaignOf(3)))
+    await requester.wait(await requester.submit(createCampaignSpec(3)))
     expect(given).toEqual({ narrow: new Set([12]), wide: new Set([100]), crowded: new Set([25]) })
     expect(memory).toEqual(new Set([TEST_PERMISSIONS.resources.ramMbMax * 1024 * 1024]))
   })
@@ -74,16 +74,16 @@ describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () =>
     const native = createNativeExecutor(components, { binaries, spares: 0 })
     await native.start()
     const running = Promise.withResolvers<Execution>()
-    const executor: Executor = decorate(native, {
+    const executor: Executor = overrideMethods(native, {
       execute: async (request) => {
         const execution = await native.execute(request)
         running.resolve(execution)
         return execution
       },
     })
-    const volunteer = await cluster.volunteer(honest, { executor, permissions: allowing(cpuPercentMax) })
+    const volunteer = await cluster.volunteer(honestTask, { executor, permissions: allowing(cpuPercentMax) })
     const requester = await cluster.requester(':memory:', { silence: 100_000, requestTimeout: 20_000 })
-    const spec = campaignOf(1, { f: 0, module: SPINNING_MODULE, deadline: 300_000 })
+    const spec = createCampaignSpec(1, { f: 0, module: SPINNING_MODULE, deadline: 300_000 })
     const wallTime = 280_000
     await requester.submit({ ...spec, resources: { ...spec.resources, fuel: FUEL, wallTime } })
     const execution = await running.promise

@@ -1,20 +1,20 @@
 import type { ConsentGate } from '@askee/consent'
 import { AskeeError, decode, digestOf, encode, type Mesh, type NodeId, toHex } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { ExecutionRequest, TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { assignAnswerSchema, dropSchema } from '../src/protocol/messages.ts'
+import { assignAnswerSchema, dropLeasesSchema } from '../src/protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
 import {
   Cluster,
-  campaignOf,
+  createCampaignSpec,
   FAST_REQUESTER_OPTIONS,
   TEST_PERMISSIONS,
   type Volunteer,
 } from './support/cluster.ts'
-import { EMPTY_MODULE, honest } from './support/function-executor.ts'
+import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'
 
 let cluster: Cluster
@@ -26,7 +26,7 @@ afterEach(() => cluster.stop())
 /** Wraps a consent gate so that it passes only the first `opened` checks and denies all later ones. */
 function closingAfter(opened: number): (gate: ConsentGate) => ConsentGate {
   return (gate) =>
-    decorate(gate, {
+    overrideMethods(gate, {
       check: (id, question) => {
         if (opened-- <= 0) throw new AskeeError('consent/expired', 'it has just ended')
         return gate.check(id, question)
@@ -68,7 +68,7 @@ function assignment(manifest: Uint8Array, consent: string, lease = 'ab'.repeat(1
 function closable() {
   let isOver = false
   const gate = (own: ConsentGate): ConsentGate =>
-    decorate(own, {
+    overrideMethods(own, {
       check: (id, question) => {
         if (isOver) throw new AskeeError('consent/expired', 'it has just ended')
         return own.check(id, question)
@@ -96,11 +96,11 @@ describe('consent enforcement', () => {
   it('CON-1 makes no offer without a consent that covers the campaign', async () => {
     const requester = await cluster.requester()
     const tasks = { ...TEST_PERMISSIONS.tasks, kinds: ['ml-training' as const] }
-    const { worker } = await cluster.volunteer(honest, { permissions: { ...TEST_PERMISSIONS, tasks } })
+    const { worker } = await cluster.volunteer(honestTask, { permissions: { ...TEST_PERMISSIONS, tasks } })
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
     expect(worker.hasUncovered(requester.mesh.self)).toBe(false)
-    const id = await requester.submit(campaignOf(2))
+    const id = await requester.submit(createCampaignSpec(2))
     await expect.poll(() => worker.hasUncovered(requester.mesh.self)).toBe(true)
     await requester.cancel(id, 'enough')
     expect(events).not.toContain('offer')
@@ -112,7 +112,7 @@ describe('consent enforcement', () => {
     const { id, consent, worker } = await cluster.volunteer()
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
-    await requester.wait(await requester.submit(campaignOf(2, { purpose: 'Tests', deadline: 400 })))
+    await requester.wait(await requester.submit(createCampaignSpec(2, { purpose: 'Tests', deadline: 400 })))
     expect(events).not.toContain('offer')
     const manifest = manifestOf(cluster.requesterIdentity, Date.now(), 'tests and more')
     const answer = await requester.mesh.request(id, PROTOCOLS.assign, assignment(manifest, consent))
@@ -124,7 +124,7 @@ describe('consent enforcement', () => {
   it('CON-7 records the campaign and stated purpose for which a consent was used', async () => {
     const requester = await cluster.requester()
     const { registry, consent } = await cluster.volunteer()
-    const campaign = await requester.submit(campaignOf(1, { f: 0 }))
+    const campaign = await requester.submit(createCampaignSpec(1, { f: 0 }))
     await requester.wait(campaign)
     const uses = registry.history.entries(consent).filter(({ act }) => act === 'used')
     expect(uses).toMatchObject([{ content: { campaign, purpose: 'tests', tasks: 1 } }])
@@ -133,12 +133,12 @@ describe('consent enforcement', () => {
   it('CON-1 refuses the assignment when the consent ended after the offer', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
-    const revoked = await cluster.volunteer(honest, { gate: closingAfter(0) })
+    const revoked = await cluster.volunteer(honestTask, { gate: closingAfter(0) })
     const lost: string[] = []
     requester.onEvent((event) => {
       if (event.type === 'lease-lost' && event.node === revoked.id) lost.push(event.reason)
     })
-    const report = await requester.wait(await requester.submit(campaignOf(10)))
+    const report = await requester.wait(await requester.submit(createCampaignSpec(10)))
     expect(report.state).toBe('finished')
     expect(lost).toContain('consent/expired')
     expect(revoked.worker.status()).toMatchObject({ completed: 0, failed: 0, leases: [] })
@@ -152,12 +152,12 @@ describe('consent enforcement', () => {
     const revoked = await cluster.volunteer(
       (request) => {
         ran++
-        return honest(request)
+        return honestTask(request)
       },
       { gate: closingAfter(1) },
     )
     const lost = lossesOf(requester, revoked)
-    const report = await requester.wait(await requester.submit(campaignOf(10)))
+    const report = await requester.wait(await requester.submit(createCampaignSpec(10)))
     expect(report.state).toBe('finished')
     expect(ran).toBe(0)
     expect(lost).toContain('consent/expired')
@@ -168,10 +168,10 @@ describe('consent enforcement', () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
     let fetched = 0
-    const revoked = await cluster.volunteer(honest, {
+    const revoked = await cluster.volunteer(honestTask, {
       gate: closingAfter(1),
       wrapMesh: (mesh) =>
-        decorate(mesh, {
+        overrideMethods(mesh, {
           getBlock: (digest, options) => {
             fetched++
             return mesh.getBlock(digest, options)
@@ -179,7 +179,7 @@ describe('consent enforcement', () => {
         }),
     })
     const lost = lossesOf(requester, revoked)
-    await requester.wait(await requester.submit(campaignOf(10)))
+    await requester.wait(await requester.submit(createCampaignSpec(10)))
     expect(lost).toContain('consent/expired')
     expect(fetched).toBe(0)
   })
@@ -187,10 +187,10 @@ describe('consent enforcement', () => {
   it('CON-1 fetches no input when the consent ended while the module was fetched', async () => {
     const requester = await cluster.requester()
     const fetched: string[] = []
-    const revoked = await cluster.volunteer(honest, {
+    const revoked = await cluster.volunteer(honestTask, {
       gate: closingAfter(2),
       wrapMesh: (mesh) =>
-        decorate(mesh, {
+        overrideMethods(mesh, {
           getBlock: (digest, options) => {
             fetched.push(digest)
             return mesh.getBlock(digest, options)
@@ -199,7 +199,7 @@ describe('consent enforcement', () => {
     })
     await cluster.volunteers(2)
     const lost = lossesOf(requester, revoked)
-    await requester.submit(campaignOf(0, { inputs: [new Uint8Array(20_000)] }))
+    await requester.submit(createCampaignSpec(0, { inputs: [new Uint8Array(20_000)] }))
     await expect.poll(() => lost).toContain('consent/expired')
     expect(fetched).toEqual([digestOf(EMPTY_MODULE)])
   })
@@ -208,18 +208,18 @@ describe('consent enforcement', () => {
     for (const heartbeatPeriod of [60, 60_000]) {
       const requester = await cluster.requester(':memory:', { silence: 10_000 })
       const { gate, end } = closable()
-      const revoked = await cluster.volunteer(honest, { init: { heartbeatPeriod }, gate })
+      const revoked = await cluster.volunteer(honestTask, { init: { heartbeatPeriod }, gate })
       const goOn = Promise.withResolvers<void>()
       const others = async (request: ExecutionRequest): Promise<TaskResult> => {
         await goOn.promise
-        return honest(request)
+        return honestTask(request)
       }
       for (let i = 0; i < 2; i++) await cluster.volunteer(others)
       const lost: string[] = []
       requester.onEvent((event) => {
         if (event.type === 'lease-lost' && event.node === revoked.id) lost.push(event.reason)
       })
-      const id = await requester.submit(campaignOf(1))
+      const id = await requester.submit(createCampaignSpec(1))
       await expect.poll(() => revoked.worker.status().leases[0]?.state).toBe('committed')
       end()
       goOn.resolve()
@@ -239,7 +239,7 @@ describe('consent enforcement', () => {
     const { gate, end } = closable()
     const revoked = await cluster.volunteer(() => new Promise(() => {}), { gate })
     await cluster.volunteers(2)
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     await expect.poll(() => revoked.worker.status().leases.map(({ state }) => state)).toEqual(['running'])
     end()
     await expect.poll(() => revoked.worker.status().leases).toEqual([])
@@ -250,7 +250,7 @@ describe('consent enforcement', () => {
   it('CMP-10 lets a new node replace a departed one when the campaign is at its node limit', async () => {
     const requester = await cluster.requester(':memory:', { maxNodes: 2 })
     const [gone] = await cluster.volunteers(2, () => new Promise(() => {}))
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     const offers = new Set<string>()
     requester.onEvent((event) => {
       if (event.type === 'offer') offers.add(event.node)
@@ -275,17 +275,17 @@ describe('consent enforcement', () => {
     let open: 'yes' | 'no' = 'yes'
     let renewed = false
     const gate = (own: ConsentGate): ConsentGate =>
-      decorate(own, {
+      overrideMethods(own, {
         check: (id, question) => {
           if (open === 'no') throw new AskeeError('consent/expired', 'it has just ended')
           return own.check(id, question)
         },
       })
     const task = (request: ExecutionRequest): TaskResult | Promise<TaskResult> =>
-      renewed ? honest(request) : new Promise(() => {})
+      renewed ? honestTask(request) : new Promise(() => {})
     const volunteers: Volunteer[] = []
     for (let i = 0; i < 3; i++) volunteers.push(await cluster.volunteer(task, { gate }))
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     await expect.poll(() => volunteers.every(({ worker }) => worker.status().leases.length === 1)).toBe(true)
     passed = 180_000
     const before = announced
@@ -301,7 +301,7 @@ describe('consent enforcement', () => {
   it('CON-1 refuses an offer whose token was issued for another node', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer()
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     const { mesh } = await startUnknownPeer()
     const capabilities = { engine: 'v8', tier: 'process', slots: 1, queue: 4, memoryBytes: 1e9 }
     const offer = (token: string): Promise<unknown> =>
@@ -352,8 +352,8 @@ describe('protocol message validation', () => {
     let behind = 0
     const clock = { now: () => cluster.time.now() - behind, monotonic: () => cluster.time.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })
-    const volunteer = await cluster.volunteer(honest, { init: { offerJitter: 1e9 } })
-    const id = await requester.submit(campaignOf(1))
+    const volunteer = await cluster.volunteer(honestTask, { init: { offerJitter: 1e9 } })
+    const id = await requester.submit(createCampaignSpec(1))
     behind = 600_000
     const capabilities = { engine: 'v8', tier: 'process', slots: 1, queue: 4, memoryBytes: 1e9 }
     const offer = encode({ v: 1, campaign: id, token: volunteer.token, capabilities })
@@ -364,7 +364,7 @@ describe('protocol message validation', () => {
   it('CMP-3 reveals a committed result only to its requester', async () => {
     const volunteer = await cluster.volunteer()
     const requester = await cluster.requester()
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     await cluster.volunteers(1, () => new Promise(() => {}))
     await cluster.volunteers(1, () => new Promise(() => {}))
     await expect.poll(() => volunteer.worker.status().leases[0]?.state).toBe('committed')
@@ -397,7 +397,7 @@ describe('handling of invalid messages', () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteers(2, () => new Promise(() => {}))
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     await expect.poll(() => volunteer.worker.status().leases.length).toBe(1)
     const { mesh } = await startUnknownPeer()
     const bodies = [
@@ -449,7 +449,7 @@ describe('handling of invalid messages', () => {
 
   it('NET-5 refuses commitments and heartbeats until their sender has registered', async () => {
     const requester = await cluster.requester()
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     const { mesh } = await startUnknownPeer()
     const to = cluster.requesterIdentity.id as NodeId
     const lease = toHex(cluster.random.bytes(16))
@@ -461,7 +461,7 @@ describe('handling of invalid messages', () => {
     await expect
       .poll(() => refusal(node.mesh.request(to, PROTOCOLS.commit, commit)))
       .not.toBe('compute/not-registered')
-    const answer = decode(await node.mesh.request(to, PROTOCOLS.heartbeat, beat), dropSchema, 1000)
+    const answer = decode(await node.mesh.request(to, PROTOCOLS.heartbeat, beat), dropLeasesSchema, 1000)
     expect(answer.drop).toEqual([lease])
   })
 

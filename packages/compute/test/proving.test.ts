@@ -3,7 +3,7 @@ import type { Prover } from '@askee/proofs'
 import { createFakeProver } from '@askee/proofs/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec, Requester } from '../src/api.ts'
-import { Cluster, campaignOf, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { createFunctionExecutor, type TaskFunction } from './support/function-executor.ts'
 
 const SMALLER = 1_000_000_007n
@@ -21,7 +21,7 @@ const finds =
   () => ({ output: utf8(answer), trap: null, fuel: 10_007n as Fuel })
 
 function proving(text = String(NUMBER), more: Partial<CampaignSpec> = {}): CampaignSpec {
-  return campaignOf(1, { inputs: [utf8(text)], prove: 'factors', f: 0, ...more })
+  return createCampaignSpec(1, { inputs: [utf8(text)], prove: 'factors', f: 0, ...more })
 }
 
 /** Starts a volunteer whose consent allows enough resources for proofs. */

@@ -8,8 +8,8 @@ import type { CampaignReport, CampaignSpec } from '../src/api.ts'
 import { verifyManifest } from '../src/protocol/manifest.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 import { deriveManifestNonce } from '../src/requester/submit.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { honest, type TaskFunction, wrong } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { createCheatingTask, honestTask, type TaskFunction } from './support/function-executor.ts'
 
 let cluster: Cluster
 let directory: string
@@ -26,7 +26,7 @@ const ADAPTIVE: Partial<CampaignSpec> = { assurance: 'adaptive', provisional: 10
 
 const unhurried: TaskFunction = async (request) => {
   await new Promise((resolve) => setTimeout(resolve, 10))
-  return honest(request)
+  return honestTask(request)
 }
 
 function expectRight({ tasks }: CampaignReport, { inputs }: CampaignSpec): void {
@@ -42,7 +42,7 @@ describe('a requester with adaptive replication', () => {
   it('CMP-5 replicates fewer tasks as its volunteers earn trust, across restarts', async () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(4, unhurried)
-    const spec = campaignOf(60, ADAPTIVE)
+    const spec = createCampaignSpec(60, ADAPTIVE)
     let requester = await cluster.requester(journal)
     const first = await requester.wait(await requester.submit(spec))
     expectRight(first, spec)
@@ -68,14 +68,14 @@ describe('a requester with adaptive replication', () => {
   it('CMP-5 recomputes the unreplicated results of a node that is caught cheating', async () => {
     await cluster.volunteers(4, unhurried)
     let answers = 0
-    const lie = wrong(3)
+    const lie = createCheatingTask(3)
     const turncoat = await cluster.volunteer(async (request) => {
       const isTrue = ++answers <= 40
       const answer = await unhurried(request)
       return isTrue ? answer : lie(request)
     })
     const requester = await cluster.requester()
-    const spec = campaignOf(300, ADAPTIVE)
+    const spec = createCampaignSpec(300, ADAPTIVE)
     const report = await requester.wait(await requester.submit(spec))
     expectRight(report, spec)
     expect(new Set(report.accused.map(({ node }) => node))).toEqual(new Set([turncoat.id]))
@@ -84,7 +84,7 @@ describe('a requester with adaptive replication', () => {
   it('CMP-5 commits to its spot-check secret in a manifest that every released version accepts', async () => {
     const journal = join(directory, 'journal.db')
     const requester = await cluster.requester(journal)
-    await requester.submit(campaignOf(1, ADAPTIVE))
+    await requester.submit(createCampaignSpec(1, ADAPTIVE))
     await requester.stop()
     const database = openDatabase(journal, JOURNAL_MIGRATIONS)
     const row = database.prepare('SELECT manifest, config FROM campaigns').get()

@@ -1,12 +1,12 @@
 import { decode, digestOf, encode, type Mesh } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { z } from 'zod'
 import { revealAnswerSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { honest } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { honestTask } from './support/function-executor.ts'
 
 let cluster: Cluster
 beforeEach(() => {
@@ -20,7 +20,7 @@ const anything = z.record(z.string(), z.unknown())
 /** Wraps a mesh so that revealed receipts cite a different consent than the assignment did. */
 function citing(consent: string, identity: () => Identity): (mesh: Mesh) => Mesh {
   return (mesh) =>
-    decorate(mesh, {
+    overrideMethods(mesh, {
       handle: (protocol, limits, handler) =>
         mesh.handle(protocol, limits, async (request) => {
           const body = await handler(request)
@@ -38,13 +38,13 @@ it('CON-1 CMP-6 rejects a receipt that cites a different consent than its assign
   await cluster.volunteers(3)
   let identity: Identity | undefined
   const wrapMesh = citing(digestOf(new Uint8Array()).slice(0, 32), () => identity as Identity)
-  const cheat = await cluster.volunteer(honest, { wrapMesh })
+  const cheat = await cluster.volunteer(honestTask, { wrapMesh })
   identity = cheat.identity
   const lost: string[] = []
   requester.onEvent((event) => {
     if (event.type === 'lease-lost' && event.node === cheat.id) lost.push(event.reason)
   })
-  const report = await requester.wait(await requester.submit(campaignOf(6)))
+  const report = await requester.wait(await requester.submit(createCampaignSpec(6)))
   expect(report.tasks.every(({ state }) => state === 'accepted')).toBe(true)
   expect(lost).toContain('withheld')
   expect(report.credit.has(cheat.id)).toBe(false)

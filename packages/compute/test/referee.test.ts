@@ -1,8 +1,16 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { confidenceOf } from '../src/coordinator/confidence.ts'
-import { CoordinatorDriver, type Lease, outputOf } from './support/coordinator-driver.ts'
-import { answer, CORRECT_VOTE, campaign, play, referee, revealAll, TASK_TIME } from './support/refereed.ts'
+import { computeVerificationStats } from '../src/coordinator/confidence.ts'
+import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
+import {
+  CORRECT_VOTE,
+  commitAndReveal,
+  createRefereedCampaign,
+  finishRefereeRun,
+  revealAll,
+  runCampaignToEnd,
+  TASK_TIME,
+} from './support/refereed.ts'
 
 function accused({ state }: CoordinatorDriver): string {
   return [...new Set(state.accusations.map(({ node }) => node))].sort().join('')
@@ -16,24 +24,24 @@ function wrongResults({ state }: CoordinatorDriver): number {
 
 describe('a disagreement between replicas', () => {
   it('CMP-12 is settled by the referee, even against the majority', () => {
-    const driver = campaign('ABc')
-    answer(driver, driver.assign())
+    const driver = createRefereedCampaign('ABc')
+    commitAndReveal(driver, driver.assign())
     expect([driver.task().outcome, accused(driver)]).toEqual([null, ''])
-    referee(driver)
+    finishRefereeRun(driver)
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
   })
 
   it('CMP-12 is decided by the majority without a referee, even if the honest node loses', () => {
     const driver = new CoordinatorDriver()
     for (const node of 'ABc') driver.join(node)
-    answer(driver, driver.assign())
+    commitAndReveal(driver, driver.assign())
     expect([wrongResults(driver), accused(driver)]).toEqual([1, 'c'])
   })
 
   it('CMP-12 corrects an accepted result when the honest replica answers late', () => {
-    const driver = campaign('ABc', { count: 2 })
+    const driver = createRefereedCampaign('ABc', { count: 2 })
     const leases = driver.assign().filter(({ task }) => task === 0)
-    answer(
+    commitAndReveal(
       driver,
       leases.filter(({ node }) => node !== 'c'),
     )
@@ -41,65 +49,65 @@ describe('a disagreement between replicas', () => {
     driver.state.referee.cpuTime = TASK_TIME
     driver.sweep(4 * TASK_TIME)
     revealAll(driver)
-    expect(driver.task().outcome).toMatchObject({ vote: { output: outputOf('wrong') } })
-    answer(
+    expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf('wrong') } })
+    commitAndReveal(
       driver,
       leases.filter(({ node }) => node === 'c'),
     )
-    referee(driver)
+    finishRefereeRun(driver)
     expect(driver.task()).toMatchObject({ outcome: { vote: CORRECT_VOTE }, isCorrected: true })
     expect(accused(driver)).toBe('AB')
   })
 
   it('CMP-12 is detected even if the colluders answer before the honest replica of a single-task campaign', () => {
-    const driver = campaign('ABc')
-    answer(
+    const driver = createRefereedCampaign('ABc')
+    commitAndReveal(
       driver,
       driver.assign().filter(({ node }) => node !== 'c'),
     )
     driver.sweep(4 * TASK_TIME)
     revealAll(driver)
-    referee(driver)
+    finishRefereeRun(driver)
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
   })
 
   it('CMP-12 is settled although an audit has used the whole budget of a small campaign', () => {
-    const driver = campaign('Abc', { count: 10 })
+    const driver = createRefereedCampaign('Abc', { count: 10 })
     Object.assign(driver.state.referee, { computed: 1, audits: 1, cpuTime: 60_000 })
-    play(driver, undefined, 60_000)
+    runCampaignToEnd(driver, undefined, 60_000)
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'A'])
   })
 
   it('CMP-12 is given to the referee again after a restart', () => {
-    const driver = campaign('ABc')
-    answer(driver, driver.assign())
+    const driver = createRefereedCampaign('ABc')
+    commitAndReveal(driver, driver.assign())
     driver.restart()
     expect(driver.feed({ type: 'resumed' })).toContainEqual({ type: 'referee', task: 0 })
   })
 
   it("CMP-12 does not lead to accusing a node that resumed from other nodes' checkpoint", () => {
-    const driver = campaign('ABc')
+    const driver = createRefereedCampaign('ABc')
     const leases = driver.assign()
     const checkpoint = { index: CORRECT_VOTE.output, fuel: '1', cpuTime: 1, bytes: 1 }
     driver.feed({ type: 'checkpoint-stored', task: 0, checkpoint })
     for (const lease of driver.state.leases.values()) if (lease.node === 'B') lease.isResumed = true
-    answer(driver, leases)
-    referee(driver)
+    commitAndReveal(driver, leases)
+    finishRefereeRun(driver)
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'A'])
   })
 
   it('CMP-12 is settled by more replicas, without accusations, when the referee has no budget', () => {
-    const driver = campaign('Abc', {}, 0)
-    answer(driver, driver.assign())
+    const driver = createRefereedCampaign('Abc', {}, 0)
+    commitAndReveal(driver, driver.assign())
     for (const node of 'def') driver.join(node)
-    play(driver)
+    runCampaignToEnd(driver)
     expect([wrongResults(driver), accused(driver), driver.task().replicas]).toEqual([0, '', 5])
-    expect(confidenceOf(driver.state)).toMatchObject({ refereed: 0, wrongAtMost: 1 })
+    expect(computeVerificationStats(driver.state)).toMatchObject({ refereed: 0, wrongAtMost: 1 })
   })
 
   it('CMP-12 leaves the task undecidable when there is neither referee budget nor another volunteer', () => {
-    const driver = campaign('ABc', {}, 0)
-    play(driver)
+    const driver = createRefereedCampaign('ABc', {}, 0)
+    runCampaignToEnd(driver)
     expect(driver.task().outcome).toMatchObject({ reason: expect.stringContaining('budget is used up') })
     expect(accused(driver)).toBe('')
   })
@@ -115,34 +123,34 @@ describe('colluding nodes', () => {
   it.each(Object.entries(levels))(
     'CMP-12 TRU-5 are all accused when five of seven nodes lie, with assurance %s',
     (_, config) => {
-      const driver = campaign('ABCDEfg', { ...config, count: 40 })
-      play(driver)
+      const driver = createRefereedCampaign('ABCDEfg', { ...config, count: 40 })
+      runCampaignToEnd(driver)
       expect([wrongResults(driver), accused(driver)]).toEqual([0, 'ABCDE'])
     },
   )
 
   it('CMP-5 cannot get a suspiciously fast result accepted before the referee has run a task', () => {
-    const driver = campaign('AB', { audited: true, count: 2 })
+    const driver = createRefereedCampaign('AB', { audited: true, count: 2 })
     for (const lease of driver.assign()) driver.commit(lease, 'wrong')
     revealAll(driver)
     expect(driver.state.open).toBe(2)
-    referee(driver)
+    finishRefereeRun(driver)
     expect(accused(driver)).toBe('AB')
   })
 
   it("CMP-5 must return a result before the task's last replica is assigned", () => {
-    const driver = campaign('ABcd', { audited: true, count: 16 })
+    const driver = createRefereedCampaign('ABcd', { audited: true, count: 16 })
     const first = driver.assign()
     expect(new Set(first.map(({ task }) => task)).size).toBe(first.length)
-    answer(driver, first)
+    commitAndReveal(driver, first)
     expect(driver.assign().map(({ task }) => task)).toContain(0)
   })
 
   it('CMP-5 trigger an audit when an away node and its replacement return the same result', () => {
-    const driver = campaign('ABcd', { audited: true, count: 16 })
+    const driver = createRefereedCampaign('ABcd', { audited: true, count: 16 })
     const [first] = driver.assign() as [Lease]
     driver.feed({ type: 'lost', losses: [{ ...first, reason: 'frozen' }] })
-    answer(
+    commitAndReveal(
       driver,
       [...driver.state.leases.values()]
         .filter(({ task }) => task > 0)
@@ -150,7 +158,7 @@ describe('colluding nodes', () => {
       () => 'right',
     )
     const replacement = driver.assign().filter(({ task }) => task === 0)
-    answer(driver, [first, ...replacement], () => 'wrong')
+    commitAndReveal(driver, [first, ...replacement], () => 'wrong')
     expect(driver.task()).toMatchObject({ replicas: 2, outcome: null, needsAuditor: true })
   })
 
@@ -159,22 +167,26 @@ describe('colluding nodes', () => {
    * task.
    */
   function exposed(): CoordinatorDriver {
-    const driver = campaign('AB', { audited: true, count: 3 }, 1 / 6)
-    answer(driver, driver.assign())
+    const driver = createRefereedCampaign('AB', { audited: true, count: 3 }, 1 / 6)
+    commitAndReveal(driver, driver.assign())
     expect(driver.state.open).toBe(1)
     driver.feed({ type: 'departed', node: 'B' as NodeId, reason: 'left' })
     driver.join('c')
-    answer(driver, driver.assign())
-    referee(driver, 100)
+    commitAndReveal(driver, driver.assign())
+    finishRefereeRun(driver, 100)
     return driver
   }
 
   it('CMP-5 have their accepted results recomputed after one of them is caught', () => {
     const driver = exposed()
     driver.join('d')
-    play(driver)
+    runCampaignToEnd(driver)
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
-    expect(confidenceOf(driver.state)).toMatchObject({ results: 3, recomputed: 2, corrected: [0, 1] })
+    expect(computeVerificationStats(driver.state)).toMatchObject({
+      results: 3,
+      recomputed: 2,
+      corrected: [0, 1],
+    })
   })
 
   it('CMP-5 have their accepted results withdrawn if the campaign ends before these are recomputed', () => {
@@ -186,15 +198,15 @@ describe('colluding nodes', () => {
       'undecidable',
       'accepted',
     ])
-    expect(confidenceOf(driver.state)).toMatchObject({ results: 1, corrected: [0, 1] })
+    expect(computeVerificationStats(driver.state)).toMatchObject({ results: 1, corrected: [0, 1] })
   })
 })
 
 describe('an audited campaign among honest nodes', () => {
   it('CMP-5 needs at most 2.2 computations per result, with at most 3 % of them run by the requester', () => {
-    const driver = campaign('abcdefgh', { audited: true, count: 200 })
-    play(driver)
-    const { audited = 0, refereed = 0, wrongAtMost } = confidenceOf(driver.state) ?? {}
+    const driver = createRefereedCampaign('abcdefgh', { audited: true, count: 200 })
+    runCampaignToEnd(driver)
+    const { audited = 0, refereed = 0, wrongAtMost } = computeVerificationStats(driver.state) ?? {}
     const replicas = driver.state.tasks.reduce((sum, task) => sum + task.replicas, 0)
     expect(audited).toBeGreaterThan(5)
     expect(replicas + refereed).toBe(400 + audited)
@@ -206,13 +218,13 @@ describe('an audited campaign among honest nodes', () => {
 
 describe('an audit', () => {
   it('CMP-5 does not wait for a volunteer that another campaign has excluded', () => {
-    const driver = campaign('abc', { audited: true, count: 100 })
+    const driver = createRefereedCampaign('abc', { audited: true, count: 100 })
     driver.feed({ type: 'assign', entropy: 'first', stopped: new Set(['c' as NodeId]) })
-    answer(
+    commitAndReveal(
       driver,
       [...driver.state.leases.values()].map(({ id, node, task }) => ({ lease: id, node, task })),
     )
-    play(driver)
+    runCampaignToEnd(driver)
     expect(driver.state.referee.volunteerAudits).toBeGreaterThan(0)
     expect(driver.state.credit).not.toHaveProperty('c')
   })

@@ -2,15 +2,20 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decode, digestOf, encode, type Fuel, type Mesh, systemClock } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { createBlockStore, openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { dropSchema } from '../src/protocol/messages.ts'
+import { dropLeasesSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import type { RequesterInit } from '../src/requester/init.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
-import { Cluster, campaignOf, FAST_REQUESTER_OPTIONS, type Volunteer } from './support/cluster.ts'
-import { EMPTY_MODULE, honest, type TaskFunction, wrong } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec, FAST_REQUESTER_OPTIONS, type Volunteer } from './support/cluster.ts'
+import {
+  createCheatingTask,
+  EMPTY_MODULE,
+  honestTask,
+  type TaskFunction,
+} from './support/function-executor.ts'
 
 let cluster: Cluster
 let directory: string
@@ -25,7 +30,7 @@ afterEach(async () => {
 
 const unhurried: TaskFunction = async (request) => {
   await new Promise((resolve) => setTimeout(resolve, 15))
-  return honest(request)
+  return honestTask(request)
 }
 
 /** Longer timeouts, because a busy machine stalls processes for longer than in-memory tests usually wait. */
@@ -41,7 +46,7 @@ describe('a restarted requester', () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(4, unhurried)
     const accepted = new Map<string, number>()
-    const spec = campaignOf(40)
+    const spec = createCampaignSpec(40)
     let requester = await cluster.requester(journal, LONG_TIMEOUTS)
     let id: Awaited<ReturnType<typeof requester.submit>> | undefined
     for (let life = 0; life < 4; life++) {
@@ -77,7 +82,7 @@ describe('a restarted requester', () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(3)
     const deaf = (mesh: Mesh): Mesh =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: (to, protocol, body, options) =>
           protocol === PROTOCOLS.assign ? new Promise(() => {}) : mesh.request(to, protocol, body, options),
       })
@@ -86,7 +91,7 @@ describe('a restarted requester', () => {
     requester.onEvent(({ type }) => {
       if (type === 'assigned') assigned++
     })
-    const id = await requester.submit(campaignOf(1))
+    const id = await requester.submit(createCampaignSpec(1))
     await expect.poll(() => assigned).toBe(3)
     await requester.stop()
     await requester.mesh.stop()
@@ -102,9 +107,9 @@ describe('a restarted requester', () => {
   it("CMP-2 keeps a finished campaign's report and evidence, and its nodes' reputations", async () => {
     const journal = join(directory, 'journal.db')
     await cluster.volunteers(4)
-    const liar = await cluster.volunteer(wrong(3))
+    const liar = await cluster.volunteer(createCheatingTask(3))
     let requester = await cluster.requester(journal)
-    const id = await requester.submit(campaignOf(12))
+    const id = await requester.submit(createCampaignSpec(12))
     const report = await requester.wait(id)
     const database = openDatabase(journal, JOURNAL_MIGRATIONS)
     await expect.poll(() => database.prepare('SELECT tidy FROM campaigns').pluck().get()).toBe(1)
@@ -120,13 +125,13 @@ describe('a restarted requester', () => {
   it('CMP-10 admits only nodes proven reliable in earlier campaigns when a minimum reputation is set', async () => {
     const requester = await cluster.requester(join(directory, 'journal.db'))
     const known = await cluster.volunteers(3)
-    await requester.wait(await requester.submit(campaignOf(30)))
+    await requester.wait(await requester.submit(createCampaignSpec(30)))
     const newcomers = await cluster.volunteers(3)
     const assigned = new Set<string>()
     requester.onEvent((event) => {
       if (event.type === 'assigned') assigned.add(event.node)
     })
-    const report = await requester.wait(await requester.submit(campaignOf(5, { minReputation: 0.8 })))
+    const report = await requester.wait(await requester.submit(createCampaignSpec(5, { minReputation: 0.8 })))
     expect(report.state).toBe('finished')
     expect(assigned).toEqual(new Set(known.map(({ id }) => id)))
     for (const { worker } of newcomers) expect(worker.status().completed).toBe(0)
@@ -141,12 +146,14 @@ describe('submitting a campaign', () => {
     const requester = await cluster.requester()
     const inputs = (count: number): Uint8Array[] =>
       Array.from({ length: count }, (_, i) => cluster.random.bytes(200_000 + i))
-    const code = await requester.submit(campaignOf(0, { inputs: inputs(12) })).catch((error) => error.code)
+    const code = await requester
+      .submit(createCampaignSpec(0, { inputs: inputs(12) }))
+      .catch((error) => error.code)
     expect(code).toBe('blocks/full')
     expect(requester.list()).toEqual([])
     // The rejected campaign left nothing pinned.
     const own = inputs(9)
-    const id = await requester.submit(campaignOf(0, { inputs: own }))
+    const id = await requester.submit(createCampaignSpec(0, { inputs: own }))
     const digests = [digestOf(EMPTY_MODULE), ...own.map((input) => digestOf(input))]
     const held = async (): Promise<number> =>
       (await Promise.all(digests.map((digest) => blocks.has(digest)))).filter(Boolean).length
@@ -160,8 +167,8 @@ describe('submitting a campaign', () => {
 
   it('CMP-1 rejects out-of-range options and inadmissible modules before anything is sent', async () => {
     const requester = await cluster.requester()
-    const code = (spec: Parameters<typeof campaignOf>[1]): Promise<string> =>
-      requester.submit(campaignOf(1, spec)).then(
+    const code = (spec: Parameters<typeof createCampaignSpec>[1]): Promise<string> =>
+      requester.submit(createCampaignSpec(1, spec)).then(
         () => 'submitted',
         (error: { code: string }) => error.code,
       )
@@ -171,7 +178,7 @@ describe('submitting a campaign', () => {
     expect(await code({ purpose: '' })).toBe('compute/spec')
     expect(await code({ minReputation: 1.1 })).toBe('compute/spec')
     expect(await code({ kind: 'data-processing', deadline: 90 * 24 * hour + 1 })).toBe('compute/spec')
-    const resources = { ...campaignOf(1).resources, wallTime: 8 * hour + 1 }
+    const resources = { ...createCampaignSpec(1).resources, wallTime: 8 * hour + 1 }
     expect(await code({ kind: 'data-processing', deadline: 24 * hour, resources })).toBe('compute/spec')
     expect(await code({ module: Uint8Array.of(1, 2, 3) })).toMatch(/^wasm\//)
     expect(requester.list()).toEqual([])
@@ -184,7 +191,7 @@ describe('a finished campaign', () => {
     const journal = join(directory, 'journal.db')
     const requester = await cluster.requester(journal)
     const [volunteer] = await cluster.volunteers(3)
-    const id = await requester.submit(campaignOf(2))
+    const id = await requester.submit(createCampaignSpec(2))
     const { tasks } = await requester.wait(id)
     const database = openDatabase(journal, JOURNAL_MIGRATIONS)
     const query = (sql: string): unknown[] => database.prepare(sql).pluck().all()
@@ -197,7 +204,7 @@ describe('a finished campaign', () => {
     const body = encode({ v: 1, campaign: id, document: null, failed: [{ lease, code: 'fault/engine' }] })
     const to = cluster.requesterIdentity.id
     const answer = await (volunteer as Volunteer).mesh.request(to, PROTOCOLS.commit, body)
-    expect(decode(answer, dropSchema, 1000).drop).toEqual([lease])
+    expect(decode(answer, dropLeasesSchema, 1000).drop).toEqual([lease])
     await new Promise((resolve) => setTimeout(resolve, 50))
     expect(query('SELECT value FROM records')).toEqual(records)
     database.close()
@@ -208,7 +215,7 @@ describe('a finished campaign', () => {
     const id = 'ca'.repeat(32)
     const requester = await cluster.requester(journal)
     await cluster.volunteers(3)
-    const finished = await requester.submit(campaignOf(2))
+    const finished = await requester.submit(createCampaignSpec(2))
     const report = await requester.wait(finished)
     const database = openDatabase(journal, JOURNAL_MIGRATIONS)
     const tidy = () => database.prepare('SELECT tidy FROM campaigns').pluck().all()

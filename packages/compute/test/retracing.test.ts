@@ -8,7 +8,7 @@ import {
   systemTimers,
   utf8,
 } from '@askee/core'
-import { decorate, seededRandom } from '@askee/core/testing'
+import { overrideMethods, seededRandom } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { createPortableExecutor, type Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
@@ -54,7 +54,7 @@ function volunteer(counted: () => Promise<void>) {
     const result = { outputDigest: digestOf(bytes), release: () => {} }
     leaseData.complete(lease, leaseData.get(lease)!, result as never)
   }
-  const cpuTimeTracker = decorate(new CpuTimeTracker({ timers: systemTimers, logger: silentLogger }), {
+  const cpuTimeTracker = overrideMethods(new CpuTimeTracker({ timers: systemTimers, logger: silentLogger }), {
     count: (_, execution) => () => counted().then(() => execution.usage()),
   })
   const traceService = new TraceService({
@@ -71,7 +71,7 @@ function volunteer(counted: () => Promise<void>) {
     throttle: new CpuThrottle({ clock: systemClock, timers: systemTimers }),
     clock: systemClock,
     // Disable the response timeout.
-    timers: decorate(systemTimers, { sleep: () => new Promise(() => {}) }),
+    timers: overrideMethods(systemTimers, { sleep: () => new Promise(() => {}) }),
     cpuTimeTracker,
   } as never)
   return {

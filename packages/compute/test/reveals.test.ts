@@ -1,5 +1,5 @@
 import { AskeeError, digestOf, type Fuel, type LeaseId, type Mesh, type NodeId } from '@askee/core'
-import { createMemoryBlockStore, decorate } from '@askee/core/testing'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec } from '../src/api.ts'
 import { verifyReceipts } from '../src/protocol/documents.ts'
@@ -7,8 +7,8 @@ import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Semaphore } from '../src/semaphore.ts'
 import { buildRevealResponse } from '../src/worker/reveal.ts'
 import { Cluster, FAST_REQUESTER_OPTIONS, TEST_PERMISSIONS } from './support/cluster.ts'
-import { honest, neverEndingTask } from './support/function-executor.ts'
-import { gatedWork } from './support/gated.ts'
+import { honestTask, neverEndingTask } from './support/function-executor.ts'
+import { createTestGatedWork } from './support/gated.ts'
 import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
 /** Reveal timeout in milliseconds. */
@@ -53,7 +53,7 @@ describe('large outputs', () => {
     const running = new Map<NodeId, number>()
     let peak = 0
     const lost = await run(6, (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         getBlock: async (digest, options) => {
           const node = options?.providers?.[0] as NodeId
           running.set(node, (running.get(node) ?? 0) + 1)
@@ -75,7 +75,7 @@ describe('large outputs', () => {
     const lost = await run(
       4,
       (mesh) =>
-        decorate(mesh, {
+        overrideMethods(mesh, {
           getBlock: async (digest, options) => {
             slow ??= options?.providers?.[0]
             if (options?.providers?.[0] !== slow) return mesh.getBlock(digest, options)
@@ -103,7 +103,7 @@ describe('large outputs', () => {
       if (times < 3) throw new AskeeError('mesh/rate-limited', 'the line is full')
     }
     const lost = await run(2, (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         getBlock: async (digest, options) => {
           limited('block')
           return mesh.getBlock(digest, options)
@@ -132,7 +132,7 @@ describe('large outputs', () => {
         bytesPerSecond: 1e12,
       }),
     }
-    const gated = gatedWork({ mesh, consents })
+    const gated = createTestGatedWork({ mesh, consents })
     const held = (sizes: number[]): Parameters<typeof buildRevealResponse>[2] =>
       sizes.map((mib, task) => {
         const output = new Uint8Array(mib * 1024 * 1024)
@@ -172,7 +172,7 @@ describe('large outputs', () => {
   it("CMP-9 stay pinned in the worker's block store until they are settled", async () => {
     const requester = await cluster.requester()
     const blocks = createMemoryBlockStore(400_000)
-    await cluster.volunteer(honest, { blocks })
+    await cluster.volunteer(honestTask, { blocks })
     const other = await cluster.volunteer(neverEndingTask)
     await cluster.volunteer(neverEndingTask)
     const id = await requester.submit(createLargeOutputCampaign(2))

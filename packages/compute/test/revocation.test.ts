@@ -1,9 +1,9 @@
 import { encode } from '@askee/core'
-import { createMemoryBlockStore, decorate } from '@askee/core/testing'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { honest } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { honestTask } from './support/function-executor.ts'
 import { createLargeOutputCampaign } from './support/large-tasks.ts'
 
 let cluster: Cluster
@@ -16,7 +16,7 @@ describe('revoking a consent', () => {
   it('CON-5 kills its running tasks at once', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer(() => new Promise(() => {}), { init: { slots: 2 } })
-    await requester.submit(campaignOf(4))
+    await requester.submit(createCampaignSpec(4))
     await expect
       .poll(() => volunteer.worker.status().leases.filter(({ state }) => state === 'running').length)
       .toBe(2)
@@ -39,7 +39,7 @@ describe('revoking a consent', () => {
     })
     const stuck = await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteers(3)
-    const id = await requester.submit(campaignOf(6))
+    const id = await requester.submit(createCampaignSpec(6))
     await expect.poll(() => stuck.worker.status().leases.length).toBeGreaterThan(0)
     stuck.registry.revoke(stuck.consent, 'a test')
     const report = await requester.wait(id)
@@ -60,7 +60,7 @@ describe('revoking a consent', () => {
       if (event.type === 'lease-lost') lost.push(event.reason)
     })
     const mute = await cluster.volunteer(() => new Promise(() => {}))
-    void requester.submit(campaignOf(1)).catch(() => undefined)
+    void requester.submit(createCampaignSpec(1)).catch(() => undefined)
     await expect.poll(() => mute.worker.status().leases.length).toBe(1)
     await mute.worker.stop()
     mute.registry.revoke(mute.consent, 'a test')
@@ -76,7 +76,7 @@ describe('revoking a consent', () => {
       .toContain('told')
     const offer = {
       v: 1,
-      campaign: await requester.submit(campaignOf(1)),
+      campaign: await requester.submit(createCampaignSpec(1)),
       token: volunteer.token,
       capabilities: { engine: 'v8', tier: 'process', slots: 1, queue: 8, memoryBytes: 1e9 },
     }
@@ -87,7 +87,7 @@ describe('revoking a consent', () => {
   it('CON-5 erases only the blocks that were stored under it', async () => {
     const requester = await cluster.requester()
     const blocks = createMemoryBlockStore()
-    const volunteer = await cluster.volunteer(honest, { blocks })
+    const volunteer = await cluster.volunteer(honestTask, { blocks })
     const own = await blocks.put(Uint8Array.of(1, 2, 3))
     await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteer(() => new Promise(() => {}))
@@ -107,10 +107,10 @@ describe('revoking a consent', () => {
     const blocks = createMemoryBlockStore()
     const arrived = Promise.withResolvers<void>()
     const proceed = Promise.withResolvers<void>()
-    const volunteer = await cluster.volunteer(honest, {
+    const volunteer = await cluster.volunteer(honestTask, {
       blocks,
       wrapMesh: (mesh) =>
-        decorate(mesh, {
+        overrideMethods(mesh, {
           getBlock: async (digest, options) => {
             const bytes = await mesh.getBlock(digest, options)
             arrived.resolve()
@@ -119,7 +119,7 @@ describe('revoking a consent', () => {
           },
         }),
     })
-    void requester.submit(campaignOf(1)).catch(() => undefined)
+    void requester.submit(createCampaignSpec(1)).catch(() => undefined)
     await arrived.promise
     expect(blocks.size()).toBeGreaterThan(0)
     const { tokens } = volunteer.registry.revoke(volunteer.consent, 'a test')
@@ -136,7 +136,7 @@ describe('revoking a consent', () => {
     const requester = await cluster.requester()
     const offers: string[] = []
     requester.onEvent(({ type }) => offers.push(type))
-    const volunteer = await cluster.volunteer(honest, { init: { offerJitter: 300 } })
+    const volunteer = await cluster.volunteer(honestTask, { init: { offerJitter: 300 } })
     let isCovered = false
     const { covering } = volunteer.registry
     volunteer.registry.covering = (question) => {
@@ -148,7 +148,7 @@ describe('revoking a consent', () => {
       }
       return found
     }
-    void requester.submit(campaignOf(1, { deadline: 1500 })).catch(() => undefined)
+    void requester.submit(createCampaignSpec(1, { deadline: 1500 })).catch(() => undefined)
     await expect.poll(() => isCovered).toBe(true)
     await cluster.time.sleep(600)
     expect(offers).not.toContain('offer')

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import {
   createPortableExecutor,
   type ExecutionOutcome,
@@ -13,7 +13,7 @@ import { instrument } from '@askee/wasm'
 import { loadModule } from '@askee/workloads'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { openLedger } from '../src/worker/ledger.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 const MIB = 1024 * 1024
 const RESOURCES = {
@@ -50,7 +50,7 @@ function watched(): { executor: Executor; requests: ExecutionRequest[] } {
     requests.push(request)
     return executor.execute(request)
   }
-  return { executor: decorate(executor, { execute }), requests }
+  return { executor: overrideMethods(executor, { execute }), requests }
 }
 
 /** The outcome of an uninterrupted run. */
@@ -70,7 +70,7 @@ describe('stepwise tasks', () => {
       executor: own,
       init: { journal, checkpointPeriod: 150 },
     })
-    const id = await requester.submit(campaignOf(0, { module, f: 0, ...SPEC }))
+    const id = await requester.submit(createCampaignSpec(0, { module, f: 0, ...SPEC }))
     // The second run resumes from the first one's checkpoint, which is on disk by then.
     await expect.poll(() => requests.length).toBeGreaterThanOrEqual(2)
     await worker.stop()
@@ -91,7 +91,7 @@ describe('stepwise tasks', () => {
     const expected = await undisturbed(module)
     const fetched: string[] = []
     const requester = await cluster.requester(':memory:', { silence: 1000 }, (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         getBlock: async (digest, options) => {
           const bytes = await mesh.getBlock(digest, options)
           fetched.push(digest)
@@ -103,7 +103,7 @@ describe('stepwise tasks', () => {
       executor: watched().executor,
       init: { checkpointPeriod: 50 },
     })
-    const id = await requester.submit(campaignOf(0, { module, f: 0, ...SPEC }))
+    const id = await requester.submit(createCampaignSpec(0, { module, f: 0, ...SPEC }))
     await expect.poll(() => fetched.length).toBeGreaterThan(0)
     await first.worker.stop()
     await first.mesh.stop()

@@ -12,7 +12,7 @@ import {
   type NodeId,
   utf8,
 } from '@askee/core'
-import { createMemoryBlockStore, decorate } from '@askee/core/testing'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -22,7 +22,7 @@ import { PROTOCOLS } from '../src/protocol/names.ts'
 import { openImage, programDigest, storedChunks } from '../src/protocol/shared-image.ts'
 import { storeImage } from '../src/requester/shared-image.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
-import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import type { TaskFunction } from './support/function-executor.ts'
 
 const MIB = 1024 * 1024
@@ -64,7 +64,7 @@ async function volunteer({
   for (const bytes of stored) await blocks.put(bytes as Uint8Array)
   const downloads: { digest: Digest; from: NodeId }[] = []
   const wrapMesh = (mesh: Mesh): Mesh =>
-    decorate(mesh, {
+    overrideMethods(mesh, {
       async getBlock(digest, options) {
         const from = options?.providers?.[0] as NodeId
         const isChunk = [MIB, 5].includes(options?.maxBytes ?? 0) && !(await blocks.has(digest))
@@ -116,20 +116,20 @@ describe('storing shared data', () => {
   it('CMP-11 refuses a campaign whose image has lost a chunk', async () => {
     const [requester, shared] = [await cluster.requester(), await store()]
     await cluster.blocks.remove((await storedChunks(cluster.blocks, shared))[4] as Digest)
-    await expect(requester.submit(campaignOf(1, { shared }))).rejects.toMatchObject({
+    await expect(requester.submit(createCampaignSpec(1, { shared }))).rejects.toMatchObject({
       code: 'compute/shared',
     })
   })
 
   it('CMP-11 declares only the protocol features that the campaign needs in its manifest', async () => {
-    const manifestOf = (spec: Parameters<typeof campaignOf>[1]) => {
+    const manifestOf = (spec: Parameters<typeof createCampaignSpec>[1]) => {
       const inputs = { list: digestOf(IMAGE), count: 1, largest: 1 }
       const parts = { identity: cluster.requesterIdentity, random: cluster.random }
       return verifyManifest(
-        buildSignedManifest(parts, campaignOf(1, spec), inputs, { deepStack: false }, 1).bytes,
+        buildSignedManifest(parts, createCampaignSpec(1, spec), inputs, { deepStack: false }, 1).bytes,
       ).manifest
     }
-    const { resources } = campaignOf(1)
+    const { resources } = createCampaignSpec(1)
     const [plain, one, other] = [{}, { shared: await store() }, { shared: await store(utf8('x')) }].map(
       manifestOf,
     )
@@ -150,7 +150,7 @@ describe('sending shared data', () => {
   it('CMP-11 sends each chunk to a volunteer only once, even across campaigns', async () => {
     const [requester, one, shared] = [await cluster.requester(), await volunteer(), await store()]
     for (const count of [5, 2]) {
-      const id = await requester.submit(campaignOf(count, { shared, f: 0 }))
+      const id = await requester.submit(createCampaignSpec(count, { shared, f: 0 }))
       expect(await outputsOf(requester, id)).toEqual(Array(count).fill(IMAGE.subarray(START, END)))
       expect(one.downloads).toHaveLength(CHUNKS)
     }
@@ -167,7 +167,7 @@ describe('sending shared data', () => {
       throw new AskeeError('mesh/unreachable', 'the connection was lost')
     }
     const [one, shared] = [await volunteer({ before }), await store()]
-    const id = await requester.submit(campaignOf(1, { shared, f: 0 }))
+    const id = await requester.submit(createCampaignSpec(1, { shared, f: 0 }))
     await cut.promise
     await requester.stop()
     await requester.mesh.stop()
@@ -188,7 +188,7 @@ describe('sending shared data', () => {
       const finish = Promise.withResolvers<void>()
       const task: TaskFunction = (request) => finish.promise.then(() => readRange(request))
       const first = await volunteer({ task })
-      const id = await requester.submit(campaignOf(40, { shared: await store(), f: 0 }))
+      const id = await requester.submit(createCampaignSpec(40, { shared: await store(), f: 0 }))
       await vi.waitFor(() => expect(first.downloads).toHaveLength(CHUNKS), WAIT)
       // The requester sends nothing until the other volunteer has been asked.
       const asked = Promise.withResolvers<void>()
@@ -216,7 +216,7 @@ describe('sending shared data', () => {
 
   it('CON-1 serves other volunteers only if they hold a valid ticket from the requester', async () => {
     const [requester, one] = [await cluster.requester(), await volunteer()]
-    const campaign = await requester.submit(campaignOf(1, { shared: await store(), f: 0 }))
+    const campaign = await requester.submit(createCampaignSpec(1, { shared: await store(), f: 0 }))
     await requester.wait(campaign)
     const other = createIdentity(cluster.random)
     const mesh = await cluster.node(other)
@@ -246,7 +246,7 @@ describe('cached shared data', () => {
     async (lost) => {
       const [requester, shared] = [await cluster.requester(), await store()]
       const digests = [shared.digest, ...(await storedChunks(cluster.blocks, shared))]
-      const id = await requester.submit(campaignOf(1, { shared, f: 0 }))
+      const id = await requester.submit(createCampaignSpec(1, { shared, f: 0 }))
       const { blocks } = cluster
       const [get, asked] = [blocks.get.bind(blocks), [] as Digest[]]
       // The volunteer stores the whole image for another requester, and this requester cannot send one block of it.
@@ -264,7 +264,7 @@ describe('cached shared data', () => {
 
   it('CON-5 is erased as soon as the consent is revoked', async () => {
     const [requester, one] = [await cluster.requester(), await volunteer()]
-    await requester.wait(await requester.submit(campaignOf(1, { shared: await store(), f: 0 })))
+    await requester.wait(await requester.submit(createCampaignSpec(1, { shared: await store(), f: 0 })))
     expect(one.blocks.size()).toBeGreaterThan(IMAGE.length)
     one.registry.revoke(one.consent, 'a test')
     await one.holdings.erase([one.consent], one.blocks)
@@ -274,11 +274,11 @@ describe('cached shared data', () => {
   it('CON-2 is evicted to fit the next image within the disk limit', async () => {
     const [requester, one] = [await cluster.requester(), await volunteer({ storageGbMax: 0.02 })]
     for (const bytes of [IMAGE, IMAGE.map((byte) => byte + 1)]) {
-      const id = await requester.submit(campaignOf(1, { shared: await store(bytes), f: 0 }))
+      const id = await requester.submit(createCampaignSpec(1, { shared: await store(bytes), f: 0 }))
       expect(await outputsOf(requester, id)).toEqual([Buffer.from(bytes.subarray(START, END))])
       expect(one.blocks.size()).toBeLessThanOrEqual(20e6)
     }
-    await requester.submit(campaignOf(1, { shared: await store(Buffer.alloc(21e6, 'other')), f: 0 }))
+    await requester.submit(createCampaignSpec(1, { shared: await store(Buffer.alloc(21e6, 'other')), f: 0 }))
     await vi.waitFor(() => expect(requester.list()[0]?.volunteers.cramped).toBe(1), WAIT)
     expect(one.downloads).toHaveLength(2 * CHUNKS)
   })

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Cluster, campaignOf } from './support/cluster.ts'
-import { honest, type TaskFunction } from './support/function-executor.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 /** How long a reconnected node has to report its leases. */
 const SILENCE = 2000
@@ -20,14 +20,14 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     const wake = Promise.withResolvers<void>()
     const task: TaskFunction = async (request) => {
       await wake.promise
-      return honest(request)
+      return honestTask(request)
     }
     const volunteer = await cluster.volunteer(task)
     const lost: string[] = []
     requester.onEvent((event) => {
       if (event.type === 'lease-lost') lost.push(event.reason)
     })
-    const id = await requester.submit(campaignOf(3, { f: 0, deadline: MINUTE }))
+    const id = await requester.submit(createCampaignSpec(3, { f: 0, deadline: MINUTE }))
     const isRunning = (): boolean => volunteer.worker.status().leases.some(({ state }) => state === 'running')
     await expect.poll(isRunning).toBe(true)
     cluster.network.partition([volunteer.id])
@@ -55,13 +55,13 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     const wake = Promise.withResolvers<void>()
     const volunteer = await cluster.volunteer(async (request) => {
       await wake.promise
-      return honest(request)
+      return honestTask(request)
     })
     const lost: string[] = []
     requester.onEvent((event) => {
       if (event.type === 'lease-lost') lost.push(event.reason)
     })
-    const id = await requester.submit(campaignOf(1, { f: 0, deadline: 60 * MINUTE }))
+    const id = await requester.submit(createCampaignSpec(1, { f: 0, deadline: 60 * MINUTE }))
     const isRunning = (): boolean => volunteer.worker.status().leases.some(({ state }) => state === 'running')
     await expect.poll(isRunning).toBe(true)
     slept = 5 * MINUTE
@@ -81,7 +81,9 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     const clock = { now, monotonic: () => cluster.time.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })
     await cluster.volunteers(3)
-    const { tasks } = await requester.wait(await requester.submit(campaignOf(2, { deadline: 10 * MINUTE })))
+    const { tasks } = await requester.wait(
+      await requester.submit(createCampaignSpec(2, { deadline: 10 * MINUTE })),
+    )
     expect(tasks.map(({ state }) => state)).toEqual(['accepted', 'accepted'])
   })
 })

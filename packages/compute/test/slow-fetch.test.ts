@@ -9,14 +9,14 @@ import {
   type Mesh,
   systemTimers,
 } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { signSettlement } from '../src/protocol/documents.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Semaphore } from '../src/semaphore.ts'
 import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
-import { EMPTY_MODULE, honest } from './support/function-executor.ts'
+import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'
 
 /** A block that the requester never sends. */
@@ -31,7 +31,7 @@ beforeEach(() => {
 afterEach(() => cluster.stop())
 
 /** A volunteer whose fetches of `SLOW` hang until aborted, and the number of such fetches. */
-async function volunteerOf(slots: number, task = honest) {
+async function volunteerOf(slots: number, task = honestTask) {
   let fetching = 0
   const slow = async (signal: AbortSignal | undefined): Promise<never> => {
     fetching++
@@ -42,7 +42,7 @@ async function volunteerOf(slots: number, task = honest) {
   const volunteer = await cluster.volunteer(task, {
     init: { slots },
     wrapMesh: (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         getBlock: (digest, options) =>
           digest === SLOW ? slow(options?.signal) : mesh.getBlock(digest, options),
       }),
@@ -147,7 +147,7 @@ describe('a worker with a slow block download', () => {
       peak = Math.max(peak, ++running)
       await systemTimers.sleep(5)
       running--
-      return honest(request)
+      return honestTask(request)
     })
     for (let i = 0; i < 3; i++) {
       await assign(volunteer, await requesterOf(volunteer), { module: QUICK, tasks: 3 })

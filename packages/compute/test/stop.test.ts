@@ -2,10 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { openLedger } from '../src/worker/ledger.ts'
-import { Cluster, campaignOf } from './support/cluster.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createFunctionExecutor, neverEndingTask } from './support/function-executor.ts'
 
 let cluster: Cluster
@@ -23,7 +23,7 @@ it('SBX-5 DSH-1 Worker.stop() resolves only after all tasks have exited and thei
   const journal = join(directory, 'ledger.db')
   const tasks = createFunctionExecutor(neverEndingTask)
   let running = 0
-  const executor = decorate(tasks, {
+  const executor = overrideMethods(tasks, {
     async execute(request) {
       const execution = await tasks.execute(request)
       running++
@@ -38,7 +38,7 @@ it('SBX-5 DSH-1 Worker.stop() resolves only after all tasks have exited and thei
   })
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(undefined, { executor, init: { journal } })
-  await requester.submit(campaignOf(1, { f: 0 }))
+  await requester.submit(createCampaignSpec(1, { f: 0 }))
   await expect.poll(() => running).toBe(1)
   await worker.stop()
   expect(running).toBe(0)

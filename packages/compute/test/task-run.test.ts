@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { type Digest, digestOf, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
-import { decorate, seededRandom, VirtualTime } from '@askee/core/testing'
+import { overrideMethods, seededRandom, VirtualTime } from '@askee/core/testing'
 import type { Execution, ExecutionOutcome, Executor } from '@askee/sandbox'
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -11,7 +11,7 @@ import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
 import { SavedTasks } from '../src/worker/saved-tasks.ts'
 import { superviseExecution, TaskRun } from '../src/worker/task-run.ts'
-import { Cluster, campaignOf, TEST_PERMISSIONS } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
 
 const MIB = 1024 ** 2
@@ -221,7 +221,7 @@ describe('a worker near its disk limit', () => {
   it('CON-2 evicts the checkpoint of a finished task to store its output', async () => {
     const stepping = new SteppingExecutor(15)
     const output = new Uint8Array(RESOURCES.outputBytes)
-    const executor = decorate<Executor>(stepping, {
+    const executor = overrideMethods<Executor>(stepping, {
       async execute(request): Promise<Execution> {
         const execution = await stepping.execute(request)
         const outcome = execution.outcome.then((ended) =>
@@ -238,7 +238,7 @@ describe('a worker near its disk limit', () => {
       init: { checkpointFuel: 10n * STEP_FUEL },
       permissions: { ...TEST_PERMISSIONS, resources },
     })
-    await requester.submit(campaignOf(1, { f: 0, limits: 'ceilings', resources: RESOURCES }))
+    await requester.submit(createCampaignSpec(1, { f: 0, limits: 'ceilings', resources: RESOURCES }))
     await expect.poll(() => requester.list()[0]?.accepted).toBe(1)
     expect(stepping.starts).toEqual([0, 10])
   })

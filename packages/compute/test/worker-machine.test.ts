@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import type { WorkerEffect, WorkerEvent } from '../src/worker/events.ts'
 import { buildHeartbeat } from '../src/worker/heartbeat.ts'
 import { step } from '../src/worker/machine.ts'
-import { initialWorker, type WorkerConfig, type WorkerState } from '../src/worker/state.ts'
+import { initialWorkerState, type WorkerConfig, type WorkerState } from '../src/worker/state.ts'
 
 const BOSS = 'boss' as NodeId
 const STRANGER = 'stranger' as NodeId
@@ -22,7 +22,7 @@ let state: WorkerState
 let now: number
 beforeEach(() => {
   now = 1000
-  state = initialWorker(CONFIG)
+  state = initialWorkerState(CONFIG)
 })
 
 function feed(event: WorkerEvent): readonly WorkerEffect[] {
@@ -126,7 +126,7 @@ describe('the worker state machine', () => {
   })
 
   it('NET-5 counts a result at its maximum size until the real size is known', () => {
-    state = initialWorker({ ...CONFIG, queue: 100, held: 100, heldBytes: 10 * 1024 * 1024 })
+    state = initialWorkerState({ ...CONFIG, queue: 100, held: 100, heldBytes: 10 * 1024 * 1024 })
     const mib = 1024 * 1024
     const ids = Array.from({ length: 12 }, (_, i) => `${i}`)
     expect(assign(ids, { outputBytes: mib }).accepted).toHaveLength(9)
@@ -140,7 +140,7 @@ describe('the worker state machine', () => {
   })
 
   it('NET-5 reserves capacity for other requesters', () => {
-    state = initialWorker({ ...CONFIG, queue: 6, held: 8, share: 0.5 })
+    state = initialWorkerState({ ...CONFIG, queue: 6, held: 8, share: 0.5 })
     expect(assign(['1', '2', '3', '4']).accepted).toHaveLength(3)
     for (const id of ['1', '2', '3']) compute(id)
     expect(assign(['5', '6']).accepted).toHaveLength(1)
@@ -193,7 +193,7 @@ describe('the worker state machine', () => {
       more: Partial<(WorkerEvent & { type: 'settled' })['settlements'][number]>,
       campaign = CAMPAIGN,
     ): Fuel => {
-      state = initialWorker(CONFIG)
+      state = initialWorkerState(CONFIG)
       assign(['1'])
       compute('1')
       feed({ type: 'shown', now, leases: ['1' as LeaseId], document: receipt })
@@ -258,7 +258,7 @@ describe('the worker state machine', () => {
   })
 
   it('CMP-4 never runs more tasks than it has slots', () => {
-    state = initialWorker({ ...CONFIG, slots: 2, queue: 10, held: 100 })
+    state = initialWorkerState({ ...CONFIG, slots: 2, queue: 10, held: 100 })
     assign(['1', '2', '3', '4'])
     expect(state.total.busy).toBe(2)
     compute('1')

@@ -30,7 +30,7 @@ const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
 const STATUS = { list: 'askee://bench', index: 1 }
 
 /** Measures token verification rates. @param tokens number of tokens verified in each round */
-export async function measureTokens(tokens = 500): Promise<TokenVerificationRates> {
+export async function benchTokenVerification(tokens = 500): Promise<TokenVerificationRates> {
   const [volunteer, node, requester] = [0, 1, 2].map(() => createIdentity(systemRandom)) as [
     ReturnType<typeof createIdentity>,
     ReturnType<typeof createIdentity>,
@@ -112,7 +112,7 @@ async function rate(count: number, one: () => void | Promise<void>): Promise<num
 }
 
 if (import.meta.main) {
-  for (const [what, value] of Object.entries(await measureTokens())) {
+  for (const [what, value] of Object.entries(await benchTokenVerification())) {
     process.stdout.write(
       `${what.padEnd(12)} ${value.toFixed(0).padStart(8)} verified a second of processor time\n`,
     )

@@ -21,3 +21,5 @@ export { createConsentInventory as createConsentHoldings } from './life/inventor
 export type { RevocationStore as RevocationBook } from './revocation/store.ts'
 /** @deprecated Use {@link createRevocationStore}. */
 export { createRevocationStore as createRevocationBook } from './revocation/store.ts'
+/** @deprecated Use {@link diffTerms}. */
+export { diffTerms as differences } from './intersect.ts'

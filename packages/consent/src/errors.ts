@@ -51,7 +51,7 @@ export type ConsentErrorCode =
   /** The change is in effect but could not be stored, for example on a full disk. */
   | 'consent/not-written'
 
-export function refuse(
+export function consentError(
   code: ConsentErrorCode,
   text: string,
   details: object = {},

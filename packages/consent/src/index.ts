@@ -6,7 +6,7 @@
 export * from './deprecated.ts'
 export type { ConsentErrorCode } from './errors.ts'
 export * from './gate.ts'
-export { type ConsentChoices, differences, intersectTerms, type TermDifference } from './intersect.ts'
+export { type ConsentChoices, diffTerms, intersectTerms, type TermDifference } from './intersect.ts'
 export type { ConsentHistory, HistoryEntry, HistoryEventType } from './life/history.ts'
 export { type ConsentInventory, createConsentInventory, type ErasureResult } from './life/inventory.ts'
 export {

@@ -1,15 +1,15 @@
-import { refuse } from './errors.ts'
+import { consentError } from './errors.ts'
 import {
+  buildPermissions,
   type ConsentTerms,
   type DataCategory,
-  eachLimit,
+  flattenLimits,
   LIMIT_NAMES,
   LIMITS,
   type Limits,
-  limitsOf,
-  MONITORING,
+  MONITORING_FLAGS,
   MONITORING_NAMES,
-  permissionsWith,
+  mapLimits,
   type TaskKind,
 } from './terms.ts'
 
@@ -32,21 +32,24 @@ const PROTECTIONS = { userActivityYield: true, auditLogging: true } as const
  */
 export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
   const { tasks, monitoring } = asked.permissions
-  const limits = limitsOf(asked.permissions)
+  const limits = flattenLimits(asked.permissions)
   const least = (own: number, choice: number | undefined): number => Math.min(own, choice ?? own)
   const common = <T>(own: readonly T[], choice: readonly T[] | undefined): readonly T[] =>
     choice === undefined ? own : own.filter((item) => choice.includes(item))
   const kinds = common(tasks.kinds, chosen.kinds)
   const purposes = common(asked.purposes, chosen.purposes)
   if (kinds.length === 0 || purposes.length === 0) {
-    throw refuse('consent/limits', 'every kind of work or every purpose was declined: refuse it instead')
+    throw consentError(
+      'consent/limits',
+      'every kind of work or every purpose was declined: refuse it instead',
+    )
   }
-  const narrower = eachLimit((name) => {
+  const narrower = mapLimits((name) => {
     const [own, choice] = [limits[name], chosen[name] ?? limits[name]]
     return LIMITS[name].bound === 'most' ? Math.min(own, choice) : Math.max(own, choice)
   })
   return {
-    permissions: permissionsWith(narrower, kinds, {
+    permissions: buildPermissions(narrower, kinds, {
       ...PROTECTIONS,
       resourceMonitoring: monitoring.resourceMonitoring && (chosen.resourceMonitoring ?? true),
     }),
@@ -63,15 +66,18 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
  */
 export function applyChoices(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
   const { tasks, monitoring } = held.permissions
-  const limits = limitsOf(held.permissions)
+  const limits = flattenLimits(held.permissions)
   const kinds = [...new Set(chosen.kinds ?? tasks.kinds)]
   const purposes = [...new Set(chosen.purposes ?? held.purposes)]
   if (kinds.length === 0 || purposes.length === 0) {
-    throw refuse('consent/limits', 'every kind of work or every purpose was declined: revoke it instead')
+    throw consentError(
+      'consent/limits',
+      'every kind of work or every purpose was declined: revoke it instead',
+    )
   }
   return {
-    permissions: permissionsWith(
-      eachLimit((name) => chosen[name] ?? limits[name]),
+    permissions: buildPermissions(
+      mapLimits((name) => chosen[name] ?? limits[name]),
       kinds,
       { ...PROTECTIONS, resourceMonitoring: chosen.resourceMonitoring ?? monitoring.resourceMonitoring },
     ),
@@ -92,7 +98,7 @@ export interface TermDifference {
 }
 
 /** Lists the differences between two sets of terms. `after` is within `before` if no difference is `wider`. */
-export function differences(before: ConsentTerms, after: ConsentTerms): readonly TermDifference[] {
+export function diffTerms(before: ConsentTerms, after: ConsentTerms): readonly TermDifference[] {
   const found: TermDifference[] = []
   const add = (field: string, from: unknown, to: unknown, effect: TermDifference['effect']): void => {
     found.push({ field, before: String(from), after: String(to), effect })
@@ -105,7 +111,7 @@ export function differences(before: ConsentTerms, after: ConsentTerms): readonly
     for (const item of from) if (!to.includes(item)) add(field, item, '—', 'narrower')
   }
   const [old, now] = [before.permissions, after.permissions]
-  const [limits, newLimits] = [limitsOf(old), limitsOf(now)]
+  const [limits, newLimits] = [flattenLimits(old), flattenLimits(now)]
   for (const name of LIMIT_NAMES) {
     const { claim, bound } = LIMITS[name]
     const [from, to] = [limits[name], newLimits[name]]
@@ -115,8 +121,8 @@ export function differences(before: ConsentTerms, after: ConsentTerms): readonly
   for (const name of MONITORING_NAMES) {
     const [from, to] = [old.monitoring[name], now.monitoring[name]]
     // Dropping a protection widens the terms, and so does adding a permission.
-    const isWider = to === (MONITORING[name].is === 'permission')
-    if (from !== to) add(MONITORING[name].claim, from, to, isWider ? 'wider' : 'narrower')
+    const isWider = to === (MONITORING_FLAGS[name].is === 'permission')
+    if (from !== to) add(MONITORING_FLAGS[name].claim, from, to, isWider ? 'wider' : 'narrower')
   }
   among('purpose', before.purposes, after.purposes)
   among('data', before.data, after.data)
@@ -127,10 +133,10 @@ export function differences(before: ConsentTerms, after: ConsentTerms): readonly
 
 /** Asserts that `child` allows no more than `parent`. @throws AskeeError `consent/widened`, naming the wider terms */
 export function assertTermsWithin(child: ConsentTerms, parent: ConsentTerms): void {
-  const wider = differences(parent, child).filter(({ effect }) => effect === 'wider')
+  const wider = diffTerms(parent, child).filter(({ effect }) => effect === 'wider')
   if (wider.length === 0) return
   const { field, before, after } = wider[0] as TermDifference
-  throw refuse('consent/widened', `${field}: expected no more than ${before}, received ${after}`, {
+  throw consentError('consent/widened', `${field}: expected no more than ${before}, received ${after}`, {
     fields: wider.map((difference) => difference.field),
   })
 }

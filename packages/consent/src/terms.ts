@@ -113,7 +113,7 @@ export const LIMIT_NAMES = Object.keys(LIMITS) as readonly LimitName[]
 
 /** What a new invitation asks for by default. These are ceilings sized for real programs, not reservations. */
 export const INVITATION_LIMITS: Limits = {
-  ...eachLimit((name) => LIMITS[name].usual),
+  ...mapLimits((name) => LIMITS[name].usual),
   cpuPercentMax: 50,
   ramMbMax: 2048,
   storageGbMax: 10,
@@ -126,7 +126,7 @@ export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
  * The monitoring flags of a consent. A `protection` always applies, even if the manifest or an older grant omits it. A
  * `permission` can be declined.
  */
-export const MONITORING = {
+export const MONITORING_FLAGS = {
   /** Work yields to the user, according to the user's rules. */
   userActivityYield: { claim: 'user_activity_yield', is: 'protection' },
   /** The machine's load may be measured for purposes other than yielding. */
@@ -134,8 +134,8 @@ export const MONITORING = {
   /** Activity is recorded in the audit log. */
   auditLogging: { claim: 'audit_logging', is: 'protection' },
 } as const
-export type MonitoringName = keyof typeof MONITORING
-export const MONITORING_NAMES = Object.keys(MONITORING) as readonly MonitoringName[]
+export type MonitoringName = keyof typeof MONITORING_FLAGS
+export const MONITORING_NAMES = Object.keys(MONITORING_FLAGS) as readonly MonitoringName[]
 
 type LimitsOf<Part extends Limit['part']> = {
   readonly [Name in LimitName as (typeof LIMITS)[Name]['part'] extends Part ? Name : never]: number
@@ -160,25 +160,25 @@ export interface ConsentTerms {
 }
 
 /** Builds an object with one value for each limit. */
-export function eachLimit<T>(make: (name: LimitName) => T): { [Name in LimitName]: T } {
+export function mapLimits<T>(make: (name: LimitName) => T): { [Name in LimitName]: T } {
   return Object.fromEntries(LIMIT_NAMES.map((name) => [name, make(name)])) as { [Name in LimitName]: T }
 }
 
 /** Builds an object with one value for each monitoring flag. */
-export function eachMonitoring<T>(make: (name: MonitoringName) => T): { [Name in MonitoringName]: T } {
+export function mapMonitoringFlags<T>(make: (name: MonitoringName) => T): { [Name in MonitoringName]: T } {
   return Object.fromEntries(MONITORING_NAMES.map((name) => [name, make(name)])) as {
     [Name in MonitoringName]: T
   }
 }
 
 /** Flattens permissions into their numeric limits. */
-export function limitsOf({ resources, tasks }: ConsentPermissions): Limits {
+export function flattenLimits({ resources, tasks }: ConsentPermissions): Limits {
   const { kinds: _, ...others } = tasks
   return { ...resources, ...others }
 }
 
 /** Builds permissions from flat limits. */
-export function permissionsWith(
+export function buildPermissions(
   limits: Limits,
   kinds: readonly TaskKind[],
   monitoring: ConsentPermissions['monitoring'],
@@ -191,5 +191,5 @@ export function permissionsWith(
 }
 
 export const kindsSchema = z.array(z.enum(TASK_KINDS)).max(TASK_KINDS.length)
-export const dataSchema = z.array(z.enum(DATA_CATEGORIES)).max(DATA_CATEGORIES.length)
+export const dataCategoriesSchema = z.array(z.enum(DATA_CATEGORIES)).max(DATA_CATEGORIES.length)
 export const purposeSchema = z.string().min(1).max(MAX_PURPOSE_LENGTH)

@@ -3,32 +3,32 @@ import { describe, expect, it } from 'vitest'
 import {
   attenuateConsent,
   type ConsentTerms,
-  differences,
+  diffTerms,
   intersectTerms,
   verifyConsent,
 } from '../src/index.ts'
 import { verifyCertificate } from '../src/revocation/certificate.ts'
-import { type ConsentClaims, termsOf, toPayload } from '../src/token/claims.ts'
+import { type ConsentClaims, termsFromClaims, toPayload } from '../src/token/claims.ts'
 import { renewConsent } from '../src/token/grant.ts'
 import { encodePermissions } from '../src/token/terms-payload.ts'
 import {
-  anyTerms,
-  codeOf,
-  expected,
-  forged,
+  arbitraryTerms,
+  expectedParties,
+  forgeToken,
   freshId,
-  granted,
+  grantTestConsent,
   NOW,
-  node,
-  stranger,
+  nodeIdentity,
   TERMS,
+  thrownErrorCode,
+  unrelatedIdentity,
   volunteer,
 } from './support.ts'
 
 const STATUS = { list: 'askee://child', index: 1 }
 
 /** Generates user choices, both narrower and wider than the requested terms. */
-const anyChoices = anyTerms.map(
+const anyChoices = arbitraryTerms.map(
   ({ permissions: { resources, tasks, monitoring }, purposes, data, maxRenewals }) => ({
     ...resources,
     kinds: tasks.kinds,
@@ -61,7 +61,7 @@ function within(limit: ConsentTerms, asked: ConsentTerms): ConsentTerms {
 }
 
 function wider(before: ConsentTerms, after: ConsentTerms): readonly string[] {
-  return differences(before, after)
+  return diffTerms(before, after)
     .filter(({ effect }) => effect === 'wider')
     .map(({ field }) => field)
 }
@@ -69,7 +69,7 @@ function wider(before: ConsentTerms, after: ConsentTerms): readonly string[] {
 describe('attenuation', () => {
   it('CON-3 grants no more than both the requester asked for and the user chose', () => {
     fc.assert(
-      fc.property(anyTerms, anyChoices, (asked, choices) => {
+      fc.property(arbitraryTerms, anyChoices, (asked, choices) => {
         let terms: ConsentTerms
         try {
           terms = intersectTerms(asked, choices)
@@ -91,11 +91,11 @@ describe('attenuation', () => {
 
   it('CON-6 reports each changed term as either wider or narrower', () => {
     fc.assert(
-      fc.property(anyTerms, anyTerms, (a, b) => {
-        const there = differences(a, b)
-        const back = differences(b, a)
+      fc.property(arbitraryTerms, arbitraryTerms, (a, b) => {
+        const there = diffTerms(a, b)
+        const back = diffTerms(b, a)
         expect(back.length).toBe(there.length)
-        expect(differences(a, a)).toEqual([])
+        expect(diffTerms(a, a)).toEqual([])
         expect(there.filter(({ effect }) => effect === 'wider').length).toBe(
           back.filter(({ effect }) => effect === 'narrower').length,
         )
@@ -106,30 +106,44 @@ describe('attenuation', () => {
 
   it('CON-4 never derives a token that allows more than any of its ancestors', () => {
     fc.assert(
-      fc.property(anyTerms, fc.array(anyChoices, { minLength: 1, maxLength: 2 }), (terms, narrowings) => {
-        let { token } = granted(terms)
-        for (const choices of narrowings) {
-          try {
-            token = attenuateConsent(node, token, { id: freshId(), now: NOW, choices, status: STATUS }).token
-          } catch (error) {
-            expect(error).toMatchObject({ code: 'consent/limits' })
-            return
+      fc.property(
+        arbitraryTerms,
+        fc.array(anyChoices, { minLength: 1, maxLength: 2 }),
+        (terms, narrowings) => {
+          let { token } = grantTestConsent(terms)
+          for (const choices of narrowings) {
+            try {
+              token = attenuateConsent(nodeIdentity, token, {
+                id: freshId(),
+                now: NOW,
+                choices,
+                status: STATUS,
+              }).token
+            } catch (error) {
+              expect(error).toMatchObject({ code: 'consent/limits' })
+              return
+            }
           }
-        }
-        const consent = verifyConsent(token, expected, NOW)
-        expect(consent.grantor).toBe(volunteer.id)
-        for (const parent of consent.ancestors) {
-          expect(wider({ ...termsOf(parent), lifetime: 0 }, { ...termsOf(consent), lifetime: 0 })).toEqual([])
-          expect(consent.expires).toBeLessThanOrEqual(parent.expires)
-        }
-      }),
+          const consent = verifyConsent(token, expectedParties, NOW)
+          expect(consent.grantor).toBe(volunteer.id)
+          for (const parent of consent.ancestors) {
+            expect(
+              wider(
+                { ...termsFromClaims(parent), lifetime: 0 },
+                { ...termsFromClaims(consent), lifetime: 0 },
+              ),
+            ).toEqual([])
+            expect(consent.expires).toBeLessThanOrEqual(parent.expires)
+          }
+        },
+      ),
       { numRuns: 60 },
     )
   })
 
   it('CON-4 refuses a correctly signed derived token that widens any term', () => {
-    const parent = granted()
-    const child = attenuateConsent(node, parent.token, {
+    const parent = grantTestConsent()
+    const child = attenuateConsent(nodeIdentity, parent.token, {
       id: freshId(),
       now: NOW,
       choices: {},
@@ -150,39 +164,52 @@ describe('attenuation', () => {
       ['renewals', { max_renewals: 4 }, 'consent/widened'],
       ['end', { exp: own.exp + 1 }, 'consent/widened'],
       ['beginning', { nbf: own.nbf - 1 }, 'consent/widened'],
-      ['another requester', { aud: stranger.id }, 'consent/widened'],
-      ['another node', { sub: stranger.id }, 'consent/widened'],
+      ['another requester', { aud: unrelatedIdentity.id }, 'consent/widened'],
+      ['another node', { sub: unrelatedIdentity.id }, 'consent/widened'],
       ['another text', { policy_hash: '00'.repeat(32) }, 'consent/widened'],
     ]
     for (const [what, change, code] of widenings) {
-      const bad = forged(change, node, child)
-      expect([what, codeOf(() => verifyConsent(bad, expected, NOW))]).toEqual([what, code])
+      const bad = forgeToken(change, nodeIdentity, child)
+      expect([what, thrownErrorCode(() => verifyConsent(bad, expectedParties, NOW))]).toEqual([what, code])
     }
-    expect(codeOf(() => verifyConsent(forged({}, node, child), expected, NOW))).toBeUndefined()
+    expect(
+      thrownErrorCode(() => verifyConsent(forgeToken({}, nodeIdentity, child), expectedParties, NOW)),
+    ).toBeUndefined()
   })
 
   it('CON-4 refuses a derived token with the wrong signer or too long a chain', () => {
-    const parent = granted()
-    const child = attenuateConsent(node, parent.token, {
+    const parent = grantTestConsent()
+    const child = attenuateConsent(nodeIdentity, parent.token, {
       id: freshId(),
       now: NOW,
       choices: {},
       status: STATUS,
     })
-    expect(codeOf(() => verifyConsent(forged({}, stranger, child), expected, NOW))).toBe('consent/chain')
+    expect(
+      thrownErrorCode(() => verifyConsent(forgeToken({}, unrelatedIdentity, child), expectedParties, NOW)),
+    ).toBe('consent/chain')
     const strange = { id: freshId(), now: NOW, choices: {}, status: STATUS }
-    expect(codeOf(() => attenuateConsent(stranger, parent.token, strange))).toBe('consent/chain')
+    expect(thrownErrorCode(() => attenuateConsent(unrelatedIdentity, parent.token, strange))).toBe(
+      'consent/chain',
+    )
     let { token } = parent
     for (let depth = 2; depth <= 3; depth++) {
-      token = attenuateConsent(node, token, { id: freshId(), now: NOW, choices: {}, status: STATUS }).token
+      token = attenuateConsent(nodeIdentity, token, {
+        id: freshId(),
+        now: NOW,
+        choices: {},
+        status: STATUS,
+      }).token
     }
-    expect(verifyConsent(token, expected, NOW).ancestors).toHaveLength(2)
+    expect(verifyConsent(token, expectedParties, NOW).ancestors).toHaveLength(2)
     const tooDeep = { id: freshId(), now: NOW, choices: {}, status: STATUS }
-    expect(codeOf(() => attenuateConsent(node, token, tooDeep))).toMatch(/^consent\/(depth|malformed)$/)
+    expect(thrownErrorCode(() => attenuateConsent(nodeIdentity, token, tooDeep))).toMatch(
+      /^consent\/(depth|malformed)$/,
+    )
   })
 
   it('CON-6 refuses a renewal that widens the terms or exceeds the agreed number of renewals', () => {
-    const first = granted({ maxRenewals: 1 })
+    const first = grantTestConsent({ maxRenewals: 1 })
     const now = NOW + 60_000
     const terms = { ...TERMS, maxRenewals: 0 }
     const next = renewConsent(volunteer, first.claims, [first.claims.id], { id: freshId(), now, terms })
@@ -192,35 +219,38 @@ describe('attenuation', () => {
       expires: now + TERMS.lifetime,
     })
     const again = { id: freshId(), now, terms }
-    expect(codeOf(() => renewConsent(volunteer, next.claims, [], again))).toBe('consent/renewals')
+    expect(thrownErrorCode(() => renewConsent(volunteer, next.claims, [], again))).toBe('consent/renewals')
     const more = { ...again, terms: { ...terms, data: ['personal' as const] } }
-    expect(codeOf(() => renewConsent(volunteer, first.claims, [], more))).toBe('consent/widened')
+    expect(thrownErrorCode(() => renewConsent(volunteer, first.claims, [], more))).toBe('consent/widened')
     const longer = { ...again, terms: { ...terms, lifetime: TERMS.lifetime + 1000 } }
-    expect(codeOf(() => renewConsent(volunteer, first.claims, [], longer))).toBe('consent/widened')
+    expect(thrownErrorCode(() => renewConsent(volunteer, first.claims, [], longer))).toBe('consent/widened')
   })
 
   it('CON-4 accepts a derived token if and only if no term is wider than in its ancestors', () => {
     let taken = 0
     const claims = fc.record({
-      terms: anyTerms,
-      child: anyTerms,
+      terms: arbitraryTerms,
+      child: arbitraryTerms,
       depth: fc.constantFrom(1, 2),
       narrow: fc.boolean(),
     })
     fc.assert(
       fc.property(claims, ({ terms, child, depth, narrow }) => {
-        let parent = granted(terms)
+        let parent = grantTestConsent(terms)
         if (depth === 2) {
           const draft = { id: freshId(), now: NOW, choices: {}, status: STATUS }
-          parent = attenuateConsent(node, parent.token, draft)
+          parent = attenuateConsent(nodeIdentity, parent.token, draft)
         }
         const draft = { id: freshId(), now: NOW, choices: {}, status: STATUS }
-        const own = attenuateConsent(node, parent.token, draft)
+        const own = attenuateConsent(nodeIdentity, parent.token, draft)
         // Make half of them narrower, or almost every child would be refused.
         const said = narrow ? within(terms, child) : child
         const payload = { ...encodePermissions(said), max_renewals: said.maxRenewals }
-        const isWider = wider({ ...termsOf(parent.claims), lifetime: 0 }, { ...said, lifetime: 0 }).length > 0
-        const code = codeOf(() => verifyConsent(forged(payload, node, own), expected, NOW))
+        const isWider =
+          wider({ ...termsFromClaims(parent.claims), lifetime: 0 }, { ...said, lifetime: 0 }).length > 0
+        const code = thrownErrorCode(() =>
+          verifyConsent(forgeToken(payload, nodeIdentity, own), expectedParties, NOW),
+        )
         expect(code).toBe(isWider ? 'consent/widened' : undefined)
         if (!isWider) taken++
       }),
@@ -231,19 +261,19 @@ describe('attenuation', () => {
 
   it('CON-6 keeps a renewal chain within the granted terms, lifetime and renewal count', () => {
     const step = fc.record({
-      terms: anyTerms,
+      terms: arbitraryTerms,
       after: fc.integer({ min: 0, max: 5000 }),
       honest: fc.boolean(),
     })
     fc.assert(
-      fc.property(anyTerms, fc.array(step, { maxLength: 8 }), (terms, steps) => {
-        const first = granted({ ...terms, lifetime: 10_000_000 })
+      fc.property(arbitraryTerms, fc.array(step, { maxLength: 8 }), (terms, steps) => {
+        const first = grantTestConsent({ ...terms, lifetime: 10_000_000 })
         const line = [first.claims]
         let now = NOW
         for (const { terms: asked, after, honest } of steps) {
           now += after
           const before = line[0] as ConsentClaims
-          const limit = termsOf(before)
+          const limit = termsFromClaims(before)
           const next = honest ? { ...within(limit, asked), maxRenewals: before.maxRenewals - 1 } : asked
           const renew = () =>
             renewConsent(
@@ -252,7 +282,7 @@ describe('attenuation', () => {
               line.map(({ id }) => id),
               { id: freshId(), now, terms: next },
             )
-          const code = codeOf(renew)
+          const code = thrownErrorCode(renew)
           const isWider = wider({ ...limit, maxRenewals: before.maxRenewals - 1 }, next).length > 0
           expect(code).toBe(
             before.maxRenewals < 1 ? 'consent/renewals' : isWider ? 'consent/widened' : undefined,
@@ -261,7 +291,7 @@ describe('attenuation', () => {
           const { claims, certificate } = renew()
           expect(claims.expires).toBeLessThanOrEqual(now + next.lifetime)
           for (const earlier of line) {
-            const [old, renewed] = [termsOf(earlier), termsOf(claims)]
+            const [old, renewed] = [termsFromClaims(earlier), termsFromClaims(claims)]
             expect(wider({ ...old, lifetime: 0 }, { ...renewed, lifetime: 0 })).toEqual([])
           }
           line.unshift(claims)

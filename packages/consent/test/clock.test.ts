@@ -15,7 +15,15 @@ import {
 import { Rebroadcaster } from '../src/revocation/rebroadcaster.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
-import { codeOf, expected, granted, NOW, node, requester, volunteer } from './support.ts'
+import {
+  expectedParties,
+  grantTestConsent,
+  NOW,
+  nodeIdentity,
+  requester,
+  thrownErrorCode,
+  volunteer,
+} from './support.ts'
 
 const [SECOND, HOUR] = [1000, 3_600_000]
 
@@ -35,7 +43,7 @@ class SetClock extends VirtualTime {
 describe('a clock that is set back', () => {
   it('CON-5 does not delay the next status list fetch', async () => {
     const clock = new SetClock(NOW)
-    const { token } = granted({ data: ['personal'], lifetime: 100 * HOUR })
+    const { token } = grantTestConsent({ data: ['personal'], lifetime: 100 * HOUR })
     let [asked, answers] = [0, false]
     const fetch = async () => {
       asked++
@@ -51,17 +59,17 @@ describe('a clock that is set back', () => {
     }
     const verify = createTokenVerifier({ clock, statuses: { fetch } })
     await clock.advance(20 * HOUR)
-    await expect(verify(token, expected)).rejects.toMatchObject({ code: 'consent/stale' })
+    await expect(verify(token, expectedParties)).rejects.toMatchObject({ code: 'consent/stale' })
     clock.set(-10 * HOUR)
     answers = true
     await clock.advance(11 * SECOND)
-    await expect(verify(token, expected)).resolves.toBeDefined()
+    await expect(verify(token, expectedParties)).resolves.toBeDefined()
     expect(asked).toBe(2)
   })
 
   it('CON-5 does not delay signing a new status list', async () => {
     const clock = new SetClock(NOW)
-    const { registry } = testRegistry(node.id, { clock, volunteer })
+    const { registry } = testRegistry(nodeIdentity.id, { clock, volunteer })
     grantForTest(registry, requester.id)
     const issued = () =>
       verifyStatusList(registry.statusList(), { uri: registry.statusUri, issuer: volunteer.id }, clock.now())
@@ -88,7 +96,7 @@ describe('a clock that is set back', () => {
     hearer.subscribe(REVOCATION_TOPIC, () => heard++)
     const parts = { mesh: { ...mesh, publish }, clock, timers: clock, logger: silentLogger }
     const retelling = new Rebroadcaster(parts, SECOND)
-    retelling.add(granted({ lifetime: 100 * HOUR }).certificate)
+    retelling.add(grantTestConsent({ lifetime: 100 * HOUR }).certificate)
     await clock.advance(100)
     clock.set(-HOUR)
     await clock.advance(10 * 60 * SECOND)
@@ -124,7 +132,7 @@ async function pair() {
     asker: asker!,
     revoke: () => worker!.registry.revoke(id, 'a test'),
     told: () => worker!.registry.history.entries(id).filter(({ act }) => act === 'told').length,
-    verdict: () => codeOf(() => asker!.book.check(inspectToken(token))),
+    verdict: () => thrownErrorCode(() => asker!.book.check(inspectToken(token))),
   }
 }
 
@@ -160,14 +168,14 @@ describe('a clock that is temporarily ahead', () => {
   it('CON-5 does not make a node forget the revocations that it has received', async () => {
     const clock = new SetClock(NOW)
     const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
-    const [one, two] = [granted(), granted({ lifetime: 1000 * HOUR })]
+    const [one, two] = [grantTestConsent(), grantTestConsent({ lifetime: 1000 * HOUR })]
     expect(book.take(one.certificate)).toBe('new')
     clock.set(200 * HOUR)
     await clock.advance(120 * SECOND)
     expect(book.take(two.certificate)).toBe('new')
     clock.set(0)
     for (const { token } of [one, two]) {
-      expect(codeOf(() => book.check(inspectToken(token)))).toBe('consent/revoked')
+      expect(thrownErrorCode(() => book.check(inspectToken(token)))).toBe('consent/revoked')
     }
   })
 })
@@ -184,7 +192,7 @@ describe('a status list dated in the future', () => {
     })
 
   it('CON-5 is refused beyond the tolerated clock skew', () => {
-    const read = (now: number) => codeOf(() => verifyStatusList(listOf(now), parties, NOW))
+    const read = (now: number) => thrownErrorCode(() => verifyStatusList(listOf(now), parties, NOW))
     expect([read(NOW + 5 * 60 * SECOND), read(NOW + 5 * 60 * SECOND + SECOND), read(NOW + HOUR)]).toEqual([
       undefined,
       'consent/not-yet-valid',
@@ -194,11 +202,11 @@ describe('a status list dated in the future', () => {
 
   it('CON-5 does not count as newer evidence than lists that are signed later', async () => {
     const clock = new VirtualTime(NOW)
-    const { token } = granted({ data: ['personal'], lifetime: 100 * HOUR })
+    const { token } = grantTestConsent({ data: ['personal'], lifetime: 100 * HOUR })
     let list = listOf(NOW + 50 * HOUR)
     const verify = createTokenVerifier({ clock, statuses: { fetch: async () => list } })
     const verdict = () =>
-      verify(token, expected).then(
+      verify(token, expectedParties).then(
         () => 'good',
         ({ code }) => code,
       )

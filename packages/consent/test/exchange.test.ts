@@ -13,7 +13,7 @@ import {
 } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
-import { codeOf } from './support.ts'
+import { thrownErrorCode } from './support.ts'
 
 const statusKey = async () => createIdentity(systemRandom)
 const time = createStallFreeTime()
@@ -57,7 +57,7 @@ describe('the exchange of revocations', () => {
     const { id, token } = grantForTest(worker!.registry, requester!.id)
     worker!.registry.revoke(id, 'a test')
     for (const { book } of [worker!, requester!, ...others]) {
-      await expect.poll(() => codeOf(() => book.check(inspectToken(token)))).toBe('consent/revoked')
+      await expect.poll(() => thrownErrorCode(() => book.check(inspectToken(token)))).toBe('consent/revoked')
     }
     await expect
       .poll(() => worker!.registry.history.entries(id).find(({ act }) => act === 'told')?.content.node)
@@ -88,7 +88,7 @@ describe('the exchange of revocations', () => {
       () => mesh.stop(),
       () => exchange.stop(),
     )
-    await expect.poll(() => codeOf(() => book.check(inspectToken(token)))).toBe('consent/revoked')
+    await expect.poll(() => thrownErrorCode(() => book.check(inspectToken(token)))).toBe('consent/revoked')
   })
 
   it('CON-5 resumes publishing a revocation after the revoking node restarts', async () => {
@@ -97,9 +97,11 @@ describe('the exchange of revocations', () => {
     const { id, token } = grantForTest(worker.registry, requester.id)
     await worker.exchange.stop()
     worker.registry.revoke(id, 'while the exchange is down')
-    expect(codeOf(() => requester.book.check(inspectToken(token)))).toBeUndefined()
+    expect(thrownErrorCode(() => requester.book.check(inspectToken(token)))).toBeUndefined()
     await worker.exchange.start()
-    await expect.poll(() => codeOf(() => requester.book.check(inspectToken(token)))).toBe('consent/revoked')
+    await expect
+      .poll(() => thrownErrorCode(() => requester.book.check(inspectToken(token))))
+      .toBe('consent/revoked')
   })
 
   it('CON-5 serves the status list by request and through the DHT', async () => {
@@ -129,14 +131,17 @@ describe('the exchange of revocations', () => {
       worker!.registry.revoke(id, 'a test')
     }
     const refusing = (): number =>
-      tokens.filter((token) => codeOf(() => other!.book.check(inspectToken(token))) === 'consent/revoked')
-        .length
+      tokens.filter(
+        (token) => thrownErrorCode(() => other!.book.check(inspectToken(token))) === 'consent/revoked',
+      ).length
     await expect.poll(refusing).toBe(40)
     // A new revocation still arrives at once while the first ones are repeated.
     const { id, token } = grantForTest(worker!.registry, requester!.id)
     worker!.registry.revoke(id, 'a test')
     const revoked = time.monotonic()
-    await expect.poll(() => codeOf(() => other!.book.check(inspectToken(token)))).toBe('consent/revoked')
+    await expect
+      .poll(() => thrownErrorCode(() => other!.book.check(inspectToken(token))))
+      .toBe('consent/revoked')
     expect(time.monotonic() - revoked).toBeLessThan(5000)
   })
 
@@ -159,14 +164,14 @@ describe('the exchange of revocations', () => {
     const parts = { clock: systemClock, book, records: late.exchange, logger: silentLogger }
     // Both tokens of the chain are revoked, but no other token of the same volunteer.
     for (const text of [token, renewed]) {
-      expect(codeOf(() => book.check(inspectToken(text)))).toBe(
+      expect(thrownErrorCode(() => book.check(inspectToken(text)))).toBe(
         text === token ? undefined : 'consent/revoked',
       )
       await createRevocationLookup(parts).look(inspectToken(text))
-      expect(codeOf(() => book.check(inspectToken(text)))).toBe('consent/revoked')
+      expect(thrownErrorCode(() => book.check(inspectToken(text)))).toBe('consent/revoked')
     }
     await createRevocationLookup(parts).look(inspectToken(other.token))
-    expect(codeOf(() => book.check(inspectToken(other.token)))).toBeUndefined()
+    expect(thrownErrorCode(() => book.check(inspectToken(other.token)))).toBeUndefined()
   })
 
   it('CON-5 finds a revocation of all consents when looking up any of the owner’s tokens', async () => {
@@ -182,7 +187,7 @@ describe('the exchange of revocations', () => {
     const texts = await find('0'.repeat(32), worker!.id)
     expect(texts).toHaveLength(1)
     expect(late.book.take(texts[0] as string)).toBe('new')
-    expect(codeOf(() => late.book.check(inspectToken(lost)))).toBe('consent/revoked')
+    expect(thrownErrorCode(() => late.book.check(inspectToken(lost)))).toBe('consent/revoked')
   })
 
   it('CON-5 CON-4 looks up a token once per period, accepting only its issuer’s certificates', async () => {
@@ -313,7 +318,9 @@ describe('the exchange of revocations', () => {
     )
     isLost = true
     registry.revoke(id, 'the key is lost')
-    await expect.poll(() => codeOf(() => holder.book.check(inspectToken(token)))).toBe('consent/revoked')
+    await expect
+      .poll(() => thrownErrorCode(() => holder.book.check(inspectToken(token))))
+      .toBe('consent/revoked')
     await expect.poll(() => holder.exchange.find(id, identity.id)).toHaveLength(1)
   })
 })

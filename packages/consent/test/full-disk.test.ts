@@ -11,12 +11,12 @@ import {
 } from '../src/index.ts'
 import { verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
-import { codeOf, node, requester, stranger, TERMS, volunteer } from './support.ts'
+import { nodeIdentity, requester, TERMS, thrownErrorCode, unrelatedIdentity, volunteer } from './support.ts'
 
 function setUp() {
   const clock = new VirtualTime()
   const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
-  return { clock, ...testRegistry(node.id, { clock, volunteer, database }) }
+  return { clock, ...testRegistry(nodeIdentity.id, { clock, volunteer, database }) }
 }
 
 const question: WorkRequest = {
@@ -35,7 +35,7 @@ describe('consent registry on a full disk', () => {
   it('CON-5 revokes all consents immediately and stores the change once there is space', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
     const first = grantForTest(registry, requester.id, TERMS)
-    const second = grantForTest(registry, stranger.id, TERMS)
+    const second = grantForTest(registry, unrelatedIdentity.id, TERMS)
     const ended: string[] = []
     const told: string[] = []
     registry.onEnded(({ tokens }) => ended.push(...tokens))
@@ -43,11 +43,11 @@ describe('consent registry on a full disk', () => {
     database.exec(
       "CREATE TRIGGER full BEFORE UPDATE ON lives BEGIN SELECT RAISE(ABORT, 'database or disk is full'); END",
     )
-    expect(codeOf(() => registry.revokeAll('stop'))).toBe('consent/not-written')
+    expect(thrownErrorCode(() => registry.revokeAll('stop'))).toBe('consent/not-written')
     expect(ended.sort()).toEqual([first.id, second.id].sort())
     expect(registry.covering(question)).toBeUndefined()
-    expect(codeOf(() => registry.revoke(first.id, 'stop'))).toBe('consent/not-written')
-    expect(codeOf(() => registry.sweep())).toBe('consent/not-written')
+    expect(thrownErrorCode(() => registry.revoke(first.id, 'stop'))).toBe('consent/not-written')
+    expect(thrownErrorCode(() => registry.sweep())).toBe('consent/not-written')
     // Publishing needs no write, and happens once.
     expect(told.sort()).toEqual([first.id, second.id].sort())
     expect(verifyStatusList(registry.statusList(), listOf(registry), clock.now()).at(placeOf(first))).toBe(
@@ -57,7 +57,7 @@ describe('consent registry on a full disk', () => {
     expect(registry.revoke(first.id, 'stop').phase).toBe('revoked')
     registry.sweep()
     expect(told).toHaveLength(2)
-    const again = testRegistry(node.id, { clock, volunteer: owner, database }).registry
+    const again = testRegistry(nodeIdentity.id, { clock, volunteer: owner, database }).registry
     expect([again.show(first.id).phase, again.show(second.id).phase]).toEqual(['revoked', 'revoked'])
     for (const { id } of [first, second]) {
       expect(registry.history.entries(id).filter(({ act }) => act === 'revoked')).toHaveLength(1)
@@ -72,17 +72,17 @@ describe('consent registry on a full disk', () => {
     database.exec(
       "CREATE TRIGGER full BEFORE UPDATE ON lives BEGIN SELECT RAISE(ABORT, 'database or disk is full'); END",
     )
-    expect(codeOf(() => registry.suspend(id, 'wait'))).toBe('consent/not-written')
-    expect(codeOf(() => registry.revoke(id, 'stop'))).toBe('consent/not-written')
+    expect(thrownErrorCode(() => registry.suspend(id, 'wait'))).toBe('consent/not-written')
+    expect(thrownErrorCode(() => registry.revoke(id, 'stop'))).toBe('consent/not-written')
     expect(told).toEqual([id])
     expect(registry.show(id).phase).toBe('revoked')
-    expect(codeOf(() => registry.resume(id))).not.toBe('')
+    expect(thrownErrorCode(() => registry.resume(id))).not.toBe('')
     database.exec('DROP TRIGGER full')
     registry.sweep()
     expect(told).toEqual([id])
-    const again = testRegistry(node.id, { clock, volunteer: owner, database }).registry
+    const again = testRegistry(nodeIdentity.id, { clock, volunteer: owner, database }).registry
     expect(again.show(id).phase).toBe('revoked')
-    expect(codeOf(() => again.resume(id))).toBe('consent/phase')
+    expect(thrownErrorCode(() => again.resume(id))).toBe('consent/phase')
   })
 
   it('CON-5 does not let a retried write of a suspension undo a later revocation of all consents', () => {
@@ -91,12 +91,12 @@ describe('consent registry on a full disk', () => {
     database.exec(
       "CREATE TRIGGER full BEFORE UPDATE ON lives BEGIN SELECT RAISE(ABORT, 'database or disk is full'); END",
     )
-    expect(codeOf(() => registry.suspend(id, 'wait'))).toBe('consent/not-written')
+    expect(thrownErrorCode(() => registry.suspend(id, 'wait'))).toBe('consent/not-written')
     database.exec('DROP TRIGGER full')
     registry.revokeAll('stop')
     registry.sweep()
     expect(registry.show(id).phase).toBe('revoked')
-    const again = testRegistry(node.id, { clock, volunteer: owner, database }).registry
+    const again = testRegistry(nodeIdentity.id, { clock, volunteer: owner, database }).registry
     expect(again.show(id).phase).toBe('revoked')
   })
 
@@ -117,7 +117,7 @@ describe('consent registry on a full disk', () => {
       logger: silentLogger,
       volunteer,
     }
-    const registry = createConsentRegistry({ ...parts, audit }, { subject: node.id })
+    const registry = createConsentRegistry({ ...parts, audit }, { subject: nodeIdentity.id })
     const { id } = grantForTest(registry, requester.id, TERMS)
     await registry.history.settled()
     expect(taken).toEqual([])
@@ -139,7 +139,7 @@ describe('consent registry on a full disk', () => {
     database.exec(
       "CREATE TRIGGER full BEFORE INSERT ON history WHEN new.act = 'revoked' BEGIN SELECT RAISE(ABORT, 'full'); END",
     )
-    expect(codeOf(() => registry.revoke(id, 'stop'))).toBe('consent/not-written')
+    expect(thrownErrorCode(() => registry.revoke(id, 'stop'))).toBe('consent/not-written')
     database.exec('DROP TRIGGER full')
     registry.sweep()
     const uses = registry.history.entries(id).filter(({ act }) => act === 'used')

@@ -11,7 +11,15 @@ import {
   type VerifiedConsent,
 } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
-import { codeOf, forged, freshId, granted, NOW, stranger, volunteer } from './support.ts'
+import {
+  forgeToken,
+  freshId,
+  grantTestConsent,
+  NOW,
+  thrownErrorCode,
+  unrelatedIdentity,
+  volunteer,
+} from './support.ts'
 
 /** Sets up a lookup over a fake DHT whose responses the test controls. */
 function setUp() {
@@ -27,27 +35,29 @@ function setUp() {
 
 /** Creates a token that the given node presents, which anyone can do without a real consent. */
 function shownBy(node: NodeId, change: Record<string, unknown> = {}): VerifiedConsent {
-  return inspectToken(forged({ jti: freshId(), sub: node, cnf: { kid: node }, ...change }, stranger))
+  return inspectToken(
+    forgeToken({ jti: freshId(), sub: node, cnf: { kid: node }, ...change }, unrelatedIdentity),
+  )
 }
 
 describe('the revocation lookup', () => {
   it('CON-5 finds a revocation among invalid records', async () => {
     const { book, asked, lookup, settle } = setUp()
-    const own = granted()
+    const own = grantTestConsent()
     const foreign = { id: freshId(), now: NOW, until: NOW + 60_000, consents: [own.claims.id] }
     const over = { id: freshId(), now: NOW - 2000, until: NOW - 1000, consents: [own.claims.id] }
-    const junk = ['', 'x', 'a.b.c', 'A'.repeat(9000), own.token, signCertificate(stranger, foreign)]
+    const junk = ['', 'x', 'a.b.c', 'A'.repeat(9000), own.token, signCertificate(unrelatedIdentity, foreign)]
     const texts = [...junk, signCertificate(volunteer, over), own.certificate, ...junk]
     void lookup.look(inspectToken(own.token))
     await settle()
     asked[0]!.answer(texts)
     await settle()
-    expect(codeOf(() => book.check(inspectToken(own.token)))).toBe('consent/revoked')
+    expect(thrownErrorCode(() => book.check(inspectToken(own.token)))).toBe('consent/revoked')
   })
 
   it('CON-5 looks up a token even if another issuer’s token has the same id', async () => {
     const { asked, lookup, settle } = setUp()
-    const own = granted()
+    const own = grantTestConsent()
     void lookup.look(shownBy(own.claims.subject, { jti: own.claims.id }))
     void lookup.look(inspectToken(own.token))
     await settle()
@@ -56,7 +66,7 @@ describe('the revocation lookup', () => {
 
   it('CON-5 looks up a previously seen token without delay during a flood of new tokens', async () => {
     const { clock, asked, lookup, settle } = setUp()
-    const own = granted({ lifetime: 3_600_000 })
+    const own = grantTestConsent({ lifetime: 3_600_000 })
     void lookup.look(inspectToken(own.token))
     await settle()
     for (const { answer } of asked.splice(0)) answer([])

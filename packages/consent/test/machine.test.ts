@@ -1,19 +1,19 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type ConsentAction, type ConsentState, type ConsentTerms, differences } from '../src/index.ts'
-import { closedBecause, isOpen, step, UNKNOWN } from '../src/life/machine.ts'
-import { anyTerms, TERMS } from './support.ts'
+import { type ConsentAction, type ConsentState, type ConsentTerms, diffTerms } from '../src/index.ts'
+import { allowsWork, INITIAL_CONSENT_STATE, transitionConsent, workRefusalCode } from '../src/life/machine.ts'
+import { arbitraryTerms, TERMS } from './support.ts'
 
 const digest = (text: string): string => text.repeat(64).slice(0, 64)
 
 /** Generates an arbitrary action, valid or not, for a given time. */
 const anyAction: fc.Arbitrary<(now: number) => ConsentAction> = fc.oneof(
-  anyTerms.map((terms) => (now: number) => ({
+  arbitraryTerms.map((terms) => (now: number) => ({
     type: 'Invite' as const,
     now,
     asked: { manifest: digest('a'), terms, until: now + 5000 },
   })),
-  fc.tuple(fc.option(anyTerms), fc.constantFrom('b', 'c')).map(([terms, text]) => (now: number) => ({
+  fc.tuple(fc.option(arbitraryTerms), fc.constantFrom('b', 'c')).map(([terms, text]) => (now: number) => ({
     type: 'Review' as const,
     now,
     shown: { terms: terms ?? TERMS, textDigest: digest(text) },
@@ -28,7 +28,7 @@ const anyAction: fc.Arbitrary<(now: number) => ConsentAction> = fc.oneof(
       expires: now + life,
     })),
   fc
-    .tuple(anyTerms, fc.integer({ min: 1, max: 20_000 }), fc.integer())
+    .tuple(arbitraryTerms, fc.integer({ min: 1, max: 20_000 }), fc.integer())
     .map(([terms, life, id]) => (now: number) => ({
       type: 'Renew' as const,
       now,
@@ -58,16 +58,16 @@ interface Visit {
 /** A sequence of actions, biased toward a grant so that every phase is reached. */
 const anyLife: fc.Arbitrary<readonly Visit[]> = fc
   .tuple(
-    anyTerms,
+    arbitraryTerms,
     fc.array(fc.tuple(anyAction, fc.integer({ min: 0, max: 3000 })), { maxLength: 25 }),
     fc.boolean(),
   )
   .map(([terms, actions, isGranted]) => {
     let now = 1_000_000
-    let state: ConsentState = UNKNOWN
+    let state: ConsentState = INITIAL_CONSENT_STATE
     const visits: Visit[] = []
     const go = (action: ConsentAction): void => {
-      const { state: after, effects } = step(state, action)
+      const { state: after, effects } = transitionConsent(state, action)
       visits.push({ now, action, before: state, after, effects })
       state = after
     }
@@ -93,13 +93,13 @@ describe('the consent state machine', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, action, now } of visits) {
-          if (isOpen(before, now) || !isOpen(after, now) || action.type === 'Resume') continue
+          if (allowsWork(before, now) || !allowsWork(after, now) || action.type === 'Resume') continue
           expect(action.type).toBe('Grant')
           expect(before.phase).toBe('reviewed')
           if (before.phase !== 'reviewed' || action.type !== 'Grant') return
           expect(action.textDigest).toBe(before.shown.textDigest)
           expect(given(after)).toEqual(before.shown.terms)
-          const wider = differences(before.asked.terms, before.shown.terms).some(
+          const wider = diffTerms(before.asked.terms, before.shown.terms).some(
             ({ effect }) => effect === 'wider',
           )
           expect(wider).toBe(false)
@@ -128,7 +128,7 @@ describe('the consent state machine', () => {
         for (const { before, after } of visits) {
           const [old, now] = [given(before), given(after)]
           if (old === null || now === null) continue
-          expect(differences(old, now).filter(({ effect }) => effect === 'wider')).toEqual([])
+          expect(diffTerms(old, now).filter(({ effect }) => effect === 'wider')).toEqual([])
         }
       }),
       RUNS,
@@ -139,8 +139,8 @@ describe('the consent state machine', () => {
     fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { after, now } of visits) {
-          const open = isOpen(after, now)
-          expect(closedBecause(after, now) === null).toBe(open)
+          const open = allowsWork(after, now)
+          expect(workRefusalCode(after, now) === null).toBe(open)
           if (!['granted', 'renewed'].includes(after.phase)) expect(open).toBe(false)
           if ('given' in after && after.given !== null && now >= after.given.expires) expect(open).toBe(false)
         }
@@ -154,7 +154,8 @@ describe('the consent state machine', () => {
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects, now } of visits) {
           const types = effects.map(({ type }) => type)
-          if (isOpen(before, now) && !isOpen(after, now)) expect(types.slice(0, 2)).toEqual(['close', 'kill'])
+          if (allowsWork(before, now) && !allowsWork(after, now))
+            expect(types.slice(0, 2)).toEqual(['close', 'kill'])
           const isRevoked = before.phase !== 'revoked' && after.phase === 'revoked'
           expect(types.includes('tell')).toBe(isRevoked)
           if (isRevoked) expect(types).toContain('erase')
@@ -182,14 +183,20 @@ describe('the consent state machine', () => {
 
   it('CON-3 refuses a grant unless its exact text was reviewed', () => {
     const asked = { manifest: digest('a'), terms: TERMS, until: 10_000 }
-    const invited = step(UNKNOWN, { type: 'Invite', now: 0, asked }).state
+    const invited = transitionConsent(INITIAL_CONSENT_STATE, { type: 'Invite', now: 0, asked }).state
     const grant = { type: 'Grant', now: 1, textDigest: digest('b'), token: 't', expires: 1000 } as const
-    expect(step(invited, grant).effects).toMatchObject([{ type: 'reject', code: 'consent/unreviewed' }])
+    expect(transitionConsent(invited, grant).effects).toMatchObject([
+      { type: 'reject', code: 'consent/unreviewed' },
+    ])
     const shown = { terms: TERMS, textDigest: digest('c') }
-    const reviewed = step(invited, { type: 'Review', now: 1, shown }).state
-    expect(step(reviewed, grant).effects).toMatchObject([{ type: 'reject', code: 'consent/text' }])
-    expect(step(reviewed, { ...grant, textDigest: digest('c') }).state.phase).toBe('granted')
+    const reviewed = transitionConsent(invited, { type: 'Review', now: 1, shown }).state
+    expect(transitionConsent(reviewed, grant).effects).toMatchObject([
+      { type: 'reject', code: 'consent/text' },
+    ])
+    expect(transitionConsent(reviewed, { ...grant, textDigest: digest('c') }).state.phase).toBe('granted')
     const late = { ...grant, textDigest: digest('c'), now: 10_000 }
-    expect(step(reviewed, late).effects).toMatchObject([{ type: 'reject', code: 'consent/expired' }])
+    expect(transitionConsent(reviewed, late).effects).toMatchObject([
+      { type: 'reject', code: 'consent/expired' },
+    ])
   })
 })

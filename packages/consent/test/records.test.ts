@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { consentTopics, createTokenVerifier, inspectToken } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
 import { RevocationRecords } from '../src/revocation/records.ts'
-import { forged, freshId, granted, NOW, stranger, volunteer } from './support.ts'
+import { forgeToken, freshId, grantTestConsent, NOW, unrelatedIdentity, volunteer } from './support.ts'
 
 const HOUR = 3_600_000
 
@@ -64,7 +64,7 @@ async function setUp(change: (mesh: Mesh) => Partial<Mesh> = () => ({})) {
 describe('the DHT storage of revocations', () => {
   it('CON-5 replaces a record that was written with a clock years ahead', async () => {
     const { clock, self, records, signal, during } = await setUp()
-    const [before, after] = [granted(), granted()]
+    const [before, after] = [grantTestConsent(), grantTestConsent()]
     clock.shift = 10 * 365 * 24 * HOUR
     await during(records.put(before.certificate, [], clock.now() + HOUR, signal))
     await during(records.putList('an old list', signal))
@@ -120,7 +120,7 @@ describe('the DHT storage of revocations', () => {
   it.each([0, 1])(
     'CON-5 finds a revocation when only one of the token’s two records is readable (case %i)',
     async (which) => {
-      const own = granted()
+      const own = grantTestConsent()
       const isBroken = ({ name }: RecordKey) => (name === 'all') === (which === 0)
       const { clock, self, records, signal, during } = await setUp((mesh) => ({
         getRecord: async (key, options) => {
@@ -141,7 +141,7 @@ describe('the DHT storage of revocations', () => {
   )
 
   it('CON-5 writes a record for every token of a renewal chain, even if one write fails', async () => {
-    const own = granted()
+    const own = grantTestConsent()
     const names = [freshId(), freshId(), freshId()]
     const put: string[] = []
     const { records, signal, during } = await setUp(() => ({
@@ -168,13 +168,16 @@ describe('status list fetches', () => {
     }
     const verify = createTokenVerifier({ clock, statuses: { fetch } })
     const settle = () => new Promise((resolve) => setImmediate(resolve))
-    const parties = { subject: granted().claims.subject, audience: granted().claims.audience }
-    const own = granted({ lifetime: 100 * HOUR, data: ['personal'] })
+    const parties = {
+      subject: grantTestConsent().claims.subject,
+      audience: grantTestConsent().claims.audience,
+    }
+    const own = grantTestConsent({ lifetime: 100 * HOUR, data: ['personal'] })
     const strange = Array.from({ length: 40 }, (_, i) =>
-      forged(
+      forgeToken(
         { jti: freshId(), status: { status_list: { idx: 1, uri: `askee://${i}` } } },
-        stranger,
-        granted({ lifetime: 100 * HOUR, data: ['personal'] }),
+        unrelatedIdentity,
+        grantTestConsent({ lifetime: 100 * HOUR, data: ['personal'] }),
       ),
     )
     const verdicts: unknown[] = []

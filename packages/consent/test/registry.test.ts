@@ -16,7 +16,15 @@ import {
 import { verifyCertificate } from '../src/revocation/certificate.ts'
 import { verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
-import { codeOf, freshId, node, requester, stranger, TERMS, volunteer } from './support.ts'
+import {
+  freshId,
+  nodeIdentity,
+  requester,
+  TERMS,
+  thrownErrorCode,
+  unrelatedIdentity,
+  volunteer,
+} from './support.ts'
 
 let directory: string
 beforeEach(() => {
@@ -26,7 +34,7 @@ afterEach(() => rmSync(directory, { recursive: true }))
 
 function setUp(file = ':memory:', clock = new VirtualTime()) {
   const database = openDatabase(file, CONSENT_MIGRATIONS)
-  return { clock, ...testRegistry(node.id, { clock, volunteer, database }) }
+  return { clock, ...testRegistry(nodeIdentity.id, { clock, volunteer, database }) }
 }
 
 const question: WorkRequest = {
@@ -71,7 +79,7 @@ describe('consent registry', () => {
   it('CON-1 allows no work without a consent', () => {
     const { registry } = setUp()
     expect(registry.covering(question)).toBeUndefined()
-    expect(codeOf(() => registry.check('00'.repeat(16), question))).toBe('consent/unknown')
+    expect(thrownErrorCode(() => registry.check('00'.repeat(16), question))).toBe('consent/unknown')
   })
 
   it('CON-1 allows exactly the work that was granted', () => {
@@ -79,7 +87,7 @@ describe('consent registry', () => {
     const { id } = grantForTest(registry, requester.id, TERMS)
     expect(registry.covering(question)?.claims.id).toBe(id)
     const beyond: [Partial<WorkRequest>, string][] = [
-      [{ requester: stranger.id }, 'consent/audience'],
+      [{ requester: unrelatedIdentity.id }, 'consent/audience'],
       [{ kind: 'ml-training' }, 'consent/kind'],
       [{ purpose: 'mining coins' }, 'consent/purpose'],
       [{ purpose: 'Counting primes' }, 'consent/purpose'],
@@ -88,7 +96,7 @@ describe('consent registry', () => {
     ]
     for (const [change, code] of beyond) {
       expect(registry.covering({ ...question, ...change })).toBeUndefined()
-      expect(codeOf(() => registry.check(id, { ...question, ...change }))).toBe(code)
+      expect(thrownErrorCode(() => registry.check(id, { ...question, ...change }))).toBe(code)
     }
     // Error messages are logged.
     expect(() => registry.check(id, { ...question, purpose: 'mining coins' })).not.toThrow(/mining|primes/)
@@ -98,14 +106,14 @@ describe('consent registry', () => {
     let start = [0xab, 0xcd, 0x11]
     const bytes = (length: number) => Uint8Array.of(...start, ...systemRandom.bytes(length - start.length))
     const random = { ...systemRandom, bytes }
-    const { registry } = testRegistry(node.id, { clock: new VirtualTime(), volunteer, random })
+    const { registry } = testRegistry(nodeIdentity.id, { clock: new VirtualTime(), volunteer, random })
     const ids = [0x11, 0x22, 0x33].map((third) => {
       start = [0xab, third === 0x33 ? 0xce : 0xcd, third]
       return grantForTest(registry, requester.id, TERMS).id
     })
     expect(registry.show('abce').id).toBe(ids[2])
-    expect(codeOf(() => registry.show('abc'))).toBe('consent/unknown')
-    expect(codeOf(() => registry.show('abcd'))).toBe('consent/ambiguous')
+    expect(thrownErrorCode(() => registry.show('abc'))).toBe('consent/unknown')
+    expect(thrownErrorCode(() => registry.show('abcd'))).toBe('consent/ambiguous')
     expect(() => registry.show('abcd')).toThrow(/2 consents begin with abcd, .*: abcd11\w{6}, abcd22\w{6}$/)
   })
 
@@ -124,7 +132,7 @@ describe('consent registry', () => {
     expect(registry.covering(question)).toBeDefined()
     await clock.advance(1_000)
     expect(registry.covering(question)).toBeUndefined()
-    expect(codeOf(() => registry.check(id, question))).toBe('consent/expired')
+    expect(thrownErrorCode(() => registry.check(id, question))).toBe('consent/expired')
     const ended: string[] = []
     registry.onEnded(({ code }) => ended.push(code))
     registry.sweep()
@@ -136,7 +144,7 @@ describe('consent registry', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf())
     expect(registry.covering(question)).toBeUndefined()
-    expect(codeOf(() => registry.grant(id, 'ab'.repeat(32)))).toBe('consent/unreviewed')
+    expect(thrownErrorCode(() => registry.grant(id, 'ab'.repeat(32)))).toBe('consent/unreviewed')
     const review = registry.review(
       id,
       { ramMbMax: 32, kinds: ['data-processing'], cpuPercentMax: 99 },
@@ -155,23 +163,23 @@ describe('consent registry', () => {
       expect(review.text).toContain(told)
     }
     expect(review.text).not.toContain('scientific computation')
-    expect(codeOf(() => registry.grant(id, 'ab'.repeat(32)))).toBe('consent/text')
+    expect(thrownErrorCode(() => registry.grant(id, 'ab'.repeat(32)))).toBe('consent/text')
     const { claims, token } = registry.grant(id, review.textDigest)
     expect(claims?.permissions.resources).toEqual({ ...TERMS.permissions.resources, ramMbMax: 32 })
     expect(claims?.textDigest).toBe(review.textDigest)
     expect(registry.covering(question)).toBeUndefined()
     const asked = { ...question, kind: 'data-processing' as const, memoryBytes: 32 * 1_048_576 }
     expect(registry.covering(asked)?.token).toBe(token)
-    const parties = { subject: node.id, audience: requester.id, issuer: volunteer.id }
+    const parties = { subject: nodeIdentity.id, audience: requester.id, issuer: volunteer.id }
     expect(verifyConsent(token as string, parties, new VirtualTime().now()).id).toBe(id)
   })
 
   it('CON-3 accepts terms signed by the requester or the owner only', () => {
     const { registry, clock } = setUp()
-    expect(codeOf(() => registry.invite(manifestOf({}, stranger)))).toBe('consent/issuer')
-    expect(codeOf(() => registry.invite(`${manifestOf()}x`))).toMatch(/^consent\//)
+    expect(thrownErrorCode(() => registry.invite(manifestOf({}, unrelatedIdentity)))).toBe('consent/issuer')
+    expect(thrownErrorCode(() => registry.invite(`${manifestOf()}x`))).toMatch(/^consent\//)
     expect(registry.invite(manifestOf({}, volunteer)).manifest.author).toBe(volunteer.id)
-    expect(codeOf(() => registry.invite(manifestOf({}, requester, clock.now() - 3_600_000)))).toBe(
+    expect(thrownErrorCode(() => registry.invite(manifestOf({}, requester, clock.now() - 3_600_000)))).toBe(
       'consent/expired',
     )
   })
@@ -202,7 +210,7 @@ describe('consent registry', () => {
     const { id } = registry.invite(manifestOf())
     const { textDigest } = registry.review(id, {}, 'contained')
     registry.refuse(id, 'not now')
-    expect(codeOf(() => registry.grant(id, textDigest))).toBe('consent/phase')
+    expect(thrownErrorCode(() => registry.grant(id, textDigest))).toBe('consent/phase')
     const acts = registry.history.entries(id).map(({ act, outcome }) => `${act} ${outcome}`)
     expect(acts).toEqual(['invited done', 'reviewed done', 'refused done', 'granted refused'])
   })
@@ -212,9 +220,9 @@ describe('consent registry', () => {
     const text = manifestOf()
     const { id } = registry.invite(text)
     registry.refuse(id, 'not now')
-    const again = testRegistry(node.id, { clock: new VirtualTime(), volunteer, database }).registry
+    const again = testRegistry(nodeIdentity.id, { clock: new VirtualTime(), volunteer, database }).registry
     for (const here of [registry, again]) {
-      expect(codeOf(() => here.invite(text))).toBe('consent/refused')
+      expect(thrownErrorCode(() => here.invite(text))).toBe('consent/refused')
       expect(() => here.invite(text)).toThrow(new RegExp(`${id}.*sign a new one`))
     }
     expect(registry.list()).toHaveLength(1)
@@ -248,11 +256,11 @@ describe('consent registry', () => {
     expect(renewed.claims?.expires).toBe((claims?.expires ?? 0) + 1_800_000)
     expect(renewed.tokens).toHaveLength(2)
     // Work that cites the first token goes on under the narrower terms of the second.
-    expect(codeOf(() => registry.check(id, question))).toBeUndefined()
+    expect(thrownErrorCode(() => registry.check(id, question))).toBeUndefined()
     for (let left = 2; left > 0; left--) registry.renew(id)
-    expect(codeOf(() => registry.renew(id))).toBe('consent/renewals')
+    expect(thrownErrorCode(() => registry.renew(id))).toBe('consent/renewals')
     await clock.advance(3_600_000)
-    expect(codeOf(() => registry.renew(id))).toBe('consent/phase')
+    expect(thrownErrorCode(() => registry.renew(id))).toBe('consent/phase')
   })
 
   it('CON-6 refuses a wider renewal without using up a renewal', () => {
@@ -270,8 +278,8 @@ describe('consent registry', () => {
       { maxRenewals: TERMS.maxRenewals },
       { ramMbMax: 65, cpuPercentMax: 1 },
     ]
-    for (const wish of more) expect(codeOf(() => registry.renew(id, wish))).toBe('consent/widened')
-    expect(codeOf(() => registry.renew(id, { kinds: [] }))).toBe('consent/limits')
+    for (const wish of more) expect(thrownErrorCode(() => registry.renew(id, wish))).toBe('consent/widened')
+    expect(thrownErrorCode(() => registry.renew(id, { kinds: [] }))).toBe('consent/limits')
     expect(registry.show(id)).toMatchObject({ phase: 'granted', tokens: before.tokens, terms: before.terms })
     expect(() => registry.renew(id, { ramMbMax: 4096 })).toThrow(
       /ram_mb_max: expected no more than 64, received 4096/,
@@ -285,7 +293,9 @@ describe('consent registry', () => {
     registry.renew(id)
     const heard: string[] = []
     registry.onEnded((ended) =>
-      heard.push(`${ended.code} ${ended.tokens.length} ${codeOf(() => registry.check(id, question))}`),
+      heard.push(
+        `${ended.code} ${ended.tokens.length} ${thrownErrorCode(() => registry.check(id, question))}`,
+      ),
     )
     registry.onRevoked(({ certificate, requester: whom }) => {
       expect(verifyCertificate(certificate)).toMatchObject({ issuer: volunteer.id, minEpoch: null })
@@ -294,8 +304,8 @@ describe('consent registry', () => {
     })
     registry.revoke(id, 'no longer')
     expect(heard).toEqual(['consent/revoked 2 consent/revoked', `told for ${requester.id}`])
-    expect(codeOf(() => registry.revoke(id, 'again'))).toBe('consent/phase')
-    expect(codeOf(() => registry.resume(id))).toBe('consent/phase')
+    expect(thrownErrorCode(() => registry.revoke(id, 'again'))).toBe('consent/phase')
+    expect(thrownErrorCode(() => registry.resume(id))).toBe('consent/phase')
     expect(registry.revocations()).toHaveLength(1)
     const { statusIndex } = { statusIndex: registry.show(id).claims?.status.index as number }
     const expected = { uri: registry.statusUri, issuer: volunteer.id }
@@ -333,7 +343,7 @@ describe('consent registry', () => {
     expect(grantForTest(registry, requester.id).claims?.epoch).toBe(1)
     // After a restart both are published again until their tokens expire.
     const clock = new VirtualTime()
-    const again = testRegistry(node.id, { clock, volunteer, database }).registry
+    const again = testRegistry(nodeIdentity.id, { clock, volunteer, database }).registry
     expect(again.revocations().map((revocation) => revocation.certificate)).toEqual([certificate, held])
     expect(again.revocations()[1]).toMatchObject({ requester: null, tokens: [] })
   })
@@ -350,10 +360,10 @@ describe('consent registry', () => {
         return owner.sign(message)
       },
     }
-    const { registry } = testRegistry(node.id, { volunteer: key })
+    const { registry } = testRegistry(nodeIdentity.id, { volunteer: key })
     const first = grantForTest(registry, requester.id, TERMS)
     registry.renew(first.id)
-    const second = grantForTest(registry, stranger.id, TERMS)
+    const second = grantForTest(registry, unrelatedIdentity.id, TERMS)
     const told: string[] = []
     registry.onRevoked(({ certificate }) => told.push(certificate))
     isLost = true
@@ -375,9 +385,9 @@ describe('consent registry', () => {
     const renewed = registry.renew(id)
     expect(renewed.claims?.expires).toBe(clock.now() + TERMS.lifetime)
     await clock.advance(TERMS.lifetime)
-    expect(codeOf(() => registry.renew(id))).toBe('consent/phase')
+    expect(thrownErrorCode(() => registry.renew(id))).toBe('consent/phase')
     registry.sweep()
-    expect(codeOf(() => registry.renew(id))).toBe('consent/phase')
+    expect(thrownErrorCode(() => registry.renew(id))).toBe('consent/phase')
     expect(grantForTest(registry, requester.id, TERMS).id).not.toBe(id)
     const refused = registry.history.entries(id).filter(({ outcome }) => outcome === 'refused')
     expect(refused.map(({ act, content }) => [act, content.code])).toEqual([
@@ -393,7 +403,7 @@ describe('consent registry', () => {
     registry.onEnded(({ code }) => ended.push(code))
     registry.suspend(id, 'a game')
     expect(ended).toEqual(['consent/suspended'])
-    expect(codeOf(() => registry.check(id, question))).toBe('consent/suspended')
+    expect(thrownErrorCode(() => registry.check(id, question))).toBe('consent/suspended')
     expect(registry.covering(question)).toBeUndefined()
     registry.resume(id)
     expect(registry.covering(question)).toBeDefined()
@@ -404,7 +414,7 @@ describe('consent registry', () => {
     const { registry, database, clock } = setUp(file)
     const live = grantForTest(registry, requester.id, TERMS)
     const damaged = grantForTest(registry, requester.id, { ...TERMS, purposes: ['another'] })
-    const revoked = grantForTest(registry, stranger.id, TERMS)
+    const revoked = grantForTest(registry, unrelatedIdentity.id, TERMS)
     registry.revoke(revoked.id, 'done')
     await registry.history.settled()
     database.prepare('UPDATE tokens SET token = replace(token, ?, ?) WHERE id = ?').run('e', 'f', damaged.id)
@@ -416,7 +426,7 @@ describe('consent registry', () => {
     const again = setUp(file, clock)
     expect(again.registry.show(live.id)).toMatchObject({ phase: 'granted', live: true })
     expect(again.registry.show(damaged.id)).toMatchObject({ live: false, token: null })
-    expect(codeOf(() => again.registry.check(damaged.id, question))).toBe('consent/unknown')
+    expect(thrownErrorCode(() => again.registry.check(damaged.id, question))).toBe('consent/unknown')
     expect(again.registry.show(revoked.id).phase).toBe('revoked')
     again.database.close()
   })
@@ -426,9 +436,9 @@ describe('consent registry', () => {
     const { registry, database, clock } = setUp(file)
     const { id } = grantForTest(registry, requester.id, TERMS)
     database.close()
-    const other = testRegistry(node.id, {
+    const other = testRegistry(nodeIdentity.id, {
       clock,
-      volunteer: stranger,
+      volunteer: unrelatedIdentity,
       database: openDatabase(file, CONSENT_MIGRATIONS),
     })
     expect(other.registry.show(id).live).toBe(false)

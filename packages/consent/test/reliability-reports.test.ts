@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { textDigest, type WorkRequest } from '../src/index.ts'
 import { toOriginalWording } from '../src/life/earlier-text.ts'
-import { isTold } from '../src/life/machine.ts'
+import { allowsReliabilityReports } from '../src/life/machine.ts'
 import { digestWithoutReliabilityReports } from '../src/life/text.ts'
 import { TEST_TERMS, testRegistry } from '../src/testing/index.ts'
-import { codeOf, node, requester } from './support.ts'
+import { nodeIdentity, requester, thrownErrorCode } from './support.ts'
 
 const question: WorkRequest = {
   requester: requester.id,
@@ -18,7 +18,7 @@ const question: WorkRequest = {
 describe('reliability reports', () => {
   it('CON-1 CON-3 are allowed only if the owner agreed to a text that mentions them', () => {
     const conducts = [textDigest, digestWithoutReliabilityReports].map((digestOf) => {
-      const { registry } = testRegistry(node.id)
+      const { registry } = testRegistry(nodeIdentity.id)
       const { id } = registry.propose(requester.id, TEST_TERMS)
       const { text } = registry.review(id, {}, 'contained')
       const agreed = digestOf(text)
@@ -32,12 +32,12 @@ describe('reliability reports', () => {
   })
 
   it('CON-3 are not allowed under a consent from before the text mentioned them', () => {
-    const { registry } = testRegistry(node.id)
+    const { registry } = testRegistry(nodeIdentity.id)
     const { id } = registry.propose(requester.id, TEST_TERMS)
     const { text, textDigest: shown } = registry.review(id, {}, 'contained')
     const details = textDigest(toOriginalWording(text).split('\n\n')[1] as string)
-    expect(codeOf(() => registry.grant(id, details))).toBe('consent/text')
+    expect(thrownErrorCode(() => registry.grant(id, details))).toBe('consent/text')
     const given = { terms: TEST_TERMS, textDigest: shown, manifest: shown, tokens: [id], expires: 1 }
-    expect(isTold({ phase: 'granted', given })).toBe(false)
+    expect(allowsReliabilityReports({ phase: 'granted', given })).toBe(false)
   })
 })

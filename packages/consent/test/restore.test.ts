@@ -17,7 +17,15 @@ import {
 } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
-import { codeOf, freshId, NOW, node, requester, stranger, volunteer } from './support.ts'
+import {
+  freshId,
+  NOW,
+  nodeIdentity,
+  requester,
+  thrownErrorCode,
+  unrelatedIdentity,
+  volunteer,
+} from './support.ts'
 
 const HOUR = 3_600_000
 const folder = mkdtempSync(join(tmpdir(), 'askee-put-back-'))
@@ -46,7 +54,7 @@ function copyOf(database: Database): () => Database {
 function setUp() {
   const clock = new VirtualTime(NOW)
   const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
-  const { registry } = testRegistry(node.id, { clock, volunteer, database })
+  const { registry } = testRegistry(nodeIdentity.id, { clock, volunteer, database })
   const peer = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
   const hearing = (from: ConsentRegistry) => {
     from.onRevoked(({ certificate }) => peer.take(certificate))
@@ -63,11 +71,11 @@ function setUp() {
     /** Returns the node after its database has been restored from the backup. */
     putBack: () => {
       const old = opened()
-      const again = hearing(testRegistry(node.id, { clock, volunteer, database: old }).registry)
+      const again = hearing(testRegistry(nodeIdentity.id, { clock, volunteer, database: old }).registry)
       again.suspendAfterRestore('a test')
       return { again, old }
     },
-    verdict: (token: string) => codeOf(() => peer.check(inspectToken(token))),
+    verdict: (token: string) => thrownErrorCode(() => peer.check(inspectToken(token))),
   }
 }
 
@@ -102,7 +110,7 @@ describe('a consent database restored from a backup', () => {
     const { again, old } = putBack()
     const phases = (of: ConsentRegistry) => of.list().map(({ phase }) => phase)
     expect(phases(again)).toEqual(['suspended', 'suspended'])
-    const restarted = testRegistry(node.id, { clock, volunteer, database: old }).registry
+    const restarted = testRegistry(nodeIdentity.id, { clock, volunteer, database: old }).registry
     expect(phases(restarted)).toEqual(['suspended', 'suspended'])
     expect(restarted.revocations()).toEqual([])
     for (const { id, token } of entries) {
@@ -119,7 +127,7 @@ describe('a consent database restored from a backup', () => {
     await clock.advance(2 * HOUR)
     const { old } = putBack()
     const earlier = new VirtualTime(NOW)
-    const restarted = testRegistry(node.id, { clock: earlier, volunteer, database: old }).registry
+    const restarted = testRegistry(nodeIdentity.id, { clock: earlier, volunteer, database: old }).registry
     expect(restarted.show(id)).toMatchObject({ phase: 'expired', live: false })
   })
 
@@ -129,7 +137,7 @@ describe('a consent database restored from a backup', () => {
       const clock = new VirtualTime(NOW)
       const path = join(folder, `${files++}.db`)
       const database = openDatabase(path, CONSENT_MIGRATIONS)
-      const { registry } = testRegistry(node.id, { clock, volunteer, database })
+      const { registry } = testRegistry(nodeIdentity.id, { clock, volunteer, database })
       const ids = Array.from({ length: 8 }, () => grantForTest(registry, createIdentity(systemRandom).id).id)
       await registry.history.settled()
       const abort = "BEGIN SELECT RAISE (ABORT, 'full'); END"
@@ -145,7 +153,7 @@ describe('a consent database restored from a backup', () => {
       const phases = (of: ConsentRegistry) => new Set(ids.map((id) => of.show(id).phase))
       // Twice, to show that a failed attempt does not affect the next.
       for (let i = 0; i < 2; i++) {
-        expect(codeOf(() => registry.suspendAfterRestore(reason))).toBe('consent/not-written')
+        expect(thrownErrorCode(() => registry.suspendAfterRestore(reason))).toBe('consent/not-written')
         expect(phases(registry)).toEqual(new Set(['suspended']))
       }
       if (where === 'a page') database.pragma('max_page_count = 100000')
@@ -158,7 +166,7 @@ describe('a consent database restored from a backup', () => {
       database.close()
 
       const old = openDatabase(path, CONSENT_MIGRATIONS)
-      const again = testRegistry(node.id, { clock, volunteer, database: old }).registry
+      const again = testRegistry(nodeIdentity.id, { clock, volunteer, database: old }).registry
       expect(phases(again)).toEqual(new Set(['suspended']))
       expect(createConsentInventory(old).areComplete()).toBe(false)
       expect(grantForTest(again, requester.id).claims?.epoch).toBeGreaterThan(1000)
@@ -192,10 +200,12 @@ describe('a revocation missing from a restored database', () => {
     again.onEnded(({ tokens }) => ended.push(...tokens))
     again.onRevoked(({ certificate }) => told.push(certificate))
     const foreign = { id: freshId(), now: NOW, until: NOW + HOUR }
-    again.learn(signCertificate(stranger, { ...foreign, consents: [one!.id] }))
-    again.learn(signCertificate(stranger, { ...foreign, minEpoch: 9 }))
+    again.learn(signCertificate(unrelatedIdentity, { ...foreign, consents: [one!.id] }))
+    again.learn(signCertificate(unrelatedIdentity, { ...foreign, minEpoch: 9 }))
     const forged = one!.certificate!.split('.')
-    expect(codeOf(() => again.learn([...forged.slice(0, 2), 'AAAA'].join('.')))).toBe('consent/signature')
+    expect(thrownErrorCode(() => again.learn([...forged.slice(0, 2), 'AAAA'].join('.')))).toBe(
+      'consent/signature',
+    )
     expect([ended, told]).toEqual([[], []])
 
     again.learn(one!.certificate as string)
@@ -204,7 +214,7 @@ describe('a revocation missing from a restored database', () => {
     const all = signCertificate(volunteer, { ...foreign, minEpoch: 2 ** 31 - 5 })
     again.learn(all)
     expect(ended).toEqual([one!.id, two!.id])
-    const restarted = testRegistry(node.id, { clock, volunteer, database: old }).registry
+    const restarted = testRegistry(nodeIdentity.id, { clock, volunteer, database: old }).registry
     expect(restarted.list().map(({ phase }) => phase)).toEqual(['revoked', 'revoked'])
     expect(restarted.revocations().map(({ certificate }) => certificate)).toContain(all)
     expect(grantForTest(restarted, requester.id).claims?.epoch).toBe(2 ** 31 - 5)

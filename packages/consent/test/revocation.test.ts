@@ -18,15 +18,15 @@ import { signStatusList, verifyStatusList } from '../src/revocation/status-list.
 import { consentTopics, REVOCATION_TOPIC } from '../src/revocation/topic.ts'
 import { signJws } from '../src/token/jws.ts'
 import {
-  codeOf,
-  expected,
-  forged,
+  expectedParties,
+  forgeToken,
   freshId,
-  granted,
+  grantTestConsent,
   NOW,
-  node,
-  stranger,
+  nodeIdentity,
   TERMS,
+  thrownErrorCode,
+  unrelatedIdentity,
   volunteer,
 } from './support.ts'
 
@@ -48,8 +48,8 @@ async function refusal(promise: Promise<unknown>): Promise<string | undefined> {
 
 describe('revocation certificate', () => {
   it('CON-5 revokes only its own issuer’s tokens', () => {
-    const own = granted()
-    const other = granted()
+    const own = grantTestConsent()
+    const other = grantTestConsent()
     const known = book()
     const heard: string[][] = []
     known.onRevoked(({ tokens }) => heard.push(tokens.map((token) => token.id)))
@@ -57,30 +57,30 @@ describe('revocation certificate', () => {
     expect(known.take(own.certificate)).toBe('new')
     expect(known.take(own.certificate)).toBe('known')
     expect(heard).toEqual([[own.claims.id]])
-    expect(codeOf(() => known.check(inspectToken(own.token)))).toBe('consent/revoked')
-    expect(codeOf(() => known.check(inspectToken(other.token)))).toBeUndefined()
+    expect(thrownErrorCode(() => known.check(inspectToken(own.token)))).toBe('consent/revoked')
+    expect(thrownErrorCode(() => known.check(inspectToken(other.token)))).toBeUndefined()
     const foreign = { id: freshId(), now: NOW, until: NOW + HOUR, consents: [other.claims.id] }
-    known.take(signCertificate(stranger, foreign))
-    expect(codeOf(() => known.check(inspectToken(other.token)))).toBeUndefined()
+    known.take(signCertificate(unrelatedIdentity, foreign))
+    expect(thrownErrorCode(() => known.check(inspectToken(other.token)))).toBeUndefined()
     expect(own.claims.revocation).toMatch(/^[0-9a-f]{64}$/)
   })
 
   it('CON-5 revokes derived tokens with their parent, whether by token id or by epoch', () => {
-    const parent = granted()
+    const parent = grantTestConsent()
     const draft = { id: freshId(), now: NOW, choices: {}, status: parent.claims.status }
-    const child = attenuateConsent(node, parent.token, draft)
+    const child = attenuateConsent(nodeIdentity, parent.token, draft)
     const known = book()
     const dead: string[] = []
     known.onRevoked(({ tokens }) => dead.push(...tokens.map((token) => token.id)))
     known.check(inspectToken(child.token))
     known.take(parent.certificate)
     expect(dead).toContain(child.claims.id)
-    expect(codeOf(() => known.check(inspectToken(child.token)))).toBe('consent/revoked')
-    const other = granted()
+    expect(thrownErrorCode(() => known.check(inspectToken(child.token)))).toBe('consent/revoked')
+    const other = grantTestConsent()
     known.check(inspectToken(other.token))
     known.take(signCertificate(volunteer, { id: freshId(), now: NOW, until: NOW + HOUR, minEpoch: 1 }))
     expect(dead).toContain(other.claims.id)
-    expect(codeOf(() => known.check(inspectToken(other.token)))).toBe('consent/revoked')
+    expect(thrownErrorCode(() => known.check(inspectToken(other.token)))).toBe('consent/revoked')
     // A lower epoch that arrives later undoes nothing.
     expect(
       known.take(signCertificate(volunteer, { id: freshId(), now: NOW, until: NOW + HOUR, minEpoch: 1 })),
@@ -90,15 +90,17 @@ describe('revocation certificate', () => {
   it('CON-5 stays in effect across a restart until it expires', async () => {
     const clock = new VirtualTime(NOW)
     const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
-    const own = granted()
+    const own = grantTestConsent()
     book(clock, database).take(own.certificate)
-    expect(codeOf(() => book(clock, database).check(inspectToken(own.token)))).toBe('consent/revoked')
+    expect(thrownErrorCode(() => book(clock, database).check(inspectToken(own.token)))).toBe(
+      'consent/revoked',
+    )
     await clock.advance(TERMS.lifetime)
     expect(book(clock).take(own.certificate)).toBe('over')
   })
 
   it('CON-5 is refused when malformed', () => {
-    const { token, certificate } = granted()
+    const { token, certificate } = grantTestConsent()
     const base = { ver: 1, jti: freshId(), iss: volunteer.id, iat: 1, exp: 2e9 }
     const sign = (change: object): string =>
       signJws(volunteer, 'consent-revocation+jwt', { ...base, ...change })
@@ -113,7 +115,7 @@ describe('revocation certificate', () => {
       ['huge', `${certificate}${'A'.repeat(5000)}`, 'consent/malformed'],
     ]
     for (const [what, text, code] of table)
-      expect([what, codeOf(() => verifyCertificate(text))]).toEqual([what, code])
+      expect([what, thrownErrorCode(() => verifyCertificate(text))]).toEqual([what, code])
   })
 
   it('NET-3 is gossiped only if it is valid, unexpired and not dated in the future', async () => {
@@ -121,17 +123,17 @@ describe('revocation certificate', () => {
     const rules = consentTopics(clock).get(REVOCATION_TOPIC)
     const verdict = async (text: string | Uint8Array): Promise<string> => {
       try {
-        return await (rules?.validate({ from: node.id, body: Buffer.from(text) }) ?? 'none')
+        return await (rules?.validate({ from: nodeIdentity.id, body: Buffer.from(text) }) ?? 'none')
       } catch {
         return 'reject'
       }
     }
     expect(rules?.authorRatePerSecond).toBeGreaterThan(0)
-    expect(await verdict(granted().certificate)).toBe('accept')
-    expect(await verdict(granted().token)).toBe('reject')
+    expect(await verdict(grantTestConsent().certificate)).toBe('accept')
+    expect(await verdict(grantTestConsent().token)).toBe('reject')
     expect(await verdict(randomBytes(300))).toBe('reject')
-    expect(await verdict(granted({}, NOW - TERMS.lifetime).certificate)).toBe('ignore')
-    expect(await verdict(granted({}, NOW + HOUR).certificate)).toBe('ignore')
+    expect(await verdict(grantTestConsent({}, NOW - TERMS.lifetime).certificate)).toBe('ignore')
+    expect(await verdict(grantTestConsent({}, NOW + HOUR).certificate)).toBe('ignore')
   })
 })
 
@@ -189,23 +191,23 @@ describe('status list', () => {
     }
     const parties = { uri, issuer: volunteer.id }
     const read = (text: string, want = parties, now = NOW) =>
-      codeOf(() => verifyStatusList(text, want, now).at(4096))
+      thrownErrorCode(() => verifyStatusList(text, want, now).at(4096))
     expect(read(signJws(volunteer, 'statuslist+jwt', payload))).toBe('consent/malformed')
-    expect(read(list([]), { ...parties, issuer: stranger.id })).toBe('consent/issuer')
+    expect(read(list([]), { ...parties, issuer: unrelatedIdentity.id })).toBe('consent/issuer')
     expect(read(list([]), { ...parties, uri: 'askee://other' })).toBe('consent/subject')
     expect(read(list([]), parties, NOW + 25 * HOUR)).toBe('consent/expired')
-    expect(read(granted().token)).toBe('consent/type')
+    expect(read(grantTestConsent().token)).toBe('consent/type')
     expect(read(list([]))).toBe('consent/malformed')
   })
 })
 
 describe('the verifier', () => {
-  const uri = granted().claims.status.list
+  const uri = grantTestConsent().claims.status.list
   const long = { lifetime: 100 * HOUR }
 
   function setUp(fetched: () => string | undefined, data: readonly ('task' | 'personal')[] = ['task']) {
     const clock = new VirtualTime(NOW)
-    const { token, certificate, claims } = granted({ ...long, data })
+    const { token, certificate, claims } = grantTestConsent({ ...long, data })
     const revocations = book(clock)
     let asked = 0
     const statuses = {
@@ -221,7 +223,7 @@ describe('the verifier', () => {
       certificate,
       claims,
       revocations,
-      verify: () => refusal(verify(token, expected)),
+      verify: () => refusal(verify(token, expectedParties)),
       asked: () => asked,
     }
   }
@@ -282,7 +284,7 @@ describe('the verifier', () => {
       ['none', () => undefined],
       ['one of its beginning', () => listAt(NOW)],
       ['one that is too old', (now) => listAt(now - 6 * 60_000)],
-      ['one of another issuer', (now) => signed(now, { issuer: stranger })],
+      ['one of another issuer', (now) => signed(now, { issuer: unrelatedIdentity })],
       ['one of another place', (now) => signed(now, { uri: 'askee://elsewhere' })],
       ['one that is over', (now) => signed(now, { lifetime: 1000, ago: 60_000 })],
       ['no list', () => 'a.b.c'],
@@ -317,7 +319,7 @@ describe('the verifier', () => {
       listed: fc.option(fc.integer({ min: 0, max: 3000 })),
       data: fc.subarray(['task', 'machine', 'personal'] as const),
     })
-    const { claims } = granted()
+    const { claims } = grantTestConsent()
     fc.assert(
       fc.property(ages, ({ issued, listed, data }) => {
         const now = NOW + 10_000 * MINUTE
@@ -328,7 +330,9 @@ describe('the verifier', () => {
         const token = { ...claims, data, issuedAt: now - issued * MINUTE }
         const age = Math.min(issued, listed ?? issued)
         const allowed = data.includes('personal') ? 5 : 24 * 60
-        expect(codeOf(() => checkStatus(token, list, now))).toBe(age > allowed ? 'consent/stale' : undefined)
+        expect(thrownErrorCode(() => checkStatus(token, list, now))).toBe(
+          age > allowed ? 'consent/stale' : undefined,
+        )
       }),
       { numRuns: 100 },
     )
@@ -339,8 +343,8 @@ describe('the verifier', () => {
       minLength: 1,
       maxLength: 6,
     })
-    const tokens = Array.from({ length: 7 }, (_, epoch) => inspectToken(forged({ epoch })))
-    const strangers = inspectToken(forged({ epoch: 0 }, stranger))
+    const tokens = Array.from({ length: 7 }, (_, epoch) => inspectToken(forgeToken({ epoch })))
+    const strangers = inspectToken(forgeToken({ epoch: 0 }, unrelatedIdentity))
     const certificates = Array.from({ length: 6 }, (_, minEpoch) =>
       signCertificate(volunteer, {
         id: freshId(),
@@ -359,12 +363,12 @@ describe('the verifier', () => {
           highest = Math.max(highest, epoch)
           if (restarts) known = book(undefined, database)
           for (const token of tokens) {
-            expect(codeOf(() => known.check(token))).toBe(
+            expect(thrownErrorCode(() => known.check(token))).toBe(
               token.epoch < highest ? 'consent/revoked' : undefined,
             )
           }
         }
-        expect(codeOf(() => known.check(strangers))).toBeUndefined()
+        expect(thrownErrorCode(() => known.check(strangers))).toBeUndefined()
         database.close()
       }),
       { numRuns: 40 },

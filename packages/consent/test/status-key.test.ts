@@ -14,7 +14,15 @@ import { signStatusKeyDelegation } from '../src/revocation/status-key.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
 import { STATUS_LIMITS, STATUS_PROTOCOL } from '../src/revocation/topic.ts'
 import { testRegistry } from '../src/testing/index.ts'
-import { codeOf, expected, granted, NOW, node, stranger, volunteer } from './support.ts'
+import {
+  expectedParties,
+  grantTestConsent,
+  NOW,
+  nodeIdentity,
+  thrownErrorCode,
+  unrelatedIdentity,
+  volunteer,
+} from './support.ts'
 
 const HOUR = 3_600_000
 const statusKey = createIdentity(systemRandom)
@@ -48,15 +56,15 @@ describe('the status key', () => {
   it('CON-5 is accepted only for the status list that the owner delegated to it', () => {
     const list = listBy(statusKey, uri)
     const read = (grant: string, of = list, now = NOW) =>
-      codeOf(() => verifyStatusList(`${grant}~${of}`, parties, now).at(0))
+      thrownErrorCode(() => verifyStatusList(`${grant}~${of}`, parties, now).at(0))
     const grant = signStatusKeyDelegation(volunteer, statusKey.id, uri, NOW)
     expect(read(grant)).toBeUndefined()
     expect(
-      codeOf(() => verifyStatusList(list, parties, NOW)),
+      thrownErrorCode(() => verifyStatusList(list, parties, NOW)),
       'without the word of the owner',
     ).toBe('consent/issuer')
-    expect(read(grant, listBy(stranger, uri))).toBe('consent/issuer')
-    expect(read(signStatusKeyDelegation(stranger, statusKey.id, uri, NOW))).toBe('consent/issuer')
+    expect(read(grant, listBy(unrelatedIdentity, uri))).toBe('consent/issuer')
+    expect(read(signStatusKeyDelegation(unrelatedIdentity, statusKey.id, uri, NOW))).toBe('consent/issuer')
     expect(read(signStatusKeyDelegation(volunteer, statusKey.id, 'askee://other', NOW))).toBe(
       'consent/subject',
     )
@@ -99,11 +107,11 @@ describe('the status key', () => {
     let ahead = -30 * 24 * HOUR
     let uptime = 0
     const clock = { now: () => NOW + ahead, monotonic: () => uptime }
-    const { registry, volunteer: owner } = testRegistry(node.id, { clock })
+    const { registry, volunteer: owner } = testRegistry(nodeIdentity.id, { clock })
     const read = () => {
       const parties = { uri: registry.statusUri, issuer: owner.id }
       uptime += HOUR
-      return codeOf(() => verifyStatusList(registry.statusList(statusKey), parties, clock.now()))
+      return thrownErrorCode(() => verifyStatusList(registry.statusList(statusKey), parties, clock.now()))
     }
     expect(read()).toBeUndefined()
     ahead = 0
@@ -114,7 +122,7 @@ describe('the status key', () => {
 
   it('CON-5 no longer vouches for cached status lists once it is revoked', async () => {
     const clock = new VirtualTime(NOW)
-    const { token, claims } = granted({ data: ['personal'], lifetime: 100 * HOUR })
+    const { token, claims } = grantTestConsent({ data: ['personal'], lifetime: 100 * HOUR })
     let list: string | undefined
     let tell = (_node: string, _use: string): void => {}
     const verify = createTokenVerifier({
@@ -125,7 +133,7 @@ describe('the status key', () => {
       },
     })
     const verdict = () =>
-      verify(token, expected).then(
+      verify(token, expectedParties).then(
         () => 'good',
         ({ code }) => code,
       )
@@ -134,7 +142,7 @@ describe('the status key', () => {
     expect(await verdict()).toBe('good')
     list = undefined
     tell(claims.subject, 'sealing')
-    tell(stranger.id, 'status')
+    tell(unrelatedIdentity.id, 'status')
     expect(await verdict()).toBe('good')
     tell(claims.subject, 'status')
     expect(await verdict()).toBe('consent/stale')

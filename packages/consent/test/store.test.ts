@@ -14,15 +14,15 @@ import {
 import { signCertificate } from '../src/revocation/certificate.ts'
 import { grantConsent, type SignedConsent } from '../src/token/grant.ts'
 import {
-  codeOf,
-  expected,
-  forged,
+  expectedParties,
+  forgeToken,
   freshId,
-  granted,
+  grantTestConsent,
   NOW,
-  node,
-  stranger,
+  nodeIdentity,
   TERMS,
+  thrownErrorCode,
+  unrelatedIdentity,
   volunteer,
 } from './support.ts'
 
@@ -46,7 +46,7 @@ function tokenOf(issuer: Identity, subject = createIdentity(systemRandom).id, no
     id: freshId(),
     now,
     subject,
-    audience: expected.audience,
+    audience: expectedParties.audience,
     terms: { ...TERMS, lifetime: 100 * HOUR },
     textDigest: 'ab'.repeat(32),
     manifest: 'cd'.repeat(32),
@@ -67,25 +67,25 @@ describe('the revocation store', () => {
     const { book } = setUp()
     const dead: RevokedToken[] = []
     book.onRevoked(({ tokens }) => dead.push(...tokens))
-    const own = granted()
+    const own = grantTestConsent()
     const { id, subject } = own.claims
     book.check(inspectToken(own.token))
-    book.take(ending(stranger, [id]))
+    book.take(ending(unrelatedIdentity, [id]))
     expect(dead).toEqual([])
     // The same holds if another issuer presents a token with the same id.
     const other = createIdentity(systemRandom).id
-    book.check(inspectToken(forged({ jti: id, sub: other, cnf: { kid: other }, epoch: 1 }, strangers[0])))
+    book.check(inspectToken(forgeToken({ jti: id, sub: other, cnf: { kid: other }, epoch: 1 }, strangers[0])))
     book.take(raising(strangers[0] as Identity, 5))
     expect(dead).toEqual([{ id, subject: other }])
-    expect(codeOf(() => book.check(inspectToken(own.token)))).toBeUndefined()
+    expect(thrownErrorCode(() => book.check(inspectToken(own.token)))).toBeUndefined()
     book.take(own.certificate)
     expect(dead.slice(1)).toEqual([{ id, subject }])
   })
 
   it('CON-5 reports the revocation of tokens presented before a restart, including derived ones', () => {
     const { open, book } = setUp()
-    const parent = granted()
-    const child = attenuateConsent(node, parent.token, {
+    const parent = grantTestConsent()
+    const child = attenuateConsent(nodeIdentity, parent.token, {
       id: freshId(),
       now: NOW,
       choices: {},
@@ -103,7 +103,11 @@ describe('the revocation store', () => {
 
   it('CON-5 keeps revocations and epochs of presented tokens during a flood from unknown peers', () => {
     const { book, dead, database, open, clock } = setUp()
-    const [revoked, below, good] = [granted(), tokenOf(createIdentity(systemRandom)), granted()]
+    const [revoked, below, good] = [
+      grantTestConsent(),
+      tokenOf(createIdentity(systemRandom)),
+      grantTestConsent(),
+    ]
     const issuer = createIdentity(systemRandom)
     const raised = tokenOf(issuer)
     for (const { token } of [revoked, below, good, raised]) book.check(inspectToken(token))
@@ -119,11 +123,11 @@ describe('the revocation store', () => {
     expect(rows(database, 'epochs')).toBeLessThanOrEqual(SMALL.epochsOfStrangers + 1 + 257)
     for (const known of [book, open(), createRevocationStore({ database, clock }, SMALL)]) {
       const verdicts = [revoked, raised, good, below].map(({ token }) =>
-        codeOf(() => known.check(inspectToken(token))),
+        thrownErrorCode(() => known.check(inspectToken(token))),
       )
       expect(verdicts).toEqual(['consent/revoked', 'consent/revoked', undefined, undefined])
       // A new token with an old epoch is refused too.
-      expect(codeOf(() => known.check(inspectToken(tokenOf(issuer).token)))).toBe('consent/revoked')
+      expect(thrownErrorCode(() => known.check(inspectToken(tokenOf(issuer).token)))).toBe('consent/revoked')
     }
   })
 
@@ -149,14 +153,14 @@ describe('the revocation store', () => {
         for (const [i, { type, node }] of steps.entries()) {
           const other = others[node % others.length] as Identity
           const shown = (shows[1 + (node % others.length)] as SignedConsent[])[i % 10] as SignedConsent
-          if (type === 'show') codeOf(() => book.check(inspectToken(shown.token)))
+          if (type === 'show') thrownErrorCode(() => book.check(inspectToken(shown.token)))
           if (type === 'revoke') book.take(shown.certificate)
           if (type === 'flood') book.take(ending(other, Array.from({ length: 32 }, freshId)))
           if (type === 'restart') book = open()
         }
         for (const { token, claims } of own) {
           const code = claims.id === victim.claims.id ? 'consent/revoked' : undefined
-          expect(codeOf(() => book.check(inspectToken(token)))).toBe(code)
+          expect(thrownErrorCode(() => book.check(inspectToken(token)))).toBe(code)
         }
         // Revocations of the valid tokens are still reported.
         const dead: string[] = []
@@ -179,7 +183,9 @@ describe('the revocation store', () => {
     for (const { token } of all) book.check(inspectToken(token))
     book.take((all[5] as SignedConsent).certificate)
     expect(dead).toEqual([])
-    expect(codeOf(() => book.check(inspectToken((all[5] as SignedConsent).token)))).toBe('consent/revoked')
+    expect(thrownErrorCode(() => book.check(inspectToken((all[5] as SignedConsent).token)))).toBe(
+      'consent/revoked',
+    )
     await clock.advance(25 * HOUR)
     book.check(inspectToken((all[4] as SignedConsent).token))
     book.take((all[4] as SignedConsent).certificate)
@@ -204,33 +210,33 @@ describe('the revocation store', () => {
 
   it('CON-5 notifies listeners of a revocation on a full disk', () => {
     const { book, dead, database } = setUp()
-    const own = granted()
+    const own = grantTestConsent()
     book.check(inspectToken(own.token))
     database.pragma('query_only = 1')
-    expect(codeOf(() => book.take(own.certificate))).toContain('readonly database')
+    expect(thrownErrorCode(() => book.take(own.certificate))).toContain('readonly database')
     expect(dead).toEqual([own.claims.id])
     // A new token is still checked.
-    expect(codeOf(() => book.check(inspectToken(granted().token)))).toBeUndefined()
+    expect(thrownErrorCode(() => book.check(inspectToken(grantTestConsent().token)))).toBeUndefined()
     database.pragma('query_only = 0')
     expect(book.take(own.certificate)).toBe('new')
-    expect(codeOf(() => book.check(inspectToken(own.token)))).toBe('consent/revoked')
+    expect(thrownErrorCode(() => book.check(inspectToken(own.token)))).toBe('consent/revoked')
     expect(dead).toHaveLength(2)
   })
 
   it('CON-5 migrates the database of an earlier version', () => {
     const database = openDatabase(':memory:', CONSENT_MIGRATIONS.slice(0, 3))
-    const [own, other] = [granted(), granted()]
+    const [own, other] = [grantTestConsent(), grantTestConsent()]
     database
       .prepare('INSERT INTO revocations (issuer, token, until, certificate) VALUES (?, ?, ?, ?)')
       .run(volunteer.id, own.claims.id, NOW + HOUR, own.certificate)
-    database.prepare('INSERT INTO epochs VALUES (?, 3, ?)').run(stranger.id, 'x')
+    database.prepare('INSERT INTO epochs VALUES (?, 3, ?)').run(unrelatedIdentity.id, 'x')
     for (const { version, sql } of CONSENT_MIGRATIONS.slice(3)) {
       database.exec(sql)
       database.pragma(`user_version = ${version}`)
     }
     const book = createRevocationStore({ database, clock: new VirtualTime(NOW) })
-    const verdict = (token: string) => codeOf(() => book.check(inspectToken(token)))
+    const verdict = (token: string) => thrownErrorCode(() => book.check(inspectToken(token)))
     expect([verdict(own.token), verdict(other.token)]).toEqual(['consent/revoked', undefined])
-    expect(verdict(forged({ epoch: 2 }, stranger))).toBe('consent/revoked')
+    expect(verdict(forgeToken({ epoch: 2 }, unrelatedIdentity))).toBe('consent/revoked')
   })
 })

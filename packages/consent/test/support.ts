@@ -9,9 +9,9 @@ import { signJws } from '../src/token/jws.ts'
 export const NOW = 1_700_000_000_000
 
 export const volunteer = createIdentity(systemRandom)
-export const node = createIdentity(systemRandom)
+export const nodeIdentity = createIdentity(systemRandom)
 export const requester = createIdentity(systemRandom)
-export const stranger = createIdentity(systemRandom)
+export const unrelatedIdentity = createIdentity(systemRandom)
 
 export const TERMS: ConsentTerms = {
   permissions: {
@@ -31,11 +31,11 @@ export function freshId(): string {
 }
 
 /** Grants a consent from the test volunteer to the test requester, for the test node. */
-export function granted(terms: Partial<ConsentTerms> = {}, now = NOW): SignedConsent {
+export function grantTestConsent(terms: Partial<ConsentTerms> = {}, now = NOW): SignedConsent {
   return grantConsent(volunteer, {
     id: freshId(),
     now,
-    subject: node.id,
+    subject: nodeIdentity.id,
     audience: requester.id,
     terms: { ...TERMS, ...terms },
     textDigest: 'ab'.repeat(32),
@@ -45,19 +45,19 @@ export function granted(terms: Partial<ConsentTerms> = {}, now = NOW): SignedCon
   })
 }
 
-export const expected = { subject: node.id, audience: requester.id }
+export const expectedParties = { subject: nodeIdentity.id, audience: requester.id }
 
 /** Returns a correctly signed token with arbitrary changes to its payload. */
-export function forged(
+export function forgeToken(
   change: Record<string, unknown>,
   by: Identity = volunteer,
-  of: SignedConsent = granted(),
+  of: SignedConsent = grantTestConsent(),
 ): string {
   return signJws(by, 'consent+jwt', { ...toPayload(of.claims), iss: by.id, ...change } as { iss: string })
 }
 
 /** Returns the error code that `body` throws, or undefined if it does not throw. */
-export function codeOf(body: () => unknown): string | undefined {
+export function thrownErrorCode(body: () => unknown): string | undefined {
   try {
     body()
     return undefined
@@ -69,7 +69,7 @@ export function codeOf(body: () => unknown): string | undefined {
 const upTo = (max: number): fc.Arbitrary<number> => fc.integer({ min: 1, max })
 
 /** Generates arbitrary valid consent terms. */
-export const anyTerms: fc.Arbitrary<ConsentTerms> = fc.record({
+export const arbitraryTerms: fc.Arbitrary<ConsentTerms> = fc.record({
   permissions: fc.record({
     resources: fc.record({
       cpuPercentMax: upTo(100),

@@ -1,11 +1,11 @@
 import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type ConsentTerms, differences } from '../src/index.ts'
+import { type ConsentTerms, diffTerms } from '../src/index.ts'
 import { toOriginalWording } from '../src/life/earlier-text.ts'
 import { agreedDigest, consentText, textDigest } from '../src/life/text.ts'
-import { LIMIT_NAMES, limitsOf, permissionsWith } from '../src/terms.ts'
-import { anyTerms, requester, TERMS } from './support.ts'
+import { buildPermissions, flattenLimits, LIMIT_NAMES } from '../src/terms.ts'
+import { arbitraryTerms, requester, TERMS } from './support.ts'
 
 const manifest = { requester: requester.id, author: requester.id, name: 'Lab', domain: 'lab.example' }
 /** SHA-256 of the consent text that version 0.1 showed for `TERMS`. */
@@ -23,13 +23,13 @@ const textOf = (terms: ConsentTerms): string =>
   consentText(manifest, terms, 'contained', 'held', 'unconfirmed')
 
 /** Generates a change to a single term, to catch a consent text that omits that term. */
-const anyChange = fc.tuple(anyTerms, fc.nat(LIMIT_NAMES.length + 5)).map(([other, which]) => {
+const anyChange = fc.tuple(arbitraryTerms, fc.nat(LIMIT_NAMES.length + 5)).map(([other, which]) => {
   const { permissions: own } = TERMS
   const { permissions: theirs } = other
   const changes: Partial<ConsentTerms>[] = [
     ...LIMIT_NAMES.map((name) => ({
-      permissions: permissionsWith(
-        { ...limitsOf(own), [name]: limitsOf(theirs)[name] },
+      permissions: buildPermissions(
+        { ...flattenLimits(own), [name]: flattenLimits(theirs)[name] },
         own.tasks.kinds,
         own.monitoring,
       ),
@@ -78,7 +78,7 @@ describe('the consent text', () => {
   it('CON-3 differs whenever any term differs', () => {
     fc.assert(
       fc.property(anyChange, (terms) => {
-        const changed = differences(TERMS, terms)
+        const changed = diffTerms(TERMS, terms)
         if (changed.length > 0) {
           expect([changed.map(({ field }) => field), textOf(terms) === textOf(TERMS)]).toEqual([
             expect.anything(),

@@ -6,15 +6,15 @@ import { describe, expect, it } from 'vitest'
 import { verifyConsent } from '../src/index.ts'
 import { toPayload } from '../src/token/claims.ts'
 import {
-  codeOf,
-  expected,
-  forged,
-  granted,
+  expectedParties,
+  forgeToken,
+  grantTestConsent,
   NOW,
-  node,
+  nodeIdentity,
   requester,
-  stranger,
   TERMS,
+  thrownErrorCode,
+  unrelatedIdentity,
   volunteer,
 } from './support.ts'
 
@@ -29,20 +29,20 @@ function signedText(header: string, payload: string, by = volunteer): string {
 
 describe('consent token', () => {
   it('CON-2 round-trips every permission', () => {
-    const { token, claims } = granted()
-    expect(verifyConsent(token, expected, NOW)).toMatchObject(claims)
+    const { token, claims } = grantTestConsent()
+    expect(verifyConsent(token, expectedParties, NOW)).toMatchObject(claims)
     expect(claims.permissions).toEqual(TERMS.permissions)
     expect(claims).toMatchObject({ purposes: TERMS.purposes, data: TERMS.data, maxRenewals: 3, epoch: 0 })
     expect(claims.expires - claims.issuedAt).toBe(TERMS.lifetime)
   })
 
   it('CON-2 contains every required claim', () => {
-    const { token, certificate } = granted()
+    const { token, certificate } = grantTestConsent()
     const payload = JSON.parse(Buffer.from(token.split('.')[1] as string, 'base64url').toString())
     expect(payload).toMatchObject({
       ver: 2,
       iss: volunteer.id,
-      sub: node.id,
+      sub: nodeIdentity.id,
       aud: requester.id,
       iat: NOW / 1000,
       exp: (NOW + TERMS.lifetime) / 1000,
@@ -57,7 +57,7 @@ describe('consent token', () => {
   })
 
   it('CON-2 interoperates with an independent JWS library in both directions', async () => {
-    const { token, claims } = granted()
+    const { token, claims } = grantTestConsent()
     const x = b64(volunteer.publicKey)
     const key = await importJWK({ kty: 'OKP', crv: 'Ed25519', x }, 'EdDSA')
     const { payload } = await compactVerify(token, key, { algorithms: ['EdDSA'] })
@@ -70,7 +70,7 @@ describe('consent token', () => {
   })
 
   it('CON-4 refuses each kind of invalid token with its own error code', async () => {
-    const { token, claims } = granted()
+    const { token, claims } = grantTestConsent()
     const [header, payload, signature] = token.split('.') as [string, string, string]
     const claimsText = JSON.stringify(toPayload(claims))
     const headed = (change: object): string =>
@@ -82,26 +82,26 @@ describe('consent token', () => {
     const es256 = await new CompactSign(Buffer.from(claimsText))
       .setProtectedHeader({ ...HEADER, alg: 'ES256' })
       .sign(privateKey)
-    const jwk = { kty: 'OKP', crv: 'Ed25519', x: b64(stranger.publicKey) }
-    const twice = claimsText.replace('"aud":', `"aud":"${stranger.id}","aud":`)
+    const jwk = { kty: 'OKP', crv: 'Ed25519', x: b64(unrelatedIdentity.publicKey) }
+    const twice = claimsText.replace('"aud":', `"aud":"${unrelatedIdentity.id}","aud":`)
 
     const table: readonly [what: string, token: string, code: string, now?: number, parties?: object][] = [
       // forged
       [
         'signed by somebody else',
-        signedText(JSON.stringify(HEADER), claimsText, stranger),
+        signedText(JSON.stringify(HEADER), claimsText, unrelatedIdentity),
         'consent/signature',
       ],
       ['widened payload under an old signature', `${header}.${widened}.${signature}`, 'consent/signature'],
       [
         'signature of another token',
-        `${header}.${payload}.${granted().token.split('.')[2]}`,
+        `${header}.${payload}.${grantTestConsent().token.split('.')[2]}`,
         'consent/signature',
       ],
       ['signature cut', `${header}.${payload}.${signature.slice(0, 40)}`, 'consent/signature'],
       ['signature all zero', `${header}.${payload}.${b64(new Uint8Array(64))}`, 'consent/signature'],
       ['no signature', `${header}.${payload}.`, 'consent/signature'],
-      ['another issuer than the key', forged({ iss: volunteer.id }, stranger), 'consent/header'],
+      ['another issuer than the key', forgeToken({ iss: volunteer.id }, unrelatedIdentity), 'consent/header'],
       // confused algorithms
       [
         'algorithm none',
@@ -121,7 +121,7 @@ describe('consent token', () => {
       ['key by address', headed({ jku: 'https://example.org/keys' }), 'consent/header'],
       ['certificate by address', headed({ x5u: 'https://example.org/c' }), 'consent/header'],
       ['critical extension', headed({ crit: ['b64'], b64: false }), 'consent/header'],
-      ['kid of another key', headed({ kid: stranger.id }), 'consent/header'],
+      ['kid of another key', headed({ kid: unrelatedIdentity.id }), 'consent/header'],
       ['kid that is a path', headed({ kid: '../../keys/owner.key' }), 'consent/header'],
       ['no kid', signedText('{"alg":"EdDSA","typ":"consent+jwt"}', claimsText), 'consent/header'],
       // mistyped
@@ -132,11 +132,11 @@ describe('consent token', () => {
         'consent/type',
       ],
       ['a manifest', headed({ typ: 'consent-manifest+jwt' }), 'consent/type'],
-      ['a revocation certificate', granted().certificate, 'consent/type'],
+      ['a revocation certificate', grantTestConsent().certificate, 'consent/type'],
       // versions
-      ['version 1', forged({ ver: 1 }), 'consent/version'],
-      ['a later version', forged({ ver: 3 }), 'consent/version'],
-      ['version as text', forged({ ver: '2' }), 'consent/malformed'],
+      ['version 1', forgeToken({ ver: 1 }), 'consent/version'],
+      ['a later version', forgeToken({ ver: 3 }), 'consent/version'],
+      ['version as text', forgeToken({ ver: '2' }), 'consent/malformed'],
       // form
       ['a key twice', signedText(JSON.stringify(HEADER), twice), 'consent/malformed'],
       [
@@ -159,45 +159,67 @@ describe('consent token', () => {
       ['huge', `${token}${'A'.repeat(10_000)}`, 'consent/malformed'],
       ['payload null', signedText(JSON.stringify(HEADER), 'null'), 'consent/malformed'],
       ['payload that is no object', signedText(JSON.stringify(HEADER), '"x"'), 'consent/malformed'],
-      ['unknown field', forged({ extra: 1 }), 'consent/malformed'],
+      ['unknown field', forgeToken({ extra: 1 }), 'consent/malformed'],
       [
         'prototype',
         signedText(JSON.stringify(HEADER), claimsText.replace('{', '{"__proto__":{},')),
         'consent/malformed',
       ],
-      ['unknown kind', forged({ tasks: { kinds: ['mining'] } }), 'consent/malformed'],
-      ['unknown category', forged({ data: ['everything'] }), 'consent/malformed'],
-      ['another command', forged({ cmd: 'shell' }), 'consent/malformed'],
-      ['no purpose', forged({ purpose: [] }), 'consent/malformed'],
-      ['holder that is no key', forged({ cnf: { kid: 'me' } }), 'consent/malformed'],
-      ['negative status', forged({ status: { status_list: { idx: -1, uri: 'x' } } }), 'consent/malformed'],
-      ['endless renewals', forged({ max_renewals: 1e9 }), 'consent/malformed'],
-      ['ends before it begins', forged({ exp: 1, nbf: 2 }), 'consent/malformed'],
-      ['two parents', forged({ prf: [token, token] }), 'consent/malformed'],
+      ['unknown kind', forgeToken({ tasks: { kinds: ['mining'] } }), 'consent/malformed'],
+      ['unknown category', forgeToken({ data: ['everything'] }), 'consent/malformed'],
+      ['another command', forgeToken({ cmd: 'shell' }), 'consent/malformed'],
+      ['no purpose', forgeToken({ purpose: [] }), 'consent/malformed'],
+      ['holder that is no key', forgeToken({ cnf: { kid: 'me' } }), 'consent/malformed'],
+      [
+        'negative status',
+        forgeToken({ status: { status_list: { idx: -1, uri: 'x' } } }),
+        'consent/malformed',
+      ],
+      ['endless renewals', forgeToken({ max_renewals: 1e9 }), 'consent/malformed'],
+      ['ends before it begins', forgeToken({ exp: 1, nbf: 2 }), 'consent/malformed'],
+      ['two parents', forgeToken({ prf: [token, token] }), 'consent/malformed'],
       // parties
-      ['another audience', token, 'consent/audience', NOW, { ...expected, audience: stranger.id }],
-      ['another node', token, 'consent/subject', NOW, { ...expected, subject: stranger.id, holder: node.id }],
-      ['another owner', token, 'consent/issuer', NOW, { ...expected, issuer: stranger.id }],
-      ['replayed by another holder', token, 'consent/holder', NOW, { ...expected, holder: stranger.id }],
+      [
+        'another audience',
+        token,
+        'consent/audience',
+        NOW,
+        { ...expectedParties, audience: unrelatedIdentity.id },
+      ],
+      [
+        'another node',
+        token,
+        'consent/subject',
+        NOW,
+        { ...expectedParties, subject: unrelatedIdentity.id, holder: nodeIdentity.id },
+      ],
+      ['another owner', token, 'consent/issuer', NOW, { ...expectedParties, issuer: unrelatedIdentity.id }],
+      [
+        'replayed by another holder',
+        token,
+        'consent/holder',
+        NOW,
+        { ...expectedParties, holder: unrelatedIdentity.id },
+      ],
       // time
       ['expired', token, 'consent/expired', NOW + 3_600_000],
       ['not yet valid', token, 'consent/not-yet-valid', NOW - 360_000],
     ]
-    for (const [what, bad, code, now = NOW, parties = expected] of table) {
-      const verdict = codeOf(() => verifyConsent(bad, parties as typeof expected, now))
+    for (const [what, bad, code, now = NOW, parties = expectedParties] of table) {
+      const verdict = thrownErrorCode(() => verifyConsent(bad, parties as typeof expectedParties, now))
       expect([what, verdict]).toEqual([what, code])
     }
-    expect(codeOf(() => verifyConsent(token, expected, NOW))).toBeUndefined()
+    expect(thrownErrorCode(() => verifyConsent(token, expectedParties, NOW))).toBeUndefined()
   })
 
   it('CON-4 throws only coded errors for arbitrary input', () => {
-    const { token } = granted()
+    const { token } = grantTestConsent()
     for (let i = 0; i < 300; i++) {
       const bytes = Buffer.from(token)
       bytes[randomBytes(2).readUInt16BE() % bytes.length] = randomBytes(1)[0] as number
       const hostile = bytes.toString('latin1')
       if (hostile === token) continue
-      expect(codeOf(() => verifyConsent(hostile, expected, NOW))).toMatch(/^consent\//)
+      expect(thrownErrorCode(() => verifyConsent(hostile, expectedParties, NOW))).toMatch(/^consent\//)
     }
   })
 
@@ -207,15 +229,15 @@ describe('consent token', () => {
     // The neutral point as key and as R, and S = 0: the equation of RFC 8032 without its checks holds for every message.
     const signature = Uint8Array.of(...neutral, ...new Uint8Array(32))
     const nobody = { ...createIdentity(systemRandom), id, sign: () => signature }
-    const token = forged({}, nobody)
-    expect(codeOf(() => verifyConsent(token, expected, NOW))).toBe('consent/signature')
+    const token = forgeToken({}, nobody)
+    expect(thrownErrorCode(() => verifyConsent(token, expectedParties, NOW))).toBe('consent/signature')
   })
 
   it('CON-2 refuses to sign terms that are out of range', () => {
-    expect(codeOf(() => granted({ lifetime: 1e12 }))).toBe('consent/limits')
-    expect(codeOf(() => granted({ lifetime: Number.NaN }))).toBe('consent/limits')
-    expect(codeOf(() => granted({ purposes: ['x'.repeat(501)] }))).toBe('consent/malformed')
-    expect(codeOf(() => granted({ maxRenewals: 32 }))).toBe('consent/malformed')
-    expect(requester.id).not.toBe(node.id)
+    expect(thrownErrorCode(() => grantTestConsent({ lifetime: 1e12 }))).toBe('consent/limits')
+    expect(thrownErrorCode(() => grantTestConsent({ lifetime: Number.NaN }))).toBe('consent/limits')
+    expect(thrownErrorCode(() => grantTestConsent({ purposes: ['x'.repeat(501)] }))).toBe('consent/malformed')
+    expect(thrownErrorCode(() => grantTestConsent({ maxRenewals: 32 }))).toBe('consent/malformed')
+    expect(requester.id).not.toBe(nodeIdentity.id)
   })
 })

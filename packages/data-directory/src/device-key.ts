@@ -5,11 +5,11 @@ import { AskeeError, fileError, type Random, shellQuote, systemRandom } from '@a
 import {
   changePassphrase,
   type DeviceKey,
+  deviceKeyFromSecret,
   openKeychainDeviceKey,
   openPassphraseDeviceKey,
   openPkcs11DeviceKey,
   openSoftwareDeviceKey,
-  wrapUnderSecret,
 } from '@askee/keys'
 import { lockDirectory } from '@askee/store'
 import { type AgentPaths, keyPaths } from './paths.ts'
@@ -70,7 +70,7 @@ export async function openDeviceKey(
         random,
       })
     case 'memory':
-      return wrapUnderSecret(Uint8Array.from(choice.key), random)
+      return deviceKeyFromSecret(Uint8Array.from(choice.key), random)
   }
 }
 

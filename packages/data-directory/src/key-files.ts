@@ -2,7 +2,7 @@ import { readdir, readFile, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError, type Random, toHex } from '@askee/core'
 import { type DeviceKey, type KeyStore, openKeyStore } from '@askee/keys'
-import type { FolderRecord, Generations } from '@askee/store'
+import type { FolderRollbackRecord, GenerationsFile } from '@askee/store'
 import type { AgentPaths } from './paths.ts'
 
 /** The key under which the rollback record (the generations file) tracks the secrets folder. */
@@ -14,14 +14,14 @@ const EPOCH_BYTES = 16
 /** Matches the secret names of rotating keys, which end in a key ID. A newly created folder has none. */
 const ROTATING = /\.[0-9a-f]{32}$/
 
-export interface KeyFilesComponents {
+export interface KeyRollbackGuardComponents {
   readonly deviceKey: DeviceKey
   readonly random: Random
-  readonly generations: Generations
+  readonly generations: GenerationsFile
 }
 
 /** Rollback detection for the wrapped secrets of a data directory. */
-export interface KeyFiles {
+export interface KeyRollbackGuard {
   /** Lists the key files that were rolled back, are missing, or reappeared after their deletion. */
   older(): Promise<readonly string[]>
   /**
@@ -34,7 +34,7 @@ export interface KeyFiles {
 }
 
 /** Gives a new secrets folder its random ID, so that it is not mistaken for a rolled-back copy of an earlier one. */
-export async function beginKeyFiles(store: KeyStore): Promise<void> {
+export async function initSecretsFolderId(store: KeyStore): Promise<void> {
   await store.secret(EPOCH, EPOCH_BYTES)
 }
 
@@ -42,15 +42,15 @@ export async function beginKeyFiles(store: KeyStore): Promise<void> {
  * Sets up rollback detection for the secrets folder.
  * @param store a key store that is open on that folder
  */
-export async function keyFiles(
-  { deviceKey, random, generations }: KeyFilesComponents,
+export async function createKeyRollbackGuard(
+  { deviceKey, random, generations }: KeyRollbackGuardComponents,
   { secrets }: Pick<AgentPaths, 'secrets'>,
   store: KeyStore,
-): Promise<KeyFiles> {
+): Promise<KeyRollbackGuard> {
   const nameOf = (file: string): string => file.slice(0, -SUFFIX.length)
-  if (generations.folder(FOLDER, '').known() === 'none') await beginKeyFiles(store)
+  if (generations.folder(FOLDER, '').known() === 'none') await initSecretsFolderId(store)
   const epoch = await store.read(EPOCH)
-  const record: FolderRecord = generations.folder(FOLDER, epoch === undefined ? '' : toHex(epoch))
+  const record: FolderRollbackRecord = generations.folder(FOLDER, epoch === undefined ? '' : toHex(epoch))
   const older = (found: ReadonlyMap<string, Uint8Array>): readonly string[] => {
     if (record.known() !== 'another') return record.differing(found)
     // A freshly restored folder has no rotating keys, so one that does is an old copy.

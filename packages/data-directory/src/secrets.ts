@@ -1,9 +1,14 @@
 import { existsSync } from 'node:fs'
 import { AskeeError, type Random } from '@askee/core'
 import { type DeviceKey, type Identity, type KeyStore, openKeyStore } from '@askee/keys'
-import { type Generations, openGenerations, openStoreKey, type Sealing } from '@askee/store'
+import {
+  type DatabaseEncryptionOptions,
+  type GenerationsFile,
+  openGenerations,
+  openStoreKey,
+} from '@askee/store'
 import { type DeviceKeyChoice, openDeviceKey } from './device-key.ts'
-import { keyFiles } from './key-files.ts'
+import { createKeyRollbackGuard } from './key-files.ts'
 import type { AgentPaths } from './paths.ts'
 import { openVaultKey, type VaultKey } from './vault-key.ts'
 
@@ -20,7 +25,7 @@ export interface Secrets {
   /** Wraps the keys of the audit log's vault. */
   readonly vaultKey: VaultKey
   /** The store key and rollback record for all databases and the block store. */
-  readonly sealing: Sealing & { readonly generations: Generations }
+  readonly sealing: DatabaseEncryptionOptions & { readonly generations: GenerationsFile }
   /**
    * The key files that were rolled back. Empty unless the `olderKeys` option is `report`. While there are any, changes
    * to secrets are not recorded for rollback detection.
@@ -63,11 +68,11 @@ export async function openSecrets(
   random: Random,
   init: SecretsInit = {},
 ): Promise<Secrets> {
-  return openSecretsWith(await openDeviceKey(choice, paths, random), paths, random, init)
+  return openSecretsWithDeviceKey(await openDeviceKey(choice, paths, random), paths, random, init)
 }
 
 /** Like `openSecrets`, but with an open device key. It closes that key on failure; otherwise the caller must. */
-export async function openSecretsWith(
+export async function openSecretsWithDeviceKey(
   deviceKey: DeviceKey,
   paths: AgentPaths,
   random: Random,
@@ -104,7 +109,7 @@ async function openWith(
   const files =
     isNew && lostGenerations === 'make'
       ? undefined
-      : await keyFiles({ deviceKey, random, generations }, paths, unrecorded)
+      : await createKeyRollbackGuard({ deviceKey, random, generations }, paths, unrecorded)
   const older = olderKeys === 'report' ? ((await files?.older()) ?? []) : []
   const keys = files === undefined || older.length > 0 ? unrecorded : await files.open()
   await keys.adopt('node', paths.rawNodeKey)

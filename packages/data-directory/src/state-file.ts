@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AskeeError, decode, encode, errorText, fileErrorReason } from '@askee/core'
-import { type FileSealing, fileSealing, writeDurably } from '@askee/store'
+import { createFileCipher, type FileCipher, writeDurably } from '@askee/store'
 import type { z } from 'zod'
 import type { NodeContext } from './context.ts'
 
@@ -19,13 +19,13 @@ export interface StateFile<T> {
 }
 
 /** Opens the state file called `name`. The name is authenticated, so files cannot be swapped. */
-export function stateFile<S extends z.ZodType>(
+export function openStateFile<S extends z.ZodType>(
   { paths, secrets, random, logger }: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
   name: string,
   schema: S,
 ): StateFile<z.output<S>> {
   const path = join(paths.remembered, `${name}.sealed`)
-  const sealing: FileSealing = fileSealing(random, secrets.sealing.key, 'remembered')
+  const sealing: FileCipher = createFileCipher(random, secrets.sealing.key, 'remembered')
   return {
     read() {
       if (!existsSync(path)) return undefined

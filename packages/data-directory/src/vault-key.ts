@@ -1,5 +1,5 @@
 import { errorCode, type Random } from '@askee/core'
-import { type DeviceKey, wrapUnderSecret } from '@askee/keys'
+import { type DeviceKey, deviceKeyFromSecret } from '@askee/keys'
 import type { KeyWrapping } from '@askee/store'
 
 export interface VaultKey {
@@ -16,7 +16,7 @@ export interface VaultKey {
  * @param secret 32 bytes, which this call zeroes
  */
 export function openVaultKey(deviceKey: DeviceKey, secret: Uint8Array, random: Random): VaultKey {
-  const own = wrapUnderSecret(secret, random)
+  const own = deviceKeyFromSecret(secret, random)
   let outdated = false
   return {
     isOutdated: () => outdated,

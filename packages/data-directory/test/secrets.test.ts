@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { errorCode, type Random, systemRandom } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
 import { agentPaths } from '../src/paths.ts'
-import { openSecrets, openSecretsWith } from '../src/secrets.ts'
+import { openSecrets, openSecretsWithDeviceKey } from '../src/secrets.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-secrets-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -130,7 +130,7 @@ describe('openSecrets', () => {
       unwrap: async (secret: Uint8Array) => secret,
       close: async () => void closed.push('closed'),
     }
-    await expect(openSecretsWith(deviceKey, paths, systemRandom, {})).rejects.toThrow('is missing')
+    await expect(openSecretsWithDeviceKey(deviceKey, paths, systemRandom, {})).rejects.toThrow('is missing')
     expect(closed).toEqual(['closed'])
   })
 

@@ -2,12 +2,12 @@ import { isNamedWebSocket, mayBePrivate } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 
 /** How widely an address is reachable: from the internet, the local network or only this machine. */
-export type Reach = 'internet' | 'network' | 'machine'
+export type AddressScope = 'internet' | 'network' | 'machine'
 
-const ORDER: readonly Reach[] = ['internet', 'network', 'machine']
+const ORDER: readonly AddressScope[] = ['internet', 'network', 'machine']
 const LOOPBACK = /^\/(ip4\/127\.|ip6\/::1\/)/
 
-export function getAddressScope(address: string): Reach {
+export function getAddressScope(address: string): AddressScope {
   if (!mayBePrivate(multiaddr(address))) return 'internet'
   return LOOPBACK.test(address) ? 'machine' : 'network'
 }

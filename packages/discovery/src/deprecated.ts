@@ -7,3 +7,9 @@ export type { InvitationsState as RememberedInvitations } from './invitations.ts
 export { invitationsStateSchema as rememberedSchema } from './invitations.ts'
 /** @deprecated Use {@link isPeerAddress}. */
 export { isPeerAddress as isPeer } from './link.ts'
+/** @deprecated Use {@link AddressScope}. */
+export type { AddressScope as Reach } from './addresses.ts'
+/** @deprecated Use {@link DomainDiscovery}. */
+export type { DomainDiscovery as Domains } from './domains/domains.ts'
+/** @deprecated Use {@link createDomainDiscovery}. */
+export { createDomainDiscovery as createDomains } from './domains/domains.ts'

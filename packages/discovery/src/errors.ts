@@ -22,7 +22,7 @@ export type InvitationErrorCode =
   /** This node has no address that others could reach. */
   | 'invitation/no-address'
 
-export function refuse(
+export function invitationError(
   code: InvitationErrorCode,
   text: string,
   cause?: unknown,

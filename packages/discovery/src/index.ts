@@ -3,15 +3,15 @@
  * and bootstrap peers, or by a domain that lists its nodes in DNS and on its website. `@askee/discovery/pictures`
  * draws and reads QR codes.
  */
-export type { Reach } from './addresses.ts'
+export type { AddressScope } from './addresses.ts'
 export * from './deprecated.ts'
-export { createDomains, type Domains } from './domains/domains.ts'
+export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
 export type { DomainFindings } from './domains/findings.ts'
 export { isDomainLike, readDomain, unicodeDomain } from './domains/name.ts'
 export { signParticipation } from './domains/participation.ts'
 export { createDomainWatch, type DomainWatch, watchedDomainsSchema } from './domains/watch.ts'
 export { WELL_KNOWN_PATH } from './domains/website.ts'
-export { type InvitationErrorCode, refuse as refuseInvitation } from './errors.ts'
+export { type InvitationErrorCode, invitationError as refuseInvitation } from './errors.ts'
 export { findLink } from './find-link.ts'
 export {
   createInvitations,

@@ -17,17 +17,23 @@ import {
   utf8,
 } from '@askee/core'
 import { z } from 'zod'
-import { getAddressScope, type Reach, sortByAddressScope } from './addresses.ts'
-import { refuse } from './errors.ts'
+import { type AddressScope, getAddressScope, sortByAddressScope } from './addresses.ts'
+import { invitationError } from './errors.ts'
 import { findLink } from './find-link.ts'
-import { buildFullLink, buildShortLink, DIGEST_BYTES, MAX_PEERS, readLink } from './link.ts'
+import {
+  buildFullLink,
+  buildShortLink,
+  MAX_LINK_BOOTSTRAP_PEERS,
+  readLink,
+  SHORT_LINK_DIGEST_BYTES,
+} from './link.ts'
 import { downloadPage, findInvitationPageUrl } from './page.ts'
 
 /** Protocol that returns an invitation's manifest, given a prefix of the manifest's digest. */
 const INVITATION_PROTOCOL: ProtocolName = '/askee/discovery/invitation/1'
 const MAX_MANIFEST_BYTES = 6144
 const LIMITS: ProtocolLimits = {
-  maxRequestBytes: DIGEST_BYTES,
+  maxRequestBytes: SHORT_LINK_DIGEST_BYTES,
   maxResponseBytes: MAX_MANIFEST_BYTES,
   ratePerSecond: 1,
   burst: 10,
@@ -54,7 +60,7 @@ const pendingPeerSchema = z.strictObject({
 })
 const sha256 = (bytes: Uint8Array): Uint8Array => digestBytes(digestOf(bytes))
 const hasDigest = (bytes: Uint8Array, prefix: Uint8Array): boolean =>
-  bytesEqual(sha256(bytes).subarray(0, DIGEST_BYTES), prefix)
+  bytesEqual(sha256(bytes).subarray(0, SHORT_LINK_DIGEST_BYTES), prefix)
 
 export const invitationsStateSchema = z.strictObject({
   own: z.array(ownSchema).max(MAX_OWN),
@@ -89,7 +95,7 @@ export interface OwnInvitation {
   readonly link: string
   readonly code: string
   /** How widely the address in the short link is reachable. */
-  readonly reach: Reach
+  readonly reach: AddressScope
 }
 
 /** Issues this node's invitations and opens those of other nodes. */
@@ -176,7 +182,7 @@ class NodeInvitations implements Invitations {
       // The page has the whole invitation, so it can be read while the requester's computer is off.
       const opened = await this.#readPage(page, signal).catch(() => Promise.reject(error))
       if (hasDigest(utf8(opened.manifest), link.digest)) return opened
-      throw refuse(
+      throw invitationError(
         'invitation/forged',
         'The page shows another invitation than this code was made for. It was replaced or forged. Ask whoever gave you the code for the current one.',
       )
@@ -194,7 +200,7 @@ class NodeInvitations implements Invitations {
     const found = findLink(html)
     const link = found === undefined ? undefined : readLink(found)
     if (link === undefined)
-      throw refuse('invitation/not-askee', `The page ${page} has no invitation to Askee.`)
+      throw invitationError('invitation/not-askee', `The page ${page} has no invitation to Askee.`)
     return link.form === 'whole' ? link : this.#request(link, signal)
   }
 
@@ -217,7 +223,7 @@ class NodeInvitations implements Invitations {
       throw notFetched(error)
     })
     if (!hasDigest(answer, digest)) {
-      throw refuse(
+      throw invitationError(
         'invitation/forged',
         'The computer that answered sent an invitation that does not match this code. Do not use it, and tell whoever gave you the code.',
       )
@@ -229,7 +235,7 @@ class NodeInvitations implements Invitations {
     const { mesh } = this.#components
     const own = this.#state.awaited.filter((one) => one.invitation === invitation)
     const fresh = peers
-      .slice(0, MAX_PEERS)
+      .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
       .filter((address) => !own.some((one) => one.address === address) && !address.endsWith(mesh.self))
       .map((address) => ({ address, until, invitation }))
     if (fresh.length > 0) {
@@ -286,7 +292,7 @@ class NodeInvitations implements Invitations {
       if (code === undefined) continue
       return { ...one, link: buildFullLink(one.manifest, addresses), code, reach: getAddressScope(address) }
     }
-    throw refuse(
+    throw invitationError(
       'invitation/no-address',
       'This computer has no address at which volunteers could reach it. Connect it to a network, and try again.',
     )
@@ -306,13 +312,13 @@ function notFetched(error: unknown): Error {
     remedy = 'It may be switched off.',
   } = ((error as AskeeError).details ?? {}) as { code?: string; error?: string; remedy?: string }
   if (inner === 'invitation/unknown') {
-    return refuse(
+    return invitationError(
       'invitation/unknown',
       'This invitation is no longer open. Ask whoever gave you the code for a new one.',
       error,
     )
   }
-  return refuse(
+  return invitationError(
     'invitation/unreachable',
     `The computer that this invitation leads to does not answer${why === undefined ? '' : ` (${why})`}. ${remedy} Try again later, or ask for the invitation as a link.`,
     error,

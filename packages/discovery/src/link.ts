@@ -2,7 +2,7 @@ import { bytesEqual, concat } from '@askee/core'
 import { isNamedWebSocket } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 import { base32upper } from 'multiformats/bases/base32'
-import { refuse } from './errors.ts'
+import { invitationError } from './errors.ts'
 
 /**
  * Format version of invitation links, which have two forms:
@@ -16,7 +16,7 @@ import { refuse } from './errors.ts'
 
 const VERSION = '1'
 const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
-export const DIGEST_BYTES = 16
+export const SHORT_LINK_DIGEST_BYTES = 16
 /** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
 const USUAL_CODE_LENGTH = 200
 /** Maximum length of a short link through a relay on port 443, whose DNS name is long but passes firewalls. */
@@ -24,7 +24,7 @@ export const MAX_SHORT_LINK_LENGTH = 320
 /** Maximum length of the text that `readLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
 /** Maximum number of bootstrap peers that are written to or read from a link. */
-export const MAX_PEERS = 4
+export const MAX_LINK_BOOTSTRAP_PEERS = 4
 
 export type InvitationLink =
   | { readonly form: 'whole'; readonly manifest: string; readonly peers: readonly string[] }
@@ -36,7 +36,7 @@ export type InvitationLink =
  */
 export function buildFullLink(manifest: string, peers: readonly string[]): string {
   const query = peers
-    .slice(0, MAX_PEERS)
+    .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
     .map((peer) => `peer=${encodeURIComponent(peer).replaceAll('%2F', '/')}`)
   return `askee://join/${VERSION}/${manifest}${query.length === 0 ? '' : `?${query.join('&')}`}`
 }
@@ -47,7 +47,7 @@ export function buildFullLink(manifest: string, peers: readonly string[]): strin
  * @returns undefined if the address is too long
  */
 export function buildShortLink(digest: Uint8Array, peer: string): string | undefined {
-  const bytes = concat(digest.subarray(0, DIGEST_BYTES), multiaddr(peer).bytes)
+  const bytes = concat(digest.subarray(0, SHORT_LINK_DIGEST_BYTES), multiaddr(peer).bytes)
   const link = `ASKEE://JOIN/${VERSION}/${base32upper.baseEncode(bytes)}`
   return link.length > (isNamedWebSocket(peer) ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH) ? undefined : link
 }
@@ -58,14 +58,14 @@ export function buildShortLink(digest: Uint8Array, peer: string): string | undef
  */
 export function readLink(text: string): InvitationLink {
   if (text.length > MAX_LINK_LENGTH) {
-    throw refuse(
+    throw invitationError(
       'invitation/damaged',
       'This is longer than any invitation. Copy the link alone, and try again.',
     )
   }
   const found = LINK.exec(text.replace(/[\s\u200b\ufeff]+/g, ''))
   if (found === null) {
-    throw refuse(
+    throw invitationError(
       'invitation/not-askee',
       'This code or link is not an invitation to Askee. An invitation begins with askee://join/, or is the https address of an invitation page. Ask whoever invited you for it.',
     )
@@ -73,7 +73,7 @@ export function readLink(text: string): InvitationLink {
   const [, version = '', body = '', query = ''] = found
   if (version !== VERSION) {
     throw /^\d{1,9}$/.test(version)
-      ? refuse(
+      ? invitationError(
           'invitation/version',
           'This invitation was made by another version of Askee. Install the newest version, and open it again.',
         )
@@ -85,11 +85,11 @@ export function readLink(text: string): InvitationLink {
 function readShort(body: string): InvitationLink {
   try {
     const bytes = base32upper.baseDecode(body.toUpperCase())
-    const address = bytes.subarray(DIGEST_BYTES)
+    const address = bytes.subarray(SHORT_LINK_DIGEST_BYTES)
     const peer = multiaddr(address).toString()
     // The multiaddr library also accepts truncated addresses, so check the round trip.
     if (isPeerAddress(peer) && bytesEqual(multiaddr(peer).bytes, address)) {
-      return { form: 'short', digest: bytes.subarray(0, DIGEST_BYTES), peer }
+      return { form: 'short', digest: bytes.subarray(0, SHORT_LINK_DIGEST_BYTES), peer }
     }
   } catch (cause) {
     throw damaged(cause)
@@ -99,7 +99,7 @@ function readShort(body: string): InvitationLink {
 
 /** Returns the valid bootstrap peers in a link's query. The manifest is usable without the invalid ones. */
 function peersOf(query: string): string[] {
-  return new URLSearchParams(query).getAll('peer').filter(isPeerAddress).slice(0, MAX_PEERS)
+  return new URLSearchParams(query).getAll('peer').filter(isPeerAddress).slice(0, MAX_LINK_BOOTSTRAP_PEERS)
 }
 
 /** Whether the text is a multiaddr that ends with a peer ID and is safe to embed in a link or DNS record. */
@@ -114,7 +114,7 @@ export function isPeerAddress(address: string): boolean {
 }
 
 function damaged(cause?: unknown): Error {
-  return refuse(
+  return invitationError(
     'invitation/damaged',
     'This invitation is damaged: a part of it is missing or was changed. Copy or scan all of it again.',
     cause,

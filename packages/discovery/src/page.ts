@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { connectTls, explainDialFailure, proxyFromEnvironment } from '@askee/network'
-import { refuse } from './errors.ts'
+import { invitationError } from './errors.ts'
 
 /** Maximum size of an invitation page. The page itself has a few kilobytes, but may be embedded in a larger one. */
 const MAX_PAGE_BYTES = 1024 * 1024
@@ -20,7 +20,7 @@ export function findInvitationPageUrl(text: string): string | undefined {
  */
 export async function downloadPage(address: string, signal: AbortSignal): Promise<string> {
   const unreachable = (why: string, cause?: unknown): Error =>
-    refuse('invitation/unreachable', `The page ${address} cannot be read: ${why}.`, cause)
+    invitationError('invitation/unreachable', `The page ${address} cannot be read: ${why}.`, cause)
   let url = URL.parse(address)
   for (let redirects = 0; url?.protocol === 'https:' && redirects <= MAX_REDIRECTS; redirects++) {
     const { status, location, text } = await get(url, signal).catch((error: unknown) => {

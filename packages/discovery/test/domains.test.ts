@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { extractParticipationLines, mergeSources } from '../src/domains/findings.ts'
 import { isDomainLike, readDomain, unicodeDomain } from '../src/domains/name.ts'
 import { readParticipation, signParticipation } from '../src/domains/participation.ts'
-import { codeOf } from './support.ts'
+import { captureError } from './support.ts'
 
 const NOW = 1_800_000_000_000
 const DAY = 86_400_000
@@ -20,7 +20,7 @@ const lines = {
   invitation: `askee://join/1/head.body.signature?peer=${PEER}`,
 } as const
 const line = signParticipation(lab, lines)
-const read = (text: string, now = NOW) => codeOf(() => readParticipation(text, DOMAIN, now)).code
+const read = (text: string, now = NOW) => captureError(() => readParticipation(text, DOMAIN, now)).code
 
 describe('domain names', () => {
   it.each([
@@ -36,14 +36,14 @@ describe('domain names', () => {
   it.each(['pаypal.example', 'xn--pypal-4ve.example', 'ไทยa.example', 'аβ.example'])(
     'DIS-2 rejects a label that mixes scripts: %s',
     (text) => {
-      const { code, text: message } = codeOf(() => readDomain(text))
+      const { code, text: message } = captureError(() => readDomain(text))
       expect([code, /xn--/.test(message)]).toEqual(['domain/look-alike', true])
     },
   )
 
   it.each(['10.0.0.1', '127.1', '0x7f.1', '[::1]', 'localhost', 'https://uni.example/', 'a b.example', ''])(
     'DIS-2 rejects an invalid name: %s',
-    (text) => expect(codeOf(() => readDomain(text)).code).toBe('domain/name'),
+    (text) => expect(captureError(() => readDomain(text)).code).toBe('domain/name'),
   )
 })
 
@@ -163,6 +163,6 @@ describe('merging DNS and website results', () => {
   it('DIS-2 treats a non-empty well-known file without participation lines as malformed', () => {
     expect(extractParticipationLines(`# our computers\r\n${mine}\r\n\r\n${theirs}\n`)).toEqual([mine, theirs])
     expect(extractParticipationLines('\n')).toEqual([])
-    expect(codeOf(() => extractParticipationLines('<!doctype html>')).code).toBe('domain/malformed')
+    expect(captureError(() => extractParticipationLines('<!doctype html>')).code).toBe('domain/malformed')
   })
 })

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { findLink } from '../src/find-link.ts'
 import { buildFullLink, buildShortLink } from '../src/link.ts'
-import { readPicture } from '../src/pictures/index.ts'
+import { readLinkFromFile } from '../src/pictures/index.ts'
 
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
 const RELAY = '12D3KooWHHzSeKaY8xuZVzkLbKFfvNgPPeKhFBGrMbNzbm5akpqu'
@@ -63,7 +63,7 @@ describe('findLink', () => {
     fc.assert(
       fc.property(mails, encodings, ({ link, text }, encoding) => {
         const saved = encoding === 'latin1' ? text.replace(/[“”\u200b]/g, ' ') : `\ufeff${text}`
-        expect(readPicture(Buffer.from(saved, encoding))).toBe(link)
+        expect(readLinkFromFile(Buffer.from(saved, encoding))).toBe(link)
       }),
       { seed: 26, numRuns: 100 },
     )

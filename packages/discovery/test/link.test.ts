@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { getAddressScope, sortByAddressScope } from '../src/addresses.ts'
 import { buildFullLink, buildShortLink, readLink } from '../src/link.ts'
-import { codeOf } from './support.ts'
+import { captureError } from './support.ts'
 
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
 const RELAY = '12D3KooWHHzSeKaY8xuZVzkLbKFfvNgPPeKhFBGrMbNzbm5akpqu'
@@ -48,7 +48,9 @@ describe('invitation links', () => {
       [code.replace(/.$/, '!'), 'invitation/damaged'],
       ['a'.repeat(20_000), 'invitation/damaged'],
     ]
-    expect(wrong.map(([text]) => codeOf(() => readLink(text)).code)).toEqual(wrong.map(([, code]) => code))
+    expect(wrong.map(([text]) => captureError(() => readLink(text)).code)).toEqual(
+      wrong.map(([, code]) => code),
+    )
   })
 
   it('DIS-4 throws only invitation errors for arbitrary input', () => {
@@ -62,7 +64,7 @@ describe('invitation links', () => {
     )
     fc.assert(
       fc.property(text, (one) => {
-        expect(codeOf(() => readLink(one)).code).toMatch(
+        expect(captureError(() => readLink(one)).code).toMatch(
           /^(nothing|invitation\/(not-askee|damaged|version))$/,
         )
       }),

@@ -5,15 +5,21 @@ import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import { describe, expect, it } from 'vitest'
 import { buildShortLink } from '../src/link.ts'
-import { codePng, codeSvg, codeText, MAX_PICTURE_BYTES, readPicture } from '../src/pictures/index.ts'
-import { codeOf } from './support.ts'
+import {
+  MAX_PICTURE_BYTES,
+  readLinkFromFile,
+  renderQrPng,
+  renderQrSvg,
+  renderQrText,
+} from '../src/pictures/index.ts'
+import { captureError } from './support.ts'
 
 const PEER = '/ip4/192.0.2.1/tcp/41234/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
 const LINK = buildShortLink(new Uint8Array(32).fill(7), PEER) as string
 
 /** Simulates a phone photograph: the code is scaled down, slightly rotated and noisy, on a gray background. */
 function photograph(link: string): Uint8Array {
-  const code = PNG.sync.read(Buffer.from(codePng(link)))
+  const code = PNG.sync.read(Buffer.from(renderQrPng(link)))
   const [width, height] = [1200, 900]
   const data = new Uint8Array(width * height * 4)
   const [sin, cos] = [Math.sin(0.1), Math.cos(0.1)]
@@ -49,22 +55,22 @@ function screenshot(text: string): Uint8Array {
 
 describe('QR code images', () => {
   it('DIS-4 reads the link from a PNG, an SVG, a photograph and a text file', () => {
-    expect(readPicture(codePng(LINK))).toBe(LINK)
-    expect(readPicture(utf8(codeSvg(LINK)))).toBe(LINK)
-    expect(readPicture(PHOTOGRAPH)).toBe(LINK)
-    expect(readPicture(utf8(`\ufeffJoin us:\r\n${LINK}\r\nThanks!`))).toBe(LINK)
+    expect(readLinkFromFile(renderQrPng(LINK))).toBe(LINK)
+    expect(readLinkFromFile(utf8(renderQrSvg(LINK)))).toBe(LINK)
+    expect(readLinkFromFile(PHOTOGRAPH)).toBe(LINK)
+    expect(readLinkFromFile(utf8(`\ufeffJoin us:\r\n${LINK}\r\nThanks!`))).toBe(LINK)
   })
 
   it('DIS-4 draws a scannable code for a terminal, with or without colors', () => {
-    const [plain, coloured] = [codeText(LINK, 'plain'), codeText(LINK, 'colours')]
+    const [plain, coloured] = [renderQrText(LINK, 'plain'), renderQrText(LINK, 'colours')]
     expect(plain).toMatch(/^[█▀▄ \n]+$/)
     expect(coloured.split('\n').every((line) => line.startsWith('\u001b[97;40m'))).toBe(true)
     expect(plain.split('\n').length).toBeLessThan(24)
-    expect(readPicture(screenshot(plain))).toBe(LINK)
+    expect(readLinkFromFile(screenshot(plain))).toBe(LINK)
   })
 
   it('DIS-4 gives each kind of unreadable file its own error message', () => {
-    const png = codePng(LINK)
+    const png = renderQrPng(LINK)
     const empty = new PNG({ width: 300, height: 300 })
     const huge = Uint8Array.from(png)
     new DataView(huge.buffer).setUint32(16, 200_000)
@@ -79,7 +85,7 @@ describe('QR code images', () => {
       ['anything', Uint8Array.of(0xff, 0xfe, 0xfd), 'invitation/not-a-picture', /not a picture/],
     ]
     for (const [name, bytes, code, words] of wrong) {
-      const error = codeOf(() => readPicture(bytes))
+      const error = captureError(() => readLinkFromFile(bytes))
       expect([name, error.code]).toEqual([name, code])
       expect(error.text).toMatch(words)
     }
@@ -92,14 +98,14 @@ describe('QR code images', () => {
       numbers.writeUInt32BE(crc32(concat(utf8(type), content)), 4)
       return concat(numbers.subarray(0, 4), utf8(type), content, numbers.subarray(4))
     }
-    const code = codePng(LINK)
+    const code = renderQrPng(LINK)
     const [signature, head] = [code.subarray(0, 8), Uint8Array.from(code.subarray(16, 29))]
     const twice = concat(code.subarray(0, 33), chunk('IHDR', head), code.subarray(33))
     head[12] = 1
     const pixels = chunk('IDAT', deflateSync(Buffer.alloc(64 * 1024 * 1024)))
     const interlaced = concat(signature, chunk('IHDR', head), pixels, chunk('IEND', new Uint8Array()))
     for (const bytes of [interlaced, twice]) {
-      expect(codeOf(() => readPicture(bytes)).code).toBe('invitation/not-a-picture')
+      expect(captureError(() => readLinkFromFile(bytes)).code).toBe('invitation/not-a-picture')
     }
   })
 
@@ -118,13 +124,13 @@ describe('QR code images', () => {
       ...Array.from({ length: 2000 }, () => scan).flat(),
       ...[0xff, 0xd9],
     ])
-    expect(codeOf(() => readPicture(slow)).code).toBe('invitation/not-a-picture')
+    expect(captureError(() => readLinkFromFile(slow)).code).toBe('invitation/not-a-picture')
     const film = new Uint8Array(1000).map((_, at) => (at % 2 === 0 ? 0xff : 0xda))
-    expect(readPicture(concat(PHOTOGRAPH, film))).toBe(LINK)
+    expect(readLinkFromFile(concat(PHOTOGRAPH, film))).toBe(LINK)
   })
 
   it('DIS-4 reads a QR code from an interlaced PNG', () => {
     const path = new URL('fixtures/interlaced.png', import.meta.url)
-    expect(readPicture(new Uint8Array(readFileSync(path)))).toBe('ASKEE://JOIN/1/INTERLACED')
+    expect(readLinkFromFile(new Uint8Array(readFileSync(path)))).toBe('ASKEE://JOIN/1/INTERLACED')
   })
 })

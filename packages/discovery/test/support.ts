@@ -1,7 +1,7 @@
 import { AskeeError } from '@askee/core'
 
 /** Returns the code and message of the error that `body` throws. */
-export function codeOf(body: () => unknown): { code: string; text: string } {
+export function captureError(body: () => unknown): { code: string; text: string } {
   try {
     body()
     return { code: 'nothing', text: '' }

@@ -39,7 +39,7 @@ export function isHostAndPort(text: string): boolean {
   return addressSchema.safeParse(text).success && Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535
 }
 
-export function writeCode(code: JoinCode): string {
+export function encodeJoinCode(code: JoinCode): string {
   return `${CODE_PREFIX}${Buffer.from(encode({ v: 1, ...code })).toString('base64url')}`
 }
 
@@ -47,7 +47,7 @@ export function writeCode(code: JoinCode): string {
  * Parses a join code, which may be folded, quoted in a reply or enclosed in brackets.
  * @throws AskeeError `fleet/code`
  */
-export function readCode(text: string): JoinCode {
+export function parseJoinCode(text: string): JoinCode {
   const [, body = ''] = /^askee-fleet-([\w-]+)$/.exec(text.replace(/[\s<>()[\]`'"]/g, '')) ?? []
   try {
     const { v: _, ...code } = decode(Buffer.from(body, 'base64url'), codeSchema, MAX_CODE_BYTES)
@@ -81,7 +81,7 @@ export function signPolicy(service: Identity, policy: FleetPolicy): Uint8Array {
 }
 
 /** @throws AskeeError `signature/*`, `codec/*` */
-export function readPolicy(bytes: Uint8Array, signer: NodeId): FleetPolicy {
+export function verifyFleetPolicy(bytes: Uint8Array, signer: NodeId): FleetPolicy {
   const options = { maxBytes: MAX_POLICY_BYTES, signer }
   const { v: _, ...policy } = verifyDocument(bytes, POLICY_DOMAIN, policySchema, options).value
   return policy
@@ -100,7 +100,7 @@ export const certificateRequestSchema = z.object({
     .regex(/^[0-9a-f]{32}$/)
     .optional(),
 })
-export const certificateSchema = z.object({ certificate: z.string().max(16_384) })
+export const certificateResponseSchema = z.object({ certificate: z.string().max(16_384) })
 
 /** A machine's status report. Newer versions may add fields. */
 export const machineReportSchema = z.object({
@@ -115,7 +115,7 @@ export const machineReportSchema = z.object({
   policy: z.number().int().min(0),
 })
 export type MachineReport = z.output<typeof machineReportSchema>
-export const answerSchema = z.object({
+export const checkInResponseSchema = z.object({
   policy: base64.nullable(),
   /** The server's new address, if it has moved. */
   at: addressSchema.optional(),

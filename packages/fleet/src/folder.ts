@@ -28,14 +28,14 @@ import type { Identity } from '@askee/keys'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
 import {
+  encodeJoinCode,
   type FleetPolicy,
   isHostAndPort,
   JOIN_SECRET_BYTES,
   type MachineReport,
   machineReportSchema,
-  readPolicy,
   signPolicy,
-  writeCode,
+  verifyFleetPolicy,
 } from './documents.ts'
 
 const HOUR = 3_600_000
@@ -175,7 +175,7 @@ export function openFleet(directory: string): FleetFolder {
       const path = policyPath(directory)
       if (!existsSync(path)) return undefined
       const bytes = new Uint8Array(readFileSync(path))
-      return { bytes, policy: readPolicy(bytes, service) }
+      return { bytes, policy: verifyFleetPolicy(bytes, service) }
     },
     machines: () =>
       filesIn(join(directory, 'fleet', 'machines')).flatMap((file) => machine(file.slice(0, -5)) ?? []),
@@ -206,7 +206,7 @@ export function openFleet(directory: string): FleetFolder {
  * Changes the fleet's address. New join codes contain it, and machines learn it at their next check-in.
  * @throws AskeeError `fleet/address`, `fleet/none`
  */
-export function moveFleet(directory: string, at: string): void {
+export function changeFleetAddress(directory: string, at: string): void {
   const { name, service } = openFleet(directory)
   assertAddress(at)
   writeJson(settingsPath(directory), { name, at, service, moved: true })
@@ -218,11 +218,11 @@ function assertAddress(at: string): void {
 }
 
 /** Creates a join code that admits up to `machines` machines within `hours`. */
-export function makeCode(directory: string, machines: number, hours: number): string {
+export function createJoinCode(directory: string, machines: number, hours: number): string {
   const { name, at, service } = openFleet(directory)
   const secret = systemRandom.bytes(JOIN_SECRET_BYTES)
   writeJson(codePath(directory, secret), { left: machines, until: systemClock.now() + hours * HOUR })
-  return writeCode({ name, at, service, secret })
+  return encodeJoinCode({ name, at, service, secret })
 }
 
 /** Signs and stores the next policy, which the server then distributes. */
@@ -239,7 +239,7 @@ export async function publishPolicy(
     const bytes = signPolicy(service, policy)
     // Verify it as the machines, the server and the next publication will.
     try {
-      readPolicy(bytes, fleet.service)
+      verifyFleetPolicy(bytes, fleet.service)
     } catch (cause) {
       throw new AskeeError(
         'fleet/too-large',

@@ -1,10 +1,10 @@
 /** The operator's side of a fleet: its folder and its server. The machine's side is in `membership.ts`. */
-export { type FleetPolicy, readCode } from './documents.ts'
+export { type FleetPolicy, parseJoinCode } from './documents.ts'
 export {
+  changeFleetAddress,
+  createJoinCode,
   type FleetMachine,
   initFleet,
-  makeCode,
-  moveFleet,
   openFleet,
   publishPolicy,
   removeMachine,

@@ -15,7 +15,7 @@ import {
   toHex,
 } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import type { Invitations } from '@askee/discovery'
 import { type Rules, readRules } from '@askee/governor/rules'
 import { decodeTextFile } from '@askee/keys'
@@ -23,12 +23,12 @@ import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
 import { z } from 'zod'
 import { callFleetServer } from './connection.ts'
 import {
-  answerSchema,
-  certificateSchema,
+  certificateResponseSchema,
+  checkInResponseSchema,
   type FleetPolicy,
   type MachineReport,
-  readCode,
-  readPolicy,
+  parseJoinCode,
+  verifyFleetPolicy,
 } from './documents.ts'
 
 const HOUR = 3_600_000
@@ -87,7 +87,7 @@ export interface FleetMembership extends Startable {
   leave(): Promise<void>
 }
 
-export interface FleetMembershipParts {
+export interface FleetMembershipComponents {
   readonly consents: ConsentRegistry
   readonly audit: AuditLog
   readonly mesh: Pick<Mesh, 'dial' | 'peers'>
@@ -105,13 +105,13 @@ export interface FleetMembershipParts {
   readonly assertMayGrant: () => void
 }
 
-export function createFleetMembership(base: NodeContext, parts: FleetMembershipParts): FleetMembership {
+export function createFleetMembership(base: NodeContext, parts: FleetMembershipComponents): FleetMembership {
   const { clock, timers, logger, secrets } = base
   const { consents, audit, mesh, invitations, executor, governorService, version, codeFile } = parts
-  const file = stateFile(base, 'fleet', stateSchema.nullable())
+  const file = openStateFile(base, 'fleet', stateSchema.nullable())
   const read = file.read()
   let current: MembershipState | null = read === undefined || read === 'damaged' ? null : read
-  const historyFile = stateFile(base, 'fleet-past', historySchema)
+  const historyFile = openStateFile(base, 'fleet-past', historySchema)
   const storedHistory = historyFile.read()
   const givenBefore = current?.given.map(({ consent }) => consent) ?? []
   let history =
@@ -159,7 +159,13 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
       ...(secret && { secret: toHex(secret) }),
     }
     const { signal } = stopping
-    const { certificate: pem } = await callFleetServer(to, '/v1/certificate', body, certificateSchema, signal)
+    const { certificate: pem } = await callFleetServer(
+      to,
+      '/v1/certificate',
+      body,
+      certificateResponseSchema,
+      signal,
+    )
     return { ...fleet, certificate: { pem, renew: now + (CERTIFICATE_HOURS / 2) * HOUR } }
   }
 
@@ -269,7 +275,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
   const sendReport = ({ at, service, certificate }: MembershipState, status: MachineReport) => {
     const identity = secrets.node
     const to = { at, service: service as NodeId, identity, certificate: certificate?.pem ?? null }
-    return callFleetServer(to, '/v1/check-in', status, answerSchema, stopping.signal)
+    return callFleetServer(to, '/v1/check-in', status, checkInResponseSchema, stopping.signal)
   }
 
   /** Switches to the server's new address `at`, provided that the server responds there. */
@@ -287,7 +293,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
   const checkIn = async (start: MembershipState, secret?: Uint8Array): Promise<void> => {
     let fleet = await ensureCertificate(start, secret)
     const { policy: bytes, at } = await sendReport(fleet, report(fleet))
-    const policy = bytes === null ? null : readPolicy(bytes, fleet.service as NodeId)
+    const policy = bytes === null ? null : verifyFleetPolicy(bytes, fleet.service as NodeId)
     // Compare times, because numbers repeat after the operator restores an old copy of the folder.
     const isNew = policy !== null && policy.at > (fleet.policy?.at ?? 0)
     if (isNew) fleet = await applyPolicy(fleet, policy)
@@ -329,7 +335,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipP
   }
 
   const join = async (text: string): Promise<void> => {
-    const { secret, ...fleet } = readCode(text)
+    const { secret, ...fleet } = parseJoinCode(text)
     if (current !== null && current.service !== fleet.service) {
       throw new AskeeError(
         'fleet/other',

@@ -1,5 +1,10 @@
 import type { TLSSocket } from 'node:tls'
-import { type AuthorityInit, type OpenAuthority, openAuthority, verifyIssued } from '@askee/authority'
+import {
+  type AuthorityInit,
+  type OpenAuthority,
+  openAuthority,
+  verifyIssuedCertificate,
+} from '@askee/authority'
 import {
   AskeeError,
   errorText,
@@ -10,7 +15,7 @@ import {
   systemClock,
   systemTimers,
 } from '@askee/core'
-import { type Identity, signerOf } from '@askee/keys'
+import { type Identity, readDocumentSigner } from '@askee/keys'
 import { identityToPem, requestCertificate, toPem } from '@askee/keys/authority'
 import fastify, { type FastifyReply } from 'fastify'
 import { certificateRequestSchema, MAX_POLICY_BYTES, machineReportSchema } from './documents.ts'
@@ -73,7 +78,7 @@ export async function serveFleet(
       logger.info({ machine: node }, 'a machine has joined')
     }
     // Check before unlocking the keys, or anyone could trigger that expensive step with a signed request.
-    admit(signerOf(request), 'look')
+    admit(readDocumentSigner(request), 'look')
     const { pem } = await withAuthority((authority) =>
       authority.issue(request, (node) => {
         admit(node, 'join')
@@ -87,7 +92,7 @@ export async function serveFleet(
     const report = parse(body, machineReportSchema)
     const certificate = (raw.socket as TLSSocket).getPeerCertificate().raw
     if (certificate === undefined) throw unknownMachine()
-    const { node } = await verifyIssued(directory, toPem(certificate), 'compute')
+    const { node } = await verifyIssuedCertificate(directory, toPem(certificate), 'compute')
     const machine = fleet.machine(node)
     if (machine === undefined) throw unknownMachine()
     if (machine.removed) throw removedMachine()

@@ -1,7 +1,12 @@
 import { AskeeError, type Clock, type Mesh, type Startable, type Timers } from '@askee/core'
 import { verifyFragment } from './document.ts'
 import { FragmentStore } from './fragment-store.ts'
-import { FIND, FIND_LIMITS, KEEP, KEEP_LIMITS } from './protocol.ts'
+import {
+  FIND_FRAGMENT_LIMITS,
+  FIND_FRAGMENT_PROTOCOL,
+  STORE_FRAGMENT_LIMITS,
+  STORE_FRAGMENT_PROTOCOL,
+} from './protocol.ts'
 
 export interface FragmentHolderComponents {
   readonly mesh: Pick<Mesh, 'handle'>
@@ -38,7 +43,7 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
     },
     async start() {
       unregister = [
-        mesh.handle(KEEP, KEEP_LIMITS, async ({ from, body }) => {
+        mesh.handle(STORE_FRAGMENT_PROTOCOL, STORE_FRAGMENT_LIMITS, async ({ from, body }) => {
           if (!mayKeep()) throw new AskeeError('fragments/declined', 'this machine keeps nothing for others')
           const fragment = verifyFragment(body)
           if (fragment.node !== from) {
@@ -52,8 +57,8 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
           return new Uint8Array(0)
         }),
         mesh.handle(
-          FIND,
-          FIND_LIMITS,
+          FIND_FRAGMENT_PROTOCOL,
+          FIND_FRAGMENT_LIMITS,
           async ({ body }) => store.find(body, clock.monotonic()) ?? new Uint8Array(0),
         ),
       ]

@@ -13,4 +13,4 @@ export {
   type FragmentPlacement,
   type FragmentPublisher,
   type FragmentPublisherComponents,
-} from './own-fragments.ts'
+} from './publisher.ts'

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { signFragment, verifyFragment } from '../src/document.ts'
 import { FragmentStore, MAX_STORED_FRAGMENT_BYTES } from '../src/fragment-store.ts'
 import type { FragmentKind } from '../src/kinds.ts'
-import { KEEP } from '../src/protocol.ts'
-import { holders, type TestHolder } from './nodes.ts'
+import { STORE_FRAGMENT_PROTOCOL } from '../src/protocol.ts'
+import { createHolderNetwork, type TestHolder } from './nodes.ts'
 
 const NODE = 'node' as NodeId
 
@@ -30,11 +30,15 @@ function refusal(act: () => void): string | undefined {
 
 describe('the fragment holder', () => {
   it('CON-1 stores a fragment only if the user allows it and the sender is the node named in it', async () => {
-    const { all, node, owner, time } = await holders(1)
+    const { all, node, owner, time } = await createHolderNetwork(1)
     const [one] = [...all.values()] as [TestHolder]
     const asker = await node('asker')
     const keep = (at: number, from = asker.self) =>
-      asker.request(one.mesh.self, KEEP, signFragment(owner, { node: from, kind: 'core', at, fields: {} }))
+      asker.request(
+        one.mesh.self,
+        STORE_FRAGMENT_PROTOCOL,
+        signFragment(owner, { node: from, kind: 'core', at, fields: {} }),
+      )
     one.agrees = false
     await expect(keep(1)).rejects.toMatchObject({ details: { code: 'fragments/declined' } })
     one.agrees = true

@@ -1,5 +1,5 @@
 import { type Mesh, type NodeId, silentLogger, systemRandom } from '@askee/core'
-import { createMemoryMeshNetwork, decorate, VirtualTime } from '@askee/core/testing'
+import { createMemoryMeshNetwork, overrideMethods, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { z } from 'zod'
 import {
@@ -17,10 +17,10 @@ export interface TestHolder {
 }
 
 /** Schema of a fragment whose only field counts its publications. */
-export const VERSIONED = z.strictObject({ version: z.number() })
+export const versionedFragmentSchema = z.strictObject({ version: z.number() })
 
 /** Creates an in-memory network with `count` fragment holders and one owner identity, on a virtual clock. */
-export async function holders(count: number) {
+export async function createHolderNetwork(count: number) {
   const time = new VirtualTime()
   const network = createMemoryMeshNetwork({ clock: time, timers: time })
   const node = async (name: string): Promise<Mesh> => {
@@ -50,7 +50,7 @@ export async function holders(count: number) {
     known?: readonly NodeId[],
   ): Promise<FragmentPublisher> => {
     const all = await node(name)
-    const mesh = known === undefined ? all : decorate(all, { closestKnown: () => [...known] })
+    const mesh = known === undefined ? all : overrideMethods(all, { closestKnown: () => [...known] })
     const base = { clock: time, timers: time, random: systemRandom, logger: silentLogger }
     return createFragmentPublisher({ ...base, mesh, owner, secret, fields })
   }

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { systemTimers } from '@askee/core'
 import { expect, it, onTestFinished } from 'vitest'
 import { fakeLibrary } from '../../profile/test/fake-library.ts'
-import { macosProcesses } from '../src/control/macos.ts'
+import { createMacosProcessTable } from '../src/control/macos.ts'
 import { openProcess } from '../src/index.ts'
 
 const MIB = 1024 * 1024
@@ -34,7 +34,7 @@ it('GOV-5 GOV-7 measures, suspends, resumes and kills another process', async ()
 })
 
 it('GOV-7 converts CPU time from Apple silicon clock ticks to milliseconds', () => {
-  const table = macosProcesses(
+  const table = createMacosProcessTable(
     fakeLibrary({
       mach_timebase_info: (timebase: Uint32Array) => timebase.set([125, 3]),
       proc_pid_rusage(pid: number, _flavor: number, usage: Buffer) {

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { startSystemd } from '../../profile/test/fake-systemd.ts'
 import { createFreezer, openProcess } from '../src/index.ts'
 import { openTestDisplay } from '../src/testing/index.ts'
-import { GNOME, isInstalled, logIn, SWAY, startUserManager } from './support/compositors.ts'
+import { GNOME, isInstalled, SWAY, startDesktopSession, startUserManager } from './support/compositors.ts'
 
 for (const compositor of [SWAY, GNOME]) {
   const { program, adapter } = compositor
@@ -17,7 +17,7 @@ for (const compositor of [SWAY, GNOME]) {
       const input = async () => (await watch.read([])).input
       for (let login = 0; login < 2; login++) {
         await expect.poll(input).toBe('nobody')
-        const session = await logIn(compositor, runtime)
+        const session = await startDesktopSession(compositor, runtime)
         // Wayland reports input only after five idle seconds. The freezer detects it before that.
         await expect
           .poll(async () => Date.now() - Number((await input()) ?? Number.NaN), { interval: 500 })
@@ -33,7 +33,7 @@ for (const compositor of [SWAY, GNOME]) {
     })
 
     it('GOV-5 freezes a task on input, and not before', async () => {
-      const session = await logIn(compositor, await startUserManager())
+      const session = await startDesktopSession(compositor, await startUserManager())
       const freezer = createFreezer({ timers: systemTimers, logger: silentLogger })
       const task = spawn('sleep', ['1000'], { stdio: 'ignore' })
       onTestFinished(async () => {

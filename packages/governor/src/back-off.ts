@@ -20,7 +20,7 @@ export function exceededPressures(pressure: Pressure): readonly (keyof Pressure)
  * Returns the next percentage of the allowed CPU share to use. It halves under pressure, and otherwise rises by a fixed
  * step (GOV-6).
  */
-export function backOff(percent: number, pressure: Pressure): number {
+export function nextBackoffPercent(percent: number, pressure: Pressure): number {
   return exceededPressures(pressure).length > 0
     ? Math.max(MIN_PERCENT, percent / 2)
     : Math.min(100, percent + STEP_PERCENT)

@@ -111,7 +111,7 @@ export interface ObservedSignals {
  * Updates the observed signals with a new reading.
  * @param before undefined for the first reading
  */
-export function observe(
+export function observeSignals(
   before: ObservedSignals | undefined,
   signals: Signals,
   rules: Rules,

@@ -23,3 +23,13 @@ export type { AdmittedWork as Admitted } from './state.ts'
 export type { UserOverride as Wish } from './state.ts'
 /** @deprecated Use {@link computeVerdict}. */
 export { computeVerdict as judge } from './verdict.ts'
+/** @deprecated Use {@link nextBackoffPercent}. */
+export { nextBackoffPercent as backOff } from './back-off.ts'
+/** @deprecated Use {@link observeSignals}. */
+export { observeSignals as observe } from './conditions.ts'
+/** @deprecated Use {@link replaySignalHistory}. */
+export { replaySignalHistory as replay } from './history.ts'
+/** @deprecated Use {@link recordIntervalEnd}. */
+export { recordIntervalEnd as recordEnd } from './history.ts'
+/** @deprecated Use {@link REASON_SOURCES}. */
+export { REASON_SOURCES as SOURCES } from './state.ts'

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Signals } from '@askee/profile'
-import { evaluateRules, type ObservedSignals, observe } from './conditions.ts'
+import { evaluateRules, type ObservedSignals, observeSignals } from './conditions.ts'
 import type { Rules } from './rules/rules.ts'
 
 /** The interval that one record of the signal history covers. A record holds the worst values of its interval. */
@@ -33,7 +33,7 @@ function lowestCharge(a: Signals['battery'], b: Signals['battery']): Signals['ba
 }
 
 /** The end of the record interval that contains a time. */
-export function recordEnd(at: Timestamp): Timestamp {
+export function recordIntervalEnd(at: Timestamp): Timestamp {
   return Math.floor(at / RECORD_INTERVAL_MS) * RECORD_INTERVAL_MS + RECORD_INTERVAL_MS
 }
 
@@ -45,12 +45,12 @@ export interface ReplayInterval {
 }
 
 /** Replays recorded signals against rules. Returns intervals in chronological order. */
-export function replay(past: readonly Signals[], rules: Rules): readonly ReplayInterval[] {
+export function replaySignalHistory(past: readonly Signals[], rules: Rules): readonly ReplayInterval[] {
   const stretches: ReplayInterval[] = []
   let observed: ObservedSignals | undefined
   for (const signals of past) {
     const from = signals.at - RECORD_INTERVAL_MS
-    observed = observe(observed, signals, rules)
+    observed = observeSignals(observed, signals, rules)
     const { safety, rules: reports } = evaluateRules(observed, rules, from)
     const reasons = [...safety, ...reports].filter(({ action }) => action !== 'work').map(({ code }) => code)
     const last = stretches.at(-1)

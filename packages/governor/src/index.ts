@@ -2,8 +2,8 @@
  * Layer 5: decides whether this machine works now. A state machine combines the user's override with reports about consents, safety and
  * rules, and returns what may run, the state, and the reasons.
  */
-export { backOff, exceededPressures, PRESSURE_THRESHOLDS, type Pressure } from './back-off.ts'
-export { evaluateRules, type ObservedSignals, observe, type RuleEvaluation } from './conditions.ts'
+export { exceededPressures, nextBackoffPercent, PRESSURE_THRESHOLDS, type Pressure } from './back-off.ts'
+export { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluation } from './conditions.ts'
 export * from './deprecated.ts'
 export { createGovernor, type Governor, type GovernorComponents } from './governor.ts'
 export {
@@ -11,8 +11,8 @@ export {
   HISTORY_RETENTION_MS,
   RECORD_INTERVAL_MS,
   type ReplayInterval,
-  recordEnd,
-  replay,
+  recordIntervalEnd,
+  replaySignalHistory,
   worstSignals,
 } from './history.ts'
 export { initialGovernor, step } from './machine.ts'
@@ -21,9 +21,9 @@ export {
   type GovernorEffect,
   type GovernorEvent,
   type GovernorState,
+  REASON_SOURCES,
   type Reason,
   type Report,
-  SOURCES,
   type Source,
   type UserOverride,
   type Verdict,

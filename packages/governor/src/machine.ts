@@ -8,7 +8,7 @@ import type {
   Source,
   UserOverride,
 } from './state.ts'
-import { anywayUntil, computeVerdict } from './verdict.ts'
+import { computeVerdict, runAnywayExpiry } from './verdict.ts'
 
 export interface GovernorStep {
   readonly state: GovernorState
@@ -47,7 +47,7 @@ function nextOverride(override: UserOverride | null, event: GovernorEvent): User
   const { now } = event
   if (event.type === 'Pause') return { type: 'pause', since: now, until: event.until }
   if (event.type === 'Finish') {
-    const anyway = override === null ? null : anywayUntil(override, now)
+    const anyway = override === null ? null : runAnywayExpiry(override, now)
     return { type: 'finish', since: now, ...(anyway === null ? {} : { anyway }) }
   }
   if (event.type === 'RunAnyway') return { type: 'run', since: now, until: event.until }

@@ -1,8 +1,8 @@
 import type { Timestamp } from '@askee/core'
 
 /** Sources of reasons, in order of precedence. The first one that blocks work determines the state. */
-export const SOURCES = ['consent', 'stop', 'person', 'safety', 'rules', 'work'] as const
-export type Source = (typeof SOURCES)[number]
+export const REASON_SOURCES = ['consent', 'stop', 'person', 'safety', 'rules', 'work'] as const
+export type Source = (typeof REASON_SOURCES)[number]
 
 /** One reason why this machine is working, is not working, or is restricted (GOV-4). */
 export interface Reason {

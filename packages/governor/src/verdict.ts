@@ -2,8 +2,8 @@ import type { Timestamp } from '@askee/core'
 import {
   type AdmittedWork,
   type GovernorState,
+  REASON_SOURCES,
   type Reason,
-  SOURCES,
   type Source,
   type UserOverride,
   type Verdict,
@@ -50,8 +50,8 @@ export function computeVerdict(
  */
 function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): Verdict['reasons'] {
   const { reported, running, wish } = state
-  const anyway = wish === null ? null : anywayUntil(wish, now)
-  const all = SOURCES.flatMap((source) => {
+  const anyway = wish === null ? null : runAnywayExpiry(wish, now)
+  const all = REASON_SOURCES.flatMap((source) => {
     if (source === 'person') return overrideReasons(state, now)
     return source === 'rules' && anyway !== null ? [] : (reported[source] ?? [])
   }).filter(({ until, action }) => (until === null || now < until) && (action !== 'wait' || running === 0))
@@ -74,7 +74,7 @@ function defaultReason({ running, turned }: Pick<GovernorState, 'running' | 'tur
 }
 
 /** When the run-anyway override ends; null if none is active. */
-export function anywayUntil(override: UserOverride, now: Timestamp): Timestamp | null {
+export function runAnywayExpiry(override: UserOverride, now: Timestamp): Timestamp | null {
   const until =
     override.type === 'run' ? override.until : override.type === 'finish' ? override.anyway : undefined
   return until !== undefined && override.since <= now && now < until ? until : null
@@ -98,7 +98,7 @@ function overrideReasons(
       return [{ ...none, code: 'person/paused', until: wish.until, action: 'stop' }]
     case 'finish': {
       if (running === 0) return [{ ...none, code: 'person/finished', action: 'finish' }]
-      const anyway = anywayUntil(wish, now)
+      const anyway = runAnywayExpiry(wish, now)
       const finishing = { ...none, code: 'person/finishing', action: 'finish' } as const
       return anyway === null ? [finishing] : [finishing, runAnyway(anyway)]
     }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { backOff, exceededPressures } from '../src/index.ts'
+import { exceededPressures, nextBackoffPercent } from '../src/index.ts'
 
 const QUIET = { late: 1, memory: 0 }
 const LATE = { late: 5, memory: 0 }
@@ -8,7 +8,7 @@ describe('backoff under system pressure', () => {
   it('GOV-6 halves the CPU share under pressure, and restores it gradually', () => {
     let share = 100
     const shares = [LATE, LATE, QUIET, QUIET].map((pressure) => {
-      share = backOff(share, pressure)
+      share = nextBackoffPercent(share, pressure)
       return share
     })
     expect(shares).toEqual([50, 25, 30, 35])
@@ -18,7 +18,7 @@ describe('backoff under system pressure', () => {
     const after = (pressure: typeof LATE): number =>
       Array(100)
         .fill(pressure)
-        .reduce((share: number) => backOff(share, pressure), 50)
+        .reduce((share: number) => nextBackoffPercent(share, pressure), 50)
     expect([after(LATE), after(QUIET)]).toEqual([5, 100])
   })
 

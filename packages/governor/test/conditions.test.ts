@@ -1,8 +1,8 @@
-import { cases } from '@askee/core/testing'
+import { caseCount } from '@askee/core/testing'
 import { type Signals, unattendedSignals, unknownSignals } from '@askee/profile'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { evaluateRules, initialGovernor, observe, step } from '../src/index.ts'
+import { evaluateRules, initialGovernor, observeSignals, step } from '../src/index.ts'
 import { DEFAULT_RULES, mergeSpans, type Rules, UNATTENDED_RULES } from '../src/rules/index.ts'
 
 const MINUTE = 60_000
@@ -23,11 +23,11 @@ const AWAY: Signals = {
 
 /** Codes of the blocking reasons after these readings, taken ten seconds apart. */
 function objections(rules: Rules, ...readings: readonly Partial<Signals>[]): readonly string[] {
-  let observed = observe(undefined, { ...AWAY, ...readings[0] }, rules)
+  let observed = observeSignals(undefined, { ...AWAY, ...readings[0] }, rules)
   let now = observed.signals.at
   for (const look of readings.slice(1)) {
     now += 10_000
-    observed = observe(observed, { ...AWAY, at: now, ...look }, rules)
+    observed = observeSignals(observed, { ...AWAY, at: now, ...look }, rules)
     now = observed.signals.at
   }
   const { safety, rules: reports } = evaluateRules(observed, rules, now)
@@ -81,8 +81,8 @@ describe('rule evaluation', () => {
   it('GOV-4 stops tasks that have been frozen for ten minutes', () => {
     const actions = [0, 9, 10].map((minutes) => {
       const at = NOON + minutes * MINUTE
-      const before = observe(undefined, { ...AWAY, input: NOON }, DEFAULT_RULES)
-      const observed = observe(before, { ...AWAY, at, input: at }, DEFAULT_RULES)
+      const before = observeSignals(undefined, { ...AWAY, input: NOON }, DEFAULT_RULES)
+      const observed = observeSignals(before, { ...AWAY, at, input: at }, DEFAULT_RULES)
       return evaluateRules(observed, DEFAULT_RULES, at).rules[0]?.action
     })
     expect(actions).toEqual(['freeze', 'freeze', 'stop'])
@@ -130,7 +130,7 @@ describe('rule evaluation', () => {
         override,
         running,
         (signals, rules, consent, stop, override, running) => {
-          const judged = evaluateRules(observe(undefined, signals, rules), rules, NOON)
+          const judged = evaluateRules(observeSignals(undefined, signals, rules), rules, NOON)
           const now = NOON
           const given = {
             pause: { type: 'pause', since: now, until: null },
@@ -165,7 +165,7 @@ describe('rule evaluation', () => {
           if (verdict.state === 'working') expect(verdict.admitted).toBe('all')
         },
       ),
-      { seed: 11, numRuns: cases(1000, 5000) },
+      { seed: 11, numRuns: caseCount(1000, 5000) },
     )
   })
 })

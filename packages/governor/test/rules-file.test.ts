@@ -1,20 +1,23 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  contradictionsOf,
-  DAY,
+  DAY_MINUTES,
   DEFAULT_RULES,
   decodeRulesFile,
+  findContradictions,
   mergeSpans,
   type Rules,
   readRules,
   rulesSchema,
   totalMinutes,
-  WEEK,
+  WEEK_MINUTES,
   writeRules,
 } from '../src/rules/index.ts'
 
-const NIGHTS = [0, 1, 2, 3, 4].map((day) => ({ from: day * DAY + 22 * 60, to: (day + 1) * DAY + 6 * 60 }))
+const NIGHTS = [0, 1, 2, 3, 4].map((day) => ({
+  from: day * DAY_MINUTES + 22 * 60,
+  to: (day + 1) * DAY_MINUTES + 6 * 60,
+}))
 
 function refusal(text: string): string {
   try {
@@ -126,18 +129,18 @@ describe('the rules file', () => {
     ['not beside: /usr/bin/node', ['fights/own-programs']],
     ['Mon: 22-6\nTue: 9-17\nWed: 1-5, 9-12\nThu: 9-0\nSat: 13-5\nnetwork: 0.5', []],
   ])('GOV-3 accepts %j with the warnings %j', (file, warnings) => {
-    expect(contradictionsOf(readRules(file))).toEqual(warnings)
+    expect(findContradictions(readRules(file))).toEqual(warnings)
   })
 
   it('GOV-3 warns about a program rule if the agent cannot list running programs', () => {
     const past = { temperature: null, worked: null, seesPrograms: false }
-    expect(contradictionsOf(readRules('not beside: steam'), past)).toEqual(['unmatched/unsupported'])
-    expect(contradictionsOf(DEFAULT_RULES, past)).toEqual([])
+    expect(findContradictions(readRules('not beside: steam'), past)).toEqual(['unmatched/unsupported'])
+    expect(findContradictions(DEFAULT_RULES, past)).toEqual([])
   })
 
   it('GOV-3 accepts ambiguous lines with the `read-literally` option', () => {
     expect(readRules('Mon: 9-5\nbattery: 0.5', 'read-literally')).toMatchObject({
-      hours: [{ from: 9 * 60, to: DAY + 5 * 60 }],
+      hours: [{ from: 9 * 60, to: DAY_MINUTES + 5 * 60 }],
       battery: 0.5,
     })
   })
@@ -150,7 +153,7 @@ describe('the rules file', () => {
   })
 
   it('GOV-3 round-trips arbitrary rules through the file format', () => {
-    const minute = fc.integer({ min: 0, max: WEEK })
+    const minute = fc.integer({ min: 0, max: WEEK_MINUTES })
     const span = fc
       .tuple(minute, minute)
       .filter(([a, b]) => a !== b)

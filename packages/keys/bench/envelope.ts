@@ -8,9 +8,15 @@ import {
   verify,
 } from 'node:crypto'
 import { systemClock, systemRandom } from '@askee/core'
-import { createIdentity, createOpener, createPeerKeys, createSealer, kidOf } from '../src/index.ts'
+import {
+  computeKeyId,
+  createEnvelopeOpener,
+  createIdentity,
+  createPeerKeys,
+  createSealer,
+} from '../src/index.ts'
 import { parseEnvelope } from '../src/sealing/envelope.ts'
-import { sealingKeyPair } from '../src/sealing/suites.ts'
+import { deriveSealingKeyPair } from '../src/sealing/suites.ts'
 
 /** Envelope throughput in messages per CPU second. Each figure is the median of several rounds. */
 export interface EnvelopeRates {
@@ -32,11 +38,11 @@ const ROUNDS = 5
  */
 export async function measureEnvelopes(messages = 100): Promise<EnvelopeRates> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
-  const keys = new Map<string, Awaited<ReturnType<typeof sealingKeyPair>>>()
+  const keys = new Map<string, Awaited<ReturnType<typeof deriveSealingKeyPair>>>()
   const recipients = new Map<string, { kid: string; publicKey: Uint8Array }>()
   for (const use of ['sealing', 'sealing-inner'] as const) {
-    const key = await sealingKeyPair(use, systemRandom.bytes(32))
-    const kid = kidOf(use, key.publicKey)
+    const key = await deriveSealingKeyPair(use, systemRandom.bytes(32))
+    const kid = computeKeyId(use, key.publicKey)
     keys.set(kid, key)
     recipients.set(use, { kid, publicKey: key.publicKey })
   }
@@ -46,12 +52,12 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeRates> {
     random: systemRandom,
     recipientKey: (_, use) => recipients.get(use) as { kid: string; publicKey: Uint8Array },
   })
-  const opener = createOpener({
+  const opener = createEnvelopeOpener({
     self: bob.id,
     clock: systemClock,
     peerKeys: createPeerKeys(systemClock),
     keyRing: {
-      keyPair: async (_, kid) => (keys.get(kid) as Awaited<ReturnType<typeof sealingKeyPair>>).pair,
+      keyPair: async (_, kid) => (keys.get(kid) as Awaited<ReturnType<typeof deriveSealingKeyPair>>).pair,
     },
   })
   const message = { to: bob.id, conv: 'bench', typ: 'bench/1', body: systemRandom.bytes(BODY_BYTES) }
@@ -137,15 +143,15 @@ function rawParty(body: Uint8Array): { seal(): RawEnvelope; open(one: RawEnvelop
 /** Counts how many of 1,000 tampered envelopes are accepted, which must be 0 for the benchmark to be valid. */
 export async function countAcceptedForgeries(): Promise<number> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
-  const { pair, publicKey } = await sealingKeyPair('sealing', systemRandom.bytes(32))
-  const key = { kid: kidOf('sealing', publicKey), publicKey }
+  const { pair, publicKey } = await deriveSealingKeyPair('sealing', systemRandom.bytes(32))
+  const key = { kid: computeKeyId('sealing', publicKey), publicKey }
   const sealer = createSealer({
     identity: alice,
     clock: systemClock,
     random: systemRandom,
     recipientKey: () => key,
   })
-  const opener = createOpener({
+  const opener = createEnvelopeOpener({
     self: bob.id,
     clock: systemClock,
     peerKeys: createPeerKeys(systemClock),

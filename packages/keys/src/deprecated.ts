@@ -47,3 +47,39 @@ export type { FrameMetadata as FramePlace } from './sessions/encoding.ts'
 export type { MessageEncoding as MessageForm } from './sessions/encoding.ts'
 /** @deprecated Use {@link PLAIN_ENCODING}. */
 export { PLAIN_ENCODING as PLAIN_FORM } from './sessions/encoding.ts'
+/** @deprecated Use {@link deviceKeyFromSecret}. */
+export { deviceKeyFromSecret as wrapUnderSecret } from './device-key/secret.ts'
+/** @deprecated Use {@link computeKeyId}. */
+export { computeKeyId as kidOf } from './hierarchy/documents.ts'
+/** @deprecated Use {@link revokeKeysAfterRestore}. */
+export { revokeKeysAfterRestore as restartChains } from './hierarchy/restart.ts'
+/** @deprecated Use {@link RotatingKeyUse}. */
+export type { RotatingKeyUse as ChainUse } from './hierarchy/uses.ts'
+/** @deprecated Use {@link ROTATING_KEY_USES}. */
+export { ROTATING_KEY_USES as CHAIN_USES } from './hierarchy/uses.ts'
+/** @deprecated Use {@link FileChangeObserver}. */
+export type { FileChangeObserver as FileRecord } from './key-store/key-store.ts'
+/** @deprecated Use {@link encodePaperKey}. */
+export { encodePaperKey as keyForPaper } from './owner-root/paper-key.ts'
+/** @deprecated Use {@link decodePaperKey}. */
+export { decodePaperKey as keyFromPaper } from './owner-root/paper-key.ts'
+/** @deprecated Use {@link OwnerRootWithShares}. */
+export type { OwnerRootWithShares as SplitRoot } from './owner-root/shares.ts'
+/** @deprecated Use {@link RecoveredRoot}. */
+export type { RecoveredRoot as CombinedRoot } from './owner-root/shares.ts'
+/** @deprecated Use {@link AlertErrorCode}. */
+export type { AlertErrorCode as AlertRefusal } from './paranoid/machine.ts'
+/** @deprecated Use {@link ERROR_MESSAGE_TYPE}. */
+export { ERROR_MESSAGE_TYPE as ERROR_TYPE } from './sealing/error-reply.ts'
+/** @deprecated Use {@link EnvelopeOpener}. */
+export type { EnvelopeOpener as Opener } from './sealing/opener.ts'
+/** @deprecated Use {@link createEnvelopeOpener}. */
+export { createEnvelopeOpener as createOpener } from './sealing/opener.ts'
+/** @deprecated Use {@link EnvelopeOpenerComponents}. */
+export type { EnvelopeOpenerComponents as OpenerComponents } from './sealing/opener.ts'
+/** @deprecated Use {@link EncryptionLayers}. */
+export type { EncryptionLayers as Layers } from './sealing/sealer.ts'
+/** @deprecated Use {@link createSealedMesh}. */
+export { createSealedMesh as sealedMesh } from './sessions/sealed-mesh.ts'
+/** @deprecated Use {@link readDocumentSigner}. */
+export { readDocumentSigner as signerOf } from './signed-document.ts'

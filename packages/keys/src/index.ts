@@ -14,9 +14,9 @@ export * from './paranoid/index.ts'
 export * from './sealing/index.ts'
 export * from './sessions/index.ts'
 export {
+  readDocumentSigner,
   type SignedDocument,
   signDocument,
-  signerOf,
   type VerifyErrorCode,
   verifyDocument,
 } from './signed-document.ts'

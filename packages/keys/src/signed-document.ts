@@ -38,7 +38,7 @@ export function signDocument(identity: Identity, domain: string, value: unknown)
 }
 
 /** Reads the signer of a signed document without verifying the signature. */
-export function signerOf(bytes: Uint8Array): NodeId {
+export function readDocumentSigner(bytes: Uint8Array): NodeId {
   return decode(bytes, envelopeSchema, bytes.byteLength).signer as NodeId
 }
 

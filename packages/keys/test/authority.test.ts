@@ -6,9 +6,9 @@ import {
   createAuthority,
   fromPem,
   issueIntermediate,
-  listToPem,
   openPkcs11Signer,
   requestCertificate,
+  revocationListToPem,
   type TrustAnchors,
   toPem,
   verifyNodeCertificate,
@@ -417,7 +417,7 @@ describe('certificates', () => {
     const at = await createTestAuthority()
     const list = (await at.trust()).lists.root
     expect(fromPem(toPem(at.root, at.intermediate), 'CERTIFICATE')).toEqual(at.root)
-    expect(fromPem(listToPem(list), 'X509 CRL')).toEqual(list)
+    expect(fromPem(revocationListToPem(list), 'X509 CRL')).toEqual(list)
     const refused = [
       '',
       toPem(at.root).slice(0, -30),

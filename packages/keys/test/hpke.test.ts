@@ -3,7 +3,7 @@ import { fromHex, systemRandom, toHex, utf8 } from '@askee/core'
 import * as hpke from 'hpke'
 import { describe, expect, it } from 'vitest'
 import { p256FromSeed } from '../src/p256.ts'
-import { HPKE_SUITES, sealingKeyPair } from '../src/sealing/suites.ts'
+import { deriveSealingKeyPair, HPKE_SUITES } from '../src/sealing/suites.ts'
 
 const uses = ['sealing', 'sealing-inner'] as const
 /** The library's WebCrypto implementations. */
@@ -26,7 +26,7 @@ describe('HPKE primitives', () => {
   for (const use of uses) {
     it(`MSG-1 ${use}: interoperates with the library's WebCrypto implementation in both directions`, async () => {
       const seed = systemRandom.bytes(32)
-      const { pair, publicKey } = await sealingKeyPair(use, seed)
+      const { pair, publicKey } = await deriveSealingKeyPair(use, seed)
       const theirs = REFERENCE[use]
       const theirPublic = await theirs.DeserializePublicKey(publicKey)
       const secret =
@@ -51,7 +51,7 @@ describe('HPKE primitives', () => {
     })
 
     it(`MSG-1 ${use}: rejects wrong associated data and truncated or modified ciphertext`, async () => {
-      const { pair, publicKey } = await sealingKeyPair(use, systemRandom.bytes(32))
+      const { pair, publicKey } = await deriveSealingKeyPair(use, systemRandom.bytes(32))
       const suite = HPKE_SUITES[use]
       const { encapsulatedSecret: enc, ciphertext: ct } = await suite.Seal(
         await suite.DeserializePublicKey(publicKey),

@@ -3,10 +3,10 @@ import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
+  computeKeyId,
   createIdentity,
   createPeerKeys,
   type KeyBundle,
-  kidOf,
   signDocument,
   signKeyBundle,
   signKeyRevocation,
@@ -29,7 +29,7 @@ function codeOf(body: () => unknown): string | undefined {
 
 function bundleAt(sequence: number, notBefore: number, seed = sequence): Omit<KeyBundle, 'v'> {
   const publicKey = new Uint8Array(32).fill(seed)
-  const kid = kidOf('sealing', publicKey)
+  const kid = computeKeyId('sealing', publicKey)
   return {
     kid,
     use: 'sealing',
@@ -71,7 +71,7 @@ describe('signed key documents', () => {
     [
       'the key id of another key',
       'keys/bundle-forged',
-      () => signKeyBundle(identity, { ...good, kid: kidOf('sealing', new Uint8Array(32)) }),
+      () => signKeyBundle(identity, { ...good, kid: computeKeyId('sealing', new Uint8Array(32)) }),
     ],
     [
       'the same key for another use',

@@ -2,7 +2,7 @@ import { connect, createServer, type TLSSocket } from 'node:tls'
 import { systemRandom as random } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { identityToPem, listToPem, toPem } from '../src/authority/index.ts'
+import { identityToPem, revocationListToPem, toPem } from '../src/authority/index.ts'
 import { x509 } from '../src/authority/x509.ts'
 import { createIdentity, type Identity } from '../src/index.ts'
 import { createTestAuthority, type TestAuthority, useSignerStore } from './support/test-authority.ts'
@@ -26,7 +26,7 @@ describe('mutual TLS', () => {
     const listening = createServer({
       ...(await end(server, serverNode)),
       ca: toPem(server.root),
-      crl: crl.map(listToPem),
+      crl: crl.map(revocationListToPem),
       requestCert: true,
       rejectUnauthorized: false,
       minVersion: 'TLSv1.3',

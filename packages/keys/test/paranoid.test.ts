@@ -6,9 +6,9 @@ import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
+  createEnvelopeOpener,
   createIdentity,
   createKeyRing,
-  createOpener,
   createPeerKeys,
   createSealer,
   type Identity,
@@ -85,7 +85,7 @@ async function nodes(time: VirtualTime): Promise<[Node, Node]> {
       random,
       recipientKey: (to, use) => peerKeys.current(to, use),
     })
-    const opener = createOpener({ self: identity.id, clock: time, keyRing: ring, peerKeys })
+    const opener = createEnvelopeOpener({ self: identity.id, clock: time, keyRing: ring, peerKeys })
     const freezes: string[] = []
     const acts: string[] = []
     const open = (): Promise<SecureMessaging> =>

@@ -5,7 +5,6 @@ import { errorCode, systemRandom as random, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
-  CHAIN_USES,
   createIdentity,
   createKeyRing,
   createPeerKeys,
@@ -13,7 +12,8 @@ import {
   type KeyRing,
   openKeyStore,
   openSoftwareDeviceKey,
-  restartChains,
+  ROTATING_KEY_USES,
+  revokeKeysAfterRestore,
 } from '../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-restart-'))
@@ -22,7 +22,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 async function ringOf(identity: Identity, time: VirtualTime, name: string, how: 'new' | 'restored') {
   const deviceKey = await openSoftwareDeviceKey({ path: join(folder, `${name}.key`), random })
   const store = await openKeyStore({ directory: join(folder, name), deviceKey, random })
-  if (how === 'restored') await restartChains(store, time.now())
+  if (how === 'restored') await revokeKeysAfterRestore(store, time.now())
   const announcer = { announce: async () => {} }
   const ring = createKeyRing({
     identity,
@@ -52,7 +52,7 @@ describe('a node restored from a backup', () => {
     await time.advance(60_000)
     const restored = await ringOf(identity, time, 'restored', 'restored')
     const { revocations, bundles } = restored.documents()
-    expect(revocations).toHaveLength(CHAIN_USES.length)
+    expect(revocations).toHaveLength(ROTATING_KEY_USES.length)
     for (const revocation of revocations) expect(peer.acceptRevocation(revocation)).toBe(true)
     expect(refusal(() => peer.current(identity.id, 'sealing'))).toBe('keys/revoked')
     for (const bundle of before.bundles) {

@@ -1,14 +1,14 @@
 import { errorCode, systemRandom as random } from '@askee/core'
-import { cases } from '@askee/core/testing'
+import { caseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
   type Certificate,
   createAuthority,
   fromPem,
-  listToPem,
-  MAX_REVOKED,
+  MAX_REVOKED_CERTIFICATES,
   NODE_REVOCATION_RETENTION,
   readRevocationList,
+  revocationListToPem,
   verifyNodeCertificate,
 } from '../src/authority/index.ts'
 import {
@@ -111,7 +111,7 @@ describe('certificate revocation lists', () => {
     expect(await code(list, at.root)).toBe('certificate/list-signature')
     expect(await code(list.subarray(1), at.intermediate)).toBe('certificate/malformed')
     for (let byte = 0; byte < list.byteLength; byte++) {
-      for (const bit of cases([byte % 2 === 0 ? 0x01 : 0x80], [0x01, 0x80])) {
+      for (const bit of caseCount([byte % 2 === 0 ? 0x01 : 0x80], [0x01, 0x80])) {
         const bad = Uint8Array.from(list)
         bad[byte] = (bad[byte] as number) ^ bit
         expect(await code(bad, at.intermediate), `byte ${byte}`).toMatch(
@@ -150,7 +150,7 @@ describe('certificate revocation lists', () => {
     const good = await at.issue(createIdentity(random))
     const bad = await at.issue(createIdentity(random))
     const at0 = at.clock.now() - HOUR
-    const revoked = Array.from({ length: MAX_REVOKED - 1 }, (_, i) => ({
+    const revoked = Array.from({ length: MAX_REVOKED_CERTIFICATES - 1 }, (_, i) => ({
       serial: (2n ** 127n - 1n - BigInt(i)).toString(16),
       at: at0,
       reason: 'compromised' as const,
@@ -169,8 +169,8 @@ describe('certificate revocation lists', () => {
     )
     const serialOf = (certificate: Certificate): string =>
       new x509.X509Certificate(Uint8Array.from(certificate)).serialNumber
-    const full = fromPem(listToPem(await authority.revoke(serialOf(bad), 'ended')), 'X509 CRL')
-    expect(readRevocationList(full, at.intermediate).revoked).toHaveLength(MAX_REVOKED)
+    const full = fromPem(revocationListToPem(await authority.revoke(serialOf(bad), 'ended')), 'X509 CRL')
+    expect(readRevocationList(full, at.intermediate).revoked).toHaveLength(MAX_REVOKED_CERTIFICATES)
     const { root } = (await at.trust()).lists
     const trust = { root: at.root, lists: { root, intermediate: full }, now: at.clock.now() }
     const verify = (node: Certificate) =>

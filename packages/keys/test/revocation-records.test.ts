@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { encode, errorCode, type Mesh, systemRandom as random, silentLogger, toHex } from '@askee/core'
-import { createMemoryMeshNetwork, decorate, eventually, VirtualTime } from '@askee/core/testing'
+import { createMemoryMeshNetwork, eventually, overrideMethods, VirtualTime } from '@askee/core/testing'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   createIdentity,
@@ -122,7 +122,7 @@ describe('key revocations that a peer missed', () => {
     let asked = 0
     let isBroken = false
     const away = await node(time, network, (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         getRecord: (...args) => {
           asked += 1
           // A lookup without a response times out after five seconds.

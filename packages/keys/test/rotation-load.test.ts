@@ -5,16 +5,16 @@ import { errorCode, systemRandom as random, silentLogger, utf8 } from '@askee/co
 import { createMemoryMeshNetwork, eventually, seededRandom, VirtualTime } from '@askee/core/testing'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
+  createEnvelopeOpener,
   createIdentity,
   createKeyExchange,
   createKeyRing,
-  createOpener,
   createPeerKeys,
   createSealer,
+  type EnvelopeOpener,
   type KeyExchange,
   type KeyRing,
   keyTopics,
-  type Opener,
   openKeyStore,
   openSoftwareDeviceKey,
   type PeerKeys,
@@ -35,7 +35,7 @@ interface Node {
   readonly exchange: KeyExchange
   readonly peerKeys: PeerKeys
   readonly sealer: Sealer
-  readonly opener: Opener
+  readonly opener: EnvelopeOpener
   ring(): KeyRing
   /** Stops the key ring and starts a new one from disk. */
   restart(): Promise<void>
@@ -72,7 +72,7 @@ async function node(time: VirtualTime, network: ReturnType<typeof createMemoryMe
       random,
       recipientKey: (to, use) => exchange.current(to, use),
     }),
-    opener: createOpener({
+    opener: createEnvelopeOpener({
       self: identity.id,
       clock: time,
       keyRing: { keyPair: (use, kid) => ring.keyPair(use, kid) },

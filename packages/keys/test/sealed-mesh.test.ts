@@ -4,28 +4,33 @@ import { describe, expect, it } from 'vitest'
 import {
   captureErrorCodes,
   createRequestInterceptor,
-  echo,
-  house,
+  createSessionTestNetwork,
   MINUTE,
   recordTraffic,
-  say,
-} from './support/sealed-house.ts'
-import { keepNodes, type SessionNode, TEST_PROTOCOL, TEST_PROTOCOL_LIMITS } from './support/session-node.ts'
+  registerEchoHandler,
+  sendText,
+} from './support/session-network.ts'
+import {
+  type SessionNode,
+  TEST_PROTOCOL,
+  TEST_PROTOCOL_LIMITS,
+  useTemporaryKeyFolder,
+} from './support/session-node.ts'
 
-keepNodes()
+useTemporaryKeyFolder()
 
 describe('a sealed mesh', () => {
   it('MSG-1 encrypts requests, responses and errors end to end', async () => {
-    const { node } = house()
+    const { node } = createSessionTestNetwork()
     const seen: string[] = []
     const [alice, bob] = [await node({ wrap: recordTraffic(seen) }), await node()]
-    const received = echo(bob)
-    expect(await say(alice, bob, 'swordfish')).toBe('swordfish heard')
-    expect(await captureErrorCodes(say(alice, bob, 'no test/reason'))).toEqual({
+    const received = registerEchoHandler(bob)
+    expect(await sendText(alice, bob, 'swordfish')).toBe('swordfish heard')
+    expect(await captureErrorCodes(sendText(alice, bob, 'no test/reason'))).toEqual({
       code: 'mesh/refused',
       peerCode: 'test/reason',
     })
-    expect(await captureErrorCodes(say(alice, bob, 'throw'))).toEqual({
+    expect(await captureErrorCodes(sendText(alice, bob, 'throw'))).toEqual({
       code: 'mesh/refused',
       peerCode: 'internal',
     })
@@ -36,11 +41,11 @@ describe('a sealed mesh', () => {
   })
 
   it('MSG-1 needs only one key fetch and one handshake for concurrent first requests', async () => {
-    const { node } = house()
+    const { node } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
-    echo(bob)
+    registerEchoHandler(bob)
     const texts = Array.from({ length: 300 }, (_, i) => `message ${i}`)
-    const answers = await Promise.all(texts.map((text) => say(alice, bob, text)))
+    const answers = await Promise.all(texts.map((text) => sendText(alice, bob, text)))
     expect(answers).toEqual(texts.map((text) => `${text} heard`))
     expect([alice.sessions.size, bob.sessions.size]).toEqual([1, 1])
     const plain: RequestHandler = async ({ body }) => body
@@ -49,20 +54,20 @@ describe('a sealed mesh', () => {
   })
 
   it('MSG-1 sends no request if no session can be opened', async () => {
-    const { node, network } = house()
+    const { node, network } = createSessionTestNetwork()
     const seen: string[] = []
     const [alice, bob] = [await node({ wrap: recordTraffic(seen) }), await node()]
-    const received = echo(bob)
+    const received = registerEchoHandler(bob)
     await bob.ring.revokeIdentity('compromised')
     await alice.exchange.fetch(bob.id)
-    expect(await captureErrorCodes(say(alice, bob, 'swordfish'))).toEqual({
+    expect(await captureErrorCodes(sendText(alice, bob, 'swordfish'))).toEqual({
       code: 'mesh/unreachable',
       peerCode: 'keys/identity-revoked',
     })
     const carol = await node()
     carol.sealed.handle('/askee/test/plain/1', TEST_PROTOCOL_LIMITS, async ({ body }) => body)
     network.partition([alice.id], [carol.id])
-    expect((await captureErrorCodes(say(alice, carol, 'swordfish'))).code).toBe('mesh/unreachable')
+    expect((await captureErrorCodes(sendText(alice, carol, 'swordfish'))).code).toBe('mesh/unreachable')
     network.heal()
     const mute = network.node('12D3KooWmute' as SessionNode['id'], { topics: new Map() })
     await mute.start()
@@ -75,7 +80,7 @@ describe('a sealed mesh', () => {
   })
 
   it("MSG-1 enforces a protocol's size limits", async () => {
-    const { node } = house()
+    const { node } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
     bob.sealed.handle(
       TEST_PROTOCOL,
@@ -93,7 +98,7 @@ describe('a sealed mesh', () => {
   })
 
   it('MSG-1 applies the timeout to both the handshake and the response', async () => {
-    const { node, time, network } = house()
+    const { node, time, network } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
     const mute = network.node('12D3KooWmute' as SessionNode['id'], { topics: new Map() })
     await mute.start()
@@ -104,9 +109,9 @@ describe('a sealed mesh', () => {
     await time.advance(500)
     expect((await opening).code).toBe('mesh/timeout')
     bob.sealed.handle(TEST_PROTOCOL, TEST_PROTOCOL_LIMITS, () => new Promise(() => {}))
-    const asked = captureErrorCodes(say(alice, bob, 'x', { timeout: 60_000 }))
+    const asked = captureErrorCodes(sendText(alice, bob, 'x', { timeout: 60_000 }))
     const gone = new AbortController()
-    const left = captureErrorCodes(say(alice, bob, 'x', { signal: gone.signal }))
+    const left = captureErrorCodes(sendText(alice, bob, 'x', { signal: gone.signal }))
     await eventually(() => alice.sessions.size === 1)
     gone.abort(new AskeeError('test/gone', 'no longer wanted'))
     expect((await left).code).toBe('test/gone')
@@ -115,24 +120,24 @@ describe('a sealed mesh', () => {
   })
 
   it('MSG-1 resends a request in a new session after the peer restarts', async () => {
-    const { node } = house()
+    const { node } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
-    const received = echo(bob)
-    await say(alice, bob, 'one')
+    const received = registerEchoHandler(bob)
+    await sendText(alice, bob, 'one')
     bob.sessions.endAll('restart')
-    expect(await say(alice, bob, 'two')).toBe('two heard')
+    expect(await sendText(alice, bob, 'two')).toBe('two heard')
     expect(received).toEqual(['one', 'two'])
   })
 
   it.each([-4, 4])(
     'MSG-1 connects immediately to a newly started node whose clock is %i minutes off',
     async (minutes) => {
-      const { node } = house()
+      const { node } = createSessionTestNetwork()
       const alice = await node({ clockOff: minutes * MINUTE })
       const bob = await node()
-      for (const one of [alice, bob]) echo(one)
-      expect(await say(alice, bob, 'one')).toBe('one heard')
-      expect(await say(bob, alice, 'two')).toBe('two heard')
+      for (const one of [alice, bob]) registerEchoHandler(one)
+      expect(await sendText(alice, bob, 'one')).toBe('one heard')
+      expect(await sendText(bob, alice, 'two')).toBe('two heard')
     },
   )
 
@@ -140,12 +145,12 @@ describe('a sealed mesh', () => {
     [-6, 'envelope/stale'],
     [6, 'envelope/future'],
   ])('MSG-1 refuses a session with a peer whose clock is %i minutes off: %s', async (minutes, code) => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     const [alice, bob] = [await node({ clockOff: minutes * MINUTE }), await node()]
-    const received = echo(bob)
+    const received = registerEchoHandler(bob)
     // Wait until both nodes' keys are valid by both clocks.
     await time.advance(15 * MINUTE)
-    const { code: mesh, peerCode } = await captureErrorCodes(say(alice, bob, 'one'))
+    const { code: mesh, peerCode } = await captureErrorCodes(sendText(alice, bob, 'one'))
     expect(mesh).toBe('mesh/unreachable')
     // Alice cannot open the rejection either, because it has the same skew.
     expect([code, code === 'envelope/stale' ? 'envelope/future' : 'envelope/stale']).toContain(peerCode)
@@ -153,18 +158,18 @@ describe('a sealed mesh', () => {
   })
 
   it('MSG-1 never handles a request twice if it is replayed, reflected, truncated or relayed by another peer', async () => {
-    const { node } = house()
+    const { node } = createSessionTestNetwork()
     const wire = createRequestInterceptor()
     const [alice, bob, carol] = [await node({ wrap: wire.wrap }), await node(), await node()]
-    const received = echo(bob)
-    echo(carol)
+    const received = registerEchoHandler(bob)
+    registerEchoHandler(carol)
     let frame = new Uint8Array()
     wire.next = (to, protocol, body, options) => {
       frame = Uint8Array.from(body)
       return alice.mesh.request(to, protocol, body, options)
     }
-    await say(alice, bob, 'pay 10')
-    await say(alice, carol, 'hello')
+    await sendText(alice, bob, 'pay 10')
+    await sendText(alice, carol, 'hello')
     const brought = async (by: SessionNode, to: SessionNode, bytes: Uint8Array): Promise<unknown> =>
       (await captureErrorCodes(by.mesh.request(to.id, TEST_PROTOCOL, bytes))).peerCode
     // The session's real peer gets the error inside the session.
@@ -185,32 +190,32 @@ describe('a sealed mesh', () => {
   })
 
   it('MSG-1 accepts only the response that matches its request', async () => {
-    const { node } = house()
+    const { node } = createSessionTestNetwork()
     const wire = createRequestInterceptor()
     const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
-    const received = echo(bob)
+    const received = registerEchoHandler(bob)
     let first = new Uint8Array()
     wire.next = async (...args) => {
       first = Uint8Array.from(await alice.mesh.request(...args))
       return first
     }
-    expect(await say(alice, bob, 'one')).toBe('one heard')
+    expect(await sendText(alice, bob, 'one')).toBe('one heard')
     wire.next = async () => first
-    expect(await captureErrorCodes(say(alice, bob, 'two'))).toEqual({
+    expect(await captureErrorCodes(sendText(alice, bob, 'two'))).toEqual({
       code: 'mesh/unreachable',
       peerCode: 'session/answer',
     })
     wire.next = async (_, __, body) => body
-    expect(await captureErrorCodes(say(alice, bob, 'three'))).toEqual({
+    expect(await captureErrorCodes(sendText(alice, bob, 'three'))).toEqual({
       code: 'mesh/unreachable',
       peerCode: 'session/answer',
     })
     wire.next = async (...args) => (await alice.mesh.request(...args)).slice(0, -1)
-    expect(await captureErrorCodes(say(alice, bob, 'four'))).toEqual({
+    expect(await captureErrorCodes(sendText(alice, bob, 'four'))).toEqual({
       code: 'mesh/unreachable',
       peerCode: 'session/cut',
     })
-    expect(await say(alice, bob, 'five')).toBe('five heard')
+    expect(await sendText(alice, bob, 'five')).toBe('five heard')
     expect(received).toEqual(['one', 'four', 'five'])
   })
 })

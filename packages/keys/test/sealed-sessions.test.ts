@@ -1,58 +1,58 @@
 import { AskeeError, type Mesh, silentLogger } from '@askee/core'
-import { decorate, eventually } from '@askee/core/testing'
+import { eventually, overrideMethods } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { signAlert } from '../src/index.ts'
 import {
   captureErrorCodes,
   createRequestInterceptor,
-  echo,
+  createSessionTestNetwork,
   HOUR,
-  house,
   MINUTE,
-  say,
-} from './support/sealed-house.ts'
-import { keepNodes, type SessionNode } from './support/session-node.ts'
+  registerEchoHandler,
+  sendText,
+} from './support/session-network.ts'
+import { type SessionNode, useTemporaryKeyFolder } from './support/session-node.ts'
 import { waitForKeyRotations } from './support/settled.ts'
 
-keepNodes()
+useTemporaryKeyFolder()
 
 describe('sessions and key changes', () => {
   it('KEY-1 replaces sessions, dropping messages in flight, after either side revokes its keys', async () => {
-    const { node, network } = house()
+    const { node, network } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
-    const received = echo(bob)
-    await say(alice, bob, 'one')
+    const received = registerEchoHandler(bob)
+    await sendText(alice, bob, 'one')
     // Bob's emergency reaches Alice by gossip, and both sessions end at once.
     await bob.ring.emergency('compromised', ['sealing'])
     expect(bob.sessions.size).toBe(0)
     await eventually(() => alice.sessions.size === 0)
-    expect(await say(alice, bob, 'two')).toBe('two heard')
+    expect(await sendText(alice, bob, 'two')).toBe('two heard')
     // During a partition Alice misses the gossip, and finds out on her next request.
     network.partition([alice.id], [bob.id])
     await bob.ring.emergency('compromised', ['sealing'])
     network.heal()
     expect(alice.sessions.size).toBe(1)
-    expect(await say(alice, bob, 'three')).toBe('three heard')
+    expect(await sendText(alice, bob, 'three')).toBe('three heard')
     // Now the initiator has the emergency.
     network.partition([alice.id], [bob.id])
     await alice.ring.emergency('compromised', ['sealing'])
     network.heal()
     expect(alice.sessions.size).toBe(0)
-    expect(await say(alice, bob, 'four')).toBe('four heard')
+    expect(await sendText(alice, bob, 'four')).toBe('four heard')
     expect(received).toEqual(['one', 'two', 'three', 'four'])
     await bob.ring.revokeIdentity('compromised')
     await eventually(() => alice.sessions.size === 0)
-    expect((await captureErrorCodes(say(alice, bob, 'five'))).peerCode).toBe('keys/identity-revoked')
+    expect((await captureErrorCodes(sendText(alice, bob, 'five'))).peerCode).toBe('keys/identity-revoked')
   })
 
   it('KEY-1 loses no message during daily key rotation under load', async () => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
-    const received = echo(bob)
+    const received = registerEchoHandler(bob)
     const opened = new Set<string>()
     for (let step = 0; step < 30; step++) {
       const texts = [0, 1, 2].map((i) => `${step}.${i}`)
-      const answers = await Promise.all(texts.map((text) => say(alice, bob, text)))
+      const answers = await Promise.all(texts.map((text) => sendText(alice, bob, text)))
       expect(answers).toEqual(texts.map((text) => `${text} heard`))
       opened.add((await alice.sessions.to(bob.id, 'test')).context.responderKid)
       await time.advance(2 * HOUR)
@@ -63,11 +63,11 @@ describe('sessions and key changes', () => {
   })
 
   it('KEY-1 ends a session when its handshake key is destroyed after the grace period', async () => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     const kept = { sessions: { limits: { idleAfter: 1e12, lifetime: 1e12 } } }
     const [alice, bob] = [await node(kept), await node(kept)]
-    echo(bob)
-    await say(alice, bob, 'one')
+    registerEchoHandler(bob)
+    await sendText(alice, bob, 'one')
     const pass = async (hours: number): Promise<void> => {
       for (let hour = 0; hour < hours; hour++) {
         await time.advance(HOUR)
@@ -78,16 +78,16 @@ describe('sessions and key changes', () => {
     expect(bob.sessions.size).toBe(1)
     await pass(2)
     expect(bob.sessions.size).toBe(0)
-    expect(await say(alice, bob, 'two')).toBe('two heard')
+    expect(await sendText(alice, bob, 'two')).toBe('two heard')
   })
 })
 
 describe('sessions', () => {
   it('MSG-1 end when idle, once a checkpoint covers their last message', async () => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
-    echo(bob)
-    await say(alice, bob, 'one')
+    registerEchoHandler(bob)
+    await sendText(alice, bob, 'one')
     const session = await alice.sessions.to(bob.id, 'test')
     await time.advance(90_000)
     await eventually(() => !session.wantsFlush)
@@ -97,11 +97,11 @@ describe('sessions', () => {
   })
 
   it('MSG-1 are renewed hourly, and stay in use while renewal fails', async () => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     let attempts = 0
     let isBlocked = false
     const wrap = (mesh: Mesh): Mesh =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: (...args) => {
           if (args[1] === '/askee/session/open/1') attempts += 1
           if (args[1] !== '/askee/session/open/1' || !isBlocked) return mesh.request(...args)
@@ -109,11 +109,11 @@ describe('sessions', () => {
         },
       })
     const [alice, bob] = [await node({ wrap }), await node()]
-    echo(bob)
+    registerEchoHandler(bob)
     const sids = new Set<string>()
     const talkFor = async (minutes: number): Promise<void> => {
       for (let minute = 0; minute < minutes; minute += 5) {
-        await say(alice, bob, 'on')
+        await sendText(alice, bob, 'on')
         sids.add((await alice.sessions.to(bob.id, 'test')).context.sid)
         await time.advance(5 * MINUTE)
       }
@@ -124,7 +124,7 @@ describe('sessions', () => {
     await talkFor(30)
     expect(sids.size).toBe(1)
     attempts = 0
-    for (let i = 0; i < 20; i++) await say(alice, bob, 'on')
+    for (let i = 0; i < 20; i++) await sendText(alice, bob, 'on')
     expect(attempts).toBeLessThanOrEqual(1)
     isBlocked = false
     await talkFor(15)
@@ -132,37 +132,37 @@ describe('sessions', () => {
   })
 
   it('MSG-1 end after two hours even if renewal fails', async () => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     let isBlocked = false
     const wrap = (mesh: Mesh): Mesh =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: (...args) =>
           args[1] === '/askee/session/open/1' && isBlocked
             ? Promise.reject(new AskeeError('mesh/unreachable', 'blocked'))
             : mesh.request(...args),
       })
     const [alice, bob] = [await node({ wrap }), await node()]
-    echo(bob)
-    await say(alice, bob, 'on')
+    registerEchoHandler(bob)
+    await sendText(alice, bob, 'on')
     isBlocked = true
     for (let minute = 0; minute < 120; minute += 5) {
-      expect(await say(alice, bob, 'on')).toBe('on heard')
+      expect(await sendText(alice, bob, 'on')).toBe('on heard')
       await time.advance(5 * MINUTE)
     }
-    expect((await captureErrorCodes(say(alice, bob, 'on'))).code).toBe('mesh/unreachable')
+    expect((await captureErrorCodes(sendText(alice, bob, 'on'))).code).toBe('mesh/unreachable')
     expect([alice.sessions.size, bob.sessions.size]).toEqual([0, 0])
     isBlocked = false
-    expect(await say(alice, bob, 'on')).toBe('on heard')
+    expect(await sendText(alice, bob, 'on')).toBe('on heard')
   })
 
   it('MSG-1 cannot be opened by replaying a handshake message', async () => {
-    const { node } = house()
+    const { node } = createSessionTestNetwork()
     const open = '/askee/session/open/1'
     const hellos: Uint8Array[] = []
     const answers: Uint8Array[] = []
     let instead: Uint8Array | undefined
     const wrap = (mesh: Mesh): Mesh =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: async (to, protocol, body, options) => {
           const answer = await mesh.request(to, protocol, body, options)
           if (protocol !== open) return answer
@@ -172,8 +172,8 @@ describe('sessions', () => {
         },
       })
     const [alice, bob, carol] = [await node({ wrap }), await node(), await node()]
-    const received = echo(bob)
-    await say(alice, bob, 'one')
+    const received = registerEchoHandler(bob)
+    await sendText(alice, bob, 'one')
     const [hello, accept] = [hellos[0], answers[0]] as [Uint8Array, Uint8Array]
     const brought = await captureErrorCodes(carol.mesh.request(bob.id, open, hello))
     expect(brought.peerCode).toBe('session/wrong-peer')
@@ -182,10 +182,10 @@ describe('sessions', () => {
     // If the session is gone, a replay creates one whose keys nobody has, which costs only one of Alice's slots.
     bob.sessions.endAll('restart')
     await alice.mesh.request(bob.id, open, hello)
-    expect(await say(alice, bob, 'two')).toBe('two heard')
+    expect(await sendText(alice, bob, 'two')).toBe('two heard')
     alice.sessions.endAll('restart')
     instead = accept
-    expect((await captureErrorCodes(say(alice, bob, 'three'))).peerCode).toBe('session/accept')
+    expect((await captureErrorCodes(sendText(alice, bob, 'three'))).peerCode).toBe('session/accept')
     instead = undefined
     const refused = { code: 'session/refused', peerCode: 'session/conversation' }
     expect(await captureErrorCodes(alice.sessions.to(bob.id, 'none'))).toEqual(refused)
@@ -195,46 +195,46 @@ describe('sessions', () => {
   })
 
   it('MSG-1 end with a warning if the peer does not sign its messages', async () => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     const wrap = (mesh: Mesh): Mesh =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: (...args) =>
           args[1] === '/askee/session/checkpoint/1'
             ? Promise.reject(new AskeeError('mesh/unreachable', 'blocked'))
             : mesh.request(...args),
       })
     const warned: object[] = []
-    const logger = decorate(silentLogger, { warn: (fields) => void warned.push(fields as object) })
+    const logger = overrideMethods(silentLogger, { warn: (fields) => void warned.push(fields as object) })
     const [alice, bob] = [await node({ wrap }), await node({ logger })]
-    echo(bob)
-    await say(alice, bob, 'one')
+    registerEchoHandler(bob)
+    await sendText(alice, bob, 'one')
     await time.advance(3 * MINUTE)
     expect([bob.sessions.size, warned]).toEqual([1, []])
     await time.advance(10_000)
     expect(bob.sessions.size).toBe(0)
     expect(warned).toEqual([{ peer: alice.id, conv: 'test', why: 'session/unsigned' }])
-    expect(await say(alice, bob, 'two')).toBe('two heard')
+    expect(await sendText(alice, bob, 'two')).toBe('two heard')
   })
 
   it('MSG-1 stay open after one message is rejected', async () => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     const wire = createRequestInterceptor()
     const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
-    const received = echo(bob)
-    await say(alice, bob, 'one')
+    const received = registerEchoHandler(bob)
+    await sendText(alice, bob, 'one')
     const { sid } = (await alice.sessions.to(bob.id, 'test')).context
     // Delay the message beyond its lifetime.
     wire.next = async (...args) => {
       await time.advance(5 * MINUTE + 1)
       return alice.mesh.request(...args)
     }
-    expect(await say(alice, bob, 'two', { timeout: 10 * MINUTE })).toBe('two heard')
+    expect(await sendText(alice, bob, 'two', { timeout: 10 * MINUTE })).toBe('two heard')
     // Reorder the message by more than the window.
     wire.next = async (...args) => {
-      for (let i = 0; i < 70; i++) await say(alice, bob, 'fast')
+      for (let i = 0; i < 70; i++) await sendText(alice, bob, 'fast')
       return alice.mesh.request(...args)
     }
-    expect(await say(alice, bob, 'slow')).toBe('slow heard')
+    expect(await sendText(alice, bob, 'slow')).toBe('slow heard')
     expect((await alice.sessions.to(bob.id, 'test')).context.sid).toBe(sid)
     expect(received.filter((text) => text !== 'fast')).toEqual(['one', 'two', 'slow'])
   })
@@ -245,10 +245,10 @@ describe('sessions', () => {
   ])(
     "NET-5 pass on a peer's error only if it is a well-formed code (%s)",
     async (where, text, code, peerCode) => {
-      const { node } = house()
+      const { node } = createSessionTestNetwork()
       const wire = createRequestInterceptor()
       const [alice, bob] = [await node({ wrap: wire.wrap }), await node()]
-      echo(bob)
+      registerEchoHandler(bob)
       if (where === 'bare') {
         const refuse = async (): Promise<Uint8Array> => {
           wire.next = refuse
@@ -256,46 +256,46 @@ describe('sessions', () => {
         }
         wire.next = refuse
       }
-      expect(await captureErrorCodes(say(alice, bob, text))).toEqual({ code, peerCode })
+      expect(await captureErrorCodes(sendText(alice, bob, text))).toEqual({ code, peerCode })
     },
   )
 
   it('MSG-1 stay within the per-peer and total limits without an unknown peer evicting an active one', async () => {
-    const { node, time } = house()
+    const { node, time } = createSessionTestNetwork()
     // Unknown peers get three of the slots.
     const limits = { acceptedPerPeer: 2, sessions: 12 }
     const [alice, erin] = [await node(), await node()]
     const bob = await node({ sessions: { limits }, isKnown: (peer) => peer === erin.id })
-    const received = echo(bob)
+    const received = registerEchoHandler(bob)
     for (const text of ['one', 'two', 'three', 'four']) {
-      await say(alice, bob, text)
+      await sendText(alice, bob, text)
       alice.sessions.endAll('forgotten')
       expect(bob.sessions.size).toBeLessThanOrEqual(2)
     }
     const [carol, dave] = [await node(), await node()]
-    await say(carol, bob, 'five')
+    await sendText(carol, bob, 'five')
     expect(bob.sessions.size).toBe(3)
-    expect((await captureErrorCodes(say(dave, bob, 'six'))).peerCode).toBe('session/limit')
-    echo(dave)
-    expect(await say(bob, dave, 'to a stranger')).toBe('to a stranger heard')
-    expect(await say(erin, bob, 'known')).toBe('known heard')
+    expect((await captureErrorCodes(sendText(dave, bob, 'six'))).peerCode).toBe('session/limit')
+    registerEchoHandler(dave)
+    expect(await sendText(bob, dave, 'to a stranger')).toBe('to a stranger heard')
+    expect(await sendText(erin, bob, 'known')).toBe('known heard')
     received.splice(5, 1)
     expect(bob.sessions.size).toBe(5)
     await time.advance(61_000)
-    expect(await say(dave, bob, 'seven')).toBe('seven heard')
+    expect(await sendText(dave, bob, 'seven')).toBe('seven heard')
     expect(bob.sessions.size).toBe(5)
     expect(received).toEqual(['one', 'two', 'three', 'four', 'five', 'seven'])
   })
 
   it('MSG-2 use two encryption layers in paranoid mode, where only critical conversations continue', async () => {
-    const { node } = house()
+    const { node } = createSessionTestNetwork()
     const owner = await node()
     const bob = await node({ owner: owner.identity, critical: ['test/'] })
     const carol = await node({ owner: owner.identity })
     const alice = await node()
-    for (const one of [bob, carol]) echo(one)
-    await say(alice, bob, 'one')
-    await say(alice, carol, 'one')
+    for (const one of [bob, carol]) registerEchoHandler(one)
+    await sendText(alice, bob, 'one')
+    await sendText(alice, carol, 'one')
     let sequence = 1
     const alert = async (action: 'enter' | 'leave', to: SessionNode): Promise<void> => {
       const at = 1_700_000_000_000
@@ -306,12 +306,12 @@ describe('sessions', () => {
     await alert('enter', bob)
     await alert('enter', carol)
     expect([bob.sessions.size, carol.sessions.size]).toEqual([0, 0])
-    expect(await say(alice, bob, 'two')).toBe('two heard')
+    expect(await sendText(alice, bob, 'two')).toBe('two heard')
     expect((await alice.sessions.to(bob.id, 'test')).layers).toBe('double')
-    expect((await captureErrorCodes(say(alice, carol, 'two'))).peerCode).toBe('paranoid/frozen')
-    expect((await captureErrorCodes(say(carol, alice, 'two'))).peerCode).toBe('paranoid/frozen')
+    expect((await captureErrorCodes(sendText(alice, carol, 'two'))).peerCode).toBe('paranoid/frozen')
+    expect((await captureErrorCodes(sendText(carol, alice, 'two'))).peerCode).toBe('paranoid/frozen')
     await alert('leave', carol)
-    expect(await say(alice, carol, 'three')).toBe('three heard')
+    expect(await sendText(alice, carol, 'three')).toBe('three heard')
     expect((await alice.sessions.to(carol.id, 'test')).layers).toBe('single')
   })
 })

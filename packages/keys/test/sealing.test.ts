@@ -2,17 +2,17 @@ import { AskeeError, bytesEqual, encode, errorCode, systemRandom as random, utf8
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
+  computeKeyId,
+  createEnvelopeOpener,
   createIdentity,
-  createOpener,
   createPeerKeys,
   createSealer,
   type EnvelopeHeader,
+  type EnvelopeOpener,
+  type EnvelopeOpenerComponents,
   type Identity,
-  kidOf,
   MAX_BODY_BYTES,
   type Message,
-  type Opener,
-  type OpenerComponents,
   parseErrorReply,
   type Sealer,
   sealErrorReply,
@@ -26,7 +26,7 @@ import {
   parseEnvelope,
 } from '../src/sealing/envelope.ts'
 import type { ReplayGuardLimits } from '../src/sealing/replay-guard.ts'
-import { type SealingKeyPair, sealingKeyPair } from '../src/sealing/suites.ts'
+import { deriveSealingKeyPair, type SealingKeyPair } from '../src/sealing/suites.ts'
 
 const MINUTE = 60_000
 const START = 1_700_000_000_000
@@ -34,7 +34,7 @@ const START = 1_700_000_000_000
 interface Party {
   readonly identity: Identity
   readonly sealer: Sealer
-  readonly opener: Opener
+  readonly opener: EnvelopeOpener
   readonly peerKeys: ReturnType<typeof createPeerKeys>
   /** The IDs of the keys that this party has lost, each with the error code that using it gives. */
   readonly lost: Map<string, string>
@@ -60,22 +60,22 @@ function sealerOf(identity: Identity, clock: VirtualTime): Sealer {
 async function party(clock: VirtualTime, limits?: Partial<ReplayGuardLimits>): Promise<Party> {
   const identity = createIdentity(random)
   const keyOf = async (use: 'sealing' | 'sealing-inner') => {
-    const { pair, publicKey } = await sealingKeyPair(use, random.bytes(32))
-    return { kid: kidOf(use, publicKey), publicKey, pair }
+    const { pair, publicKey } = await deriveSealingKeyPair(use, random.bytes(32))
+    return { kid: computeKeyId(use, publicKey), publicKey, pair }
   }
   const keys = { sealing: await keyOf('sealing'), 'sealing-inner': await keyOf('sealing-inner') }
   people.set(identity.id, keys)
   const lost = new Map<string, string>()
   const peerKeys = createPeerKeys(clock)
   const sealer = sealerOf(identity, clock)
-  const keyRing: OpenerComponents['keyRing'] = {
+  const keyRing: EnvelopeOpenerComponents['keyRing'] = {
     async keyPair(use, kid) {
       const code = kid === keys[use].kid ? lost.get(kid) : 'keys/unknown-key'
       if (code !== undefined) throw new AskeeError(code, 'the key is gone')
       return keys[use].pair
     },
   }
-  const opener = createOpener({ self: identity.id, clock, peerKeys, keyRing }, limits)
+  const opener = createEnvelopeOpener({ self: identity.id, clock, peerKeys, keyRing }, limits)
   return { identity, sealer, opener, peerKeys, lost }
 }
 
@@ -179,7 +179,7 @@ describe('envelopes', () => {
       "another's words under one's own name: stripped and signed again",
       'envelope/unreadable',
       async (alice, bob, mallory) => {
-        const fromKid = kidOf('signing', mallory.identity.publicKey)
+        const fromKid = computeKeyId('signing', mallory.identity.publicKey)
         return resigned(await sealed(alice, bob), mallory.identity, { from: mallory.identity.id, fromKid })
       },
     ],

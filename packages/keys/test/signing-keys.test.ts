@@ -5,12 +5,12 @@ import { systemRandom as random, silentLogger } from '@askee/core'
 import { eventually, VirtualTime } from '@askee/core/testing'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
+  computeKeyId,
   createIdentity,
   createKeyRing,
   type Identity,
   type KeyRing,
   type KeyStore,
-  kidOf,
   openKeyStore,
   openSoftwareDeviceKey,
   ROTATION_POLICIES,
@@ -68,7 +68,8 @@ describe('signing keys', () => {
       random,
       logger: silentLogger,
       announcer: { announce: async () => {} },
-      sealLog: (key: Identity, next: string) => void sealed.push(`${kidOf('audit', key.publicKey)} ${next}`),
+      sealLog: (key: Identity, next: string) =>
+        void sealed.push(`${computeKeyId('audit', key.publicKey)} ${next}`),
     }
     const days = { activeFor: 90 * 24 * HOUR, lead: 24 * HOUR, grace: 24 * HOUR }
     const former = createKeyRing(parts, { policies: { ...ROTATION_POLICIES, audit: days } })
@@ -103,7 +104,7 @@ describe('signing keys', () => {
       random,
       logger: silentLogger,
       announcer: { announce: async () => {} },
-      sealLog: (key: Identity) => void sealed.push(kidOf('audit', key.publicKey)),
+      sealLog: (key: Identity) => void sealed.push(computeKeyId('audit', key.publicKey)),
     }
     const first = createKeyRing({
       ...parts,
@@ -146,7 +147,7 @@ describe('signing keys', () => {
       random,
       logger: silentLogger,
       announcer: { announce: async () => {} },
-      sealLog: (key: Identity) => void sealed.push(kidOf('audit', key.publicKey)),
+      sealLog: (key: Identity) => void sealed.push(computeKeyId('audit', key.publicKey)),
     })
     await ring.start()
     const kid = () => ring.keys().find(({ use, state }) => use === 'audit' && state === 'active')?.kid

@@ -19,7 +19,7 @@ interface Attempt {
 }
 
 /** Records the latest attempt to reach each bootstrap or explicitly dialled peer, to explain failures to the user. */
-export class FirstPeers {
+export class BootstrapPeerTracker {
   readonly #clock: Clock
   /** The latest dial attempt for each bootstrap address. */
   readonly #bootstrap: Map<string, Attempt>

@@ -3,7 +3,7 @@ import type { NodeId, Timers } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
-import { DHT_TIMEOUT_MS, REPLICATION } from './defaults.ts'
+import { DHT_REPLICATION_FACTOR, DHT_TIMEOUT_MS } from './defaults.ts'
 import { findNode, getRoutingTable } from './dht-discovery.ts'
 
 export interface LookupComponents {
@@ -13,7 +13,7 @@ export interface LookupComponents {
 }
 
 /** Returns the nodes in the local routing table that are closest to `key`, nearest first. Sends no messages. */
-export function closestKnown(
+export function closestInRoutingTable(
   { dht, self }: Omit<LookupComponents, 'timers'>,
   key: Uint8Array,
   count: number,
@@ -29,14 +29,14 @@ export function closestKnown(
  * The lookup ends once the nearest `count` candidates have responded. kad-dht's own lookup would query twenty paths
  * until twenty nodes have responded.
  */
-export async function closestPeers(
+export async function findClosestPeers(
   { dht, timers, self }: LookupComponents,
   key: Uint8Array,
   count: number,
   signal?: AbortSignal,
 ): Promise<NodeId[]> {
   const lookup = new Lookup(self, key, count)
-  for (const peer of inTable(dht, key, REPLICATION)) lookup.add(peer)
+  for (const peer of inTable(dht, key, DHT_REPLICATION_FACTOR)) lookup.add(peer)
   const done = new AbortController()
   const queryNext = async (limit: AbortSignal): Promise<void> => {
     if (lookup.isDone()) done.abort()

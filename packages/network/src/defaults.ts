@@ -73,7 +73,7 @@ export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND_MS
  */
 export const DHT_SELF_QUERY_INTERVAL_MS = HOUR_MS
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
-export const REPLICATION = 20
+export const DHT_REPLICATION_FACTOR = 20
 /** Timeout of a whole DHT operation. */
 export const DHT_TIMEOUT_MS = 20 * SECOND_MS
 /** Timeout of one DHT message, which bounds the delay that a dead peer adds to a lookup. */

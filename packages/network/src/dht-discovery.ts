@@ -2,7 +2,7 @@ import { AskeeError, type Random, shuffled, type Timers } from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { type KadDHT, MessageType, type QueryEvent } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
-import { DHT_MESSAGE_TIMEOUT_MS, REPLICATION } from './defaults.ts'
+import { DHT_MESSAGE_TIMEOUT_MS, DHT_REPLICATION_FACTOR } from './defaults.ts'
 
 const KEY_BYTES = 32
 /** Maximum addresses accepted per advertised peer. An honest node has a few, for two IP versions and some networks. */
@@ -41,14 +41,14 @@ export function limitAdvertisedPeers(dht: KadDHT): void {
   }
   network._writeReadMessage = async (...args) => {
     const answer = await read(...args)
-    return { ...answer, closer: answer.closer.slice(0, REPLICATION), providers: [] }
+    return { ...answer, closer: answer.closer.slice(0, DHT_REPLICATION_FACTOR), providers: [] }
   }
   let emitted = 0
   network.safeDispatchEvent = (type, init) => {
     if (type !== 'peer') return dispatch(type, init)
     // kad-dht emits all peers of one response synchronously, before returning it.
     if (emitted === 0) queueMicrotask(() => (emitted = 0))
-    if (++emitted > REPLICATION) return false
+    if (++emitted > DHT_REPLICATION_FACTOR) return false
     const peer = init.detail as PeerInfo
     return dispatch(type, {
       detail: { ...peer, multiaddrs: peer.multiaddrs.slice(0, MAX_ADDRESSES_PER_PEER) },

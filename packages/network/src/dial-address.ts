@@ -1,7 +1,7 @@
 import { AskeeError, type NodeId, type Timers } from '@askee/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
-import type { FirstPeers } from './bootstrap-peer-tracker.ts'
+import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
 import { DIAL_TIMEOUT_MS } from './defaults.ts'
 import { explainDialFailure } from './dial-failures.ts'
@@ -12,7 +12,7 @@ import { getTargetPeerId, isRelayed } from './reach/addresses.ts'
 interface DialComponents {
   readonly libp2p: Libp2p
   readonly trusted: TrustedAddresses
-  readonly firstPeers: FirstPeers
+  readonly firstPeers: BootstrapPeerTracker
   readonly peerManager: PeerManager
   readonly timers: Timers
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import type { ConnectionGater, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import type { Offences } from './peer-penalties.ts'
+import type { PeerPenalties } from './peer-penalties.ts'
 import { getTargetPeerId } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
@@ -40,7 +40,7 @@ export class TrustedAddresses {
  */
 export function connectionGater(
   network: 'local' | 'public',
-  offences: Offences,
+  offences: PeerPenalties,
   trusted: TrustedAddresses,
 ): ConnectionGater {
   const blocked = (peer: PeerId): boolean => offences.isBlocked(peer.toString() as NodeId)

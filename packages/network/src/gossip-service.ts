@@ -3,7 +3,7 @@ import type { TopicName, TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
 import { DefaultMessageIdTracker, patchGossipForInterop } from './gossip-interop.ts'
-import { scoring } from './scoring.ts'
+import { peerScoreOptions } from './scoring.ts'
 
 const MESSAGE_ID_BYTES = 20
 /** Time for a peer to deliver an advertised message before it loses score. It is long, in case this node is slow. */
@@ -17,7 +17,7 @@ export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): Retur
     // Without it every duplicate is verified before it is recognized: 2.5 times the CPU.
     fastMsgIdFn: (message) => {
       messageIds.arrived(message)
-      return messageId(message.topic, message.from, message.seqno, message.data).toString('latin1')
+      return gossipMessageId(message.topic, message.from, message.seqno, message.data).toString('latin1')
     },
     // Explicit, because the defaults of js, go and rust differ.
     msgIdFn,
@@ -29,7 +29,7 @@ export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): Retur
     doPX: false,
     maxInboundDataLength: MAX_GOSSIP_RPC_BYTES,
     gossipsubIWantFollowupMs: IWANT_TIMEOUT_MS,
-    ...scoring(topics),
+    ...peerScoreOptions(topics),
   })
   return (components) => patchGossipForInterop(create(components), messageIds)
 }
@@ -37,15 +37,15 @@ export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): Retur
 type Bytes = Uint8Array | undefined | null
 
 /** Computes a gossip message's id: the first 20 bytes of sha256(topic ‖ from ‖ seqno as big-endian u64 ‖ data). */
-export function messageId(topic: string, from: Bytes, seqno: Bytes, data: Bytes): Buffer {
+export function gossipMessageId(topic: string, from: Bytes, seqno: Bytes, data: Bytes): Buffer {
   const hash = createHash('sha256').update(topic)
   for (const part of [from, seqno, data]) if (part) hash.update(part)
   return hash.digest().subarray(0, MESSAGE_ID_BYTES)
 }
 
 const msgIdFn: NonNullable<GossipsubOpts['msgIdFn']> = (message) => {
-  if (message.type !== 'signed') return messageId(message.topic, undefined, undefined, message.data)
+  if (message.type !== 'signed') return gossipMessageId(message.topic, undefined, undefined, message.data)
   const seqno = Buffer.alloc(8)
   seqno.writeBigUInt64BE(message.sequenceNumber)
-  return messageId(message.topic, message.from.toMultihash().bytes, seqno, message.data)
+  return gossipMessageId(message.topic, message.from.toMultihash().bytes, seqno, message.data)
 }

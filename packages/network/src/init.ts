@@ -27,7 +27,7 @@ export interface Libp2pMeshComponents {
   readonly logger: Logger
 }
 
-export type Switch = 'on' | 'off'
+export type OnOff = 'on' | 'off'
 
 /** A candidate relay, as passed to `chooseRelays`. */
 export interface RelayCandidate {
@@ -73,13 +73,13 @@ export interface Libp2pMeshInit {
   /** Persistent storage for peers, own records and listen ports. Without it nothing survives a restart. */
   readonly memory?: MeshStorage
   /** Peer discovery by mDNS. Default: on. */
-  readonly mdns?: Switch
+  readonly mdns?: OnOff
   /** UDP port for mDNS. Only tests change it. */
   readonly mdnsPort?: number
   /** Dialling and listening through relays. Default: on in public networks, off in local ones. */
-  readonly relayClient?: Switch
+  readonly relayClient?: OnOff
   /** Whether this node acts as a circuit relay for other peers. Default: off. */
-  readonly relayServer?: Switch
+  readonly relayServer?: OnOff
   /**
    * Selects at most `count` relays. The default prefers relays already in use, then takes the others in order.
    * @param taken relays already in use for this purpose; the selected ones should not share their network
@@ -90,9 +90,9 @@ export interface Libp2pMeshInit {
     taken?: readonly RelayCandidate[],
   ) => readonly NodeId[]
   /** Port mapping by UPnP. Default: on in public networks, off in local ones. */
-  readonly upnp?: Switch
+  readonly upnp?: OnOff
   /** Reachability probing by AutoNAT. Default: on in public networks, off in local ones. */
-  readonly autonat?: Switch
+  readonly autonat?: OnOff
   /** DHT mode. Default: `server` in local networks, `automatic` (server once publicly reachable) in public ones. */
   readonly dht?: 'automatic' | 'server' | 'client'
   /**

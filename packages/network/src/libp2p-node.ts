@@ -24,6 +24,7 @@ import {
   DEFAULT_LISTEN_ADDRESSES,
   DHT_MESSAGE_TIMEOUT_MS,
   DHT_PROTOCOL,
+  DHT_REPLICATION_FACTOR,
   DHT_SELF_QUERY_INTERVAL_MS,
   DIAL_TIMEOUT_MS,
   INBOUND_CONNECTIONS_PER_SECOND,
@@ -36,7 +37,6 @@ import {
   PEER_RETENTION_MS,
   RELAY_DATA_LIMIT_BYTES,
   RELAY_DURATION_LIMIT_MS,
-  REPLICATION,
 } from './defaults.ts'
 import { fastNoise } from './fast-noise.ts'
 import { gossipService } from './gossip-service.ts'
@@ -193,7 +193,7 @@ export async function buildLibp2pOptions(
       dht: withoutDhtPings(
         kadDHT({
           protocol: DHT_PROTOCOL,
-          kBucketSize: REPLICATION,
+          kBucketSize: DHT_REPLICATION_FACTOR,
           querySelfInterval: DHT_SELF_QUERY_INTERVAL_MS,
           initialQuerySelfInterval: DHT_SELF_QUERY_INTERVAL_MS,
           allowQueryWithZeroPeers: true,

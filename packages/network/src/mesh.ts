@@ -16,8 +16,8 @@ import type { BootstrapPeerStatus } from './dial-failures.ts'
 import { Gossip } from './gossip.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, RequestStats } from './init.ts'
 import type { ListenFailure } from './listen-failures.ts'
-import { Offences } from './peer-penalties.ts'
-import { ADDRESSES_TOPIC, addressesRules } from './reach/addresses-topic.ts'
+import { PeerPenalties } from './peer-penalties.ts'
+import { ADDRESSES_TOPIC, addressTopicRules } from './reach/addresses-topic.ts'
 import { RequestDispatcher } from './requests/serving.ts'
 import type { RunningMesh } from './running.ts'
 
@@ -32,7 +32,7 @@ class MeshOverLibp2p implements Libp2pMesh {
   readonly self: NodeId
   readonly #components: Libp2pMeshComponents
   readonly #init: Libp2pMeshInit
-  readonly #offences: Offences
+  readonly #offences: PeerPenalties
   readonly #dispatcher: RequestDispatcher
   readonly #peerListeners = new Set<PeerListener>()
   readonly #gossip: Gossip
@@ -42,9 +42,9 @@ class MeshOverLibp2p implements Libp2pMesh {
     const { identity, clock, logger } = components
     this.self = identity.id
     this.#components = components
-    const topics = new Map([...init.topics, [ADDRESSES_TOPIC, addressesRules]])
+    const topics = new Map([...init.topics, [ADDRESSES_TOPIC, addressTopicRules]])
     this.#init = { ...init, topics }
-    this.#offences = new Offences(clock, logger)
+    this.#offences = new PeerPenalties(clock, logger)
     this.#dispatcher = new RequestDispatcher(clock, logger, this.#offences)
     this.#gossip = new Gossip(identity.id, topics, clock, logger)
   }

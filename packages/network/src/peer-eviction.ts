@@ -20,7 +20,7 @@ const LOWEST_PRIORITY: PeerPriority = { kept: false, reached: 0 }
  * Tracks the eviction priority of every peer store entry, by datastore key. Peers that were only advertised have the
  * lowest priority, so a flood of new ids evicts only its own entries.
  */
-export class KnownPeers {
+export class PeerEvictionTracker {
   readonly #self: string
   readonly #priorities = new Map<string, PeerPriority>()
 

@@ -10,7 +10,7 @@ import {
 } from '@askee/core'
 import { KEEP_ALIVE, type Libp2p, type PeerId } from '@libp2p/interface'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
-import type { FirstPeers } from './bootstrap-peer-tracker.ts'
+import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
 import {
   DIAL_TIMEOUT_MS,
@@ -21,7 +21,7 @@ import {
   SLEEP_DETECTION_THRESHOLD_MS,
   WAKE_PING_TIMEOUT_MS,
 } from './defaults.ts'
-import { type KnownPeers, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
+import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
 import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
 
 /** Peer store tag of pinned peers, which are never pruned and always redialled. */
@@ -35,8 +35,8 @@ export interface PeerManagerInit {
 
 export interface PeerManagerComponents {
   readonly libp2p: Libp2p
-  readonly known: KnownPeers
-  readonly firstPeers: FirstPeers
+  readonly known: PeerEvictionTracker
+  readonly firstPeers: BootstrapPeerTracker
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random

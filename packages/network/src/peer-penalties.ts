@@ -10,7 +10,7 @@ import {
  * Tracks penalty points per peer in a leaky bucket. A peer that reaches the limit through malformed frames, floods or
  * bad data is disconnected and temporarily blocked.
  */
-export class Offences {
+export class PeerPenalties {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #points = new BoundedMap<NodeId, { points: number; at: number }>(MAX_BLOCKED_PEERS)

@@ -7,7 +7,7 @@ import {
   MAX_PEER_STORE_BYTES,
   MAX_STORED_PEERS,
 } from './defaults.ts'
-import { type KnownPeers, PEER_DATASTORE_PREFIX, type PeerPriority } from './peer-eviction.ts'
+import { PEER_DATASTORE_PREFIX, type PeerEvictionTracker, type PeerPriority } from './peer-eviction.ts'
 import { type MeshStorage, SealedFile } from './sealed-file.ts'
 
 const pairs = z.array(z.tuple([z.instanceof(Uint8Array), z.instanceof(Uint8Array)]))
@@ -31,9 +31,9 @@ export type OwnRecords = (readonly [key: Uint8Array, bytes: Uint8Array])[]
  */
 export class PeerStoreFile {
   readonly #file: SealedFile
-  readonly #known: KnownPeers
+  readonly #known: PeerEvictionTracker
 
-  constructor(memory: MeshStorage, known: KnownPeers, random: Random, logger: Logger) {
+  constructor(memory: MeshStorage, known: PeerEvictionTracker, random: Random, logger: Logger) {
     this.#known = known
     this.#file = new SealedFile(memory, 'mesh.sealed', random, logger)
   }

@@ -2,7 +2,7 @@ import { errorText, type NodeId } from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
-import { Blocks } from './blocks/fetching.ts'
+import { BlockFetcher } from './blocks/fetching.ts'
 import {
   BLOCK_LIMITS,
   BLOCK_PROTOCOL,
@@ -10,8 +10,8 @@ import {
   COMPRESSED_BLOCK_PROTOCOL,
 } from './blocks/protocol.ts'
 import { BlockServer } from './blocks/serving.ts'
-import { FirstPeers } from './bootstrap-peer-tracker.ts'
-import { closestKnown, closestPeers } from './closest-peers.ts'
+import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
+import { closestInRoutingTable, findClosestPeers } from './closest-peers.ts'
 import { monitorConnections, probeConnection } from './connection-monitor.ts'
 import { withDeadline } from './deadline.ts'
 import {
@@ -37,9 +37,9 @@ import {
   unsupportedAddressFailure,
 } from './listen-failures.ts'
 import { ListeningPorts } from './listening-ports.ts'
-import { KnownPeers } from './peer-eviction.ts'
+import { PeerEvictionTracker } from './peer-eviction.ts'
 import { PeerManager } from './peer-manager.ts'
-import type { Offences } from './peer-penalties.ts'
+import type { PeerPenalties } from './peer-penalties.ts'
 import { PeerStoreFile } from './peer-store-file.ts'
 import { AddressAnnouncer } from './reach/address-announcer.ts'
 import { getStunServers, getTargetPeerId, isDirect, preferRelaysInUse } from './reach/addresses.ts'
@@ -53,8 +53,8 @@ import { GuardedDatastore } from './records/guarded-datastore.ts'
 import { RecordMaintenance } from './records/maintenance.ts'
 import { storeRecord } from './records/put.ts'
 import { rateLimitDhtMessages } from './records/rate-limits.ts'
-import { Records } from './records/records.ts'
-import { Requests } from './requests/requests.ts'
+import { DhtRecordService } from './records/records.ts'
+import { RequestService } from './requests/requests.ts'
 import type { RequestDispatcher } from './requests/serving.ts'
 import { removeStaleFiles } from './sealed-file.ts'
 
@@ -63,7 +63,7 @@ export interface MeshContext {
   readonly components: Libp2pMeshComponents
   readonly init: Libp2pMeshInit
   readonly dispatcher: RequestDispatcher
-  readonly offences: Offences
+  readonly offences: PeerPenalties
   readonly gossip: Gossip
   readonly onPeer: (peer: NodeId, state: 'connected' | 'disconnected') => void
 }
@@ -71,13 +71,13 @@ export interface MeshContext {
 /** The parts of a started mesh. */
 export interface RunningMesh {
   readonly node: AskeeNode
-  readonly requests: Requests
-  readonly records: Records
-  readonly blocks: Blocks
+  readonly requests: RequestService
+  readonly records: DhtRecordService
+  readonly blocks: BlockFetcher
   readonly maintenance: RecordMaintenance
   readonly traffic: Pick<WebRTCTrafficCounter, 'bytes'>
   readonly listenFailures: readonly ListenFailure[]
-  readonly firstPeers: FirstPeers
+  readonly firstPeers: BootstrapPeerTracker
   closestKnown(key: Uint8Array, count: number): NodeId[]
   closestPeers(key: Uint8Array, count: number, signal: AbortSignal | undefined): Promise<NodeId[]>
   dial(address: string, signal: AbortSignal | undefined): Promise<NodeId>
@@ -103,8 +103,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const trusted = new TrustedAddresses()
     const bootstrap = (init.bootstrap ?? []).map((address) => multiaddr(address))
     for (const address of bootstrap) trusted.addAddress(address)
-    const firstPeers = new FirstPeers(bootstrap, clock)
-    const known = new KnownPeers(identity.id)
+    const firstPeers = new BootstrapPeerTracker(bootstrap, clock)
+    const known = new PeerEvictionTracker(identity.id)
     const datastore = new GuardedDatastore(clock, identity.id, known)
     if (init.memory !== undefined) await removeStaleFiles(init.memory)
     const memory =
@@ -157,15 +157,15 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         ),
     })
     maintenance.restore(ownRecords)
-    const records = new Records({ identity, dht: node.services.dht, clock, timers, maintenance })
+    const records = new DhtRecordService({ identity, dht: node.services.dht, clock, timers, maintenance })
     const choose = init.chooseRelays ?? preferRelaysInUse
     const onSwitch = (peer: PeerId): void => requests.move(peer.toString() as NodeId)
     const failover = new RelayFailover({
       ...{ libp2p: node, choose, timers, logger, onSwitch },
       ping: (connection) => probeConnection(connection, { timers, logger }),
     })
-    const requests = new Requests(identity.id, node, failover, dispatcher, offences, timers)
-    const blocks = new Blocks({
+    const requests = new RequestService(identity.id, node, failover, dispatcher, offences, timers)
+    const blocks = new BlockFetcher({
       blocks: blockStore,
       offences,
       clock,
@@ -305,8 +305,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         void failover.reroute()
       },
       announceAddresses: () => announcer.announce(),
-      closestKnown: (key, count) => closestKnown(lookups, key, count),
-      closestPeers: (key, count, limit) => closestPeers(lookups, key, count, limit),
+      closestKnown: (key, count) => closestInRoutingTable(lookups, key, count),
+      closestPeers: (key, count, limit) => findClosestPeers(lookups, key, count, limit),
       dial: (address, limit) =>
         dialAddress({ libp2p: node, trusted, firstPeers, peerManager, timers }, address, limit),
       stop,

@@ -71,7 +71,7 @@ export function topicScoreParams(rules: TopicRules, topics: number): TopicScoreP
   }
 }
 
-export function scoring(
+export function peerScoreOptions(
   topics: ReadonlyMap<TopicName, TopicRules>,
 ): Required<Pick<GossipsubOpts, 'scoreParams' | 'scoreThresholds'>> {
   return {

@@ -2,7 +2,7 @@ import { encode, type TopicName, type TopicRules, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Libp2pMesh } from '../src/init.ts'
-import { addressesRules } from '../src/reach/addresses-topic.ts'
+import { addressTopicRules } from '../src/reach/addresses-topic.ts'
 import { loopbackNode } from './nodes.ts'
 
 const ASKED: TopicName = '/askee/topic/asked/1'
@@ -62,7 +62,7 @@ describe('address announcements', () => {
 
   it('NET-3 rejects an announcement with no, too many or malformed addresses', async () => {
     const judge = (value: unknown) => async () =>
-      addressesRules.validate({ from: '' as never, body: encode(value as never) })
+      addressTopicRules.validate({ from: '' as never, body: encode(value as never) })
     const address = '/ip4/20.0.0.1/tcp/4001'
     expect(await judge({ v: 1, addresses: [address] })()).toBe('accept')
     for (const addresses of [[], Array(9).fill(address), ['x'], [`/${'a'.repeat(300)}`]]) {

@@ -11,7 +11,7 @@ import {
   INITIAL_BLOCK_BACKOFF_MS,
   MAX_CONCURRENT_CHUNKS,
 } from '../src/defaults.ts'
-import { Offences } from '../src/peer-penalties.ts'
+import { PeerPenalties } from '../src/peer-penalties.ts'
 
 const peer = 'peer' as NodeId
 const other = 'other' as NodeId
@@ -34,7 +34,7 @@ function serving() {
       return store.readRange(digest, offset, length)
     },
   }
-  const offences = new Offences(time, silentLogger)
+  const offences = new PeerPenalties(time, silentLogger)
   return {
     time,
     store,

@@ -9,16 +9,16 @@ import {
 } from '@askee/core'
 import { createMemoryBlockStore, eventually, VirtualTime } from '@askee/core/testing'
 import { afterEach, describe, expect, it } from 'vitest'
-import { Blocks } from '../src/blocks/fetching.ts'
+import { BlockFetcher } from '../src/blocks/fetching.ts'
 import {
   compressChunk,
   decodeBlockRequest,
   decompressChunk,
-  encodeBlockAnswer,
+  encodeBlockResponse,
 } from '../src/blocks/protocol.ts'
 import { BLOCK_CHUNK_BYTES, BLOCK_CHUNK_TIMEOUT_MS, BLOCK_RETRY_PERIOD_MS } from '../src/defaults.ts'
 import { PeerRateLimiter } from '../src/limits.ts'
-import { Offences } from '../src/peer-penalties.ts'
+import { PeerPenalties } from '../src/peer-penalties.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
@@ -109,16 +109,16 @@ describe('fetching blocks', () => {
     let refusals = 5
     const asked: number[] = []
     const store = createMemoryBlockStore()
-    const fetching = new Blocks({
+    const fetching = new BlockFetcher({
       blocks: store,
-      offences: new Offences(time, silentLogger),
+      offences: new PeerPenalties(time, silentLogger),
       clock: time,
       timers: time,
       logger: silentLogger,
       request: async () => {
         asked.push(time.monotonic())
         if (refusals-- > 0) throw new AskeeError('mesh/refused', 'no', { code: 'mesh/rate-limited' })
-        return encodeBlockAnswer(3, utf8('abc'))
+        return encodeBlockResponse(3, utf8('abc'))
       },
     })
     const options = { providers: [randomNodeId()] }
@@ -143,9 +143,9 @@ describe('fetching blocks', () => {
     const line = new PeerRateLimiter({ perSecond: 6250, burst: 1.25 * BLOCK_CHUNK_BYTES }, time)
     const provider = randomNodeId()
     let asked = 0
-    const fetching = new Blocks({
+    const fetching = new BlockFetcher({
       blocks: createMemoryBlockStore(),
-      offences: new Offences(time, silentLogger),
+      offences: new PeerPenalties(time, silentLogger),
       clock: time,
       timers: time,
       logger: silentLogger,
@@ -155,7 +155,7 @@ describe('fetching blocks', () => {
         // A volunteer throttles a request for at most this long.
         for (let waited = 0; waited < 15; waited++) {
           if (line.take(provider, BLOCK_CHUNK_BYTES))
-            return encodeBlockAnswer(large.byteLength, large.slice(offset, offset + BLOCK_CHUNK_BYTES))
+            return encodeBlockResponse(large.byteLength, large.slice(offset, offset + BLOCK_CHUNK_BYTES))
           await time.sleep(1000)
         }
         throw new AskeeError('mesh/refused', 'no', { code: 'mesh/rate-limited' })

@@ -2,9 +2,9 @@ import { type NodeId, systemRandom, systemTimers } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { expect, it } from 'vitest'
-import type { Offences } from '../src/peer-penalties.ts'
+import type { PeerPenalties } from '../src/peer-penalties.ts'
 import type { RelayFailover } from '../src/reach/relay-failover.ts'
-import { Requests } from '../src/requests/requests.ts'
+import { RequestService } from '../src/requests/requests.ts'
 import type { RequestDispatcher } from '../src/requests/serving.ts'
 
 const [self, other] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
@@ -29,12 +29,12 @@ async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[st
     best: () => undefined,
     unlessReplaced: (_: Connection, opening: unknown) => opening,
   } as unknown as RelayFailover
-  const requests = new Requests(
+  const requests = new RequestService(
     self,
     { dial } as unknown as Libp2p,
     paths,
     {} as RequestDispatcher,
-    {} as Offences,
+    {} as PeerPenalties,
     systemTimers,
   )
   const answer = requests.request(other as NodeId, '/askee/test/echo/1', new Uint8Array(), {})

@@ -5,12 +5,12 @@ import { MAX_FRAME_BYTES } from '../src/defaults.ts'
 import {
   decodeRefusal,
   decodeRequestHead,
+  encodeFrameHead,
   encodeRefusal,
   encodeRequestHead,
   FRAME_KINDS,
   type FrameHead,
   FrameReader,
-  frameHead,
 } from '../src/requests/frames.ts'
 
 type Seen = { kind: number; id: number; payload: Uint8Array }
@@ -29,7 +29,7 @@ function collector(skip: (head: FrameHead) => boolean = () => false) {
 }
 
 const frame = (kind: number, id: number, payload: Uint8Array): Uint8Array =>
-  concat(frameHead(kind, id, new Uint8Array(0), payload.byteLength), payload)
+  concat(encodeFrameHead(kind, id, new Uint8Array(0), payload.byteLength), payload)
 
 /** Splits `bytes` at the given offsets. */
 function pieces(bytes: Uint8Array, cuts: readonly number[]): Uint8Array[] {
@@ -87,7 +87,7 @@ describe('request stream frames', () => {
   it('NET-5 allocates no memory for a length that a header only claims', () => {
     const { reader } = collector()
     const before = process.memoryUsage().arrayBuffers
-    reader.push(frameHead(FRAME_KINDS.answer, 1, new Uint8Array(300), MAX_FRAME_BYTES - 400))
+    reader.push(encodeFrameHead(FRAME_KINDS.answer, 1, new Uint8Array(300), MAX_FRAME_BYTES - 400))
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1_000_000)
   })
 

@@ -3,9 +3,9 @@ import { eventually } from '@askee/core/testing'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, describe, expect, it } from 'vitest'
 import { splitIntoBatches } from '../src/gossip-interop.ts'
-import { messageId } from '../src/gossip-service.ts'
+import { gossipMessageId } from '../src/gossip-service.ts'
 import type { Libp2pMesh } from '../src/init.ts'
-import { GRAYLIST_SCORE, scoreDecayFactor, scoring, topicScoreParams } from '../src/scoring.ts'
+import { GRAYLIST_SCORE, peerScoreOptions, scoreDecayFactor, topicScoreParams } from '../src/scoring.ts'
 import { connectTo, startHostileNode, waitForDelivery, waitForSubscriber } from './hostile.ts'
 import { loopbackNode } from './nodes.ts'
 
@@ -212,7 +212,7 @@ describe('scoring', () => {
   ])
 
   it('NET-3 graylists even a top-scoring peer for five invalid messages, but not for one', () => {
-    const { scoreParams, scoreThresholds } = scoring(topics)
+    const { scoreParams, scoreThresholds } = peerScoreOptions(topics)
     for (const topic of topics.values()) {
       const params = topicScoreParams(topic, topics.size)
       const penalty = (count: number): number =>
@@ -243,10 +243,10 @@ describe('scoring', () => {
   })
 
   it('NET-3 derives the message id from the topic, author, sequence number and data', () => {
-    const id = messageId('t', utf8('from'), utf8('seqno'), utf8('data'))
+    const id = gossipMessageId('t', utf8('from'), utf8('seqno'), utf8('data'))
     expect(id.byteLength).toBe(20)
-    expect(messageId('t', utf8('from'), utf8('seqno'), utf8('datb'))).not.toEqual(id)
-    expect(messageId('t', utf8('from'), utf8('seqnp'), utf8('data'))).not.toEqual(id)
+    expect(gossipMessageId('t', utf8('from'), utf8('seqno'), utf8('datb'))).not.toEqual(id)
+    expect(gossipMessageId('t', utf8('from'), utf8('seqnp'), utf8('data'))).not.toEqual(id)
   })
 
   it('NET-3 rejects topic rules whose size limit exceeds the gossip maximum', () => {

@@ -6,8 +6,8 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { PEER_BAN_MS, PENALTY_BAN_THRESHOLD, PENALTY_DECAY_PER_SECOND } from '../src/defaults.ts'
 import type { Libp2pMesh } from '../src/index.ts'
 import { ProtocolLimiter } from '../src/limits.ts'
-import { Offences } from '../src/peer-penalties.ts'
-import { encodeRequestHead, FRAME_KINDS, frameHead } from '../src/requests/frames.ts'
+import { PeerPenalties } from '../src/peer-penalties.ts'
+import { encodeFrameHead, encodeRequestHead, FRAME_KINDS } from '../src/requests/frames.ts'
 import {
   connectTo,
   type HostileNode,
@@ -50,7 +50,7 @@ function request(
   maxResponseBytes = 1000,
 ): Uint8Array {
   const head = encodeRequestHead(ECHO, 20_000, maxResponseBytes)
-  return concat(frameHead(FRAME_KINDS.request, id, head, claimedBytes), body)
+  return concat(encodeFrameHead(FRAME_KINDS.request, id, head, claimedBytes), body)
 }
 
 describe('requests against hostile peers', () => {
@@ -63,8 +63,8 @@ describe('requests against hostile peers', () => {
     victim.handle(ECHO, LIMITS, async ({ body }) => body)
     const nonsense = [
       utf8('GET / HTTP/1.1\r\n\r\n'),
-      frameHead(99, 1, new Uint8Array(0), 0),
-      frameHead(FRAME_KINDS.answer, 1, utf8('unasked'), 0),
+      encodeFrameHead(99, 1, new Uint8Array(0), 0),
+      encodeFrameHead(FRAME_KINDS.answer, 1, utf8('unasked'), 0),
       concat(request(7, utf8('a')), request(7, utf8('b'))),
       randomBytes(5000),
     ]
@@ -164,7 +164,7 @@ describe('requests against hostile peers', () => {
     const ask = () => victim.request(id, ECHO, utf8('x'), { maxResponseBytes: 1000, timeout: 60_000 })
     let sentBytes = 0
     answer = (stream) => {
-      stream.send(frameHead(FRAME_KINDS.answer, 1, new Uint8Array(0), 50_000_000))
+      stream.send(encodeFrameHead(FRAME_KINDS.answer, 1, new Uint8Array(0), 50_000_000))
       try {
         for (; sentBytes < 50_000_000; sentBytes += 65_536) stream.send(new Uint8Array(65_536))
       } catch {
@@ -174,7 +174,8 @@ describe('requests against hostile peers', () => {
     await expect(ask()).rejects.toMatchObject({ code: 'mesh/too-large' })
     answer = (stream) => void stream.send(utf8('complete nonsense, longer than a header'))
     await expect(ask()).rejects.toMatchObject({ code: 'mesh/unreachable' })
-    answer = (stream) => void stream.send(frameHead(FRAME_KINDS.refusal, 1, new Uint8Array(300), 60_000_000))
+    answer = (stream) =>
+      void stream.send(encodeFrameHead(FRAME_KINDS.refusal, 1, new Uint8Array(300), 60_000_000))
     await expect(ask()).rejects.toMatchObject({ code: 'mesh/unreachable' })
     answer = (stream) => stream.abort(new Error('no'))
     await expect(ask()).rejects.toMatchObject({ code: 'mesh/unreachable' })
@@ -210,7 +211,7 @@ describe('per-peer limits', () => {
   it('NET-5 blocks a peer temporarily when its decaying penalty points reach the limit', async () => {
     const time = new VirtualTime()
     const blocked: NodeId[] = []
-    const offences = new Offences(time, realComponents().logger)
+    const offences = new PeerPenalties(time, realComponents().logger)
     offences.onBlock((id) => blocked.push(id))
     offences.penalize(peer, PENALTY_BAN_THRESHOLD - 1, 'test')
     await time.advance(1000)

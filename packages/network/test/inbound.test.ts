@@ -19,9 +19,9 @@ import {
   PENALTY_BAN_THRESHOLD,
   PENALTY_MALFORMED_FRAME,
 } from '../src/defaults.ts'
-import { Offences } from '../src/peer-penalties.ts'
+import { PeerPenalties } from '../src/peer-penalties.ts'
 import { RequestChannel } from '../src/requests/channel.ts'
-import { encodeRequestHead, FRAME_KINDS, frameHead } from '../src/requests/frames.ts'
+import { encodeFrameHead, encodeRequestHead, FRAME_KINDS } from '../src/requests/frames.ts'
 import { InboundRequests } from '../src/requests/inbound.ts'
 import { InboundQuota } from '../src/requests/inbound-quota.ts'
 import { RequestDispatcher } from '../src/requests/serving.ts'
@@ -64,7 +64,7 @@ class StreamEnd extends EventTarget {
 
 function answering(quota?: InboundQuota) {
   const time = new VirtualTime()
-  const offences = new Offences(time, silentLogger)
+  const offences = new PeerPenalties(time, silentLogger)
   const dispatcher = new RequestDispatcher(time, silentLogger, offences)
   const gate = Promise.withResolvers<void>()
   dispatcher.handle(UPLOAD, LIMITS, async () => {
@@ -80,7 +80,7 @@ function answering(quota?: InboundQuota) {
 }
 
 const upload = (id: number, bytes: number): Uint8Array =>
-  frameHead(FRAME_KINDS.request, id, encodeRequestHead(UPLOAD, 600_000, 10), bytes)
+  encodeFrameHead(FRAME_KINDS.request, id, encodeRequestHead(UPLOAD, 600_000, 10), bytes)
 const refused = (end: StreamEnd): boolean => Buffer.concat(end.sent).includes('mesh/rate-limited')
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
@@ -103,7 +103,7 @@ describe('resource exhaustion by requests', () => {
     const time = new VirtualTime()
     const end = new StreamEnd()
     end.reads = false
-    const offences = new Offences(time, silentLogger)
+    const offences = new PeerPenalties(time, silentLogger)
     const channel = new RequestChannel(peer, end as unknown as Stream, offences, time)
     const ask = () =>
       channel.request(UPLOAD, new Uint8Array(10), { timeout: 3_600_000 }).catch((error) => error.code)
@@ -117,12 +117,18 @@ describe('resource exhaustion by requests', () => {
 
   it('NET-5 sends only the error code in a refusal, never the error message', async () => {
     const time = new VirtualTime()
-    const dispatcher = new RequestDispatcher(time, silentLogger, new Offences(time, silentLogger))
+    const dispatcher = new RequestDispatcher(time, silentLogger, new PeerPenalties(time, silentLogger))
     dispatcher.handle(UPLOAD, LIMITS, async () => {
       throw new AskeeError('store/damaged', '/home/maria/.local/share/askee/consents.db is damaged')
     })
     const end = new StreamEnd()
-    new InboundRequests(peer, end as unknown as Stream, dispatcher, new Offences(time, silentLogger), time)
+    new InboundRequests(
+      peer,
+      end as unknown as Stream,
+      dispatcher,
+      new PeerPenalties(time, silentLogger),
+      time,
+    )
     end.arrive(concat(upload(1, 10), new Uint8Array(10)))
     await turn()
     const sent = Buffer.concat(end.sent).toString('latin1')
@@ -134,7 +140,7 @@ describe('resource exhaustion by requests', () => {
     const { offences, stream } = answering()
     const before = process.memoryUsage().arrayBuffers
     const cancel = concat(
-      frameHead(FRAME_KINDS.cancel, 1, new Uint8Array(0), MAX_FRAME_BYTES - 5),
+      encodeFrameHead(FRAME_KINDS.cancel, 1, new Uint8Array(0), MAX_FRAME_BYTES - 5),
       new Uint8Array(300),
     )
     const streams = Array.from({ length: Math.ceil(PENALTY_BAN_THRESHOLD / PENALTY_MALFORMED_FRAME) }, () =>

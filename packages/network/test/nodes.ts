@@ -17,7 +17,7 @@ import {
   type Libp2pMeshInit,
   type MeshStorage,
 } from '@askee/network'
-import { fileSealing } from '@askee/store'
+import { createFileCipher } from '@askee/store'
 
 /** Returns mesh components that use the real clock, timers and randomness. */
 export function realComponents(change: Partial<Libp2pMeshComponents> = {}): Libp2pMeshComponents {
@@ -34,7 +34,7 @@ export function realComponents(change: Partial<Libp2pMeshComponents> = {}): Libp
 
 /** Returns mesh storage in a directory, encrypted as in the agent. `key` selects the encryption key. */
 export function createTestStorage(directory: string, key = 7): MeshStorage {
-  return { directory, sealing: fileSealing(systemRandom, new Uint8Array(32).fill(key), 'peers') }
+  return { directory, sealing: createFileCipher(systemRandom, new Uint8Array(32).fill(key), 'peers') }
 }
 
 /** Creates a node that listens on loopback, with mDNS disabled. */
@@ -59,12 +59,12 @@ export async function startConnectedNodes(
 ): Promise<Libp2pMesh[]> {
   const nodes = Array.from({ length: count }, () => loopbackNode(init))
   await Promise.all(nodes.map((node) => node.start()))
-  await connect(nodes)
+  await connectAllPairs(nodes)
   return nodes
 }
 
 /** Connects every pair of nodes and waits until each is in the others' DHT routing tables. */
-export async function connect(nodes: readonly Mesh[]): Promise<void> {
+export async function connectAllPairs(nodes: readonly Mesh[]): Promise<void> {
   for (const [i, node] of nodes.entries()) {
     for (const other of nodes.slice(i + 1)) await node.dial(other.addresses()[0] as string)
   }

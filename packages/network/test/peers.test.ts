@@ -19,7 +19,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import { Key } from 'interface-datastore'
 import { afterEach, describe, expect, it } from 'vitest'
-import { FirstPeers } from '../src/bootstrap-peer-tracker.ts'
+import { BootstrapPeerTracker } from '../src/bootstrap-peer-tracker.ts'
 import {
   MAX_PEER_ENTRY_BYTES,
   MAX_PEER_STORE_BYTES,
@@ -27,7 +27,7 @@ import {
   PEER_STORE_WRITE_DELAY_MS,
 } from '../src/defaults.ts'
 import type { Libp2pMesh } from '../src/init.ts'
-import { KnownPeers, peerDatastoreKey, peerIdFromDatastoreKey } from '../src/peer-eviction.ts'
+import { PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from '../src/peer-eviction.ts'
 import { PeerManager } from '../src/peer-manager.ts'
 import { PeerStoreFile } from '../src/peer-store-file.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
@@ -190,8 +190,8 @@ describe('reconnecting to peers', () => {
     const peerManager = new PeerManager(
       {
         libp2p,
-        known: new KnownPeers(randomNodeId()),
-        firstPeers: new FirstPeers([], parts.clock),
+        known: new PeerEvictionTracker(randomNodeId()),
+        firstPeers: new BootstrapPeerTracker([], parts.clock),
         ...parts,
         ...asking,
       },
@@ -223,7 +223,7 @@ describe('the peer store file', () => {
     const directory = await folder()
     const memory = new PeerStoreFile(
       createTestStorage(directory),
-      new KnownPeers(randomNodeId()),
+      new PeerEvictionTracker(randomNodeId()),
       systemRandom,
       silentLogger,
     )
@@ -267,7 +267,7 @@ describe('the peer store file', () => {
       ),
     )
     const self = randomNodeId()
-    const known = new KnownPeers(self)
+    const known = new PeerEvictionTracker(self)
     const store = new GuardedDatastore(systemClock, self, known)
     await new PeerStoreFile(createTestStorage(directory), known, systemRandom, silentLogger).load(store)
     expect([...store._allKeys()].map(String)).toEqual([honest])
@@ -300,7 +300,7 @@ describe('the peer store file', () => {
     const held = async (key?: number) => {
       const memory = new PeerStoreFile(
         createTestStorage(directory, key),
-        new KnownPeers(first.self),
+        new PeerEvictionTracker(first.self),
         systemRandom,
         silentLogger,
       )
@@ -345,7 +345,7 @@ describe('the peer store file', () => {
 
   it('NET-4 keeps honest peers through a flood of new peer ids, in memory and on disk', async () => {
     const self = randomNodeId()
-    const known = new KnownPeers(self)
+    const known = new PeerEvictionTracker(self)
     const store = new GuardedDatastore(systemClock, self, known)
     const entry = () => new Key(peerDatastoreKey(peerIdFromString(randomNodeId())))
     const [keptPeer, oldPeer, newPeer] = [1, 2, 3].map(() => peerIdFromString(randomNodeId()))
@@ -364,7 +364,7 @@ describe('the peer store file', () => {
     expect(store.has(flood.at(-1) as Key)).toBe(true)
     const directory = await folder()
     await new PeerStoreFile(createTestStorage(directory), known, systemRandom, silentLogger).save(store, [])
-    const knownAgain = new KnownPeers(self)
+    const knownAgain = new PeerEvictionTracker(self)
     const again = new GuardedDatastore(systemClock, self, knownAgain)
     await new PeerStoreFile(createTestStorage(directory), knownAgain, systemRandom, silentLogger).load(again)
     expect(honest.map((key) => again.has(key))).toEqual([true, true, true, true])
@@ -379,7 +379,7 @@ describe('the peer store file', () => {
 
   it('NET-4 keeps the peer store file within its size limit, preferring own records and dialled peers', async () => {
     const self = randomNodeId()
-    const known = new KnownPeers(self)
+    const known = new PeerEvictionTracker(self)
     const store = new MemoryDatastore()
     let names = 0
     const put = (bytes: number, priority = { kept: false, reached: 0 }) => {
@@ -410,7 +410,7 @@ describe('the peer store file', () => {
     const { size } = await stat(join(directory, 'mesh.sealed'))
     expect(size).toBeLessThan(MAX_PEER_STORE_BYTES)
     const again = new MemoryDatastore()
-    const knownAgain = new KnownPeers(self)
+    const knownAgain = new PeerEvictionTracker(self)
     const held = await new PeerStoreFile(
       createTestStorage(directory),
       knownAgain,

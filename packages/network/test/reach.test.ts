@@ -11,9 +11,9 @@ import { createNode } from '../src/libp2p-node.ts'
 import {
   type ChooseRelays,
   createDialComparator,
+  getNetworkPrefix,
   getRelayPeerId,
   getStunServers,
-  networkOf,
 } from '../src/reach/addresses.ts'
 import { removePrivateCandidates, sanitizeIceCandidate } from '../src/reach/candidates.ts'
 import { RelayReservations } from '../src/reach/relay-reservations.ts'
@@ -160,7 +160,7 @@ describe('relays', () => {
       '/ip6/2a10:b0::1/tcp/1',
     ]
     const names = [...networks, '/ip6/2a10:b0:7::2/tcp/1', '/dns4/relay.example/tcp/1']
-    const found = names.map((address) => networkOf(multiaddr(address)))
+    const found = names.map((address) => getNetworkPrefix(multiaddr(address)))
     expect(found).toEqual(['8.8', '8.8', '8.9', '2a10.b0', '2a10.b0', 'relay.example'])
   })
 

@@ -14,7 +14,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { connectionGater, TrustedAddresses } from '../src/gater.ts'
 import type { Libp2pMeshInit } from '../src/index.ts'
 import { buildLibp2pOptions } from '../src/libp2p-node.ts'
-import { Offences } from '../src/peer-penalties.ts'
+import { PeerPenalties } from '../src/peer-penalties.ts'
 import { loopbackNode, randomNodeId } from './nodes.ts'
 
 const LIMITS: ProtocolLimits = {
@@ -148,7 +148,7 @@ describe('the connection gater', () => {
 
   it('NET-5 denies private addresses on the public network unless configured or found by mDNS', () => {
     const trusted = new TrustedAddresses()
-    const gater = connectionGater('public', new Offences(systemClock, silentLogger), trusted)
+    const gater = connectionGater('public', new PeerPenalties(systemClock, silentLogger), trusted)
     const denied = (text: string) => gater.denyDialMultiaddr?.(address(text))
     for (const range of ['10.0.0.1', '192.168.1.1', '172.16.0.1', '127.0.0.1', '169.254.1.1', '100.64.0.1']) {
       expect([range, denied(`/ip4/${range}/tcp/80`)]).toEqual([range, true])
@@ -168,7 +168,7 @@ describe('the connection gater', () => {
 
   it('NET-5 denies unconfigured DNS names and IPv4-embedding IPv6 addresses on the public network', () => {
     const trusted = new TrustedAddresses()
-    const gater = connectionGater('public', new Offences(systemClock, silentLogger), trusted)
+    const gater = connectionGater('public', new PeerPenalties(systemClock, silentLogger), trusted)
     const denied = (text: string) => gater.denyDialMultiaddr?.(address(text))
     const forbidden = [
       '/dns4/router.evil.example/tcp/80',
@@ -208,12 +208,16 @@ describe('the connection gater', () => {
   })
 
   it('NET-5 allows private addresses on a local network', () => {
-    const gater = connectionGater('local', new Offences(systemClock, silentLogger), new TrustedAddresses())
+    const gater = connectionGater(
+      'local',
+      new PeerPenalties(systemClock, silentLogger),
+      new TrustedAddresses(),
+    )
     expect(gater.denyDialMultiaddr?.(address('/ip4/10.0.0.1/tcp/80'))).toBe(false)
   })
 
   it('NET-5 denies a blocked peer for dials, inbound connections and relaying', () => {
-    const offences = new Offences(systemClock, silentLogger)
+    const offences = new PeerPenalties(systemClock, silentLogger)
     const gater = connectionGater('local', offences, new TrustedAddresses())
     expect(gater.denyDialPeer?.(peer)).toBe(false)
     offences.penalize(peer.toString() as NodeId, 1000, 'test')

@@ -29,7 +29,7 @@ import {
   startHostileNode,
   testRecordKey,
 } from './hostile.ts'
-import { connect, loopbackNode, startConnectedNodes } from './nodes.ts'
+import { connectAllPairs, loopbackNode, startConnectedNodes } from './nodes.ts'
 
 const HOUR_MS = 3_600_000
 const stops: (() => Promise<void>)[] = []
@@ -63,7 +63,7 @@ describe('records against hostile peers', () => {
       () => owner.stop(),
       () => holder.stop(),
     )
-    await connect([owner, holder])
+    await connectAllPairs([owner, holder])
     await owner.putRecord(draft(2), { quorum: 1 })
     const hostile = await startHostile()
     await connectTo(hostile, holder.addresses()[0] as string)
@@ -84,12 +84,12 @@ describe('records against hostile peers', () => {
     const all = [first, again, old, late]
     stops.push(async () => void (await Promise.all(all.map((node) => node.stop()))))
     await Promise.all([first, old].map((node) => node.start()))
-    await connect([first, old])
+    await connectAllPairs([first, old])
     await first.putRecord(draft(Date.now() + 48 * HOUR_MS, 'old'), { quorum: 1 })
     await first.stop()
     // The owner has lost its copy, and one node never saw the old record and acknowledges any put.
     await Promise.all([again, late].map((node) => node.start()))
-    await connect([again, old, late])
+    await connectAllPairs([again, old, late])
     const { sequence: _, ...next } = draft(0, 'new')
     await new RecordPublisher({ mesh: again, clock: systemClock }).putNext(next, { quorum: 1 })
     for (const node of [old, late]) {
@@ -133,7 +133,7 @@ describe('records against hostile peers', () => {
     stops.push(async () => void (await Promise.all([owner, ...others].map((node) => node.stop()))))
     const datastore = new FreezableDatastore()
     const hostile = await startHostile(datastore)
-    await connect([owner, ...others])
+    await connectAllPairs([owner, ...others])
     for (const node of [owner, ...others]) await connectTo(hostile, node.addresses()[0] as string)
     for (const node of others) {
       await eventually(async () => (await node.closestPeers(utf8('x'), 9)).length === 3)

@@ -29,7 +29,7 @@ const RANDOM_PARTNER_ONE_IN = 20
  * Measures one agent that stores `count` relationships.
  * @param active number of active partners; less than the cache's capacity
  */
-export function measureKeeping(count: number, active: number): RelationshipStoreFigures {
+export function measureRelationshipStore(count: number, active: number): RelationshipStoreFigures {
   const time = new VirtualTime()
   const relationships = createRelationships({
     database: openDatabase(':memory:', PERSONALITY_MIGRATIONS),

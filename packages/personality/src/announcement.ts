@@ -1,7 +1,7 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { type Genesis, genesisHash, signingIdentityOf } from './genesis.ts'
+import { deriveSigningIdentity, type Genesis, genesisHash } from './genesis.ts'
 
 const DOMAIN = 'askee/personality/1'
 const MAX_BODY_BYTES = 384
@@ -37,7 +37,7 @@ export function signAnnouncement(
   to: NodeId | null,
 ): Uint8Array {
   const hash = genesisHash(seed)
-  return signDocument(signingIdentityOf(seed), DOMAIN, { v: 1, node, to, birth, hash, since })
+  return signDocument(deriveSigningIdentity(seed), DOMAIN, { v: 1, node, to, birth, hash, since })
 }
 
 /**

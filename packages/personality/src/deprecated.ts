@@ -10,7 +10,7 @@ export { createGenesis as born } from './genesis.ts'
 /** @deprecated Use {@link deriveKey}. */
 export { deriveKey as derived } from './genesis.ts'
 /** @deprecated Use {@link signingIdentityOf}. */
-export { signingIdentityOf as voiceOf } from './genesis.ts'
+export { deriveSigningIdentity as voiceOf } from './genesis.ts'
 /** @deprecated Use {@link BehaviorSummary}. */
 export type { BehaviorSummary as LimitedBehavior } from './greeting.ts'
 /** @deprecated Use {@link Greeter}. */
@@ -37,3 +37,9 @@ export { encodeRelationshipFragment as toShared } from './relationship-fragment.
 export { MAX_FRAGMENT_RELATIONSHIPS as MAX_SHARED } from './relationship-fragment.ts'
 /** @deprecated Use {@link relationshipFragmentSchema}. */
 export { relationshipFragmentSchema as sharedSchema } from './relationship-fragment.ts'
+/** @deprecated Use {@link deriveTraits}. */
+export { deriveTraits as traitsOf } from './genesis.ts'
+/** @deprecated Use {@link deriveQuirks}. */
+export { deriveQuirks as quirksOf } from './genesis.ts'
+/** @deprecated Use {@link countInteractions}. */
+export { countInteractions as interactionsOf } from './relationship.ts'

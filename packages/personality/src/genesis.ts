@@ -73,15 +73,15 @@ export function deriveKey(seed: Uint8Array, use: string): Uint8Array {
 }
 
 /** The personality's signing key, the same on every node. Its id identifies the personality. */
-export function signingIdentityOf(seed: Uint8Array): Identity {
+export function deriveSigningIdentity(seed: Uint8Array): Identity {
   return identityFromSeed(deriveKey(seed, 'voice'))
 }
 
-export function traitsOf(seed: Uint8Array): Traits {
+export function deriveTraits(seed: Uint8Array): Traits {
   return Object.fromEntries(TRAITS.map((name) => [name, draw(seed, `trait/${name}`)])) as Traits
 }
 
-export function quirksOf(seed: Uint8Array): Quirks {
+export function deriveQuirks(seed: Uint8Array): Quirks {
   const chosen = Object.entries(QUIRKS).map(([name, kinds]) => [
     name,
     // The index is in range because a draw is below 1.
@@ -92,7 +92,7 @@ export function quirksOf(seed: Uint8Array): Quirks {
 
 /** Returns a public commitment to the traits. It does not reveal them, because they have 160 bits of entropy. */
 export function genesisHash(seed: Uint8Array): string {
-  const content = encode({ v: 1, traits: traitsOf(seed), quirks: quirksOf(seed) })
+  const content = encode({ v: 1, traits: deriveTraits(seed), quirks: deriveQuirks(seed) })
   return createHash('sha256').update(content).digest('hex')
 }
 

@@ -15,7 +15,7 @@ import {
 import { z } from 'zod'
 import { type Announcement, MAX_ANNOUNCEMENT_BYTES, verifyAnnouncement } from './announcement.ts'
 import type { PartnerRecollection } from './recovery.ts'
-import { interactionsOf, type Relationship, restoredRelationship, trustOf } from './relationship.ts'
+import { countInteractions, type Relationship, restoredRelationship, trustOf } from './relationship.ts'
 import type { Relationships } from './relationships.ts'
 
 const GREET: ProtocolName = '/askee/personality/greet/1'
@@ -121,7 +121,7 @@ export function createGreeter(components: GreeterComponents): Greeter {
     if (earlier?.announcement == null) return null
     if (trustOf(earlier, clock.now()) > MIN_TRUST) {
       const { since, announcement: signed } = earlier
-      return { since, interactions: interactionsOf(earlier), announcement: signed }
+      return { since, interactions: countInteractions(earlier), announcement: signed }
     }
     await writeRefusal(partner)
     return null

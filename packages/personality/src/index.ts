@@ -13,25 +13,25 @@ export {
   createGenesis,
   decodeGenesis,
   deriveKey,
+  deriveQuirks,
+  deriveSigningIdentity,
+  deriveTraits,
   encodeGenesis,
   type Genesis,
   genesisHash,
   QUIRKS,
   type Quirks,
-  quirksOf,
-  signingIdentityOf,
   TRAITS,
   type Traits,
-  traitsOf,
 } from './genesis.ts'
 export { type BehaviorSummary, createGreeter, type Greeter, type GreeterComponents } from './greeting.ts'
 export { assessRecovery, type PartnerRecollection, type Recovery, type RecoveryOutcome } from './recovery.ts'
 export {
+  countInteractions,
   familiarityOf,
   INTERACTIONS,
   type Interaction,
   type InteractionCounts,
-  interactionsOf,
   type Relationship,
   trustOf,
 } from './relationship.ts'

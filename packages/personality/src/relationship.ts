@@ -125,7 +125,7 @@ export function trustOf(relationship: Relationship, now: Timestamp): number {
   return (good * decay + 1) / ((good + bad) * decay + 2)
 }
 
-export function interactionsOf({ counts }: Pick<Relationship, 'counts'>): number {
+export function countInteractions({ counts }: Pick<Relationship, 'counts'>): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0)
 }
 

@@ -1,4 +1,4 @@
-import { appendOnly, type Migration } from '@askee/store'
+import { appendOnlyTriggersSql, type Migration } from '@askee/store'
 
 /** Database migrations of the relationship store. */
 export const PERSONALITY_MIGRATIONS: readonly Migration[] = [
@@ -30,7 +30,7 @@ export const PERSONALITY_MIGRATIONS: readonly Migration[] = [
         count INTEGER NOT NULL
       ) STRICT;
       CREATE INDEX interactions_by_relationship ON interactions (relationship, number);
-      ${appendOnly('interactions')}
+      ${appendOnlyTriggersSql('interactions')}
     `,
   },
 ]

@@ -4,14 +4,14 @@ import { describe, expect, it } from 'vitest'
 import {
   createGenesis,
   decodeGenesis,
+  deriveQuirks,
+  deriveSigningIdentity,
+  deriveTraits,
   encodeGenesis,
   genesisHash,
   QUIRKS,
-  quirksOf,
   signAnnouncement,
-  signingIdentityOf,
   TRAITS,
-  traitsOf,
   verifyAnnouncement,
 } from '../src/index.ts'
 
@@ -22,23 +22,23 @@ describe('genesis', () => {
     const genesis = createGenesis(seededRandom(7), NOW)
     const again = decodeGenesis(encodeGenesis(genesis))
     expect(again).toEqual(genesis)
-    expect(traitsOf(again.seed)).toEqual(traitsOf(genesis.seed))
-    expect(Object.keys(traitsOf(genesis.seed))).toEqual([...TRAITS])
-    expect(signingIdentityOf(again.seed).id).toBe(signingIdentityOf(genesis.seed).id)
+    expect(deriveTraits(again.seed)).toEqual(deriveTraits(genesis.seed))
+    expect(Object.keys(deriveTraits(genesis.seed))).toEqual([...TRAITS])
+    expect(deriveSigningIdentity(again.seed).id).toBe(deriveSigningIdentity(genesis.seed).id)
     const other = createGenesis(seededRandom(8), NOW)
     expect(genesisHash(other.seed)).not.toBe(genesisHash(genesis.seed))
-    expect(signingIdentityOf(other.seed).id).not.toBe(signingIdentityOf(genesis.seed).id)
+    expect(deriveSigningIdentity(other.seed).id).not.toBe(deriveSigningIdentity(genesis.seed).id)
   })
 
   it('PER-1 distributes traits uniformly across seeds', () => {
     const seeds = Array.from({ length: 400 }, () => createGenesis(systemRandom, NOW).seed)
     for (const name of TRAITS) {
-      const values = seeds.map((seed) => traitsOf(seed)[name])
+      const values = seeds.map((seed) => deriveTraits(seed)[name])
       // The mean of 400 draws deviates by 0.1 with a probability of 10^-11.
       expect(Math.abs(values.reduce((a, b) => a + b) / values.length - 0.5)).toBeLessThan(0.1)
       expect(values.every((value) => value >= 0 && value < 1)).toBe(true)
     }
-    const drawn = new Set(seeds.map((seed) => quirksOf(seed).rhythm))
+    const drawn = new Set(seeds.map((seed) => deriveQuirks(seed).rhythm))
     expect(drawn).toEqual(new Set(QUIRKS.rhythm))
   })
 
@@ -46,7 +46,7 @@ describe('genesis', () => {
     const genesis = createGenesis(systemRandom, NOW)
     const bytes = signAnnouncement(genesis, 'here' as NodeId, null)
     expect(verifyAnnouncement(bytes)).toMatchObject({
-      personality: signingIdentityOf(genesis.seed).id,
+      personality: deriveSigningIdentity(genesis.seed).id,
       node: 'here',
       since: NOW,
       birth: NOW,

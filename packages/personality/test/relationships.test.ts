@@ -3,10 +3,10 @@ import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
   createGenesis,
+  deriveSigningIdentity,
   familiarityOf,
   type Genesis,
   signAnnouncement,
-  signingIdentityOf,
   trustOf,
   verifyAnnouncement,
 } from '../src/index.ts'
@@ -124,7 +124,7 @@ describe('relationships', () => {
     relationships.recognise(announcementOf(moved, next))
     expect(relationships.get(old)).toBeUndefined()
     expect(relationships.get(next)).toMatchObject({
-      personality: signingIdentityOf(genesis.seed).id,
+      personality: deriveSigningIdentity(genesis.seed).id,
       counts: { right: 6, asked: 1, returned: 1 },
     })
     expect(relationships.history(next).map(({ interaction }) => interaction)).toEqual(['right', 'returned'])

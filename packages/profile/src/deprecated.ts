@@ -3,3 +3,5 @@
 export type { CpuTicks as Ticks } from './linux/load.ts'
 /** @deprecated Use {@link readCpuTicks}. */
 export { readCpuTicks as ticksOf } from './linux/load.ts'
+/** @deprecated Use {@link readHardware}. */
+export { readHardware as hardware } from './hardware.ts'

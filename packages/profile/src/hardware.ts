@@ -21,7 +21,7 @@ export interface Hardware {
 }
 
 /** Queries the hardware by running system tools, which can take several seconds. */
-export async function hardware(): Promise<Hardware> {
+export async function readHardware(): Promise<Hardware> {
   // Imported lazily: the library is half a megabyte, and most agents never need it.
   const { battery, cpu, cpuTemperature, fsSize, graphics, mem, networkInterfaces, osInfo } = await import(
     'systeminformation'

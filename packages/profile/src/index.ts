@@ -1,7 +1,7 @@
 /** Layer 1: this machine's hardware, and signals about the activity of its user and of other programs. */
 
 export * from './deprecated.ts'
-export { type Hardware, hardware } from './hardware.ts'
+export { type Hardware, readHardware } from './hardware.ts'
 export { type CpuTicks, readCpuTicks } from './linux/load.ts'
 export { memoryPressure } from './linux/pressure.ts'
 export { type Signals, unattendedSignals, unknownSignals } from './signals.ts'

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { waylandInput } from '../src/input/wayland.ts'
+import { createWaylandInputAdapter } from '../src/input/wayland.ts'
 import { decodeMessages, encodeMessage } from '../src/input/wayland-wire.ts'
 
 const THRESHOLD = 5000
@@ -29,7 +29,7 @@ async function compositor(greeting: Buffer) {
   })
   await once(server.listen(join(folder, 'socket')), 'listening')
   const time = new VirtualTime()
-  const adapter = waylandInput({ clock: time, timers: time }, join(folder, 'socket'), THRESHOLD)
+  const adapter = createWaylandInputAdapter({ clock: time, timers: time }, join(folder, 'socket'), THRESHOLD)
   onTestFinished(() => {
     adapter.close()
     server.close()

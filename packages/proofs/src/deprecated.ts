@@ -1,3 +1,9 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link PROVING_MEMORY_BYTES}. */
 export { PROVING_MEMORY_BYTES as PROVING_BYTES } from './prover.ts'
+/** @deprecated Use {@link readProofClaim}. */
+export { readProofClaim as claimOf } from './document.ts'
+/** @deprecated Use {@link MAX_PROOF_DOCUMENT_BYTES}. */
+export { MAX_PROOF_DOCUMENT_BYTES as MAX_ANSWER_BYTES } from './document.ts'
+/** @deprecated Use {@link parseCompositeNumber}. */
+export { parseCompositeNumber as numberOf } from './statement.ts'

@@ -1,12 +1,12 @@
 import { AskeeError, parse, utf8 } from '@askee/core'
 import { z } from 'zod'
 import { FACTORS_STATEMENT } from './key.ts'
-import { type Claim, numberOf } from './statement.ts'
+import { type Claim, parseCompositeNumber } from './statement.ts'
 
 /** Maximum length of an encoded proof. An o1js proof has about 25,000 characters. */
 const MAX_PROOF_CHARACTERS = 60_000
 /** Maximum size of a task output that contains a proof. */
-export const MAX_ANSWER_BYTES = 65_536
+export const MAX_PROOF_DOCUMENT_BYTES = 65_536
 
 const documentSchema = z.strictObject({
   statement: z.string().max(64),
@@ -23,7 +23,7 @@ const documentSchema = z.strictObject({
 
 /** Encodes a proof and its claim as readable JSON, to be a task's output. */
 export function encodeProof({ campaign, task, input, node, deadline }: Claim, proof: string): Uint8Array {
-  const number = String(numberOf(input))
+  const number = String(parseCompositeNumber(input))
   const document = { statement: FACTORS_STATEMENT, number, campaign, task, node, deadline, proof }
   return utf8(`${JSON.stringify(document, null, 2)}\n`)
 }
@@ -34,7 +34,7 @@ type Document = z.output<typeof documentSchema>
  * Reads the claim from a proof document, for a verifier that has only that document.
  * @throws AskeeError `proofs/refused` if it is not a proof document
  */
-export function claimOf(answer: Uint8Array): Claim {
+export function readProofClaim(answer: Uint8Array): Claim {
   const { number, campaign, task, node, deadline } = documentOf(answer)
   return { campaign, task, input: utf8(number), node, deadline }
 }
@@ -53,12 +53,14 @@ export function decodeProof({ campaign, task, input, node, deadline }: Claim, an
   }
   if (found.node !== node) return refuse(`it is the proof of another worker: ${found.node}`)
   const isOfTask = found.campaign === campaign && found.task === task && found.deadline === deadline
-  if (!isOfTask || found.number !== String(numberOf(input))) return refuse('it is the proof of another task')
+  if (!isOfTask || found.number !== String(parseCompositeNumber(input)))
+    return refuse('it is the proof of another task')
   return found.proof
 }
 
 function documentOf(answer: Uint8Array): Document {
-  if (answer.byteLength > MAX_ANSWER_BYTES) return refuse(`expected at most ${MAX_ANSWER_BYTES} bytes`)
+  if (answer.byteLength > MAX_PROOF_DOCUMENT_BYTES)
+    return refuse(`expected at most ${MAX_PROOF_DOCUMENT_BYTES} bytes`)
   try {
     return parse(JSON.parse(Buffer.from(answer).toString()), documentSchema)
   } catch {

@@ -5,7 +5,7 @@
  */
 
 export * from './deprecated.ts'
-export { claimOf, MAX_ANSWER_BYTES } from './document.ts'
+export { MAX_PROOF_DOCUMENT_BYTES, readProofClaim } from './document.ts'
 export { FACTORS_STATEMENT } from './key.ts'
 export { createProver, PROVING_MEMORY_BYTES, type Prover } from './prover.ts'
-export { type Claim, numberOf } from './statement.ts'
+export { type Claim, parseCompositeNumber } from './statement.ts'

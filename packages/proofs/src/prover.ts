@@ -9,9 +9,9 @@ import {
   runBuiltinProgram,
 } from '@askee/sandbox'
 import type { CircuitOperation, CircuitTask } from './circuit.ts'
-import { decodeProof, encodeProof, MAX_ANSWER_BYTES } from './document.ts'
+import { decodeProof, encodeProof, MAX_PROOF_DOCUMENT_BYTES } from './document.ts'
 import { VERIFICATION_KEY } from './key.ts'
-import { type Claim, hashClaimBinding, numberOf, parseFactors } from './statement.ts'
+import { type Claim, hashClaimBinding, parseCompositeNumber, parseFactors } from './statement.ts'
 
 /** The o1js version that produces the pinned key. */
 const O1JS_VERSION = '3.1.0'
@@ -77,7 +77,10 @@ export function createProver(components: PortableExecutorComponents, folder: str
     if (problem !== null) throw new AskeeError('proofs/unavailable', problem)
     mkdirSync(cache, { recursive: true, mode: 0o700 })
     const o1js = pathToFileURL(join(o1jsFolder, 'dist/node/index.js')).href
-    const [number, binding] = [numberOf(claim.input), hashClaimBinding(claim)].map(String) as [string, string]
+    const [number, binding] = [parseCompositeNumber(claim.input), hashClaimBinding(claim)].map(String) as [
+      string,
+      string,
+    ]
     const module = new URL('./circuit.ts', import.meta.url)
     const reads = [fileURLToPath(new URL('.', module)), join(folder, 'node_modules/')]
     const program = { module: module.href, reads, writes: [join(cache, '/')] }
@@ -88,7 +91,7 @@ export function createProver(components: PortableExecutorComponents, folder: str
   return {
     hindrance: unavailableReason,
     async generateZKProof(claim, factor, limits, follow) {
-      const factors = parseFactors(numberOf(claim.input), factor)?.map(String)
+      const factors = parseFactors(parseCompositeNumber(claim.input), factor)?.map(String)
       if (factors === undefined) return new Uint8Array()
       const task = {
         do: 'prove',
@@ -96,7 +99,7 @@ export function createProver(components: PortableExecutorComponents, folder: str
         cache,
         keyHash: VERIFICATION_KEY.hash,
       } as const
-      const execution = await startCircuit(claim, task, { ...limits, outputBytes: MAX_ANSWER_BYTES })
+      const execution = await startCircuit(claim, task, { ...limits, outputBytes: MAX_PROOF_DOCUMENT_BYTES })
       return encodeProof(claim, Buffer.from(await follow(execution)).toString())
     },
     async verifyZKProof(claim, answer, signal) {

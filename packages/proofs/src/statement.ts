@@ -23,7 +23,7 @@ export interface Claim {
  * Parses the number in a task's input.
  * @throws AskeeError `proofs/number` if it is malformed, too large or not composite
  */
-export function numberOf(input: Uint8Array): bigint {
+export function parseCompositeNumber(input: Uint8Array): bigint {
   const refuse = (why: string): never => {
     throw new AskeeError('proofs/number', why)
   }

@@ -1,7 +1,7 @@
 import { utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { claimOf, decodeProof, encodeProof } from '../src/document.ts'
-import { type Claim, hashClaimBinding, numberOf, parseFactors } from '../src/statement.ts'
+import { decodeProof, encodeProof, readProofClaim } from '../src/document.ts'
+import { type Claim, hashClaimBinding, parseCompositeNumber, parseFactors } from '../src/statement.ts'
 
 const NUMBER = 549_755_813_881n * 1_208_925_819_614_629_174_706_189n
 const CLAIM: Claim = {
@@ -22,13 +22,13 @@ const OTHERS: readonly (readonly [Partial<Claim>, string])[] = [
 
 describe('the factoring statement', () => {
   it('CMP-7 accepts only composite numbers of up to 120 bits', () => {
-    expect(numberOf(CLAIM.input)).toBe(NUMBER)
+    expect(parseCompositeNumber(CLAIM.input)).toBe(NUMBER)
     const refused = ['', '0', '1', '3', '007', '6 ', '0x0f', '-15', '15\n\n', '1e6', String(2n ** 120n)]
-    for (const text of refused) expect(() => numberOf(utf8(text)), text).toThrow()
-    expect(() => numberOf(utf8('2147483647'))).toThrow(
+    for (const text of refused) expect(() => parseCompositeNumber(utf8(text)), text).toThrow()
+    expect(() => parseCompositeNumber(utf8('2147483647'))).toThrow(
       '2147483647 is not a product of two numbers greater than 1',
     )
-    expect(numberOf(utf8(String(2n ** 120n - 1n)))).toBe(2n ** 120n - 1n)
+    expect(parseCompositeNumber(utf8(String(2n ** 120n - 1n)))).toBe(2n ** 120n - 1n)
   })
 
   it('CMP-7 accepts only a nontrivial factor in canonical decimal form', () => {
@@ -41,7 +41,9 @@ describe('the factoring statement', () => {
 
   it('CMP-7 is bound to campaign, task, input, worker and deadline', () => {
     const claims = [CLAIM, ...OTHERS.map(([other]) => ({ ...CLAIM, ...other }))]
-    const publicInputs = claims.map((claim) => [numberOf(claim.input), hashClaimBinding(claim)].join())
+    const publicInputs = claims.map((claim) =>
+      [parseCompositeNumber(claim.input), hashClaimBinding(claim)].join(),
+    )
     expect(new Set(publicInputs).size).toBe(claims.length)
     for (const claim of claims) expect(hashClaimBinding(claim) < 2n ** 248n).toBe(true)
     // The binding must stay the same across versions.
@@ -55,7 +57,7 @@ describe('a proof document', () => {
   it('CMP-7 decodes only for its own claim, and reports why it is rejected otherwise', () => {
     const answer = encodeProof(CLAIM, 'cHJvb2Y=')
     expect(decodeProof(CLAIM, answer)).toBe('cHJvb2Y=')
-    expect(claimOf(answer)).toEqual({ ...CLAIM, input: utf8(String(NUMBER)) })
+    expect(readProofClaim(answer)).toEqual({ ...CLAIM, input: utf8(String(NUMBER)) })
     for (const [other, why] of OTHERS) expect(() => decodeProof({ ...CLAIM, ...other }, answer)).toThrow(why)
     expect(() => decodeProof(CLAIM, new Uint8Array())).toThrow('the module found no factor')
     expect(() => decodeProof(CLAIM, utf8('549755813881'))).toThrow('it is not a proof')

@@ -1,7 +1,7 @@
 import { mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId } from '@askee/core'
-import { signerOf } from '@askee/keys'
+import { readDocumentSigner } from '@askee/keys'
 import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
 import { folderTarget, keyIdFromFolderName } from './folder-target.ts'
 import {
@@ -73,7 +73,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
 
   const answer = async ({ from, body }: MeshRequest): Promise<Uint8Array> => {
     const { ticket, act } = decode(body, requestSchema, HOSTING_LIMITS.maxRequestBytes)
-    const key = signerOf(ticket)
+    const key = readDocumentSigner(ticket)
     // Unknown peers are rejected before the signature is verified.
     const owner = ownerOf(key, from)
     const quota = owner === undefined ? undefined : quotas.get(owner)

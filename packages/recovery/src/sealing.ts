@@ -3,7 +3,7 @@ import { promisify } from 'node:util'
 import { zstdCompress, zstdDecompress } from 'node:zlib'
 import { concat, type Random } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { deriveKey, fileSealing } from '@askee/store'
+import { createFileCipher, deriveKey } from '@askee/store'
 
 /** The size of a piece. Smaller pieces would deduplicate changes to a database better, but there would be too many. */
 export const PIECE_BYTES = 128 * 1024
@@ -30,7 +30,7 @@ export interface BackupSealing {
 export function backupSealing(key: Identity, random: Random): BackupSealing {
   const seed = key.exportSeed()
   const nameKey = deriveKey(seed, 'backup-names')
-  const files = fileSealing(random, seed, 'backup')
+  const files = createFileCipher(random, seed, 'backup')
   return {
     nameOf: (piece) => createHmac('sha256', nameKey).update(piece).digest('hex'),
     async seal(name, piece) {

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, type Mesh, systemRandom, systemTimers, toHex } from '@askee/core'
-import { createMemoryMeshNetwork, decorate } from '@askee/core/testing'
+import { createMemoryMeshNetwork, overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { fileDiskBytes } from '@askee/store'
 import { afterAll, expect, it } from 'vitest'
@@ -76,7 +76,7 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
 
   // The host's address has changed.
   const moved = `/ip4/192.0.2.1/tcp/1/p2p/${holder.self}`
-  const apart = decorate(owner, { peers: () => [] })
+  const apart = overrideMethods(owner, { peers: () => [] })
   await expect(apart.dial(moved)).rejects.toMatchObject({ code: 'mesh/unreachable' })
   const lookedUp = peerTarget({ mesh: apart, clock, timers: systemTimers }, moved, key)
   expect(await lookedUp.generations()).toEqual(await target.generations())

@@ -19,3 +19,5 @@ export type { Router as Routes } from './router.ts'
 export { createRouter as createRoutes } from './router.ts'
 /** @deprecated Use {@link scoreByStrategy}. */
 export { scoreByStrategy as worthOf } from './score.ts'
+/** @deprecated Use {@link combinedScore}. */
+export { combinedScore as scoreOf } from './score.ts'

@@ -12,4 +12,4 @@ export {
   type Ranking,
   type Router,
 } from './router.ts'
-export { type Candidate, STRATEGIES, type Strategy, scoreByStrategy, scoreOf } from './score.ts'
+export { type Candidate, combinedScore, STRATEGIES, type Strategy, scoreByStrategy } from './score.ts'

@@ -2,7 +2,7 @@ import { BoundedMap, type LeaseId, type Milliseconds, type NodeId, type Timestam
 import { disjointPaths, type Path } from './paths.ts'
 import { nextStrategy, recordReward, type StrategyStats } from './policy.ts'
 import { explainRank, type RankReason } from './reasons.ts'
-import { type Candidate, type Strategy, scoreByStrategy, scoreOf } from './score.ts'
+import { type Candidate, combinedScore, type Strategy, scoreByStrategy } from './score.ts'
 
 /** The current strategy, with a function that scores nodes by it. */
 export interface Ranking {
@@ -154,8 +154,8 @@ export function createRouter(
       const stats = nodes.get(node)
       if (stats === undefined) return undefined
       const candidate = candidateOf(stats)
-      const own = scoreOf(candidate)
-      const before = [...nodes.values()].filter((other) => scoreOf(candidateOf(other)) < own).length
+      const own = combinedScore(candidate)
+      const before = [...nodes.values()].filter((other) => combinedScore(candidateOf(other)) < own).length
       const failures = stats.failures?.count ?? 0
       return { before, others: nodes.size - 1, reasons: explainRank(candidate), failures }
     },

@@ -38,7 +38,7 @@ export const ANOMALY_PENALTY = 0.5
 const REFERENCE_LATENCY: Milliseconds = 100
 
 /** The combined score, from 0 to 1. Higher scores get work first. */
-export function scoreOf({ affinity, trust, load, capability, anomaly }: Candidate): number {
+export function combinedScore({ affinity, trust, load, capability, anomaly }: Candidate): number {
   const weighted = 0.3 * affinity + 0.3 * trust + 0.2 * (1 - load) + 0.2 * capability
   return weighted * (1 - anomaly * ANOMALY_PENALTY)
 }
@@ -49,7 +49,7 @@ export function scoreByStrategy(strategy: Strategy, candidate: Candidate): numbe
   switch (strategy) {
     case 'semantic':
     case 'redundant':
-      return scoreOf(candidate)
+      return combinedScore(candidate)
     case 'trust-first':
       return candidate.trust * anomalyFactor
     case 'least-loaded':

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type Candidate, STRATEGIES, scoreByStrategy, scoreOf } from '../src/index.ts'
+import { type Candidate, combinedScore, STRATEGIES, scoreByStrategy } from '../src/index.ts'
 
 const share = fc.double({ min: 0, max: 1, noNaN: true })
 const candidate: fc.Arbitrary<Candidate> = fc.record({
@@ -16,11 +16,11 @@ const PERFECT: Candidate = { affinity: 1, trust: 1, load: 0, capability: 1, anom
 
 describe("a node's routing score", () => {
   it('RTE-1 weights affinity 30 %, trust 30 %, load 20 % and capability 20 %', () => {
-    expect(scoreOf(PERFECT)).toBeCloseTo(1, 12)
-    expect(scoreOf({ ...PERFECT, affinity: 0 })).toBeCloseTo(0.7, 12)
-    expect(scoreOf({ ...PERFECT, trust: 0 })).toBeCloseTo(0.7, 12)
-    expect(scoreOf({ ...PERFECT, load: 1 })).toBeCloseTo(0.8, 12)
-    expect(scoreOf({ ...PERFECT, capability: 0 })).toBeCloseTo(0.8, 12)
+    expect(combinedScore(PERFECT)).toBeCloseTo(1, 12)
+    expect(combinedScore({ ...PERFECT, affinity: 0 })).toBeCloseTo(0.7, 12)
+    expect(combinedScore({ ...PERFECT, trust: 0 })).toBeCloseTo(0.7, 12)
+    expect(combinedScore({ ...PERFECT, load: 1 })).toBeCloseTo(0.8, 12)
+    expect(combinedScore({ ...PERFECT, capability: 0 })).toBeCloseTo(0.8, 12)
   })
 
   it('RTE-1 is halved by an anomaly of 1, under every strategy', () => {

@@ -2,30 +2,30 @@ import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { createNativeExecutor, locateNative } from '../src/index.ts'
-import { runTask } from '../src/testing/index.ts'
-import { below, untilGone } from './processes.ts'
-import { COMPONENTS, quantile, repeat, smallRequest, withExecutor } from './sample.ts'
+import { buildTaskFromInstructions } from '../src/testing/index.ts'
+import { listDescendants, measureTimeUntilAllExit } from './processes.ts'
+import { BENCHMARK_COMPONENTS, collectSamples, quantile, smallRequest, withExecutor } from './sample.ts'
 
 /** Milliseconds from SIGKILL until all of the killed process's descendants have stopped running. */
-export interface Spans {
+export interface ExitDelays {
   readonly median: number
   readonly most: number
 }
 
-export interface DeathTimes {
+export interface ExitDelayResults {
   /** Times after killing an agent whose portable executor has a running task, a frozen task and a spare runner. */
-  readonly portable: Spans
+  readonly portable: ExitDelays
   /** Times after killing an agent that uses the native executor. Null if that executor is not built. */
-  readonly native: Spans | null
+  readonly native: ExitDelays | null
   /** Times after killing a warden whose runner is busy. Null if the warden is not built. */
-  readonly warden: Spans | null
+  readonly warden: ExitDelays | null
   /** Baseline: times after killing the parent of a busy `bwrap --die-with-parent` process. Null without bubblewrap. */
-  readonly bubblewrap: Spans | null
+  readonly bubblewrap: ExitDelays | null
   /** Baseline: times after killing the parent of a busy Node child that exits when stdin closes (`GIVE_UP` if never). */
-  readonly bareNode: Spans
+  readonly bareNode: ExitDelays
 }
 
-export const BUBBLEWRAP = '/usr/bin/bwrap'
+export const BUBBLEWRAP_PATH = '/usr/bin/bwrap'
 const AGENT = fileURLToPath(new URL('../test/agent-death.ts', import.meta.url))
 const STARTER = fileURLToPath(new URL('starter.cjs', import.meta.url))
 const GIVE_UP = 2000
@@ -33,22 +33,22 @@ const SPIN = 'process.stdin.on("end", () => process.exit()).resume(); setTimeout
 const CONFINED = ['--unshare-all', '--die-with-parent', '--ro-bind', '/', '/', '--proc', '/proc']
 
 /** Measures how long child processes outlive a killed agent, warden or baseline parent, `deaths` times each. */
-export async function measureDeath(deaths = 20): Promise<DeathTimes> {
+export async function measureExitDelays(deaths = 20): Promise<ExitDelayResults> {
   const hasNative = !('missing' in locateNative())
   return {
     portable: await agentDeaths(deaths, AGENT, 'probe'),
     native: hasNative ? await agentDeaths(deaths, AGENT, 'native') : null,
     warden: hasNative ? await wardenDeaths(deaths) : null,
-    bubblewrap: existsSync(BUBBLEWRAP)
-      ? await agentDeaths(deaths, STARTER, BUBBLEWRAP, ...CONFINED, process.execPath, '-e', SPIN)
+    bubblewrap: existsSync(BUBBLEWRAP_PATH)
+      ? await agentDeaths(deaths, STARTER, BUBBLEWRAP_PATH, ...CONFINED, process.execPath, '-e', SPIN)
       : null,
     bareNode: await agentDeaths(3, STARTER, process.execPath, '-e', SPIN),
   }
 }
 
 /** Starts and kills an agent `deaths` times, and measures how long its child processes survive. */
-async function agentDeaths(deaths: number, ...args: readonly string[]): Promise<Spans> {
-  const values = await repeat(deaths, async () => {
+async function agentDeaths(deaths: number, ...args: readonly string[]): Promise<ExitDelays> {
+  const values = await collectSamples(deaths, async () => {
     const agent = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
     const line = await new Promise<string>((resolve) =>
       agent.stdout.once('data', (data) => resolve(String(data))),
@@ -56,30 +56,33 @@ async function agentDeaths(deaths: number, ...args: readonly string[]): Promise<
     const work = line.trim().split(' ').map(Number)
     const start = performance.now()
     agent.kill('SIGKILL')
-    const span = await untilGone(work, start, GIVE_UP)
+    const span = await measureTimeUntilAllExit(work, start, GIVE_UP)
     endAll(work)
     return span
   })
   return spans(values)
 }
 
-async function wardenDeaths(deaths: number): Promise<Spans> {
+async function wardenDeaths(deaths: number): Promise<ExitDelays> {
   const binaries = locateNative()
   if ('missing' in binaries) throw new Error(binaries.missing)
-  const module = await runTask('(loop $again (br $again))')
-  return withExecutor(createNativeExecutor(COMPONENTS, { binaries, spares: 0 }), async (executor) => {
-    const values = await repeat(deaths, async () => {
-      const execution = await executor.execute(smallRequest(module))
-      await new Promise((resolve) => setTimeout(resolve, 300))
-      const [warden = 0, ...work] = below(process.pid)
-      const start = performance.now()
-      process.kill(warden, 'SIGKILL')
-      const span = await untilGone(work, start, GIVE_UP)
-      await execution.outcome
-      return span
-    })
-    return spans(values)
-  })
+  const module = await buildTaskFromInstructions('(loop $again (br $again))')
+  return withExecutor(
+    createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0 }),
+    async (executor) => {
+      const values = await collectSamples(deaths, async () => {
+        const execution = await executor.execute(smallRequest(module))
+        await new Promise((resolve) => setTimeout(resolve, 300))
+        const [warden = 0, ...work] = listDescendants(process.pid)
+        const start = performance.now()
+        process.kill(warden, 'SIGKILL')
+        const span = await measureTimeUntilAllExit(work, start, GIVE_UP)
+        await execution.outcome
+        return span
+      })
+      return spans(values)
+    },
+  )
 }
 
 function endAll(pids: readonly number[]): void {
@@ -92,8 +95,8 @@ function endAll(pids: readonly number[]): void {
   }
 }
 
-function spans(values: readonly number[]): Spans {
+function spans(values: readonly number[]): ExitDelays {
   return { median: quantile(values, 0.5), most: Math.max(...values) }
 }
 
-if (import.meta.main) console.dir(await measureDeath(), { depth: 4 })
+if (import.meta.main) console.dir(await measureExitDelays(), { depth: 4 })

@@ -1,8 +1,15 @@
 import { spawn } from 'node:child_process'
 import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
-import { countdown, runTask } from '../src/testing/index.ts'
-import { isStopped, leavesBelow, processorTime } from './processes.ts'
-import { COMPONENTS, quantile, repeat, smallRequest, timed, withExecutor } from './sample.ts'
+import { buildCountdownTask, buildTaskFromInstructions } from '../src/testing/index.ts'
+import { isStopped, listLeafDescendants, readMainThreadCpuTime } from './processes.ts'
+import {
+  BENCHMARK_COMPONENTS,
+  collectSamples,
+  measureDuration,
+  quantile,
+  smallRequest,
+  withExecutor,
+} from './sample.ts'
 
 /** Quantiles of a measured duration, in milliseconds. */
 export interface Quantiles {
@@ -40,25 +47,25 @@ export async function measureFreeze(samples = 200): Promise<FreezeTimes> {
   const binaries = locateNative()
   return {
     bareNode: await stopBareNode(samples),
-    portable: await freezeAll(createPortableExecutor(COMPONENTS, { spares: 0 }), samples),
+    portable: await freezeAll(createPortableExecutor(BENCHMARK_COMPONENTS, { spares: 0 }), samples),
     native:
       'missing' in binaries
         ? null
-        : await freezeAll(createNativeExecutor(COMPONENTS, { binaries, spares: 0 }), samples),
-    cooperative: await cooperate(createPortableExecutor(COMPONENTS, { niceness: 0 })),
+        : await freezeAll(createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0 }), samples),
+    cooperative: await cooperate(createPortableExecutor(BENCHMARK_COMPONENTS, { niceness: 0 })),
   }
 }
 
 async function freezeAll(executor: Executor, samples: number): Promise<Quantiles> {
-  const module = await runTask(SPIN)
+  const module = await buildTaskFromInstructions(SPIN)
   return withExecutor(executor, async () => {
     const executions = await Promise.all(
       Array.from({ length: TASKS }, () => executor.execute(smallRequest(module))),
     )
     await sleep(WARM_UP)
-    const spans = await repeat(samples, async () => {
-      const span = await timed(() => Promise.all(executions.map((one) => one.freeze())))
-      await expectStill(leavesBelow(process.pid))
+    const spans = await collectSamples(samples, async () => {
+      const span = await measureDuration(() => Promise.all(executions.map((one) => one.freeze())))
+      await expectStill(listLeafDescendants(process.pid))
       await Promise.all(executions.map((one) => one.thaw()))
       await sleep(10)
       return span
@@ -69,10 +76,10 @@ async function freezeAll(executor: Executor, samples: number): Promise<Quantiles
 }
 
 async function expectStill(pids: readonly number[]): Promise<void> {
-  const before = pids.map(processorTime)
+  const before = pids.map(readMainThreadCpuTime)
   await sleep(5)
   pids.forEach((pid, index) => {
-    const worked = (processorTime(pid) ?? 0n) - (before[index] ?? 0n)
+    const worked = (readMainThreadCpuTime(pid) ?? 0n) - (before[index] ?? 0n)
     if (worked > STILL) throw new Error(`expected a frozen process to use no CPU time, it used ${worked} ns`)
   })
 }
@@ -83,8 +90,8 @@ async function stopBareNode(samples: number): Promise<Quantiles> {
   )
   try {
     await sleep(WARM_UP)
-    const spans = await repeat(samples, async () => {
-      const span = await timed(async () => {
+    const spans = await collectSamples(samples, async () => {
+      const span = await measureDuration(async () => {
         for (const child of children) child.kill('SIGSTOP')
         while (!children.every((child) => isStopped(child.pid ?? 0))) await new Promise(setImmediate)
       })
@@ -99,16 +106,16 @@ async function stopBareNode(samples: number): Promise<Quantiles> {
 }
 
 async function cooperate(executor: Executor): Promise<Quantiles> {
-  const module = await countdown(STEP_TURNS)
+  const module = await buildCountdownTask(STEP_TURNS)
   return withExecutor(executor, async () => {
-    const spans = await repeat(COOPERATIVE_SAMPLES, async () => {
+    const spans = await collectSamples(COOPERATIVE_SAMPLES, async () => {
       const request = { ...smallRequest(module), input: Uint8Array.of(200) }
       const execution = await executor.execute({
         ...request,
         limits: { ...request.limits, outputBytes: 4096 },
       })
       await sleep(100)
-      return timed(async () => {
+      return measureDuration(async () => {
         await execution.checkpoint()
         await execution.outcome
       })

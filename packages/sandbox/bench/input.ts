@@ -9,21 +9,21 @@ import {
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { runTask } from '../src/testing/index.ts'
-import { leavesBelow, processorTime, standsStill } from './processes.ts'
-import { COMPONENTS, quantile, smallRequest, withExecutor } from './sample.ts'
+import { buildTaskFromInstructions } from '../src/testing/index.ts'
+import { isStoppedOrStopping, listLeafDescendants, readMainThreadCpuTime } from './processes.ts'
+import { BENCHMARK_COMPONENTS, quantile, smallRequest, withExecutor } from './sample.ts'
 
 /** Milliseconds from a mouse movement until all tasks are frozen. */
-export interface InputTimes {
+export interface InputFreezeLatency {
   readonly median: number
   readonly p99: number
   /** Number of samples taken while other programs were still using the CPU. */
   readonly disturbed: number
 }
 
-export interface InputMeasured {
+export interface InputFreezeResults {
   /** Results by executor name; null for an executor that is not built. */
-  readonly executors: Readonly<Record<string, InputTimes | null>>
+  readonly executors: Readonly<Record<string, InputFreezeLatency | null>>
   /** Baseline: the latency if the agent's event loop did the freezing and was blocked for a second. */
   readonly byAgent: number
 }
@@ -52,11 +52,11 @@ const nap = new Int32Array(new SharedArrayBuffer(4))
  * Measures how quickly four running tasks are frozen after mouse input on a private display (Xvfb). This process acts
  * as the agent, and blocks its event loop from the input onwards while it polls the tasks.
  */
-export async function measureInput(samples = 200): Promise<InputMeasured> {
+export async function measureInputFreezeLatency(samples = 200): Promise<InputFreezeResults> {
   const display = await openTestDisplay()
   process.env.DISPLAY = display.name
-  const freezer = createFreezer(COMPONENTS)
-  const components = { ...COMPONENTS, freezer }
+  const freezer = createFreezer(BENCHMARK_COMPONENTS)
+  const components = { ...BENCHMARK_COMPONENTS, freezer }
   const binaries = locateNative()
   const warden = 'missing' in binaries ? binaries.wardenAlone : binaries.warden
   const measure = (executor: Executor) =>
@@ -90,8 +90,8 @@ async function stillAfterInput(
   display: TestDisplay,
   freezer: Freezer,
   samples: number,
-): Promise<InputTimes> {
-  const module = await runTask(SPIN)
+): Promise<InputFreezeLatency> {
+  const module = await buildTaskFromInstructions(SPIN)
   const executions = await Promise.all(
     Array.from({ length: TASKS }, () => executor.execute(spinning(module))),
   )
@@ -101,12 +101,12 @@ async function stillAfterInput(
   const spans: number[] = []
   let disturbed = 0
   for (let sample = 0; sample < samples; sample++) {
-    while (pids.some(standsStill)) await sleep(PAUSE)
+    while (pids.some(isStoppedOrStopping)) await sleep(PAUSE)
     if (!(await untilQuiet())) disturbed++
     const start = performance.now()
     await display.touch()
     // Block the event loop until the tasks are frozen.
-    while (!pids.every(standsStill) && performance.now() - start < GIVE_UP)
+    while (!pids.every(isStoppedOrStopping) && performance.now() - start < GIVE_UP)
       Atomics.wait(nap, 0, 0, POLL_INTERVAL)
     spans.push(performance.now() - start)
     await reported.promise
@@ -139,8 +139,8 @@ function processorTimes(): { readonly others: number; readonly all: number } {
 }
 
 async function frozenByAgent(): Promise<number> {
-  return withExecutor(createPortableExecutor(COMPONENTS, { spares: 0 }), async (executor) => {
-    const module = await runTask(SPIN)
+  return withExecutor(createPortableExecutor(BENCHMARK_COMPONENTS, { spares: 0 }), async (executor) => {
+    const module = await buildTaskFromInstructions(SPIN)
     const executions = await Promise.all(
       Array.from({ length: TASKS }, () => executor.execute(spinning(module))),
     )
@@ -159,10 +159,10 @@ async function frozenByAgent(): Promise<number> {
 async function busyTasks(): Promise<number[]> {
   for (let waited = 0; waited < START_LIMIT; waited += WARM_UP) {
     await sleep(WARM_UP)
-    const busy = leavesBelow(process.pid).filter((pid) => (processorTime(pid) ?? 0n) > BUSY)
+    const busy = listLeafDescendants(process.pid).filter((pid) => (readMainThreadCpuTime(pid) ?? 0n) > BUSY)
     if (busy.length === TASKS) return busy
   }
   throw new Error(`expected ${TASKS} busy tasks within ${START_LIMIT} ms`)
 }
 
-if (import.meta.main) console.dir(await measureInput(Number(process.argv[2] ?? 200)))
+if (import.meta.main) console.dir(await measureInputFreezeLatency(Number(process.argv[2] ?? 200)))

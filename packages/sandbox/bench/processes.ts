@@ -25,7 +25,7 @@ export function isStopped(pid: number): boolean {
  * Whether the process can execute no further instruction: one thread has stopped, which stops the others, or SIGSTOP is
  * pending and takes effect as soon as it is scheduled. On a busy machine that can take a while.
  */
-export function standsStill(pid: number): boolean {
+export function isStoppedOrStopping(pid: number): boolean {
   const status = read(`/proc/${pid}/status`)
   const pending = BigInt(`0x${/^ShdPnd:\s*(\w+)$/m.exec(status)?.[1] ?? 0}`)
   if ((pending & STOP) !== 0n) return true
@@ -52,20 +52,20 @@ function childrenByParent(): ReadonlyMap<number, readonly number[]> {
 }
 
 /** Returns the pids of all descendants. */
-export function below(parent: number, children = childrenByParent()): number[] {
-  return (children.get(parent) ?? []).flatMap((pid) => [pid, ...below(pid, children)])
+export function listDescendants(parent: number, children = childrenByParent()): number[] {
+  return (children.get(parent) ?? []).flatMap((pid) => [pid, ...listDescendants(pid, children)])
 }
 
 /** Returns the descendants without children, such as a warden's runner. The input watcher is excluded. */
-export function leavesBelow(parent: number): number[] {
+export function listLeafDescendants(parent: number): number[] {
   const children = childrenByParent()
-  return below(parent, children).filter(
+  return listDescendants(parent, children).filter(
     (pid) => !children.has(pid) && !read(`/proc/${pid}/comm`).startsWith(WATCH),
   )
 }
 
 /** CPU time of the main thread in nanoseconds, or null if the kernel does not report it. */
-export function processorTime(pid: number): bigint | null {
+export function readMainThreadCpuTime(pid: number): bigint | null {
   try {
     return BigInt(readFileSync(`/proc/${pid}/schedstat`, 'latin1').split(' ')[0] ?? '')
   } catch {
@@ -74,7 +74,11 @@ export function processorTime(pid: number): bigint | null {
 }
 
 /** Returns the milliseconds from `start` until none of the processes is running, at most `giveUp`. */
-export async function untilGone(pids: readonly number[], start: number, giveUp: number): Promise<number> {
+export async function measureTimeUntilAllExit(
+  pids: readonly number[],
+  start: number,
+  giveUp: number,
+): Promise<number> {
   while (pids.some(isRunning)) {
     if (performance.now() - start > giveUp) return giveUp
     await new Promise((resolve) => setTimeout(resolve, 1))

@@ -9,7 +9,7 @@ const silent: Logger = {
   child: () => silent,
 }
 
-export const COMPONENTS = { timers: systemTimers, clock: systemClock, logger: silent }
+export const BENCHMARK_COMPONENTS = { timers: systemTimers, clock: systemClock, logger: silent }
 
 /** A request with no input and little memory. */
 export function smallRequest(module: Uint8Array): ExecutionRequest {
@@ -30,13 +30,13 @@ export async function withExecutor<T>(
 }
 
 /** Runs `action` and returns its duration in milliseconds. */
-export async function timed(action: () => Promise<unknown>): Promise<number> {
+export async function measureDuration(action: () => Promise<unknown>): Promise<number> {
   const start = performance.now()
   await action()
   return performance.now() - start
 }
 
-export async function repeat(rounds: number, measure: () => Promise<number>): Promise<number[]> {
+export async function collectSamples(rounds: number, measure: () => Promise<number>): Promise<number[]> {
   const values: number[] = []
   for (let round = 0; round < rounds; round++) values.push(await measure())
   return values

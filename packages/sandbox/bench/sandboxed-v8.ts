@@ -14,9 +14,9 @@ import {
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { countedTask, runTask } from '../src/testing/wat.ts'
-import { raiseSandboxPriority } from '../test/support/hurry.ts'
-import { COMPONENTS, quantile, smallRequest, timed } from './sample.ts'
+import { buildManuallyMeteredTask, buildTaskFromInstructions } from '../src/testing/wat.ts'
+import { raiseSandboxPriority } from '../test/support/sandbox-priority.ts'
+import { BENCHMARK_COMPONENTS, measureDuration, quantile, smallRequest } from './sample.ts'
 
 interface Spans {
   readonly wall: number[]
@@ -45,16 +45,16 @@ export async function measureSandboxedV8(rounds = 25): Promise<readonly Sandboxe
   const binaries = locateNative()
   if ('missing' in binaries) throw new Error(binaries.missing)
   const { warden } = binaries
-  const empty = await runTask('(call $output_write (i32.const 0) (i32.const 4))')
-  const busy = await countedTask(LOOP)
-  const bare = createPortableExecutor(COMPONENTS, { spares: 0 })
-  const sandboxed = createSandboxedV8Executor(COMPONENTS, { warden, spares: 0 })
-  const bareWarm = createPortableExecutor(COMPONENTS, { spares: 1 })
-  const sandboxedWarm = createSandboxedV8Executor(COMPONENTS, { warden, spares: 1 })
+  const empty = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 4))')
+  const busy = await buildManuallyMeteredTask(LOOP)
+  const bare = createPortableExecutor(BENCHMARK_COMPONENTS, { spares: 0 })
+  const sandboxed = createSandboxedV8Executor(BENCHMARK_COMPONENTS, { warden, spares: 0 })
+  const bareWarm = createPortableExecutor(BENCHMARK_COMPONENTS, { spares: 1 })
+  const sandboxedWarm = createSandboxedV8Executor(BENCHMARK_COMPONENTS, { warden, spares: 1 })
   const executors = [bare, sandboxed, bareWarm, sandboxedWarm]
   await Promise.all(executors.map((executor) => executor.start()))
   const ways: readonly (readonly [string, (spans: Spans) => Promise<void>])[] = [
-    ['Node child that does nothing', async ({ wall }) => void wall.push(await timed(nothing))],
+    ['Node child that does nothing', async ({ wall }) => void wall.push(await measureDuration(nothing))],
     // For bare processes the CPU time covers only the task, not the start of the process.
     ['new process, bare', runs(bare, empty)],
     ['new process, sandboxed', runs(sandboxed, empty)],

@@ -5,9 +5,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemTimers } from '@askee/core'
 import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
-import { runTask } from '../src/testing/wat.ts'
-import { BUBBLEWRAP } from './death.ts'
-import { COMPONENTS, quantile, repeat, smallRequest, timed, withExecutor } from './sample.ts'
+import { buildTaskFromInstructions } from '../src/testing/wat.ts'
+import { BUBBLEWRAP_PATH } from './death.ts'
+import {
+  BENCHMARK_COMPONENTS,
+  collectSamples,
+  measureDuration,
+  quantile,
+  smallRequest,
+  withExecutor,
+} from './sample.ts'
 
 /** Task start-up times in milliseconds, with `bareNode` as the baseline. */
 export interface StartTimes {
@@ -42,17 +49,22 @@ const FEW = 5
 
 /** Measures task start-up time, `rounds` times for each configuration. */
 export async function measureStart(rounds = 25): Promise<StartTimes> {
-  const module = await runTask(
+  const module = await buildTaskFromInstructions(
     '(i32.store (i32.const 0) (i32.const 7)) (call $output_write (i32.const 0) (i32.const 4))',
   )
-  const bare = await repeat(rounds, () => timed(() => ended(process.execPath, ['-e', '0'])))
-  const wrapped = existsSync(BUBBLEWRAP)
-    ? await repeat(rounds, () =>
-        timed(() => ended(BUBBLEWRAP, ['--unshare-all', '--ro-bind', '/', '/', '/bin/true'])),
+  const bare = await collectSamples(rounds, () => measureDuration(() => ended(process.execPath, ['-e', '0'])))
+  const wrapped = existsSync(BUBBLEWRAP_PATH)
+    ? await collectSamples(rounds, () =>
+        measureDuration(() => ended(BUBBLEWRAP_PATH, ['--unshare-all', '--ro-bind', '/', '/', '/bin/true'])),
       )
     : null
-  const cold = await starts(createPortableExecutor(COMPONENTS, { spares: 0 }), module, rounds, 0)
-  const warm = await starts(createPortableExecutor(COMPONENTS, { spares: 1 }), module, rounds, PAUSE)
+  const cold = await starts(createPortableExecutor(BENCHMARK_COMPONENTS, { spares: 0 }), module, rounds, 0)
+  const warm = await starts(
+    createPortableExecutor(BENCHMARK_COMPONENTS, { spares: 1 }),
+    module,
+    rounds,
+    PAUSE,
+  )
   return {
     bareNode: quantile(bare, 0.5),
     bubblewrap: wrapped === null ? null : quantile(wrapped, 0.5),
@@ -70,25 +82,25 @@ async function measureNative(module: Uint8Array, rounds: number): Promise<Native
   const cache = { directory, key: new Uint8Array(32).fill(1) }
   try {
     const compiling = await starts(
-      createNativeExecutor(COMPONENTS, { binaries, spares: 0 }),
+      createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0 }),
       module,
       rounds,
       0,
     )
     const cold = await starts(
-      createNativeExecutor(COMPONENTS, { binaries, cache, spares: 0 }),
+      createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, cache, spares: 0 }),
       module,
       rounds,
       0,
     )
     const warm = await starts(
-      createNativeExecutor(COMPONENTS, { binaries, cache, spares: 1 }),
+      createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, cache, spares: 1 }),
       module,
       rounds,
       PAUSE,
     )
     const much = await starts(
-      createNativeExecutor(COMPONENTS, { binaries, spares: 0 }),
+      createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0 }),
       await largeTask(),
       FEW,
       0,
@@ -111,15 +123,15 @@ function largeTask(): Promise<Uint8Array> {
     (loop (local.set 2 (i32.add (local.get 2) (i32.mul (local.get 0) (i32.load (local.get 1)))))
       (br_if 0 (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 3))) (i32.const 1000))))
     (i32.xor (local.get 2) (local.get 1)))`
-  return runTask('(i32.store (i32.const 0) (i32.const 7))', one.repeat(MANY))
+  return buildTaskFromInstructions('(i32.store (i32.const 0) (i32.const 7))', one.repeat(MANY))
 }
 
 function starts(executor: Executor, module: Uint8Array, rounds: number, pause: number): Promise<number[]> {
   return withExecutor(executor, async () => {
     await runOnce(executor, module)
-    return repeat(rounds, async () => {
+    return collectSamples(rounds, async () => {
       if (pause > 0) await systemTimers.sleep(pause)
-      return timed(() => runOnce(executor, module))
+      return measureDuration(() => runOnce(executor, module))
     })
   })
 }

@@ -39,7 +39,7 @@ export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uin
 }
 
 /** Like `sealCheckpoint`, but awaits `pause` between chunks, so that a large state does not block the event loop. */
-export async function sealInSteps(
+export async function sealCheckpointInChunks(
   module: Uint8Array,
   input: Uint8Array,
   state: Uint8Array,
@@ -101,7 +101,7 @@ function checkEnvelope(checkpoint: Checkpoint, module: Uint8Array, input: Uint8A
 }
 
 /** Returns the state of a checkpoint that this machine created, without validating it. */
-export function stateOf(checkpoint: Checkpoint): Uint8Array {
+export function extractCheckpointState(checkpoint: Checkpoint): Uint8Array {
   return checkpoint.slice(HEADER_BYTES, checkpoint.byteLength - DIGEST_BYTES)
 }
 
@@ -111,7 +111,7 @@ export function checkpointId(checkpoint: Checkpoint): string {
 }
 
 /** Returns the fuel used when the state was saved. */
-export function stateFuel(state: Uint8Array): bigint {
+export function readFuelUsed(state: Uint8Array): bigint {
   return new DataView(state.buffer, state.byteOffset, state.byteLength).getBigUint64(0, true)
 }
 

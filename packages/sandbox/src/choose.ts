@@ -1,7 +1,7 @@
 import { AskeeError, type Digest, errorText } from '@askee/core'
 import type { EngineDescription, Execution, ExecutionRequest, Executor } from './executor.ts'
 import { FastestEngineExecutor } from './fastest-engine.ts'
-import { isolationOf } from './isolation.ts'
+import { listIsolatingLayers } from './isolation.ts'
 import type { CompiledCacheInit } from './native/compiled-cache.ts'
 import { createNativeExecutor } from './native/executor.ts'
 import { locateNative, type NativeBinaries, type NativeMissing } from './native/locate.ts'
@@ -155,7 +155,8 @@ class ChosenExecutor implements Executor {
     try {
       await v8.start()
       const own = v8.describe()
-      const isWeaker = own.tier !== wasmtime.tier || isolationOf(own).length < isolationOf(wasmtime).length
+      const isWeaker =
+        own.tier !== wasmtime.tier || listIsolatingLayers(own).length < listIsolatingLayers(wasmtime).length
       if (isWeaker) throw missingLayers(own)
       return v8
     } catch (error) {
@@ -178,7 +179,7 @@ class ChosenExecutor implements Executor {
 async function startIsolated(executor: Executor, signal?: AbortSignal): Promise<void> {
   await executor.start(signal)
   const description = executor.describe()
-  if (description.tier === 'contained' || isolationOf(description).length > 0) return
+  if (description.tier === 'contained' || listIsolatingLayers(description).length > 0) return
   await executor.stop()
   throw missingLayers(description)
 }

@@ -17,3 +17,5 @@ export type { BuiltinProgram as OwnProgram } from './portable/builtin-program.ts
 export type { BuiltinProgramLimits as OwnProgramLimits } from './portable/builtin-program.ts'
 /** @deprecated Use {@link runBuiltinProgram}. */
 export { runBuiltinProgram as runOwnProgram } from './portable/builtin-program.ts'
+/** @deprecated Use {@link extractCheckpointState}. */
+export { extractCheckpointState as stateOf } from './checkpoint.ts'

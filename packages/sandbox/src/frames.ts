@@ -25,7 +25,7 @@ export type FrameName = keyof typeof FRAME_TYPES
 /** Maps a protocol's frame names to their type numbers. */
 export type FrameTypes<Name extends string> = { readonly [name in Name]: number }
 /** The frames that are currently allowed, with the maximum payload size of each. */
-export type FrameCaps<Name extends string = FrameName> = { readonly [name in Name]?: number }
+export type FrameSizeLimits<Name extends string = FrameName> = { readonly [name in Name]?: number }
 
 export interface Frame<Name extends string = FrameName> {
   readonly name: Name
@@ -39,11 +39,11 @@ const GROWTH = 32
 
 /** Encodes the header of a FRAMES.md frame with `length` payload bytes. */
 export function frameHeader(name: FrameName, length: number): Uint8Array {
-  return headerOf(FRAME_TYPES[name], length)
+  return encodeNumericFrameHeader(FRAME_TYPES[name], length)
 }
 
 /** Encodes a frame header from a numeric type. */
-export function headerOf(type: number, length: number): Uint8Array {
+export function encodeNumericFrameHeader(type: number, length: number): Uint8Array {
   const header = new Uint8Array(FRAME_HEADER_BYTES)
   header[0] = MAGIC_0
   header[1] = MAGIC_1
@@ -65,7 +65,7 @@ export function encodeFrame(name: FrameName, payload: Uint8Array = new Uint8Arra
  * after each frame, which also enforces their order.
  */
 export class FrameReader<Name extends string = FrameName> {
-  #caps: FrameCaps<Name>
+  #caps: FrameSizeLimits<Name>
   readonly #names: ReadonlyMap<number, Name>
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES)
   #headerFilled = 0
@@ -75,14 +75,14 @@ export class FrameReader<Name extends string = FrameName> {
   #filled = 0
 
   /** @param types must cover every frame in `caps`. Default: the types in FRAMES.md. */
-  constructor(caps: FrameCaps<Name>, types: FrameTypes<string> = FRAME_TYPES) {
+  constructor(caps: FrameSizeLimits<Name>, types: FrameTypes<string> = FRAME_TYPES) {
     const named = Object.entries(types) as [Name, number][]
     this.#names = new Map(named.map(([name, type]) => [type, name]))
     this.#caps = caps
   }
 
   /** Sets which frames are allowed, starting with the next frame. */
-  allow(caps: FrameCaps<Name>): void {
+  allow(caps: FrameSizeLimits<Name>): void {
     this.#caps = caps
   }
 

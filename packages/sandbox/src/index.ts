@@ -4,12 +4,12 @@
  * (V8 in a plain Node process). `chooseExecutor` selects the strongest one available. FRAMES.md specifies the frames
  * and checkpoints that they share.
  */
-export { sealCheckpoint, stateOf } from './checkpoint.ts'
+export { extractCheckpointState, sealCheckpoint } from './checkpoint.ts'
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'
 export { enforcesCpuLimit } from './cpu-limit.ts'
 export * from './deprecated.ts'
 export * from './executor.ts'
-export { isolationOf } from './isolation.ts'
+export { listIsolatingLayers } from './isolation.ts'
 export { MAX_OUTPUT_BYTES } from './messages.ts'
 export type { CompiledCacheInit } from './native/compiled-cache.ts'
 export {
@@ -28,6 +28,6 @@ export {
   type PortableExecutorComponents,
   type PortableExecutorInit,
 } from './portable/executor.ts'
-export { MAX_SHARED_BYTES, MAX_SHARED_FILES, type SharedPart, sharedDataOf } from './shared-data.ts'
+export { assembleSharedData, MAX_SHARED_BYTES, MAX_SHARED_FILES, type SharedPart } from './shared-data.ts'
 export { INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from './throttle.ts'
 export { createSandboxedV8Executor, type SandboxedV8ExecutorInit } from './v8/executor.ts'

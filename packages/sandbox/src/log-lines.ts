@@ -1,4 +1,4 @@
-import { MAX_LOG_BYTES, MIN_LOG_LINE_CHARGE } from './messages.ts'
+import { MAX_LOG_BYTES, MIN_BYTES_CHARGED_PER_LOG_LINE } from './messages.ts'
 
 /** Control characters, line and paragraph separators, and the marks that reorder text on a terminal. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: finding control characters is its purpose
@@ -12,12 +12,12 @@ function escapeLogLine(bytes: Uint8Array): string {
 }
 
 /** Forwards log lines until the task's log limit is reached, then drops them. */
-export function cappedLog(onLine: (line: string) => void): (bytes: Uint8Array) => void {
+export function createLimitedLogForwarder(onLine: (line: string) => void): (bytes: Uint8Array) => void {
   let bytesLeft = MAX_LOG_BYTES
   return (bytes) => {
     if (bytesLeft <= 0) return
     const part = bytes.subarray(0, bytesLeft)
-    bytesLeft -= Math.max(part.byteLength, MIN_LOG_LINE_CHARGE)
+    bytesLeft -= Math.max(part.byteLength, MIN_BYTES_CHARGED_PER_LOG_LINE)
     onLine(escapeLogLine(part))
   }
 }

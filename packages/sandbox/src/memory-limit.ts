@@ -9,7 +9,7 @@ const ALLOWANCE_GROWTH = 192
 const MAX_ALLOWANCE = 1024 * MIB
 
 /** Returns the bytes reserved for the engine and for compiling `module`, which do not count against the task. */
-export function engineAllowance(module: Uint8Array): number {
+export function engineMemoryAllowance(module: Uint8Array): number {
   return Math.min(MAX_ALLOWANCE, roundUp(BASE_ALLOWANCE + ALLOWANCE_GROWTH * module.byteLength))
 }
 
@@ -28,7 +28,7 @@ export function processMemoryLimit(overhead: number, { module, input, limits }: 
   // The output buffer grows by doubling, so for a moment two copies exist.
   const task = limits.memoryBytes + input.byteLength + 2 * limits.outputBytes
   const allowed = Math.min(overhead + task, limits.processBytes ?? Number.POSITIVE_INFINITY)
-  return roundUp(allowed) + engineAllowance(module)
+  return roundUp(allowed) + engineMemoryAllowance(module)
 }
 
 function roundUp(bytes: number): number {

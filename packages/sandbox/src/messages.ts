@@ -1,7 +1,7 @@
 import { AskeeError, type Fuel } from '@askee/core'
 import { TRAP_CODES } from '@askee/wasm'
 import type { FaultCode, TaskResult } from './executor.ts'
-import type { FrameCaps } from './frames.ts'
+import type { FrameSizeLimits } from './frames.ts'
 
 /** Size limits from FRAMES.md, in bytes. */
 export const MAX_MODULE_BYTES = 512 * 1024 * 1024
@@ -12,7 +12,7 @@ const MAX_LOG_LINE_BYTES = 4096
 /** Maximum bytes that one task may log: enough for debugging, too little to fill a disk. */
 export const MAX_LOG_BYTES = 64 * 1024
 /** Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines. */
-export const MIN_LOG_LINE_CHARGE = 16
+export const MIN_BYTES_CHARGED_PER_LOG_LINE = 16
 const HELLO_BYTES = 4096
 const PROGRESS_BYTES = 24
 const READ_BYTES = 12
@@ -23,10 +23,10 @@ const FAULT_BYTES = 1024
 /** Faults a runner may report about itself; the index is the wire code. */
 const RUNNER_FAULTS = ['fault/engine', 'fault/host-memory', 'fault/module', 'fault/bad-checkpoint'] as const
 
-export const HELLO_CAPS: FrameCaps = { hello: HELLO_BYTES }
+export const HELLO_FRAME_LIMITS: FrameSizeLimits = { hello: HELLO_BYTES }
 
 /** The frames that a runner may send between GO and its last frame. */
-export function runningCaps(outputBytes: number): FrameCaps {
+export function runningFrameLimits(outputBytes: number): FrameSizeLimits {
   return {
     progress: PROGRESS_BYTES,
     read: READ_BYTES,
@@ -38,7 +38,7 @@ export function runningCaps(outputBytes: number): FrameCaps {
 }
 
 /** Resource usage reported by the runner. It is used only if the operating system provides none. */
-export interface SelfReport {
+export interface SelfReportedUsage {
   readonly cpuMilliseconds: number
   readonly peakMemoryBytes: number
 }
@@ -71,18 +71,18 @@ export function encodeLoadHeader(load: LoadMessage): Uint8Array {
   return out
 }
 
-export function encodeGo(stopAt: bigint | undefined): Uint8Array {
+export function encodeGoPayload(stopAt: bigint | undefined): Uint8Array {
   const out = new Uint8Array(stopAt === undefined ? 0 : 8)
   if (stopAt !== undefined) new DataView(out.buffer).setBigUint64(0, stopAt, true)
   return out
 }
 
-export function decodeProgress(payload: Uint8Array, limit: bigint): { fuel: Fuel; self: SelfReport } {
+export function decodeProgress(payload: Uint8Array, limit: bigint): { fuel: Fuel; self: SelfReportedUsage } {
   const view = viewOf(payload, PROGRESS_BYTES)
   return { fuel: fuelAt(view, 0, limit), self: selfReportAt(view, 8) }
 }
 
-export function decodeRead(payload: Uint8Array): { offset: number; length: number } {
+export function decodeReadRequest(payload: Uint8Array): { offset: number; length: number } {
   const view = viewOf(payload, READ_BYTES)
   const length = view.getUint32(8, true)
   if (length > MAX_DATA_BYTES) {
@@ -94,7 +94,10 @@ export function decodeRead(payload: Uint8Array): { offset: number; length: numbe
   return { offset: Number(view.getBigUint64(0, true)), length }
 }
 
-export function decodeResult(payload: Uint8Array, limit: bigint): { result: TaskResult; self: SelfReport } {
+export function decodeResult(
+  payload: Uint8Array,
+  limit: bigint,
+): { result: TaskResult; self: SelfReportedUsage } {
   const view = viewOf(payload, RESULT_HEADER_BYTES)
   const code = view.getUint8(0)
   const trap = code === 0 ? null : TRAP_CODES[code - 1]
@@ -126,7 +129,7 @@ function fuelAt(view: DataView, offset: number, limit: bigint): Fuel {
   return fuel as Fuel
 }
 
-function selfReportAt(view: DataView, offset: number): SelfReport {
+function selfReportAt(view: DataView, offset: number): SelfReportedUsage {
   return {
     cpuMilliseconds: Number(view.getBigUint64(offset, true)) / 1000,
     peakMemoryBytes: Number(view.getBigUint64(offset + 8, true)),

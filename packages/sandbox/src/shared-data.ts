@@ -19,7 +19,7 @@ const CONCURRENT_FILES = 16
  * Presents parts that do not overlap as one image, with zeros between them. Files are read on demand; a read rejects with
  * `sandbox/shared-file` if a file is unreadable or has changed.
  */
-export function sharedDataOf(size: number, parts: readonly SharedPart[]): SharedData {
+export function assembleSharedData(size: number, parts: readonly SharedPart[]): SharedData {
   const sorted = parts.filter((part) => sizeOf(part) > 0).sort((a, b) => a.offset - b.offset)
   const modified = new Map<SharedPart, number>()
   return {

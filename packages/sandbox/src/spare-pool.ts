@@ -1,14 +1,14 @@
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
 
 /** A process that can be started in advance. */
-export interface Spare {
+export interface SpareProcess {
   readonly isGone: boolean
   readonly exited: Promise<void>
   kill(): Promise<void>
 }
 
 /** A process that is starting up. */
-export interface Starting<P> {
+export interface StartingProcess<P> {
   readonly process: P
   /** Rejects with an AskeeError if start-up fails, in which case the process has exited. */
   readonly ready: Promise<void>
@@ -16,7 +16,7 @@ export interface Starting<P> {
 
 export interface SparePoolInit<P> {
   /** Starts a process of this kind. */
-  launch(kind: string): Starting<P>
+  launch(kind: string): StartingProcess<P>
   /** Number of processes to start in advance after the first task. */
   readonly spares: number
   /** Maximum number of spares, used while tasks finish faster than a process starts. Default: `spares`. */
@@ -29,13 +29,13 @@ export interface SparePoolInit<P> {
  * of one kind, because tasks arrive in campaigns. While kinds alternate, most spares would be wasted, so none is
  * started until two consecutive tasks have the same kind.
  */
-export class SparePool<P extends Spare> {
+export class SparePool<P extends SpareProcess> {
   readonly #timers: Timers
   readonly #init: SparePoolInit<P>
-  readonly #spares: Starting<P>[] = []
+  readonly #spares: StartingProcess<P>[] = []
   readonly #alive = new Set<P>()
   /** The spare processes that are ready for a task. */
-  readonly #ready = new WeakSet<Starting<P>>()
+  readonly #ready = new WeakSet<StartingProcess<P>>()
   #kind = ''
   /** Kind of the most recent task. */
   #latest: string | null = null
@@ -75,7 +75,7 @@ export class SparePool<P extends Spare> {
   }
 
   /** Picks the first ready spare, or else the one that will be ready first. */
-  #nextSpare(): Starting<P> | undefined {
+  #nextSpare(): StartingProcess<P> | undefined {
     const ready = this.#spares.findIndex((spare) => this.#ready.has(spare))
     if (ready >= 0) return this.#spares.splice(ready, 1)[0]
     this.#wanted = Math.min(this.#wanted + 1, Math.max(this.#init.spares, this.#init.mostSpares ?? 0))
@@ -114,7 +114,7 @@ export class SparePool<P extends Spare> {
     for (const spare of this.#spares.splice(0)) void spare.process.kill()
   }
 
-  #launch(kind: string): Starting<P> {
+  #launch(kind: string): StartingProcess<P> {
     const starting = this.#init.launch(kind)
     this.#alive.add(starting.process)
     void starting.process.exited.then(() => this.#alive.delete(starting.process))

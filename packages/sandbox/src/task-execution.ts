@@ -1,21 +1,21 @@
 import { AskeeError, type Clock, errorText, type Fuel, type Logger, type Timers } from '@askee/core'
 import type { Freezer } from '@askee/freezer'
-import { checkState, sealInSteps, stateFuel } from './checkpoint.ts'
+import { checkState, readFuelUsed, sealCheckpointInChunks } from './checkpoint.ts'
 import type { Execution, ExecutionOutcome, ExecutionRequest, FaultCode, UsageReport } from './executor.ts'
 import type { Frame } from './frames.ts'
-import { cappedLog } from './log-lines.ts'
+import { createLimitedLogForwarder } from './log-lines.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
 import {
   decodeFault,
   decodeProgress,
-  decodeRead,
+  decodeReadRequest,
   decodeResult,
-  encodeGo,
+  encodeGoPayload,
   encodeLoadHeader,
   MAX_LOG_BYTES,
-  MIN_LOG_LINE_CHARGE,
-  runningCaps,
-  type SelfReport,
+  MIN_BYTES_CHARGED_PER_LOG_LINE,
+  runningFrameLimits,
+  type SelfReportedUsage,
 } from './messages.ts'
 import { Stopwatch } from './stopwatch.ts'
 import type { TaskProcess } from './task-process.ts'
@@ -25,7 +25,7 @@ import { TimeLimit } from './time-limit.ts'
 /** Minimum interval between `onProgress` calls, in milliseconds. */
 const PROGRESS_PERIOD = 100
 /** Burst size of the rate limit on a runner's frames: enough for all its log lines plus some progress reports. */
-const FRAMES_AT_ONCE = MAX_LOG_BYTES / MIN_LOG_LINE_CHARGE + 100
+const FRAMES_AT_ONCE = MAX_LOG_BYTES / MIN_BYTES_CHARGED_PER_LOG_LINE + 100
 const FRAMES_PER_SECOND = 20
 /**
  * Estimated CPU time, in milliseconds, that the agent spends on one read of shared data. It is charged to the task,
@@ -68,7 +68,7 @@ export class TaskExecution implements Execution {
   #readCost = 0
   #frames = 0
   #lastProgress: number
-  #self: SelfReport = { cpuMilliseconds: 0, peakMemoryBytes: 0 }
+  #self: SelfReportedUsage = { cpuMilliseconds: 0, peakMemoryBytes: 0 }
 
   constructor(components: TaskExecutionComponents, init: TaskExecutionInit) {
     this.#components = components
@@ -79,7 +79,7 @@ export class TaskExecution implements Execution {
     this.outcome = new Promise((resolve) => {
       this.#resolve = resolve
     })
-    this.#log = cappedLog((line) => this.#emit(() => request.onLog?.(line)))
+    this.#log = createLimitedLogForwarder((line) => this.#emit(() => request.onLog?.(line)))
     this.#stopwatch = new Stopwatch(components.clock)
     this.#timeLimit = new TimeLimit(components.timers, {
       limit: request.limits.wallTime,
@@ -95,7 +95,7 @@ export class TaskExecution implements Execution {
   /** Hands the task to its process and starts the clock. */
   begin(): void {
     const { request, shape, process } = this.#init
-    process.allow(runningCaps(request.limits.outputBytes))
+    process.allow(runningFrameLimits(request.limits.outputBytes))
     process.listen({
       onFrame: (frame) => this.#onFrame(frame),
       onFault: (code, message) => this.#fault(code, message),
@@ -112,7 +112,7 @@ export class TaskExecution implements Execution {
     process.send('input', request.input)
     if (this.#state !== null) process.send('checkpoint', this.#state)
     this.#state = null
-    process.send('go', encodeGo(request.stopAt))
+    process.send('go', encodeGoPayload(request.stopAt))
     this.#timeLimit.start()
   }
 
@@ -160,7 +160,7 @@ export class TaskExecution implements Execution {
     if (this.#decided || this.#isSealing) return
     if (this.#isReading) throw new AskeeError('sandbox/frame', `expected no ${frame.name} before DATA`)
     if (frame.name === 'read') {
-      void this.#onRead(decodeRead(frame.payload))
+      void this.#onRead(decodeReadRequest(frame.payload))
       return
     }
     this.#frames += 1
@@ -198,7 +198,7 @@ export class TaskExecution implements Execution {
     }
   }
 
-  #onProgress({ fuel, self }: { fuel: Fuel; self: SelfReport }): void {
+  #onProgress({ fuel, self }: { fuel: Fuel; self: SelfReportedUsage }): void {
     this.#self = self
     const now = this.#components.clock.monotonic()
     if (now - this.#lastProgress < PROGRESS_PERIOD) return
@@ -219,10 +219,10 @@ export class TaskExecution implements Execution {
     this.#isSealing = true
     this.#timeLimit.stop()
     const pause = () => this.#components.timers.sleep(0)
-    sealInSteps(request.module, request.input, state, pause).then(
+    sealCheckpointInChunks(request.module, request.input, state, pause).then(
       (checkpoint) => {
         this.#process.stoppedAt?.(checkpoint)
-        this.#decide({ kind: 'checkpointed', checkpoint, fuel: stateFuel(state) as Fuel })
+        this.#decide({ kind: 'checkpointed', checkpoint, fuel: readFuelUsed(state) as Fuel })
       },
       (error) => this.#decide({ kind: 'fault', code: 'fault/host-memory', message: errorText(error) }),
     )

@@ -1,6 +1,6 @@
 import { AskeeError, errorText } from '@askee/core'
 import type { Execution, ExecutionRequest } from './executor.ts'
-import type { Spare, SparePool } from './spare-pool.ts'
+import type { SparePool, SpareProcess } from './spare-pool.ts'
 import { failedExecution, TaskExecution, type TaskExecutionComponents } from './task-execution.ts'
 import type { TaskProcess } from './task-process.ts'
 import { checkRequest, prepareTask } from './task-request.ts'
@@ -8,7 +8,7 @@ import { checkRequest, prepareTask } from './task-request.ts'
 const REFILL_DELAY = 10
 
 export interface TaskLauncherInit<P> {
-  readonly pool: SparePool<P & Spare>
+  readonly pool: SparePool<P & SpareProcess>
   /** Returns the kind of spare that can serve this request. */
   kindOf(request: ExecutionRequest): string
   /** Returns a reusable process for this request, if there is one. Absent if processes are never reused. */

@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import type { Freezer, TaskProcess as FrozenProcess, TaskHandle } from '@askee/freezer'
 import type { Checkpoint, FaultCode } from './executor.ts'
-import type { Frame, FrameCaps, FrameName } from './frames.ts'
+import type { Frame, FrameName, FrameSizeLimits } from './frames.ts'
 
 /** Receives a runner's frames and faults. No method is called after `onFault`. */
 export interface RunnerListener {
@@ -28,7 +28,7 @@ export interface TaskProcess {
   readonly exited: Promise<void>
   listen(listener: RunnerListener): void
   /** Sets the frames that are allowed from now on. */
-  allow(caps: FrameCaps): void
+  allow(caps: FrameSizeLimits): void
   /** Sends one frame without concatenating the parts of its payload. */
   send(name: FrameName, ...parts: readonly Uint8Array[]): void
   /**

@@ -1,7 +1,7 @@
 import type { Milliseconds, Timers } from '@askee/core'
 import { checkpointId } from './checkpoint.ts'
 import type { Checkpoint, ExecutionLimits } from './executor.ts'
-import type { FrameCaps, FrameName } from './frames.ts'
+import type { FrameName, FrameSizeLimits } from './frames.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
 import type { ProcessUsage, ReusableProcess, RunnerListener, TaskProcess } from './task-process.ts'
 
@@ -172,7 +172,7 @@ class ProcessLease implements TaskProcess {
     })
   }
 
-  allow(caps: FrameCaps): void {
+  allow(caps: FrameSizeLimits): void {
     this.#process.allow(caps)
   }
 

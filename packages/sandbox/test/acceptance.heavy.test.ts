@@ -1,9 +1,9 @@
 import { afterAll, describe, it } from 'vitest'
 import { createPortableExecutor, createSandboxedV8Executor } from '../src/index.ts'
 import { executorAcceptance } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
+import { testComponents } from './quiet-logger.ts'
 import { locateV8 } from './support/locate-v8.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 // The V8 runner and the warden each pass the same suite in portable.test.ts and native.test.ts.
 const found = locateV8()
@@ -14,11 +14,11 @@ if ('missing' in found) {
 } else {
   const { warden } = found
   afterAll(raiseSandboxPriority())
-  executorAcceptance('v8', () => createSandboxedV8Executor(components, { warden }))
+  executorAcceptance('v8', () => createSandboxedV8Executor(testComponents, { warden }))
 }
 
 executorAcceptance(
   'portable without tools of Linux',
-  () => createPortableExecutor(components, { niceness: 0, wrapper: 'none' }),
+  () => createPortableExecutor(testComponents, { niceness: 0, wrapper: 'none' }),
   'process',
 )

@@ -8,18 +8,18 @@ import {
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { countedTask, requestOf } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
+import { buildExecutionRequest, buildManuallyMeteredTask } from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const kind = process.argv[2]
 const binaries = locateNative()
 const stopRaising = kind === 'v8' ? raiseSandboxPriority() : undefined
 const executor = createExecutor()
 await executor.start()
-const module = await countedTask('(loop $again (br $again))')
+const module = await buildManuallyMeteredTask('(loop $again (br $again))')
 // The limit must not end a task before a test gives up waiting for its end.
-const request = requestOf(module, { limits: { wallTime: 600_000 } })
+const request = buildExecutionRequest(module, { limits: { wallTime: 600_000 } })
 const running = await executor.execute(request)
 const frozen = await executor.execute(request)
 for (const execution of [running, frozen]) {
@@ -32,11 +32,11 @@ stopRaising?.()
 function createExecutor(): Executor {
   const spareIdle = 600_000
   if ('warden' in binaries && kind === 'v8') {
-    return createSandboxedV8Executor(components, { warden: binaries.warden, spareIdle })
+    return createSandboxedV8Executor(testComponents, { warden: binaries.warden, spareIdle })
   }
   if ('warden' in binaries && kind === 'native')
-    return createNativeExecutor(components, { binaries, spareIdle })
-  return createPortableExecutor(components, {
+    return createNativeExecutor(testComponents, { binaries, spareIdle })
+  return createPortableExecutor(testComponents, {
     niceness: 0,
     spareIdle,
     wrapper: kind === 'none' ? 'none' : 'probe',

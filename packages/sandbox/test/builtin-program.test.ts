@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { type BuiltinProgramLimits, type ExecutionOutcome, runBuiltinProgram } from '../src/index.ts'
-import { components } from './quiet-logger.ts'
+import { testComponents } from './quiet-logger.ts'
 
 const MIB = 1024 * 1024
 const FOLDER = new URL('./support/', import.meta.url)
@@ -20,7 +20,7 @@ async function outcomeOf(
     writes: [],
   }
   const defaults = { outputBytes: 1000, wallTime: TIMEOUT, cpuPercent: 100, processBytes: 256 * MIB }
-  return (await runBuiltinProgram(components, program, utf8(command), { ...defaults, ...limits })).outcome
+  return (await runBuiltinProgram(testComponents, program, utf8(command), { ...defaults, ...limits })).outcome
 }
 
 describe('runBuiltinProgram', () => {

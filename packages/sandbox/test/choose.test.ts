@@ -2,11 +2,16 @@ import { dirname, join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { encodeFrame } from '../src/frames.ts'
 import { chooseExecutor, type Executor, locateNative } from '../src/index.ts'
-import { formatOutcome, outcomeOf, requestOf, runTask } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
+import {
+  buildExecutionRequest,
+  buildTaskFromInstructions,
+  executeToOutcome,
+  formatOutcome,
+} from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
 import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
 import { locateV8 } from './support/locate-v8.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const MISSING = { missing: 'nothing was built' }
 let executor: Executor | undefined
@@ -18,8 +23,10 @@ afterEach(async () => {
 
 describe('executor selection', () => {
   it('SBX-3 falls back to the portable executor, with a reason, if the native binaries are missing', async () => {
-    executor = chooseExecutor(components, { policy: 'best', native: MISSING })
-    await expect(executor.execute(requestOf(await runTask('')))).rejects.toMatchObject({
+    executor = chooseExecutor(testComponents, { policy: 'best', native: MISSING })
+    await expect(
+      executor.execute(buildExecutionRequest(await buildTaskFromInstructions(''))),
+    ).rejects.toMatchObject({
       code: 'sandbox/stopped',
     })
     await executor.start()
@@ -28,7 +35,9 @@ describe('executor selection', () => {
       tier: 'process',
       reason: expect.stringContaining('nothing was built'),
     })
-    expect(formatOutcome(await outcomeOf(executor, await runTask('')))).toMatch(/^ null \d+$/)
+    expect(formatOutcome(await executeToOutcome(executor, await buildTaskFromInstructions('')))).toMatch(
+      /^ null \d+$/,
+    )
   })
 
   it.skipIf(process.platform === 'win32')(
@@ -38,7 +47,7 @@ describe('executor selection', () => {
       const report = hexFrame('report', JSON.stringify({ tier: 'process', layers }))
       const hello = hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')))
       const warden = await fakeWarden(`say('${report}${hello}')`)
-      executor = chooseExecutor(components, { policy: 'best', native: { warden, runner: '/nowhere' } })
+      executor = chooseExecutor(testComponents, { policy: 'best', native: { warden, runner: '/nowhere' } })
       await executor.start()
       expect(executor.describe().reason).toContain('user-namespace (forbidden here)')
       expect(executor.describe().name).toBe('portable')
@@ -55,7 +64,7 @@ describe('executor selection', () => {
       const report = hexFrame('report', JSON.stringify({ tier: 'process', layers }))
       const hello = hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')))
       const warden = await fakeWarden(`say('${report}${hello}')`)
-      executor = chooseExecutor(components, { policy: 'best', native: { warden, runner: '/nowhere' } })
+      executor = chooseExecutor(testComponents, { policy: 'best', native: { warden, runner: '/nowhere' } })
       await executor.start()
       expect(executor.describe()).toMatchObject({ name: 'native', tier: 'process' })
     },
@@ -65,7 +74,7 @@ describe('executor selection', () => {
     'GOV-7 uses the cgroup from ASKEE_CGROUP, and reports why if it cannot',
     async () => {
       vi.stubEnv('ASKEE_CGROUP', '/nowhere/askee')
-      executor = chooseExecutor(components, { policy: 'native' })
+      executor = chooseExecutor(testComponents, { policy: 'native' })
       await executor.start()
       const reason = { state: 'missing', detail: expect.stringContaining('/nowhere/askee') }
       for (const name of ['cgroup-cpu', 'cgroup-idle']) {
@@ -78,7 +87,7 @@ describe('executor selection', () => {
     'SBX-3 a line break in an environment variable cannot inject a policy line',
     async () => {
       vi.stubEnv('ASKEE_CGROUP', '/nowhere\ntier process')
-      executor = chooseExecutor(components, { policy: 'native' })
+      executor = chooseExecutor(testComponents, { policy: 'native' })
       await expect(executor.start()).rejects.toMatchObject({
         code: 'sandbox/policy',
         message: expect.stringContaining('without line breaks'),
@@ -87,12 +96,12 @@ describe('executor selection', () => {
   )
 
   it('SBX-3 fails loudly when native containment was demanded and is missing', async () => {
-    const own = chooseExecutor(components, { policy: 'native', native: MISSING })
+    const own = chooseExecutor(testComponents, { policy: 'native', native: MISSING })
     await expect(own.start()).rejects.toMatchObject({ code: 'sandbox/native-missing' })
   })
 
   it('SBX-3 gives the configured policy as the reason for using the portable executor', async () => {
-    executor = chooseExecutor(components, { policy: 'portable' })
+    executor = chooseExecutor(testComponents, { policy: 'portable' })
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'portable', reason: 'portable was asked for' })
     const missing = executor.describe().report?.filter((layer) => layer.state === 'missing')
@@ -100,7 +109,7 @@ describe('executor selection', () => {
   })
 
   it('SBX-3 falls back to unsandboxed V8, with a reason, if V8 cannot be sandboxed', async () => {
-    executor = chooseExecutor(components, { policy: 'v8', native: MISSING })
+    executor = chooseExecutor(testComponents, { policy: 'v8', native: MISSING })
     await executor.start()
     expect(executor.describe()).toMatchObject({
       name: 'portable',
@@ -110,18 +119,20 @@ describe('executor selection', () => {
     })
     await executor.stop()
     const warden = await fakeWarden('')
-    executor = chooseExecutor(components, { policy: 'v8', native: { warden, runner: '/nowhere' } })
+    executor = chooseExecutor(testComponents, { policy: 'v8', native: { warden, runner: '/nowhere' } })
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'portable', reason: expect.stringContaining('seal') })
   })
 
   it.skipIf('missing' in locateV8())('SBX-3 selects V8 under the warden if it can be sandboxed', async () => {
     const stopRaising = raiseSandboxPriority()
-    executor = chooseExecutor(components, { policy: 'v8' })
+    executor = chooseExecutor(testComponents, { policy: 'v8' })
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'v8', engine: 'v8', tier: 'contained' })
     expect(executor.describe().reason).toBeUndefined()
-    expect(formatOutcome(await outcomeOf(executor, await runTask('')))).toMatch(/^ null \d+$/)
+    expect(formatOutcome(await executeToOutcome(executor, await buildTaskFromInstructions('')))).toMatch(
+      /^ null \d+$/,
+    )
     stopRaising()
   })
 
@@ -131,11 +142,11 @@ describe('executor selection', () => {
       const stopRaising = raiseSandboxPriority()
       const { warden } = locateV8() as { warden: string }
       const native = { missing: 'wasmtime was not built', wardenAlone: warden }
-      executor = chooseExecutor(components, { policy: 'best', native })
+      executor = chooseExecutor(testComponents, { policy: 'best', native })
       await executor.start()
       expect(executor.describe()).toMatchObject({ name: 'v8', tier: 'contained' })
       stopRaising()
-      const demanded = chooseExecutor(components, { policy: 'native', native })
+      const demanded = chooseExecutor(testComponents, { policy: 'native', native })
       await expect(demanded.start()).rejects.toMatchObject({ code: 'sandbox/native-missing' })
     },
   )

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { type ChooseExecutorInit, chooseExecutor, enforcesCpuLimit, locateNative } from '../src/index.ts'
-import { components } from './quiet-logger.ts'
+import { testComponents } from './quiet-logger.ts'
 
 async function isHeldBy(init: ChooseExecutorInit): Promise<boolean> {
-  const executor = chooseExecutor(components, init)
+  const executor = chooseExecutor(testComponents, init)
   await executor.start()
   const holds = enforcesCpuLimit(executor.describe())
   await executor.stop()

@@ -2,7 +2,7 @@ import { instrument } from '@askee/wasm'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { describe, it } from 'vitest'
 import { locateNative } from '../src/index.ts'
-import { expectSameEverywhere, twoEngines } from './support/two-engines.ts'
+import { expectSameResultAfterMigration, useBothEngines } from './support/two-engines.ts'
 
 /** For each workload, picks or builds an input that gives a short task with several steps. */
 const INPUTS: Readonly<Record<string, (round: readonly Uint8Array[]) => Uint8Array | undefined>> = {
@@ -24,7 +24,7 @@ function pairs(input: Uint8Array, count: number): Uint8Array {
 }
 
 describe.skipIf('missing' in locateNative())('two engines', () => {
-  const engines = twoEngines()
+  const engines = useBothEngines()
 
   for (const [name, workload] of WORKLOADS) {
     it(`WSM-5 the workload ${name} gives the same result when it migrates between engines`, async () => {
@@ -37,7 +37,7 @@ describe.skipIf('missing' in locateNative())('two engines', () => {
       const input = round.done ? undefined : choose(round.value)
       if (input === undefined) throw new Error('expected inputs')
       const limits = { ...workload.resources, wallTime: 200_000 }
-      await expectSameEverywhere(engines, { module: bytes, input, limits }, name.length)
+      await expectSameResultAfterMigration(engines, { module: bytes, input, limits }, name.length)
     })
   }
 })

@@ -1,17 +1,17 @@
 import { withPauseAtFuel } from '@askee/wasm'
 import { describe, expect, it } from 'vitest'
 import { type ExecutionOutcome, type Executor, locateNative } from '../src/index.ts'
-import { countdown, requestOf } from '../src/testing/index.ts'
+import { buildCountdownTask, buildExecutionRequest } from '../src/testing/index.ts'
 import { expectGeneratedSameWhenInterrupted } from './support/migration.ts'
-import { expectSameEverywhere, twoEngines } from './support/two-engines.ts'
+import { expectSameResultAfterMigration, useBothEngines } from './support/two-engines.ts'
 
 describe.skipIf('missing' in locateNative())('two engines', () => {
-  const engines = twoEngines()
+  const engines = useBothEngines()
 
   it('WSM-5 a checkpoint of either engine resumes on the other with the same result', async () => {
-    const module = await countdown(1_000_000)
-    const request = requestOf(module, { input: Uint8Array.of(60), limits: { wallTime: 200_000 } })
-    await expectSameEverywhere(engines, request, 1)
+    const module = await buildCountdownTask(1_000_000)
+    const request = buildExecutionRequest(module, { input: Uint8Array.of(60), limits: { wallTime: 200_000 } })
+    await expectSameResultAfterMigration(engines, request, 1)
   })
 
   it('WSM-7 generated resumable tasks stop at random points and resume on the other engine', async () => {
@@ -20,10 +20,10 @@ describe.skipIf('missing' in locateNative())('two engines', () => {
 
   it('WSM-5 both engines encode the same state as byte-identical checkpoints', async () => {
     const input = Uint8Array.of(100)
-    const task = await countdown(1)
-    const { fuel } = requestOf(task).limits
+    const task = await buildCountdownTask(1)
+    const { fuel } = buildExecutionRequest(task).limits
     for (const used of [1n, 2000n]) {
-      const request = requestOf(withPauseAtFuel(task, fuel - used), { input })
+      const request = buildExecutionRequest(withPauseAtFuel(task, fuel - used), { input })
       const checkpointOn = async (executor: Executor): Promise<ExecutionOutcome> => {
         const execution = await executor.execute(request)
         await execution.checkpoint()

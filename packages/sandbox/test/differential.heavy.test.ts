@@ -2,14 +2,19 @@ import { digestOf } from '@askee/core'
 import { instrument, lowerModule, resultDigest } from '@askee/wasm'
 import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { compile, throwingTask } from '../../wasm/test/support/exceptions.ts'
+import { compileWat, generateThrowingTask } from '../../wasm/test/support/exceptions.ts'
 import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
-import { components } from './quiet-logger.ts'
-import { answersOf, disagreements, generatedModule, generatedRequest } from './support/generated.ts'
+import { testComponents } from './quiet-logger.ts'
+import {
+  findEngineDisagreements,
+  generatedModule,
+  generatedRequest,
+  runGeneratedTasks,
+} from './support/generated.ts'
 import { InstructionStats } from './support/instruction-stats.ts'
 import { expectGeneratedSameWhenInterrupted, expectSameWhenInterrupted } from './support/migration.ts'
-import { listing, Tally } from './support/tally.ts'
-import { answersOfV8, V8_COMPILERS } from './support/v8-compilers.ts'
+import { formatTwoColumns, OutcomeTally } from './support/tally.ts'
+import { runGeneratedTasksInV8, V8_COMPILERS } from './support/v8-compilers.ts'
 
 const binaries = locateNative()
 /** Seed of the first generated module. Set another to search for new differences between engines. */
@@ -38,11 +43,11 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
       : [
           [
             'wasmtime',
-            createNativeExecutor(components, { binaries, spares: WIDTH, startTimeout: START_TIMEOUT }),
+            createNativeExecutor(testComponents, { binaries, spares: WIDTH, startTimeout: START_TIMEOUT }),
           ],
           ...Object.entries(V8_COMPILERS).map(
             ([name, v8Flags]) =>
-              [name, createPortableExecutor(components, { v8Flags, niceness: 0 })] as const,
+              [name, createPortableExecutor(testComponents, { v8Flags, niceness: 0 })] as const,
           ),
         ],
   )
@@ -56,26 +61,26 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
       const seconds = () => ((performance.now() - begun) / 1000).toFixed(0)
       let done = 0
       const differences: string[] = []
-      const tally = new Tally()
+      const tally = new OutcomeTally()
       const census = new InstructionStats()
       while (done < COUNT) {
         const first = FIRST + done
         const count = Math.min(BATCH, COUNT - done)
         const seeds = seedsFrom(first, count)
         const [wasmtime, liftoff, turbofan] = await Promise.all([
-          answersOf(executors.get('wasmtime')!, seeds, WIDTH),
-          answersOfV8(V8_COMPILERS.liftoff, first, count),
-          answersOfV8(V8_COMPILERS.turbofan, first, count),
+          runGeneratedTasks(executors.get('wasmtime')!, seeds, WIDTH),
+          runGeneratedTasksInV8(V8_COMPILERS.liftoff, first, count),
+          runGeneratedTasksInV8(V8_COMPILERS.turbofan, first, count),
         ])
         expect(wasmtime.size).toBe(count)
-        differences.push(...disagreements({ wasmtime, liftoff, turbofan }))
+        differences.push(...findEngineDisagreements({ wasmtime, liftoff, turbofan }))
         tally.add(wasmtime.values())
         await census.count(seeds.filter((seed) => seed % SAMPLED === 0).map(generatedModule))
         done += count
         report(`differential: ${done} of ${COUNT}, ${differences.length} differences, ${seconds()} s`)
       }
       const rows = [...census.rows(), ...tally.rows()]
-      report(`${done} generated modules on three compilers, ${seconds()} s\n${listing(rows)}`)
+      report(`${done} generated modules on three compilers, ${seconds()} s\n${formatTwoColumns(rows)}`)
       expect(differences).toEqual([])
       // Skip the coverage checks in short debugging runs.
       if (COUNT < 1_000) return
@@ -103,7 +108,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
       const { limits, input } = generatedRequest(1)
       let resumed = 0
       for (const seed of seedsFrom(0, 6)) {
-        const module = lowerModule(compile(throwingTask(seed, encoding)))
+        const module = lowerModule(compileWat(generateThrowingTask(seed, encoding)))
         resumed += await expectSameWhenInterrupted(engines, module, { limits, input }, { seed, stops: 2 })
       }
       expect(resumed).toBeGreaterThan(0)
@@ -112,11 +117,11 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
 
   it('WSM-1 control: without instrumentation the V8 compilers disagree on the same modules', async () => {
     const [liftoff, turbofan] = await Promise.all([
-      answersOfV8(V8_COMPILERS.liftoff, 100_000, 400, '--raw'),
-      answersOfV8(V8_COMPILERS.turbofan, 100_000, 400, '--raw'),
+      runGeneratedTasksInV8(V8_COMPILERS.liftoff, 100_000, 400, '--raw'),
+      runGeneratedTasksInV8(V8_COMPILERS.turbofan, 100_000, 400, '--raw'),
     ])
     expect(liftoff.size).toBe(400)
-    expect(disagreements({ liftoff, turbofan }).length).toBeGreaterThan(0)
+    expect(findEngineDisagreements({ liftoff, turbofan }).length).toBeGreaterThan(0)
   })
 
   /** Returns the digests of the results of all rounds, and the workload's final answer. */

@@ -7,16 +7,21 @@ import {
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { formatOutcome, outcomeOf, type RequestChanges, runTask } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
+import {
+  buildTaskFromInstructions,
+  executeToOutcome,
+  formatOutcome,
+  type RequestOverrides,
+} from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const binaries = locateNative()
 const WRITE = '(call $output_write (i32.const 0) (i32.const 4))'
 const LARGE = `(data "${'a'.repeat(512 * 1024)}")`
 
 describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
-  const portable = createPortableExecutor(components)
+  const portable = createPortableExecutor(testComponents)
   let onV8 = 0
   let isV8Here = true
   const v8: Executor = {
@@ -29,10 +34,13 @@ describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
     },
   }
   const create = () =>
-    new FastestEngineExecutor(createNativeExecutor(components, { binaries: binaries as never }), async () => {
-      if (isV8Here) await v8.start()
-      return isV8Here ? v8 : null
-    })
+    new FastestEngineExecutor(
+      createNativeExecutor(testComponents, { binaries: binaries as never }),
+      async () => {
+        if (isV8Here) await v8.start()
+        return isV8Here ? v8 : null
+      },
+    )
   const executor = create()
   const stopRaising = raiseSandboxPriority()
   beforeAll(() => executor.start())
@@ -42,33 +50,33 @@ describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
   })
 
   /** Whether V8 ran the task. */
-  async function isOnV8(module: Uint8Array, changes: RequestChanges = {}, on: Executor = executor) {
+  async function isOnV8(module: Uint8Array, changes: RequestOverrides = {}, on: Executor = executor) {
     onV8 = 0
-    expect(formatOutcome(await outcomeOf(on, module, changes))).toMatch(/^00000000 null \d+$/)
+    expect(formatOutcome(await executeToOutcome(on, module, changes))).toMatch(/^00000000 null \d+$/)
     return onV8 === 1
   }
 
   it('SBX-3 is V8 for large modules, and wasmtime for others', async () => {
-    expect(await isOnV8(await runTask(WRITE, LARGE))).toBe(true)
-    expect(await isOnV8(await runTask(WRITE))).toBe(false)
+    expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE))).toBe(true)
+    expect(await isOnV8(await buildTaskFromInstructions(WRITE))).toBe(false)
   })
 
   it('SBX-3 is V8 for a long time limit, until tasks of the module prove to be short', async () => {
-    const module = await runTask(WRITE)
+    const module = await buildTaskFromInstructions(WRITE)
     const changes = { limits: { wallTime: 8 * 3_600_000 } }
     expect(await isOnV8(module, changes)).toBe(true)
     await expect.poll(() => isOnV8(module, changes)).toBe(false)
   })
 
   it('SBX-3 is wasmtime when the request demands the engine that describe() reports', async () => {
-    expect(await isOnV8(await runTask(WRITE, LARGE), { engine: 'described' })).toBe(false)
+    expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE), { engine: 'described' })).toBe(false)
   })
 
   it('SBX-3 is wasmtime if V8 cannot be sandboxed', async () => {
     isV8Here = false
     const alone = create()
     await alone.start()
-    expect(await isOnV8(await runTask(WRITE, LARGE), {}, alone)).toBe(false)
+    expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE), {}, alone)).toBe(false)
     await alone.stop()
   })
 })

@@ -10,8 +10,8 @@ import { RunnerProcess } from '../src/portable/runner-process.ts'
 import { startRunner } from '../src/portable/runner-start.ts'
 import { SparePool } from '../src/spare-pool.ts'
 import { TaskExecution } from '../src/task-execution.ts'
-import { countedTask, formatOutcome, requestOf } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
+import { buildExecutionRequest, buildManuallyMeteredTask, formatOutcome } from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
 import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
 
 /** Timeout for starting runners and finishing tasks. Many at once take seconds on a busy machine. */
@@ -32,20 +32,20 @@ function hostile(script: string): string[] {
 
 function poolOf(args: string[], startTimeout = TIMEOUT): SparePool<RunnerProcess> {
   const command = { file: process.execPath, args, niceness: 0 }
-  return new SparePool(components.timers, {
-    launch: () => startRunner(components.timers, { command, configuration: 'evil', startTimeout }),
+  return new SparePool(testComponents.timers, {
+    launch: () => startRunner(testComponents.timers, { command, configuration: 'evil', startTimeout }),
     spares: 0,
     spareIdle: 1000,
   })
 }
 
 async function outcomeWith(script: string, wallTime = TIMEOUT): Promise<string> {
-  const module = await countedTask('')
-  const request = requestOf(module, { limits: { wallTime, fuel: 100n as Fuel } })
+  const module = await buildManuallyMeteredTask('')
+  const request = buildExecutionRequest(module, { limits: { wallTime, fuel: 100n as Fuel } })
   const shape = readModuleShape(module)
   const runner = await poolOf(hostile(script)).acquire('')
-  const execution = new TaskExecution(components, {
-    process: new PortableProcess(components, runner, { bytes: 2 ** 32, cpuPercent: 100 }),
+  const execution = new TaskExecution(testComponents, {
+    process: new PortableProcess(testComponents, runner, { bytes: 2 ** 32, cpuPercent: 100 }),
     request,
     shape,
     bounds: { ...shape, fuel: 100n, outputBytes: request.limits.outputBytes },
@@ -92,8 +92,8 @@ describe('a runner that violates the protocol', () => {
       say('${hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
     const command = { file: process.execPath, args: hostile(''), niceness: 0 }
     const starts = [
-      () => new WardenProcess(components.timers, startDirectly, warden, ''),
-      () => new RunnerProcess(components.timers, command),
+      () => new WardenProcess(testComponents.timers, startDirectly, warden, ''),
+      () => new RunnerProcess(testComponents.timers, command),
     ]
     // Windows cannot run the fake warden, which is a script.
     for (const start of starts.slice(process.platform === 'win32' ? 1 : 0)) {
@@ -131,7 +131,11 @@ describe('a runner that violates the protocol', () => {
       poolOf(['-e', `console.log('hello, here I am')`]),
     ]
     for (const pool of starts) await expect(pool.acquire('')).rejects.toMatchObject({ code: 'sandbox/start' })
-    const missing = new RunnerProcess(components.timers, { file: '/no/such/program', args: [], niceness: 0 })
+    const missing = new RunnerProcess(testComponents.timers, {
+      file: '/no/such/program',
+      args: [],
+      niceness: 0,
+    })
     await missing.exited
     expect(missing.isGone).toBe(true)
   })

@@ -1,12 +1,20 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { createPortableExecutor, type Executor, type PortableExecutorInit } from '../src/index.ts'
-import { countedTask, formatOutcome, outcomeOf, requestOf, runTask, task, wat } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
+import {
+  buildExecutionRequest,
+  buildInstrumentedTask,
+  buildManuallyMeteredTask,
+  buildTaskFromInstructions,
+  compileWatText,
+  executeToOutcome,
+  formatOutcome,
+} from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
 
 let executor: Executor | undefined
 
 async function started(init: PortableExecutorInit): Promise<Executor> {
-  executor = createPortableExecutor(components, { niceness: 0, ...init })
+  executor = createPortableExecutor(testComponents, { niceness: 0, ...init })
   await executor.start()
   return executor
 }
@@ -18,13 +26,13 @@ describe('the portable executor', () => {
     const own = await started({})
     // 256 MiB, all of it touched, in a task that has no steps between which the runner could check.
     const fill = '(memory.fill (i32.const 0) (i32.const 1) (i32.const 268435456)) (loop $again (br $again))'
-    const module = await task({ pages: [4096, 4096], body: `(func (export "run") ${fill})` })
+    const module = await buildInstrumentedTask({ pages: [4096, 4096], body: `(func (export "run") ${fill})` })
     const limits = { memoryBytes: 4096 * 65_536, processBytes: 64 * 1024 * 1024, fuel: (2n ** 62n) as never }
-    expect(formatOutcome(await outcomeOf(own, module, { limits }))).toBe('fault/host-memory')
+    expect(formatOutcome(await executeToOutcome(own, module, { limits }))).toBe('fault/host-memory')
   })
 
   it('WSM-1 both compilers of V8 give the same output, trap and fuel', async () => {
-    const module = await runTask(
+    const module = await buildTaskFromInstructions(
       `(local i32 f64)
       (loop $again
         (local.set 1 (f64.add (f64.sqrt (local.get 1)) (f64.convert_i32_u (local.get 0))))
@@ -36,7 +44,7 @@ describe('the portable executor', () => {
     const seen = new Set<string>()
     for (const v8Flags of [['--liftoff-only'], ['--no-liftoff'], ['--single-threaded']]) {
       const own = await started({ v8Flags, spares: 0 })
-      seen.add(formatOutcome(await outcomeOf(own, module)))
+      seen.add(formatOutcome(await executeToOutcome(own, module)))
       await own.stop()
     }
     expect([...seen]).toEqual([expect.stringMatching(/^[0-9a-f]{16} stack-overflow \d+$/)])
@@ -59,25 +67,26 @@ describe('the portable executor', () => {
       `(module ${memory} ${counters} ${run} (func (export "step") (result i32) (i32.const 0)))`,
       `(module ${memory} ${counters} (func (export "step") (result i32) (i32.const 0)))`,
     ]
-    for (const text of bad) expect(formatOutcome(await outcomeOf(own, await wat(text)))).toBe('fault/module')
+    for (const text of bad)
+      expect(formatOutcome(await executeToOutcome(own, await compileWatText(text)))).toBe('fault/module')
   })
 
   it('SBX-5 a task run on a spare leaves no state for the next task', async () => {
     const own = await started({ spares: 1 })
-    const module = await countedTask(`
+    const module = await buildManuallyMeteredTask(`
       (i32.store (i32.const 4) (i32.add (i32.load (i32.const 4)) (i32.const 1)))
       (call $output_write (i32.const 4) (i32.const 4))`)
     for (let round = 0; round < 3; round++) {
-      expect(formatOutcome(await outcomeOf(own, module))).toBe('01000000 null 0')
+      expect(formatOutcome(await executeToOutcome(own, module))).toBe('01000000 null 0')
       await new Promise((resolve) => setTimeout(resolve, 150))
     }
   })
 
   it('SBX-5 does not use a spare that has exited or expired', async () => {
     const own = await started({ spares: 2, spareIdle: 30 })
-    const module = await countedTask('')
+    const module = await buildManuallyMeteredTask('')
     for (let round = 0; round < 2; round++) {
-      expect(formatOutcome(await outcomeOf(own, module))).toBe(' null 0')
+      expect(formatOutcome(await executeToOutcome(own, module))).toBe(' null 0')
       await new Promise((resolve) => setTimeout(resolve, 300))
     }
   })
@@ -92,7 +101,9 @@ describe('the portable executor', () => {
 
   it('SBX-5 executing while stopping leaves no process behind', async () => {
     const own = await started({ spares: 1 })
-    const pending = own.execute(requestOf(await countedTask('(loop $again (br $again))')))
+    const pending = own.execute(
+      buildExecutionRequest(await buildManuallyMeteredTask('(loop $again (br $again))')),
+    )
     await own.stop()
     const execution = await pending
     expect(['killed', 'fault/start', 'fault/child-died']).toContain(formatOutcome(await execution.outcome))

@@ -5,12 +5,19 @@ import { join, relative } from 'node:path'
 import { digestOf } from '@askee/core'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createNativeExecutor, type Executor, locateNative, type NativeExecutorInit } from '../src/index.ts'
-import { CompiledCache, compiledIdentity } from '../src/native/compiled-cache.ts'
-import { countedTask, formatOutcome, outcomeOf, requestOf, runTask, task } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
-import { compiledFileName, openCompiled, sealCompiled } from './support/compiled-file.ts'
+import { CompiledCache, compiledModuleId } from '../src/native/compiled-cache.ts'
+import {
+  buildExecutionRequest,
+  buildInstrumentedTask,
+  buildManuallyMeteredTask,
+  buildTaskFromInstructions,
+  executeToOutcome,
+  formatOutcome,
+} from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
+import { compiledFileName, decryptCacheFile, encryptCacheFile } from './support/compiled-file.ts'
 import { cpuShare } from './support/cpu-share.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const binaries = locateNative()
 const KEY = new Uint8Array(32).fill(7)
@@ -19,7 +26,7 @@ let executor: Executor | undefined
 
 async function started(init: Partial<NativeExecutorInit> = {}): Promise<Executor> {
   if ('missing' in binaries) throw new Error(binaries.missing)
-  executor = createNativeExecutor(components, { binaries, spares: 0, ...init })
+  executor = createNativeExecutor(testComponents, { binaries, spares: 0, ...init })
   await executor.start()
   return executor
 }
@@ -34,13 +41,15 @@ afterAll(() => rm(folder, { recursive: true, force: true }))
 describe.skipIf('missing' in binaries)('the native executor with a real warden', () => {
   it('GOV-7 enforces the CPU limit of a task', async () => {
     const own = await started()
-    const module = await countedTask('(loop $again (br $again))')
+    const module = await buildManuallyMeteredTask('(loop $again (br $again))')
     const limits = { wallTime: 60_000, cpuPercent: 20 }
-    const execution = await own.execute(requestOf(module, { limits }))
+    const execution = await own.execute(buildExecutionRequest(module, { limits }))
     expect(await cpuShare(execution)).toBeLessThan(0.3)
     await execution.kill('test over')
     for (const cpuPercent of [0, 101, 2.5]) {
-      await expect(own.execute(requestOf(module, { limits: { cpuPercent } }))).rejects.toMatchObject({
+      await expect(
+        own.execute(buildExecutionRequest(module, { limits: { cpuPercent } })),
+      ).rejects.toMatchObject({
         code: 'sandbox/limits',
       })
     }
@@ -51,15 +60,15 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     const pages: [number, number] = [3072, 3072]
     // 192 MiB, all of it touched.
     const body = '(func (export "run") (memory.fill (i32.const 0) (i32.const 1) (i32.const 201326592)))'
-    const module = await task({ pages, body })
+    const module = await buildInstrumentedTask({ pages, body })
     const limits = { memoryBytes: 3072 * 65_536, fuel: 10_000_000_000n as never, wallTime: 60_000 }
     const narrow = { ...limits, processBytes: 96 * 1024 * 1024 }
-    expect(formatOutcome(await outcomeOf(own, module, { limits: narrow }))).toMatch(
+    expect(formatOutcome(await executeToOutcome(own, module, { limits: narrow }))).toMatch(
       /^fault\/(host-memory|start|engine)/,
     )
-    expect(formatOutcome(await outcomeOf(own, module, { limits }))).toMatch(/^ null/)
+    expect(formatOutcome(await executeToOutcome(own, module, { limits }))).toMatch(/^ null/)
     const wide = { ...limits, processBytes: 512 * 1024 * 1024 }
-    expect(formatOutcome(await outcomeOf(own, module, { limits: wide }))).toMatch(/^ null/)
+    expect(formatOutcome(await executeToOutcome(own, module, { limits: wide }))).toMatch(/^ null/)
   })
 
   it('SBX-3 reports which layers are enforced and which are missing', async () => {
@@ -75,11 +84,11 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
   it('SBX-5 delivers an input larger than the flow-control window, even across a freeze', async () => {
     const own = await started()
     const input = new Uint8Array(5 * 1024 * 1024).map((_, index) => index * 31)
-    const module = await runTask(`
+    const module = await buildTaskFromInstructions(`
       (drop (call $input_read (i32.const 0) (i32.const 5242876) (i32.const 4)))
       (i32.store (i32.const 4) (call $input_size))
       (call $output_write (i32.const 0) (i32.const 8))`)
-    const execution = await own.execute(requestOf(module, { input }))
+    const execution = await own.execute(buildExecutionRequest(module, { input }))
     await execution.freeze()
     await execution.thaw()
     const tail = Buffer.from(input.subarray(-4)).toString('hex')
@@ -88,10 +97,12 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
 
   it('SBX-5 stays responsive and can kill a frozen task that is not reading its input', async () => {
     const own = await started()
-    const module = await runTask('(drop (call $input_size))')
+    const module = await buildTaskFromInstructions('(drop (call $input_size))')
     const input = new Uint8Array(5 * 1024 * 1024)
     for (let delay = 0; delay < 30; delay += 3) {
-      const execution = await own.execute(requestOf(module, { input, limits: { wallTime: 30_000 } }))
+      const execution = await own.execute(
+        buildExecutionRequest(module, { input, limits: { wallTime: 30_000 } }),
+      )
       // Freeze at a different input offset in each round.
       await new Promise((resolve) => setTimeout(resolve, delay))
       await execution.freeze()
@@ -105,23 +116,26 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
   it('SBX-4 recompiles a module whose cache file was tampered with', async () => {
     const directory = join(folder, 'compiled')
     const own = await started({ cache: { directory, key: KEY } })
-    const module = await runTask('(call $output_write (i32.const 0) (i32.const 1))')
-    const first = formatOutcome(await outcomeOf(own, module))
+    const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 1))')
+    const first = formatOutcome(await executeToOutcome(own, module))
     const [name] = await readdir(directory)
     expect(name).toMatch(/^[0-9a-f]{64}\.compiled$/)
     expect((await stat(directory)).mode & 0o777).toBe(0o700)
     const path = join(directory, name!)
     const good = await readFile(path)
-    expect(formatOutcome(await outcomeOf(own, module))).toBe(first)
+    expect(formatOutcome(await executeToOutcome(own, module))).toBe(first)
     await truncate(path, good.byteLength - 1)
-    expect(formatOutcome(await outcomeOf(own, module))).toBe(first)
+    expect(formatOutcome(await executeToOutcome(own, module))).toBe(first)
     expect((await readFile(path)).byteLength).toBe(good.byteLength)
   })
 
   it('SBX-3 keeps full containment when the cache directory is a relative path', async () => {
     const directory = join(folder, 'relative')
     const own = await started({ cache: { directory: relative(process.cwd(), directory), key: KEY } })
-    await outcomeOf(own, await runTask('(call $output_write (i32.const 0) (i32.const 2))'))
+    await executeToOutcome(
+      own,
+      await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 2))'),
+    )
     expect(await readdir(directory)).toHaveLength(1)
   })
 
@@ -129,29 +143,29 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     const directory = join(folder, 'sealed')
     const own = await started({ cache: { directory, key: KEY } })
     const used = vi.spyOn(CompiledCache.prototype, 'used')
-    const module = await runTask('(call $output_write (i32.const 0) (i32.const 4))')
-    await outcomeOf(own, module)
+    const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 4))')
+    await executeToOutcome(own, module)
     const hello = used.mock.lastCall?.[0] as string
-    const identity = compiledIdentity(hello, digestOf(module))
+    const identity = compiledModuleId(hello, digestOf(module))
     const [name] = await readdir(directory)
     expect(name).toBe(compiledFileName(KEY, identity))
     expect(name).not.toContain(identity.toString('hex'))
     const file = await readFile(join(directory, name!))
-    const compiled = openCompiled(KEY, identity, file)
+    const compiled = decryptCacheFile(KEY, identity, file)
     // Machine code as wasmtime keeps it: an ELF file with sections of that name.
     expect(compiled?.subarray(1, 4).toString()).toBe('ELF')
     expect(compiled?.includes('wasmtime')).toBe(true)
     for (const clear of ['ELF', 'wasmtime', compiled!.subarray(64, 96)])
       expect(file.includes(clear)).toBe(false)
-    expect(sealCompiled(KEY, identity, compiled!).equals(file)).toBe(true)
-    expect(openCompiled(KEY, compiledIdentity(hello, digestOf(compiled!)), file)).toBeUndefined()
+    expect(encryptCacheFile(KEY, identity, compiled!).equals(file)).toBe(true)
+    expect(decryptCacheFile(KEY, compiledModuleId(hello, digestOf(compiled!)), file)).toBeUndefined()
   })
 
   it('CON-5 forget deletes only the compiled code and temporary files of that module', async () => {
     const directory = join(folder, 'forgotten')
     const own = await started({ cache: { directory, key: KEY } })
-    const module = await runTask('(call $output_write (i32.const 0) (i32.const 3))')
-    await outcomeOf(own, module)
+    const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 3))')
+    await executeToOutcome(own, module)
     const [name] = await readdir(directory)
     const strange = `${'a'.repeat(64)}.compiled`
     for (const other of [name!.replace('compiled', '77.draft'), strange])
@@ -163,12 +177,12 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
   it('CON-2 caches a module only if the request allows it, and within the reported maximum size', async () => {
     const directory = join(folder, 'counted')
     const own = await started({ cache: { directory, key: KEY } })
-    const module = await runTask('(call $output_write (i32.const 0) (i32.const 5))')
+    const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 5))')
     const digest = digestOf(module)
-    const first = formatOutcome(await outcomeOf(own, module, { compiled: 'not-kept' }))
+    const first = formatOutcome(await executeToOutcome(own, module, { compiled: 'not-kept' }))
     expect(await readdir(directory)).toEqual([])
     expect(await own.keptBytes?.(digest)).toBe(0)
-    expect(formatOutcome(await outcomeOf(own, module))).toBe(first)
+    expect(formatOutcome(await executeToOutcome(own, module))).toBe(first)
     const [name] = await readdir(directory)
     const { size } = await stat(join(directory, name!))
     const kept = (await own.keptBytes?.(digest)) ?? 0
@@ -184,11 +198,11 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
   it('SBX-5 marks as recently used the same cache file that the warden wrote', async () => {
     const directory = join(folder, 'noted')
     const own = await started({ cache: { directory, key: KEY } })
-    const module = await runTask('(call $output_write (i32.const 0) (i32.const 2))')
-    await outcomeOf(own, module)
+    const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 2))')
+    await executeToOutcome(own, module)
     const path = join(directory, (await readdir(directory))[0]!)
     await utimes(path, 1000, 1000)
-    await outcomeOf(own, module)
+    await executeToOutcome(own, module)
     await own.stop()
     expect((await stat(path)).mtimeMs).toBeGreaterThan(1e12)
   })
@@ -197,9 +211,9 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
 describe('the compiled-module cache', () => {
   it('SBX-5 prunes the least recently used files and abandoned temporary files', async () => {
     const directory = join(folder, 'pruned')
-    const cache = new CompiledCache(components.clock, { directory, key: KEY, maxBytes: 250 })
+    const cache = new CompiledCache(testComponents.clock, { directory, key: KEY, maxBytes: 250 })
     await cache.open()
-    const now = components.clock.now() / 1000
+    const now = testComponents.clock.now() / 1000
     const names = ['a.compiled', 'b.compiled', 'c.compiled', 'd.1.draft']
     for (const [index, name] of names.entries()) {
       await writeFile(join(directory, name), new Uint8Array(100))
@@ -218,7 +232,7 @@ describe('the compiled-module cache', () => {
       ['c.compiled', ''],
     ] as const)
       await writeFile(join(directory, name), start)
-    await new CompiledCache(components.clock, { directory, key: KEY }).open()
+    await new CompiledCache(testComponents.clock, { directory, key: KEY }).open()
     expect(await readdir(directory)).toEqual(['b.compiled'])
   })
 
@@ -228,7 +242,7 @@ describe('the compiled-module cache', () => {
     const dead = spawnSync(process.execPath, ['--version']).pid
     const [left, written] = [`a.${dead}.draft`, `b.${process.pid}.draft`]
     for (const name of [left, written, 'unknown']) await writeFile(join(directory, name), new Uint8Array(1))
-    await new CompiledCache(components.clock, { directory, key: KEY }).open()
+    await new CompiledCache(testComponents.clock, { directory, key: KEY }).open()
     expect((await readdir(directory)).sort()).toEqual([written, 'unknown'])
   })
 })

@@ -1,8 +1,8 @@
 import { afterAll, describe, it } from 'vitest'
 import { createNativeExecutor, locateNative } from '../src/index.ts'
 import { executorAcceptance } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
+import { testComponents } from './quiet-logger.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const binaries = locateNative()
 if ('missing' in binaries) {
@@ -11,5 +11,5 @@ if ('missing' in binaries) {
   })
 } else {
   afterAll(raiseSandboxPriority())
-  executorAcceptance('native', () => createNativeExecutor(components, { binaries }))
+  executorAcceptance('native', () => createNativeExecutor(testComponents, { binaries }))
 }

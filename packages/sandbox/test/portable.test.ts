@@ -2,24 +2,26 @@ import { existsSync, readFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import type { Fuel } from '@askee/core'
 import { describe, expect, it, vi } from 'vitest'
-import { leavesBelow, processorTime } from '../bench/processes.ts'
+import { listLeafDescendants, readMainThreadCpuTime } from '../bench/processes.ts'
 import { createPortableExecutor } from '../src/index.ts'
-import { executorAcceptance, requestOf, runTask } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
+import { buildExecutionRequest, buildTaskFromInstructions, executorAcceptance } from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
 
 /** Runners get normal priority, so that tests finish on a busy machine. Low priority has its own test below. */
 const niceness = 0
 
-executorAcceptance('portable', () => createPortableExecutor(components, { niceness }))
+executorAcceptance('portable', () => createPortableExecutor(testComponents, { niceness }))
 
 describe.skipIf(!existsSync('/proc/self/autogroup'))(
   'a task running alongside the programs of the user',
   () => {
     it('GOV-6 has the lowest priority even with autogroup scheduling', async () => {
-      const executor = createPortableExecutor(components, { spares: 0 })
+      const executor = createPortableExecutor(testComponents, { spares: 0 })
       await executor.start()
-      const execution = await executor.execute(requestOf(await runTask('(loop $again (br $again))')))
-      const [pid = 0] = leavesBelow(process.pid)
+      const execution = await executor.execute(
+        buildExecutionRequest(await buildTaskFromInstructions('(loop $again (br $again))')),
+      )
+      const [pid = 0] = listLeafDescendants(process.pid)
       const groupOf = (id: number) => readFileSync(`/proc/${id}/autogroup`, 'utf8').split(' ')
       expect(groupOf(pid)[0]).not.toBe(groupOf(process.pid)[0])
       expect(getPriority(pid)).toBe(19)
@@ -30,13 +32,13 @@ describe.skipIf(!existsSync('/proc/self/autogroup'))(
     })
 
     it('GOV-7 is throttled to about 25 % of a core when that is its limit', async () => {
-      const executor = createPortableExecutor(components, { spares: 0, niceness })
+      const executor = createPortableExecutor(testComponents, { spares: 0, niceness })
       await executor.start()
-      const module = await runTask('(loop $again (br $again))')
+      const module = await buildTaskFromInstructions('(loop $again (br $again))')
       const limits = { cpuPercent: 25, wallTime: 100_000, fuel: (10n ** 15n) as Fuel }
-      const execution = await executor.execute(requestOf(module, { limits }))
-      const [pid = 0] = leavesBelow(process.pid)
-      await vi.waitFor(() => expect(processorTime(pid)).toBeGreaterThan(300_000_000n), 60_000)
+      const execution = await executor.execute(buildExecutionRequest(module, { limits }))
+      const [pid = 0] = listLeafDescendants(process.pid)
+      await vi.waitFor(() => expect(readMainThreadCpuTime(pid)).toBeGreaterThan(300_000_000n), 60_000)
       // Nanoseconds spent running and waiting on the run queue.
       const times = () => readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ').map(Number)
       const measure = async () => {

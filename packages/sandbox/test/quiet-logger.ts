@@ -8,4 +8,4 @@ export const quietLogger: Logger = {
   child: () => quietLogger,
 }
 
-export const components = { timers: systemTimers, clock: systemClock, logger: quietLogger }
+export const testComponents = { timers: systemTimers, clock: systemClock, logger: quietLogger }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { sharedDataOf } from '../src/index.ts'
+import { assembleSharedData } from '../src/index.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-shared-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -22,7 +22,7 @@ describe('shared data from files', () => {
       file('a', 2, 'hello'),
     ]
     const image = Buffer.from('ixhello\0\0world\0')
-    const shared = sharedDataOf(image.length, parts)
+    const shared = assembleSharedData(image.length, parts)
     for (let offset = 0; offset <= image.length + 1; offset++) {
       for (const length of [0, 1, 4, 20])
         expect(Buffer.from(await shared.read(offset, length))).toEqual(
@@ -33,7 +33,7 @@ describe('shared data from files', () => {
 
   it('CMP-11 fails with the file name if a file is rewritten between two reads', async () => {
     const part = file('rewritten', 0, 'abc')
-    const shared = sharedDataOf(3, [part])
+    const shared = assembleSharedData(3, [part])
     await shared.read(0, 1)
     utimesSync(part.path, 1, 1)
     await expect(shared.read(1, 1)).rejects.toThrow(/rewritten cannot be read: .*it was changed/)
@@ -42,7 +42,7 @@ describe('shared data from files', () => {
   it('CMP-11 fails with the file name if the size of a file has changed', async () => {
     const part = file('grown', 0, 'abc')
     writeFileSync(part.path, 'abcd')
-    await expect(sharedDataOf(3, [part]).read(0, 3)).rejects.toThrow(
+    await expect(assembleSharedData(3, [part]).read(0, 3)).rejects.toThrow(
       /grown cannot be read: .*from 3 to 4 bytes/,
     )
   })

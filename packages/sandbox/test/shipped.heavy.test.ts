@@ -15,8 +15,8 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createNativeExecutor, locateNative } from '../src/index.ts'
-import { countedTask, formatOutcome, outcomeOf } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
+import { buildManuallyMeteredTask, executeToOutcome, formatOutcome } from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
 
 const run = promisify(execFile)
 const PACK = fileURLToPath(new URL('../../../scripts/pack-native.ts', import.meta.url))
@@ -58,12 +58,12 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
       const binaries = locateNative({}, places)
       if ('missing' in binaries) throw new Error(binaries.missing)
       expect(dirname(binaries.warden)).toBe(join(installed, 'bin'))
-      const executor = createNativeExecutor(components, { binaries, spares: 0, startTimeout: TIMEOUT })
+      const executor = createNativeExecutor(testComponents, { binaries, spares: 0, startTimeout: TIMEOUT })
       await executor.start()
       try {
         expect(executor.describe().engine).toBe('wasmtime')
-        const module = await countedTask('')
-        expect(formatOutcome(await outcomeOf(executor, module))).toMatch(/^[0-9a-f]* null \d+$/)
+        const module = await buildManuallyMeteredTask('')
+        expect(formatOutcome(await executeToOutcome(executor, module))).toMatch(/^[0-9a-f]* null \d+$/)
       } finally {
         await executor.stop()
       }

@@ -1,12 +1,12 @@
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { type Spare, SparePool } from '../src/spare-pool.ts'
+import { SparePool, type SpareProcess } from '../src/spare-pool.ts'
 
 /** A pool of fake processes whose readiness the test controls. */
 function pool(mostSpares: number) {
   const timers = new VirtualTime()
   const started: { be: () => void; killed: boolean }[] = []
-  const spares = new SparePool<Spare>(timers, {
+  const spares = new SparePool<SpareProcess>(timers, {
     spares: 1,
     mostSpares,
     spareIdle: 1000,
@@ -76,8 +76,8 @@ describe('spare processes', () => {
   })
 
   it('SBX-5 all exit when the pool closes, even if a task is waiting for one', async () => {
-    const started: Spare[] = []
-    const spares = new SparePool<Spare>(new VirtualTime(), {
+    const started: SpareProcess[] = []
+    const spares = new SparePool<SpareProcess>(new VirtualTime(), {
       spares: 1,
       spareIdle: 1000,
       launch: () => {

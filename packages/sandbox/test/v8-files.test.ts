@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { readElf } from '../src/v8/elf.ts'
 import { listV8Files } from '../src/v8/files.ts'
-import { CHILD } from '../src/v8/flags.ts'
+import { RUNNER_SCRIPT_DIRECTORY } from '../src/v8/flags.ts'
 
 describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
   let folder = ''
@@ -16,7 +16,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
   afterAll(() => rm(folder, { recursive: true, force: true }))
 
   it('SBX-2 are exactly the required libraries, the script and the seal library', async () => {
-    const init = { program: process.execPath, child: CHILD, seal: join(folder, 'seal.so') }
+    const init = { program: process.execPath, child: RUNNER_SCRIPT_DIRECTORY, seal: join(folder, 'seal.so') }
     const { interpreter, files } = await listV8Files(init)
     const program = await readElf(process.execPath)
     expect(interpreter?.outside).toBe(program.interpreter)
@@ -39,7 +39,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
   it('SBX-2 cannot be listed if the program is not an ELF file', async () => {
     const script = join(folder, 'node')
     await writeFile(script, '#!/bin/sh\nexec node "$@"\n'.padEnd(100))
-    const init = { program: script, child: CHILD, seal: script }
+    const init = { program: script, child: RUNNER_SCRIPT_DIRECTORY, seal: script }
     await expect(listV8Files(init)).rejects.toMatchObject({ code: 'sandbox/elf' })
   })
 

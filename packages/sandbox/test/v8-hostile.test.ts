@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { FRAME_TYPES } from '../src/frames.ts'
-import { basicPolicy } from '../src/native/policy.ts'
+import { buildBasePolicy } from '../src/native/policy.ts'
 import { startDirectly } from '../src/native/program-starter.ts'
 import { startWarden } from '../src/native/warden-start.ts'
 import { v8PolicyLines } from '../src/v8/policy.ts'
-import { components } from './quiet-logger.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
+import { testComponents } from './quiet-logger.ts'
 import { locateV8 } from './support/locate-v8.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 // These tests run untrusted scripts in place of the runner, without Node's permission model. test/escape covers native
 // code.
@@ -57,10 +57,13 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     )
     const seal = join(dirname(warden), 'libaskee_seal.so')
     const engine = await v8PolicyLines({ program: process.execPath, child, seal, flags: ['--no-warnings'] })
-    const policy = basicPolicy({ tier: 'contained', engine, overheadBytes: 0 }) + more
+    const policy = buildBasePolicy({ tier: 'contained', engine, overheadBytes: 0 }) + more
     const acceptHello = () => undefined
     const init = { warden, policy, tier: 'contained', startTimeout: START_TIMEOUT, acceptHello } as const
-    const { process: sandboxed, ready } = startWarden(components.timers, { start: startDirectly, ...init })
+    const { process: sandboxed, ready } = startWarden(testComponents.timers, {
+      start: startDirectly,
+      ...init,
+    })
     try {
       await ready
       return await new Promise<string>((resolve) => {

@@ -9,11 +9,17 @@ import {
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { countdown, countedTask, formatOutcome, requestOf, task } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
+import {
+  buildCountdownTask,
+  buildExecutionRequest,
+  buildInstrumentedTask,
+  buildManuallyMeteredTask,
+  formatOutcome,
+} from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
 import { cpuShare } from './support/cpu-share.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
 import { locateV8 } from './support/locate-v8.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const MIB = 1024 * 1024
 const found = locateV8()
@@ -42,9 +48,9 @@ function ofThreads(pid: number, field: RegExp): string[] {
 
 describe.skipIf('missing' in found)('V8 under a warden', () => {
   const paths = 'missing' in binaries ? { warden: '', runner: '' } : binaries
-  const v8 = createSandboxedV8Executor(components, { ...paths, spares: 0 })
-  const native = createNativeExecutor(components, { binaries: paths })
-  const portable = createPortableExecutor(components, { niceness: 0 })
+  const v8 = createSandboxedV8Executor(testComponents, { ...paths, spares: 0 })
+  const native = createNativeExecutor(testComponents, { binaries: paths })
+  const portable = createPortableExecutor(testComponents, { niceness: 0 })
   let stopRaising = (): void => {}
   beforeAll(async () => {
     stopRaising = raiseSandboxPriority()
@@ -70,7 +76,9 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
   })
 
   it('SBX-1 applies both seccomp filters and the freeze to every thread', async () => {
-    const execution = await v8.execute(requestOf(await countedTask('(loop $again (br $again))')))
+    const execution = await v8.execute(
+      buildExecutionRequest(await buildManuallyMeteredTask('(loop $again (br $again))')),
+    )
     const [pid = 0, ...others] = sandboxedProcesses()
     expect(others).toEqual([])
     expect(ofThreads(pid, /^Seccomp_filters:\s+(\d+)/m)).toEqual(expect.arrayContaining(['2', '2', '2']))
@@ -87,14 +95,14 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
   })
 
   it('GOV-7 applies the CPU limit to all threads of a task together', async () => {
-    const module = await countedTask('(loop $again (br $again))')
-    const execution = await v8.execute(requestOf(module, { limits: { cpuPercent: 20 } }))
+    const module = await buildManuallyMeteredTask('(loop $again (br $again))')
+    const execution = await v8.execute(buildExecutionRequest(module, { limits: { cpuPercent: 20 } }))
     expect(await cpuShare(execution)).toBeLessThan(0.3)
     await execution.kill('test over')
   })
 
   it('WSM-1 handles large memory, input and output despite lock contention', async () => {
-    const module = await task({
+    const module = await buildInstrumentedTask({
       pages: [1, 1024],
       body: `(func (export "run") (local i32)
         (if (i32.ne (memory.grow (i32.const 1023)) (i32.const 1)) (then unreachable))
@@ -102,15 +110,20 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     })
     const limits = { memoryBytes: 1024 * 65_536, outputBytes: 32 * MIB }
     for (let round = 0; round < 3; round++) {
-      const execution = await v8.execute(requestOf(module, { limits, input: new Uint8Array(50 * MIB) }))
+      const execution = await v8.execute(
+        buildExecutionRequest(module, { limits, input: new Uint8Array(50 * MIB) }),
+      )
       const outcome = await execution.outcome
       expect(outcome).toMatchObject({ kind: 'completed', result: { trap: null } })
     }
   })
 
   it('WSM-5 exchanges checkpoints with every other executor in both directions', async () => {
-    const module = await countdown(5_000_000)
-    const request = requestOf(module, { input: Uint8Array.of(60), limits: { fuel: (10n ** 15n) as never } })
+    const module = await buildCountdownTask(5_000_000)
+    const request = buildExecutionRequest(module, {
+      input: Uint8Array.of(60),
+      limits: { fuel: (10n ** 15n) as never },
+    })
     const whole = formatOutcome(await (await portable.execute(request)).outcome)
     expect(whole).toMatch(/^[0-9a-f]* null \d+$/)
     const order = [v8, native, v8, portable, v8]

@@ -2,9 +2,9 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { encodeFrame } from '../src/frames.ts'
 import { createNativeExecutor, type ExecutionLimits, type Executor } from '../src/index.ts'
 import { SendWindow } from '../src/native/send-window.ts'
-import { CHUNK_BYTES, decodeExit, WINDOW_BYTES } from '../src/native/warden-frames.ts'
-import { countedTask, outcomeOf } from '../src/testing/index.ts'
-import { components } from './quiet-logger.ts'
+import { decodeExit, MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from '../src/native/warden-frames.ts'
+import { buildManuallyMeteredTask, executeToOutcome } from '../src/testing/index.ts'
+import { testComponents } from './quiet-logger.ts'
 import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
 
 const report = (tier: string) =>
@@ -15,7 +15,10 @@ const GOOD = `${report('contained')}${hello('wasmtime 1.2.3')}`
 /** An executor with a fake warden that behaves correctly only on its first start, the probe. */
 async function executorOn(script: string): Promise<Executor> {
   const warden = await fakeWarden(`if (count === 0) say('${GOOD}'); else { ${script} }`)
-  const executor = createNativeExecutor(components, { binaries: { warden, runner: '/nowhere' }, spares: 0 })
+  const executor = createNativeExecutor(testComponents, {
+    binaries: { warden, runner: '/nowhere' },
+    spares: 0,
+  })
   await executor.start()
   return executor
 }
@@ -23,7 +26,7 @@ async function executorOn(script: string): Promise<Executor> {
 async function outcomeOn(script: string, limits: Partial<ExecutionLimits> = {}): Promise<string> {
   const executor = await executorOn(script)
   try {
-    const outcome = await outcomeOf(executor, await countedTask(''), {
+    const outcome = await executeToOutcome(executor, await buildManuallyMeteredTask(''), {
       limits: { wallTime: 60_000, ...limits },
     })
     return outcome.kind === 'fault' ? `${outcome.code} ${outcome.message}` : outcome.kind
@@ -63,7 +66,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
 
   it('SBX-3 fails to start if the required tier, or any containment, is unavailable', async () => {
     const start = (warden: string, startTimeout = 60_000) =>
-      createNativeExecutor(components, {
+      createNativeExecutor(testComponents, {
         binaries: { warden, runner: '/nowhere' },
         tier: 'contained',
         startTimeout,
@@ -138,13 +141,13 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     const chunks: number[] = []
     const window = new SendWindow((chunk) => chunks.push(chunk.byteLength))
     const sum = () => chunks.reduce((total, bytes) => total + bytes, 0)
-    window.push(new Uint8Array(3 * WINDOW_BYTES + 5))
+    window.push(new Uint8Array(3 * SEND_WINDOW_BYTES + 5))
     window.push(new Uint8Array(7))
-    expect(sum()).toBe(WINDOW_BYTES)
+    expect(sum()).toBe(SEND_WINDOW_BYTES)
     window.grant(10)
-    expect(sum()).toBe(WINDOW_BYTES + 10)
-    window.grant(4 * WINDOW_BYTES)
-    expect(sum()).toBe(3 * WINDOW_BYTES + 12)
-    expect(Math.max(...chunks)).toBeLessThanOrEqual(CHUNK_BYTES)
+    expect(sum()).toBe(SEND_WINDOW_BYTES + 10)
+    window.grant(4 * SEND_WINDOW_BYTES)
+    expect(sum()).toBe(3 * SEND_WINDOW_BYTES + 12)
+    expect(Math.max(...chunks)).toBeLessThanOrEqual(MAX_FRAME_CHUNK_BYTES)
   })
 })

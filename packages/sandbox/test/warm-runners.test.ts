@@ -9,10 +9,17 @@ import {
   type Executor,
   locateNative,
 } from '../src/index.ts'
-import { countdown, countedTask, formatOutcome, requestOf, runTask, task } from '../src/testing/index.ts'
+import {
+  buildCountdownTask,
+  buildExecutionRequest,
+  buildInstrumentedTask,
+  buildManuallyMeteredTask,
+  buildTaskFromInstructions,
+  formatOutcome,
+} from '../src/testing/index.ts'
 import { quietLogger } from './quiet-logger.ts'
-import { raiseSandboxPriority } from './support/hurry.ts'
 import { locateV8 } from './support/locate-v8.ts'
+import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 // A runner ends after one idle second, which must not pass while this process stalls.
 const time = createStallFreeTime()
@@ -78,7 +85,10 @@ describe.runIf(process.platform === 'linux').each(here)(
     }
 
     it('WSM-7 reuse a paused process only to resume from the checkpoint at which it paused', async () => {
-      const base = requestOf(await countdown(10), { input: Uint8Array.of(100), series: 'paused' })
+      const base = buildExecutionRequest(await buildCountdownTask(10), {
+        input: Uint8Array.of(100),
+        series: 'paused',
+      })
       const whole = (await run({ ...base, series: 'whole' })).summary
       executor.endSeries?.('whole')
       const stopAt = async (fuel: bigint, resumeFrom?: Uint8Array) => {
@@ -110,7 +120,7 @@ describe.runIf(process.platform === 'linux').each(here)(
 
     it('SBX-1 share a process but see no state from earlier tasks', async () => {
       // Outputs the contents of memory, a new page and a global, then overwrites all three.
-      const module = await countedTask(
+      const module = await buildManuallyMeteredTask(
         `(i32.store8 (i32.const 1) (memory.grow (i32.const 1)))
        (i32.store8 (i32.const 2) (i32.load8_u (i32.const 70000)))
        (i32.store8 (i32.const 3) (global.get $left))
@@ -120,7 +130,7 @@ describe.runIf(process.platform === 'linux').each(here)(
        (if (i32.eq (call $input_size) (i32.const 1)) (then unreachable))`,
         '(global $left (mut i32) (i32.const 5)) (data (i32.const 0) "\\2a")',
       )
-      const request = requestOf(module, { series: 'a' })
+      const request = buildExecutionRequest(module, { series: 'a' })
       const seen = new Set<number>()
       for (const input of [Uint8Array.of(1, 2, 3, 4), Uint8Array.of(9), new Uint8Array(0)]) {
         const { summary } = await run({ ...request, input })
@@ -135,11 +145,11 @@ describe.runIf(process.platform === 'linux').each(here)(
     })
 
     it('GOV-7 each report only their own CPU time', async () => {
-      const module = await runTask(
+      const module = await buildTaskFromInstructions(
         `(local i32) (if (call $input_size) (then (loop $again
         (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 300000000))))))`,
       )
-      const request = requestOf(module, { series: 'b' })
+      const request = buildExecutionRequest(module, { series: 'b' })
       const long = await run({ ...request, input: new Uint8Array(1) })
       const short = await run(request)
       expect(runners()).toHaveLength(1)
@@ -155,12 +165,15 @@ describe.runIf(process.platform === 'linux').each(here)(
     ])(
       'GOV-7 with %d pages each stay within the memory limit of one task over %d runs',
       async (pages, rounds) => {
-        const module = await task({
+        const module = await buildInstrumentedTask({
           pages: [1, pages],
           body: `(func (export "run") (if (i32.ne (memory.grow (i32.const ${pages - 1})) (i32.const 1)) (then unreachable))
         (memory.fill (i32.const 0) (i32.const 1) (i32.const ${pages * 65_536})))`,
         })
-        const request = requestOf(module, { series: 'much', limits: { memoryBytes: pages * 65_536 } })
+        const request = buildExecutionRequest(module, {
+          series: 'much',
+          limits: { memoryBytes: pages * 65_536 },
+        })
         const seen = new Set<number>()
         for (let round = 0; round < rounds; round++) {
           expect((await run(request)).summary).toMatch(/^ null /)
@@ -173,9 +186,11 @@ describe.runIf(process.platform === 'linux').each(here)(
     )
 
     it('WSM-5 share a process even if they are stepwise', async () => {
-      const module = await countdown(1)
+      const module = await buildCountdownTask(1)
       for (const length of [3, 1, 2]) {
-        const { summary } = await run(requestOf(module, { series: 'steps', input: Uint8Array.of(length) }))
+        const { summary } = await run(
+          buildExecutionRequest(module, { series: 'steps', input: Uint8Array.of(length) }),
+        )
         expect(summary).toMatch(new RegExp(`^[0-9a-f]{${24 * length}} null `))
       }
       expect(runners()).toHaveLength(1)
@@ -184,15 +199,15 @@ describe.runIf(process.platform === 'linux').each(here)(
     })
 
     it('SBX-1 do not share a process across series, modules or limits, or after a checkpoint request', async () => {
-      const module = await countedTask('')
-      const request = requestOf(module, { series: 'c' })
+      const module = await buildManuallyMeteredTask('')
+      const request = buildExecutionRequest(module, { series: 'c' })
       await run(request)
       const known = new Set(runners())
       expect(known.size).toBe(1)
       const others = [
         { ...request, series: 'd' },
-        { ...request, module: await countedTask('') },
-        requestOf(module, { series: 'c', limits: { fuel: 5n as never } }),
+        { ...request, module: await buildManuallyMeteredTask('') },
+        buildExecutionRequest(module, { series: 'c', limits: { fuel: 5n as never } }),
       ]
       for (const other of others) {
         await run(other)
@@ -201,8 +216,10 @@ describe.runIf(process.platform === 'linux').each(here)(
         known.add(fresh[0] ?? 0)
       }
 
-      const stepwise = await task({ body: '(func (export "step") (result i32) (i32.const 0))' })
-      const execution = await executor.execute(requestOf(stepwise, { series: 'e' }))
+      const stepwise = await buildInstrumentedTask({
+        body: '(func (export "step") (result i32) (i32.const 0))',
+      })
+      const execution = await executor.execute(buildExecutionRequest(stepwise, { series: 'e' }))
       const before = runners()
       await execution.checkpoint()
       expect(formatOutcome(await execution.outcome)).toMatch(/ null /)
@@ -211,12 +228,12 @@ describe.runIf(process.platform === 'linux').each(here)(
     })
 
     it('CON-5 leave no idle process once the series ends or after one idle second', async () => {
-      const module = await countedTask('')
-      await run(requestOf(module, { series: 'f' }))
+      const module = await buildManuallyMeteredTask('')
+      await run(buildExecutionRequest(module, { series: 'f' }))
       const waiting = runners()
       expect(waiting.length).toBeGreaterThan(0)
       await untilGone(waiting)
-      expect(await run(requestOf(module, { series: 'f' }))).toMatchObject({ summary: ' null 0' })
+      expect(await run(buildExecutionRequest(module, { series: 'f' }))).toMatchObject({ summary: ' null 0' })
     })
   },
 )

@@ -1,5 +1,5 @@
 import type { Assurance } from '@askee/compute'
-import { type CoordinatorState, confidenceOf } from '@askee/compute/machines'
+import { type CoordinatorState, computeVerificationStats } from '@askee/compute/machines'
 import { AskeeError, type CampaignId, type Digest, type Milliseconds, type NodeId } from '@askee/core'
 import { DonatedTime } from './long-tasks.ts'
 import { correctResult } from './task-results.ts'
@@ -127,7 +127,7 @@ export class InvariantChecker {
     counters.wrongAccepted += tasks.filter(
       ({ outcome }, task) => outcome?.kind === 'accepted' && outcome.vote.output !== correctResult(task),
     ).length
-    const confidence = confidenceOf(state)
+    const confidence = computeVerificationStats(state)
     for (const field of CONFIDENCE_FIELDS) counters.confidence[field] += confidence?.[field] ?? 0
     counters.confidence.corrected += confidence?.corrected.length ?? 0
     counters.tasks += tasks.length

@@ -1,5 +1,5 @@
 import type { ConsentState, ConsentTerms } from '@askee/consent'
-import { step } from '@askee/consent/machine'
+import { transitionConsent } from '@askee/consent/machine'
 import { digestOf, type Milliseconds, utf8 } from '@askee/core'
 import type { SeededRandom } from './random.ts'
 import { START_TIME } from './world.ts'
@@ -61,16 +61,19 @@ const TERMS: ConsentTerms = {
 const TEXT = digestOf(utf8('the terms of the simulation'))
 const SHOWN = ((): ConsentState => {
   const asked = { manifest: TEXT, terms: TERMS, until: Number.MAX_SAFE_INTEGER }
-  const invited = step({ phase: 'unknown' }, { type: 'Invite', now: START_TIME, asked })
-  return step(invited.state, { type: 'Review', now: START_TIME, shown: { terms: TERMS, textDigest: TEXT } })
-    .state
+  const invited = transitionConsent({ phase: 'unknown' }, { type: 'Invite', now: START_TIME, asked })
+  return transitionConsent(invited.state, {
+    type: 'Review',
+    now: START_TIME,
+    shown: { terms: TERMS, textDigest: TEXT },
+  }).state
 })()
 
 /** Grants a consent, usually for a month and sometimes for less than an hour. */
 export function grantConsent(random: SeededRandom, now: number, token: string): ConsentState {
   const lifetime = random.happens(0.1) ? random.unit() * HOUR : TERMS.lifetime
   const expires = Math.ceil(now + lifetime)
-  return step(SHOWN, { type: 'Grant', now, textDigest: TEXT, token, expires }).state
+  return transitionConsent(SHOWN, { type: 'Grant', now, textDigest: TEXT, token, expires }).state
 }
 
 /** Draws the time until the owner next starts using a running machine. */

@@ -16,11 +16,11 @@ import {
   recordFrozen,
   recordHeartbeat,
   recordRouting,
-  recordsOf,
   renewLease,
   resolveRequesterInit,
   restoreState,
   runToEnd,
+  serializeStateRecords,
   stepCoordinator,
   stopMonitoring,
 } from '@askee/compute/machines'
@@ -412,7 +412,7 @@ export class Requester implements CoalitionView {
       this.#execute(effects)
       return
     }
-    const commit: Commit = { records: recordsOf(this.#state, changes), effects }
+    const commit: Commit = { records: serializeStateRecords(this.#state, changes), effects }
     this.#disk.begin(commit)
     this.#world.schedule(
       this.#world.random.wait(COMMIT_DURATION),

@@ -2,7 +2,7 @@ import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import type { RunCounters } from './invariant-checker.ts'
 import { type MeshInit, VirtualMesh } from './mesh.ts'
-import { type NodeTraffic, trafficOf } from './node-traffic.ts'
+import { averageTraffic, type NodeTraffic } from './node-traffic.ts'
 
 /**
  * After fault injection stops, a campaign may go this long without deciding a task while f+1 honest volunteers are
@@ -148,7 +148,7 @@ function reportOf({ checker, log, groups }: VirtualMesh): MeshReport {
     revocations,
     revocationKnown: quantiles(revocationDelays),
     revocationSpread: quantiles(spread),
-    traffic: trafficOf(counters, volunteers.length + groups.length, tasks),
+    traffic: averageTraffic(counters, volunteers.length + groups.length, tasks),
   }
 }
 

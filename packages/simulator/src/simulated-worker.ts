@@ -1,13 +1,13 @@
 import {
   claimDigest,
   commitmentOf,
-  endedBy,
-  initialWorker,
-  NOT_NOW,
+  initialWorkerState,
+  leasesToEnd,
   type ReportedCheckpoint,
   type Reveal,
   resolveWorkerInit,
   stepWorker,
+  WORKER_PAUSED_CODE,
   type WorkerEffect,
   type WorkerEvent,
   type WorkerLease,
@@ -91,7 +91,7 @@ export class SimulatedWorker {
   readonly #nodeIndex: NodeIndex
   readonly #requester: NodeIndex
   readonly #requesterId: NodeId
-  #state: WorkerState = initialWorker(WORKER)
+  #state: WorkerState = initialWorkerState(WORKER)
   #run: RunningTask | null = null
   readonly #held = new Map<LeaseId, { readonly output: Digest; readonly claim: Digest }>()
   /** Checkpoints that came with assignments. */
@@ -200,8 +200,8 @@ export class SimulatedWorker {
   admit(work: Admitted): void {
     if (work === 'frozen') this.#freeze()
     else this.#thaw()
-    const leases = endedBy(work, this.#state.leases.values())
-    if (leases.length > 0) this.#endConsent(leases, NOT_NOW)
+    const leases = leasesToEnd(work, this.#state.leases.values())
+    if (leases.length > 0) this.#endConsent(leases, WORKER_PAUSED_CODE)
   }
 
   /** Ends all leases under these consent tokens, including finished ones. */
@@ -256,7 +256,7 @@ export class SimulatedWorker {
       this.#held.delete(effect.lease)
       this.#offered.delete(effect.lease)
       const isRunning = this.#run?.lease === effect.lease
-      if (isRunning) this.shutDown(effect.reason === NOT_NOW ? 'saved' : 'killed')
+      if (isRunning) this.shutDown(effect.reason === WORKER_PAUSED_CODE ? 'saved' : 'killed')
       this.#owner.longRunner?.release(effect.lease, effect.reason)
       if (isRunning) this.#stop()
     }
@@ -297,7 +297,7 @@ export class SimulatedWorker {
       deadline,
       count: Number.MAX_SAFE_INTEGER,
       consent,
-      refusal: this.#owner.admitted === 'all' ? this.#owner.refusal(consent) : NOT_NOW,
+      refusal: this.#owner.admitted === 'all' ? this.#owner.refusal(consent) : WORKER_PAUSED_CODE,
       disk: { room: 1e9, each: 0 },
       module: MODULE,
       wallTime: taskTimeLimit(this.#world),

@@ -1,5 +1,11 @@
 import type { ConsentState } from '@askee/consent'
-import { type ConsentStep, closedBecause, isGiven, isOpen, step as stepConsent } from '@askee/consent/machine'
+import {
+  allowsWork,
+  type ConsentStep,
+  isGrantedOrSuspended,
+  transitionConsent as stepConsent,
+  workRefusalCode,
+} from '@askee/consent/machine'
 import type { CampaignId, Digest, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { type GovernorEvent, initialGovernor, step as stepGovernor } from '@askee/governor'
 import type { FaultKind } from './fault-kinds.ts'
@@ -119,14 +125,14 @@ export class Volunteer implements WorkerHost {
   }
 
   openConsent(): { token: string; expires: Timestamp } | null {
-    if (!isOpen(this.#consent, this.now())) return null
+    if (!allowsWork(this.#consent, this.now())) return null
     const { tokens, expires } = this.#consent.given
     return { token: tokens[0] as string, expires }
   }
 
   refusal(consent: string): string | null {
-    const isCited = isGiven(this.#consent) && this.#consent.given.tokens.includes(consent)
-    return isCited ? closedBecause(this.#consent, this.now()) : 'consent/revoked'
+    const isCited = isGrantedOrSuspended(this.#consent) && this.#consent.given.tokens.includes(consent)
+    return isCited ? workRefusalCode(this.#consent, this.now()) : 'consent/revoked'
   }
 
   runs(running: 0 | 1): void {
@@ -223,7 +229,7 @@ export class Volunteer implements WorkerHost {
 
   /** Revokes the consent. */
   revoke(): void {
-    if (!isGiven(this.#consent)) return
+    if (!isGrantedOrSuspended(this.#consent)) return
     const { tokens } = this.#consent.given
     this.#applyConsentStep(stepConsent(this.#consent, { type: 'Revoke', now: this.now() }))
     this.#checker.revoked(tokens, this.#world.now)
@@ -257,7 +263,7 @@ export class Volunteer implements WorkerHost {
   #agreed(): ConsentState {
     const { random } = this.#world
     const consent = grantConsent(random, this.now(), `${this.id}/${this.#grants++}`)
-    const left = isGiven(consent) ? consent.given.expires - this.now() : 0
+    const left = isGrantedOrSuspended(consent) ? consent.given.expires - this.now() : 0
     if (left < DAY) this.#world.schedule(left, EVENT_KINDS.consent, this.#init.nodeIndex, 'ends')
     return consent
   }
@@ -266,7 +272,7 @@ export class Volunteer implements WorkerHost {
     if (turn === 'ends')
       this.#applyConsentStep(stepConsent(this.#consent, { type: 'Expire', now: this.now() }))
     else if (turn === 'asked') {
-      if (isGiven(this.#consent)) return
+      if (isGrantedOrSuspended(this.#consent)) return
       this.#consent = this.#agreed()
       if (this.#isOn) this.#send({ type: 'hello' })
     } else if (turn === 'revoked') this.revoke()
@@ -299,7 +305,7 @@ export class Volunteer implements WorkerHost {
 
   /** CON-1: checks that no task runs without a live consent. */
   #check(): void {
-    if (this.#work?.isRunning === true && !isOpen(this.#consent, this.now() - CLOCK_TICK))
+    if (this.#work?.isRunning === true && !allowsWork(this.#consent, this.now() - CLOCK_TICK))
       this.#checker.violated(`a task runs at ${this.id} under a consent that is ${this.#consent.phase}`)
   }
 }

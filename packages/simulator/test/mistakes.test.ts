@@ -10,9 +10,9 @@ vi.mock('@askee/compute/machines', async (original) => {
   const machines = await original<typeof Machines>()
   const initialState: typeof machines.initialState = (config) =>
     machines.initialState(broken.rule === 'votes' ? { ...config, f: config.f - 1 } : config)
-  const recordsOf: typeof machines.recordsOf = (state, keys) =>
+  const recordsOf: typeof machines.serializeStateRecords = (state, keys) =>
     machines
-      .recordsOf(state, keys)
+      .serializeStateRecords(state, keys)
       .filter(({ value }) => broken.rule !== 'journal' || value?.includes('accepted') !== true)
   const stepCoordinator: typeof machines.stepCoordinator = (state, event) =>
     machines.stepCoordinator(
@@ -23,8 +23,8 @@ vi.mock('@askee/compute/machines', async (original) => {
 })
 vi.mock('@askee/consent/machine', async (original) => {
   const machine = await original<typeof Consent>()
-  const step: typeof machine.step = (state, action) => {
-    const { state: next, effects } = machine.step(state, action)
+  const step: typeof machine.transitionConsent = (state, action) => {
+    const { state: next, effects } = machine.transitionConsent(state, action)
     const isKept = broken.rule === 'kill'
     return { state: next, effects: isKept ? effects.filter(({ type }) => type !== 'kill') : effects }
   }

@@ -18,7 +18,7 @@ export interface PurgeRecord {
  * through `purge`. This prevents mistakes, not an attacker who can drop triggers.
  * @param table lowercase letters, digits and underscores
  */
-export function appendOnly(table: string): string {
+export function appendOnlyTriggersSql(table: string): string {
   checkName(table)
   return `
     CREATE TABLE IF NOT EXISTS store_purge_permits (table_name TEXT PRIMARY KEY) STRICT;

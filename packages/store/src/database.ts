@@ -4,7 +4,7 @@ import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { makeDurable } from './durability.ts'
 import { asStoreError } from './encryption/integrity.ts'
-import { SealedDatabase, type Sealing } from './encryption/sealed-database.ts'
+import { type DatabaseEncryptionOptions, SealedDatabase } from './encryption/sealed-database.ts'
 import type { Fingerprint } from './generations/fingerprint.ts'
 
 export type Database = SQLite
@@ -27,7 +27,11 @@ export interface Migration {
  * @throws AskeeError `store/newer-schema` when the file was written by a later version, `store/damaged`; with
  * `sealing` also `store/wrong-key`, `store/swapped`, `store/rolled-back`, `store/not-encrypted`
  */
-export function openDatabase(path: string, migrations: readonly Migration[], sealing?: Sealing): Database {
+export function openDatabase(
+  path: string,
+  migrations: readonly Migration[],
+  sealing?: DatabaseEncryptionOptions,
+): Database {
   if (path !== ':memory:') mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   const database = open(path, sealing)
   try {
@@ -48,12 +52,12 @@ export function openDatabase(path: string, migrations: readonly Migration[], sea
  * restore was accepted or encryption of a plaintext file was requested.
  * @throws AskeeError as `openDatabase`, except `store/newer-schema`
  */
-export function checkDatabase(path: string, sealing: Sealing): void {
+export function checkDatabase(path: string, sealing: DatabaseEncryptionOptions): void {
   open(path, sealing).close()
 }
 
 /**
- * Returns a digest of an encrypted database's current state, to be stored elsewhere and passed to `checkNotOlder`.
+ * Returns a digest of an encrypted database's current state, to be stored elsewhere and passed to `assertNotRolledBack`.
  * @throws AskeeError `store/not-sealed`
  */
 export function fingerprint(database: Database): Fingerprint {
@@ -74,7 +78,7 @@ export function advanceGeneration(database: Database): Fingerprint {
  * @throws AskeeError `store/rolled-back` if it is older, recreated or forked; `store/swapped` if it is another
  * database; `store/not-sealed`
  */
-export function checkNotOlder(database: Database, expected: Fingerprint): void {
+export function assertNotRolledBack(database: Database, expected: Fingerprint): void {
   sealed(database).checkNotOlder(expected)
 }
 
@@ -83,7 +87,7 @@ function sealed(database: Database): SealedDatabase {
   throw new AskeeError('store/not-sealed', 'only a database opened with a key has generations')
 }
 
-function open(path: string, sealing: Sealing | undefined): Database {
+function open(path: string, sealing: DatabaseEncryptionOptions | undefined): Database {
   try {
     if (sealing === undefined || path === ':memory:') return new SQLite(path)
     return SealedDatabase.openFile(path, sealing)

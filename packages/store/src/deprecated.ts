@@ -17,3 +17,17 @@ export { freezeDatabaseFiles as holdStill } from './freeze-files.ts'
 export type { RecordedGeneration as SeenGeneration } from './generations/generations.ts'
 /** @deprecated Use {@link FieldLocation}. */
 export type { FieldLocation as FieldPlace } from './vault/field.ts'
+/** @deprecated Use {@link appendOnlyTriggersSql}. */
+export { appendOnlyTriggersSql as appendOnly } from './append-only.ts'
+/** @deprecated Use {@link assertNotRolledBack}. */
+export { assertNotRolledBack as checkNotOlder } from './database.ts'
+/** @deprecated Use {@link DatabaseEncryptionOptions}. */
+export type { DatabaseEncryptionOptions as Sealing } from './encryption/sealed-database.ts'
+/** @deprecated Use {@link FileCipher}. */
+export type { FileCipher as FileSealing } from './file-sealing.ts'
+/** @deprecated Use {@link createFileCipher}. */
+export { createFileCipher as fileSealing } from './file-sealing.ts'
+/** @deprecated Use {@link FolderRollbackRecord}. */
+export type { FolderRollbackRecord as FolderRecord } from './generations/folder-record.ts'
+/** @deprecated Use {@link GenerationsFile}. */
+export type { GenerationsFile as Generations } from './generations/generations.ts'

@@ -5,7 +5,7 @@ import { deriveKey } from './derive-key.ts'
 const CHECK_BYTES = 16
 
 /** Authenticated encryption for small files of one kind that are written and read whole. */
-export interface FileSealing {
+export interface FileCipher {
   /**
    * Encrypts a file's contents.
    * @param name the file's name, which is authenticated so that files cannot be swapped
@@ -26,7 +26,7 @@ export interface FileSealing {
  * @param kind lowercase letters; each kind has its own key
  * @throws AskeeError `store/key`
  */
-export function fileSealing(random: Random, storeKey: Uint8Array, kind: string): FileSealing {
+export function createFileCipher(random: Random, storeKey: Uint8Array, kind: string): FileCipher {
   const key = deriveKey(storeKey, kind)
   const magic = utf8(`askee-${kind}-1\n`)
   const header = concat(magic, deriveKey(storeKey, `${kind}-check`).subarray(0, CHECK_BYTES))

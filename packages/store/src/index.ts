@@ -1,15 +1,15 @@
 /**
  * Encrypted storage on disk, with all keys derived from one store key: `openDatabase` (SQLite with migrations and
  * rollback detection), `createBlockStore` (content-addressed files within a limit), `createVault` (fields that are
- * erased by destroying their key) and `appendOnly` tables.
+ * erased by destroying their key) and `appendOnlyTriggersSql` tables.
  */
-export { appendOnly, listPurges, type PurgeRecord, purge } from './append-only.ts'
+export { appendOnlyTriggersSql, listPurges, type PurgeRecord, purge } from './append-only.ts'
 export { type BlockStoreInit, createBlockStore } from './blocks/block-store.ts'
 export { splitStream } from './blocks/pieces.ts'
 export {
   advanceGeneration,
+  assertNotRolledBack,
   checkDatabase,
-  checkNotOlder,
   type Database,
   fingerprint,
   type Migration,
@@ -20,12 +20,12 @@ export * from './deprecated.ts'
 export { deriveKey, KEY_BYTES } from './derive-key.ts'
 export { fileDiskBytes, measureAllocationUnit } from './disk-usage.ts'
 export { writeDurably } from './durable-file.ts'
-export type { Sealing } from './encryption/sealed-database.ts'
-export { type FileSealing, fileSealing } from './file-sealing.ts'
+export type { DatabaseEncryptionOptions } from './encryption/sealed-database.ts'
+export { createFileCipher, type FileCipher } from './file-sealing.ts'
 export { type FrozenDatabase, freezeDatabaseFiles } from './freeze-files.ts'
 export type { Fingerprint } from './generations/fingerprint.ts'
-export type { FolderRecord } from './generations/folder-record.ts'
-export { type Generations, openGenerations, type RecordedGeneration } from './generations/generations.ts'
+export type { FolderRollbackRecord } from './generations/folder-record.ts'
+export { type GenerationsFile, openGenerations, type RecordedGeneration } from './generations/generations.ts'
 export { lockDirectory } from './lock.ts'
 export { openStoreKey, saveStoreKey } from './store-key.ts'
 export type { DamagedKey } from './vault/damaged.ts'

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { appendOnly, type Database, listPurges, openDatabase, purge } from '../src/index.ts'
+import { appendOnlyTriggersSql, type Database, listPurges, openDatabase, purge } from '../src/index.ts'
 import { thrownErrorCode } from './support/folder.ts'
 
 const SCHEMA = [
   {
     version: 1,
-    sql: `CREATE TABLE acts (id INTEGER PRIMARY KEY, name TEXT UNIQUE, at INTEGER) STRICT; ${appendOnly('acts')}`,
+    sql: `CREATE TABLE acts (id INTEGER PRIMARY KEY, name TEXT UNIQUE, at INTEGER) STRICT; ${appendOnlyTriggersSql('acts')}`,
   },
 ]
 
@@ -64,7 +64,7 @@ describe('an append-only table', () => {
     const order = { table: 'acts', where: 'TRUE', parameters: [], reason: 'test', at: 1 }
     expect(thrownErrorCode(() => purge(database, { ...order, reason: '' }))).toBe('store/purge')
     expect(thrownErrorCode(() => purge(database, { ...order, table: 'acts"; --' }))).toBe('store/purge')
-    expect(thrownErrorCode(() => appendOnly('Acts'))).toBe('store/purge')
+    expect(thrownErrorCode(() => appendOnlyTriggersSql('Acts'))).toBe('store/purge')
     expect(ids(database)).toHaveLength(5)
   })
 })

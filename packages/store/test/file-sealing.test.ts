@@ -1,10 +1,10 @@
 import { errorCode, systemRandom, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { fileSealing } from '../src/index.ts'
+import { createFileCipher } from '../src/index.ts'
 
 const KEY = new Uint8Array(32).fill(1)
-const sealing = fileSealing(systemRandom, KEY, 'peers')
+const sealing = createFileCipher(systemRandom, KEY, 'peers')
 
 function codeOf(open: () => unknown): string {
   try {
@@ -30,9 +30,9 @@ describe('file sealing', () => {
 
   it('STO-1 gives different errors for a wrong key and for a damaged file or one of another kind', () => {
     const sealed = sealing.seal('a', utf8('plain'))
-    const other = fileSealing(systemRandom, new Uint8Array(32).fill(2), 'peers')
+    const other = createFileCipher(systemRandom, new Uint8Array(32).fill(2), 'peers')
     expect(codeOf(() => other.open('a', sealed))).toBe('store/wrong-key')
-    expect(codeOf(() => fileSealing(systemRandom, KEY, 'ports').open('a', sealed))).toBe('store/damaged')
+    expect(codeOf(() => createFileCipher(systemRandom, KEY, 'ports').open('a', sealed))).toBe('store/damaged')
     for (let at = 0; at < sealed.byteLength; at++) {
       const bad = Uint8Array.from(sealed)
       bad[at]! ^= 0x10

@@ -4,12 +4,12 @@ import { encode, systemRandom, utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import {
   advanceGeneration,
+  assertNotRolledBack,
   checkDatabase,
-  checkNotOlder,
+  createFileCipher,
   type Database,
-  fileSealing,
   fingerprint,
-  type Generations,
+  type GenerationsFile,
   openDatabase,
   openGenerations,
 } from '../src/index.ts'
@@ -24,7 +24,7 @@ let number = 0
 function newStore(): {
   path: string
   seen: string
-  generations: () => Generations
+  generations: () => GenerationsFile
   open: (name?: string) => Database
 } {
   const directory = join(folder, `${number++}`)
@@ -40,7 +40,7 @@ describe('database rollback detection', () => {
   it('STO-2 verifies every page at the next open if the database was closed on a full disk', () => {
     const { path, generations, open } = newStore()
     const kept = generations()
-    const full: Generations = {
+    const full: GenerationsFile = {
       ...kept,
       record(name, seen) {
         if (seen.file !== null) throw new Error('ENOSPC: no space left on device, write')
@@ -66,7 +66,7 @@ describe('database rollback detection', () => {
     database.close()
     const again = open()
     expect(fingerprint(again).generation).toBe(4)
-    for (const earlier of [first, second]) checkNotOlder(again, earlier)
+    for (const earlier of [first, second]) assertNotRolledBack(again, earlier)
     again.close()
   })
 
@@ -192,14 +192,14 @@ describe('database rollback detection', () => {
     rmSync(directory, { recursive: true })
     cpSync(`${directory}.old`, directory, { recursive: true })
     const older = open()
-    expect(thrownErrorCode(() => checkNotOlder(older, kept))).toBe('store/rolled-back')
+    expect(thrownErrorCode(() => assertNotRolledBack(older, kept))).toBe('store/rolled-back')
     while (fingerprint(older).generation < kept.generation + 3) advanceGeneration(older)
-    expect(() => checkNotOlder(older, kept)).toThrow(/diverged from the history/)
-    expect(thrownErrorCode(() => checkNotOlder(older, { ...fingerprint(older), name: 'b.db' }))).toBe(
+    expect(() => assertNotRolledBack(older, kept)).toThrow(/diverged from the history/)
+    expect(thrownErrorCode(() => assertNotRolledBack(older, { ...fingerprint(older), name: 'b.db' }))).toBe(
       'store/swapped',
     )
     expect(
-      thrownErrorCode(() => checkNotOlder(older, { ...fingerprint(older), epoch: '00'.repeat(16) })),
+      thrownErrorCode(() => assertNotRolledBack(older, { ...fingerprint(older), epoch: '00'.repeat(16) })),
     ).toBe('store/rolled-back')
     older.close()
   })
@@ -380,7 +380,7 @@ describe('folder rollback detection', () => {
     const { seen, generations, open } = newStore()
     open().close()
     const entry = generations().get('a.db')
-    const sealing = fileSealing(systemRandom, KEY, 'generations')
+    const sealing = createFileCipher(systemRandom, KEY, 'generations')
     writeFileSync(
       seen,
       sealing.seal('', encode({ 'a.db': { epoch: entry?.epoch, generation: 0, file: null } })),

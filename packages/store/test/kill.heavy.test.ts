@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { temporaryFolder } from './support/folder.ts'
-import { KILL_CHILD_PATH, programIn, runEncryptionKillRounds } from './support/kill-rounds.ts'
+import { bundleProgramInto, KILL_CHILD_PATH, runEncryptionKillRounds } from './support/kill-rounds.ts'
 
 const folder = temporaryFolder()
 
@@ -9,7 +9,7 @@ describe('kill -9', { timeout: 3_600_000 }, () => {
   it('STO-2 leaves an intact database after 50 kills during encryption', async () => {
     const { lost, interrupted } = await runEncryptionKillRounds(
       folder,
-      await programIn(folder, KILL_CHILD_PATH),
+      await bundleProgramInto(folder, KILL_CHILD_PATH),
       50,
       Math.random,
     )

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { temporaryFolder } from './support/folder.ts'
 import {
+  bundleProgramInto,
   KILL_CHILD_PATH,
-  programIn,
   runEncryptionKillRounds,
   runWriterKillRounds,
 } from './support/kill-rounds.ts'
@@ -10,7 +10,7 @@ import {
 const folder = temporaryFolder()
 let program: string
 beforeAll(async () => {
-  program = await programIn(folder, KILL_CHILD_PATH)
+  program = await bundleProgramInto(folder, KILL_CHILD_PATH)
 })
 
 // kill.heavy.test.ts and test/e2e/killed-writers.heavy.test.ts run hundreds of rounds.

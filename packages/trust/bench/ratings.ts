@@ -9,7 +9,7 @@
  * bad. Ratings by trusted members are excluded from the test.
  */
 import { readFileSync } from 'node:fs'
-import { anomalyOf, type Tally } from '@askee/trust'
+import { anomalyScore, type Tally } from '@askee/trust'
 
 interface Rating {
   readonly from: string
@@ -47,7 +47,7 @@ function anomalies(ratings: readonly Rating[]): Map<string, number> {
     const { good, bad } = tallies.get(to) ?? { good: 0, bad: 0 }
     tallies.set(to, { good: good + Math.max(0, value) / 10, bad: bad + Math.max(0, -value) / 10 })
   }
-  return new Map([...tallies].map(([member, tally]) => [member, anomalyOf(tally)]))
+  return new Map([...tallies].map(([member, tally]) => [member, anomalyScore(tally)]))
 }
 
 /** Negated EigenTrust scores. A member without positive ratings of others spreads its trust evenly. */

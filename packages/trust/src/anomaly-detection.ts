@@ -1,5 +1,5 @@
 import { medianOf, robustMedian } from './committees.ts'
-import { anomalyOf, TOLERATED_ERROR_RATE } from './zones.ts'
+import { anomalyScore, TOLERATED_ERROR_RATE } from './zones.ts'
 
 /** Reports in compressed sparse row form. Those about node i are at indexes `from[i]` to `from[i + 1]`. */
 export interface ReportMatrix {
@@ -47,6 +47,6 @@ export function detectAnomalies({ from, good, bad }: ReportMatrix): Float64Array
   const spread = robustMedian(errorRates.map((rate) => Math.abs(rate - typicalRate)))
   const tolerated = Math.min(0.5, Math.max(TOLERATED_ERROR_RATE, typicalRate + OUTLIER_THRESHOLD * spread))
   return errorRates.map((_, i) =>
-    anomalyOf({ good: goodMedians[i] as number, bad: badMedians[i] as number }, tolerated),
+    anomalyScore({ good: goodMedians[i] as number, bad: badMedians[i] as number }, tolerated),
   )
 }

@@ -51,3 +51,9 @@ export type { TrustStoreComponents as TrustBookComponents } from './trust-store.
 export { createTrustStore as createTrustBook } from './trust-store.ts'
 /** @deprecated Use {@link MIN_FAMILIAR_RESULTS}. */
 export { MIN_FAMILIAR_RESULTS as FAMILIAR } from './trust-store.ts'
+/** @deprecated Use {@link decayEvidence}. */
+export { decayEvidence as decayed } from './evidence.ts'
+/** @deprecated Use {@link verifyConflictingReports}. */
+export { verifyConflictingReports as verifyTwoReports } from './reports/report.ts'
+/** @deprecated Use {@link anomalyScore}. */
+export { anomalyScore as anomalyOf } from './zones.ts'

@@ -47,7 +47,7 @@ export function noEvidence(at: Timestamp): Evidence {
 }
 
 /** Decays evidence to the time `now`. A clock that went backwards changes nothing. */
-export function decayed(evidence: Evidence, now: Timestamp): Evidence {
+export function decayEvidence(evidence: Evidence, now: Timestamp): Evidence {
   if (now <= evidence.at) return evidence
   const weight = 2 ** ((evidence.at - now) / HALF_LIFE)
   const of = ({ good, bad }: Tally): Tally => ({ good: good * weight, bad: bad * weight })
@@ -63,7 +63,7 @@ export function decayed(evidence: Evidence, now: Timestamp): Evidence {
 
 /** Adds an observation. A wrong result cancels all earlier right ones. */
 export function withObservation(evidence: Evidence, observation: Observation, now: Timestamp): Evidence {
-  const current = decayed(evidence, now)
+  const current = decayEvidence(evidence, now)
   switch (observation) {
     case 'finished':
       return {

@@ -9,7 +9,7 @@ export * from './deprecated.ts'
 export {
   CRITERIA,
   type Criterion,
-  decayed,
+  decayEvidence,
   EMPTY_TALLY,
   type Evidence,
   HALF_LIFE,
@@ -30,9 +30,9 @@ export {
 export type { Conviction, Proof, ProofKinds } from './proofs/proof.ts'
 export { combineEvidence, MAX_REPORTED_WEIGHT, reportedEvidence } from './reports/aggregate.ts'
 export { createReportExchange, type ReportExchange, reportTopics } from './reports/exchange.ts'
-export { type Report, verifyTwoReports } from './reports/report.ts'
+export { type Report, verifyConflictingReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
-export { provenReputation, reputationOf, successRateLowerBound, wilsonLowerBound } from './reputation.ts'
+export { earnedReputation, reputationOf, successRateLowerBound, wilsonLowerBound } from './reputation.ts'
 export { TRUST_MIGRATIONS } from './schema.ts'
 export {
   applyObservation,
@@ -51,4 +51,4 @@ export {
   type TrustStore,
   type TrustStoreComponents,
 } from './trust-store.ts'
-export { anomalyOf, nextZone, ZONES, type Zone } from './zones.ts'
+export { anomalyScore, nextZone, ZONES, type Zone } from './zones.ts'

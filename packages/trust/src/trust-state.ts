@@ -1,13 +1,13 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import {
-  decayed,
+  decayEvidence,
   EMPTY_TALLY,
   type Evidence,
   noEvidence,
   type Observation,
   withObservation,
 } from './evidence.ts'
-import { anomalyOf, isolatedUntil, nextZone, quarantineDuration, type Zone } from './zones.ts'
+import { anomalyScore, isolatedUntil, nextZone, quarantineDuration, type Zone } from './zones.ts'
 
 /** An observer's evidence about one node, and the resulting zone. */
 export interface TrustState {
@@ -34,7 +34,7 @@ export function trustStateAt(state: TrustState, now: Timestamp): TrustState {
     if (now < state.until) return state
     return trustStateAt({ ...state, zone: 'monitored', since: state.until, until: null }, now)
   }
-  const later = updateZone({ ...state, evidence: decayed(state.evidence, now) }, now)
+  const later = updateZone({ ...state, evidence: decayEvidence(state.evidence, now) }, now)
   return later.zone === state.zone ? later : { ...later, since: fadedAt(state, now) }
 }
 
@@ -43,7 +43,7 @@ function fadedAt({ evidence, zone }: TrustState, now: Timestamp): Timestamp {
   let [before, after] = [evidence.at, now]
   while (after - before > 1000) {
     const middle = (before + after) / 2
-    if (nextZone(zone, anomalyOf(decayed(evidence, middle).accuracy)) === zone) before = middle
+    if (nextZone(zone, anomalyScore(decayEvidence(evidence, middle).accuracy)) === zone) before = middle
     else after = middle
   }
   return Math.round(after)
@@ -69,7 +69,7 @@ export function applyObservation(
   // Reports do not help a node that gave this one a wrong result.
   if (after.zone !== 'monitored' || observation !== 'right' || bad > 0) return after
   const isTrusted =
-    nextZone(after.zone, anomalyOf({ good: good + reported.good, bad: reported.bad })) === 'trusted'
+    nextZone(after.zone, anomalyScore({ good: good + reported.good, bad: reported.bad })) === 'trusted'
   return isTrusted ? { ...after, zone: 'trusted', since: now } : after
 }
 
@@ -100,13 +100,16 @@ export function applySuspicion(before: TrustState, now: Timestamp): TrustState {
 
 /** Lifts an impostor quarantine. The node's results alone decide its zone again. */
 export function clearSuspicion({ evidence }: TrustState, now: Timestamp): TrustState {
-  return updateZone({ evidence: decayed(evidence, now), zone: 'monitored', since: now, until: null }, now)
+  return updateZone(
+    { evidence: decayEvidence(evidence, now), zone: 'monitored', since: now, until: null },
+    now,
+  )
 }
 
 /** Discards a node's judged results and makes it `monitored`. Used when the node's accuser is not credible either. */
 export function resetAccuracy({ evidence }: TrustState, now: Timestamp): TrustState {
   return {
-    evidence: { ...decayed(evidence, now), accuracy: { good: 0, bad: 0 } },
+    evidence: { ...decayEvidence(evidence, now), accuracy: { good: 0, bad: 0 } },
     zone: 'monitored',
     since: now,
     until: null,
@@ -115,7 +118,7 @@ export function resetAccuracy({ evidence }: TrustState, now: Timestamp): TrustSt
 
 function updateZone(state: TrustState, now: Timestamp): TrustState {
   const { accuracy } = state.evidence
-  const zone = nextZone(state.zone, anomalyOf(accuracy))
+  const zone = nextZone(state.zone, anomalyScore(accuracy))
   const since = zone === state.zone ? state.since : now
   return {
     ...state,

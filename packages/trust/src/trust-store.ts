@@ -10,7 +10,7 @@ import {
   type Timers,
 } from '@askee/core'
 import { createDeferredSync, type Database } from '@askee/store'
-import { decayed, type Evidence, noEvidence, type Observation } from './evidence.ts'
+import { decayEvidence, type Evidence, noEvidence, type Observation } from './evidence.ts'
 import { applyFault, type Fault, isProvenFault } from './fault.ts'
 import {
   createMemoryNodeTable,
@@ -306,7 +306,7 @@ class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 
   }
 
   reputation(node: NodeId, reported = this.reports.heard().of(node)): number {
-    const own = decayed(this.standing(node).evidence, this.#components.clock.now())
+    const own = decayEvidence(this.standing(node).evidence, this.#components.clock.now())
     // Reports are cheap to make, so they may raise a reputation but never lower it.
     return Math.max(reputationOf(own), reputationOf(combineEvidence(own, reported)))
   }

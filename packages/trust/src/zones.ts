@@ -22,7 +22,7 @@ const TRUST_THRESHOLD = 0.3
  * Probability that a node's rate of wrong results exceeds the tolerated one. It is 0.9 without evidence,
  * below 0.3 after eleven right results, and 0.99 after a wrong one.
  */
-export function anomalyOf({ good, bad }: Tally, tolerated = TOLERATED_ERROR_RATE): number {
+export function anomalyScore({ good, bad }: Tally, tolerated = TOLERATED_ERROR_RATE): number {
   return 1 - betaCdf(tolerated, 1 + bad, 1 + good)
 }
 

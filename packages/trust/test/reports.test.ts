@@ -15,16 +15,16 @@ import {
   reportTopics,
   TRUST_MIGRATIONS,
   type TrustStore,
-  verifyTwoReports,
+  verifyConflictingReports,
 } from '../src/index.ts'
 import { encodeProof, MAX_PROOF_BYTES } from '../src/proofs/proof.ts'
 import { REPORTS_TOPIC } from '../src/reports/exchange.ts'
-import { MAX_REPORTED_NODES, openReport, signReport } from '../src/reports/report.ts'
+import { MAX_REPORTED_NODES, signReport, verifyReport } from '../src/reports/report.ts'
 
 const HOUR = 3_600_000
 const random = seededRandom(3)
 const NEWCOMER = createIdentity(random).id
-const KINDS = { 'two-reports': verifyTwoReports }
+const KINDS = { 'two-reports': verifyConflictingReports }
 
 const time = new VirtualTime()
 const stops: (() => Promise<void>)[] = []
@@ -139,7 +139,7 @@ describe('the report exchange', () => {
     const [publisher, listener] = [await join(), await join()]
     const [agreed, silent] = [createIdentity(random).id, createIdentity(random).id]
     const published: NodeId[][] = []
-    listener.mesh.subscribe(REPORTS_TOPIC, ({ body }) => published.push([...openReport(body).nodes.keys()]))
+    listener.mesh.subscribe(REPORTS_TOPIC, ({ body }) => published.push([...verifyReport(body).nodes.keys()]))
     for (const node of [agreed, silent]) publisher.book.observe(node, 'right')
     publisher.exchange.news()
     await time.advance(HOUR)
@@ -170,7 +170,7 @@ describe('the report exchange', () => {
       'isolated',
     ])
     for (const documents of [[first, first], [first], [first, signReport(anna.identity, time.now(), [])]]) {
-      expect(() => verifyTwoReports(documents)).toThrow()
+      expect(() => verifyConflictingReports(documents)).toThrow()
     }
   })
 
@@ -187,7 +187,7 @@ describe('the report exchange', () => {
       evidence,
     }))
     const reports = [nodes, nodes.toReversed()].map((seen) => signReport(identity, time.now(), seen))
-    expect(verifyTwoReports(reports).node).toBe(identity.id)
+    expect(verifyConflictingReports(reports).node).toBe(identity.id)
     expect(encodeProof('two-reports', reports).byteLength).toBeLessThan(MAX_PROOF_BYTES)
   })
 })

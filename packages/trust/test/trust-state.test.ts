@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  anomalyOf,
+  anomalyScore,
   applyObservation,
   applyProof,
   initialTrustState,
@@ -145,7 +145,10 @@ describe('trust zones', () => {
           watched = applyObservation(watched, observation, now)
           unwatched = applyObservation(unwatched, observation, now)
           expect(watched.zone).toBe(unwatched.zone)
-          expect(anomalyOf(watched.evidence.accuracy)).toBeCloseTo(anomalyOf(unwatched.evidence.accuracy), 6)
+          expect(anomalyScore(watched.evidence.accuracy)).toBeCloseTo(
+            anomalyScore(unwatched.evidence.accuracy),
+            6,
+          )
         }
       }),
     )

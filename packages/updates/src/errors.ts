@@ -20,6 +20,10 @@ export type UpdateErrorCode =
   | 'update/damaged'
   | 'update/unreachable'
 
-export function refuse(code: UpdateErrorCode, text: string, cause?: unknown): AskeeError<UpdateErrorCode> {
+export function updateError(
+  code: UpdateErrorCode,
+  text: string,
+  cause?: unknown,
+): AskeeError<UpdateErrorCode> {
   return new AskeeError(code, text, {}, cause === undefined ? undefined : { cause })
 }

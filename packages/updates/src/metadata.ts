@@ -6,7 +6,7 @@ import {
   type Targets,
   type Timestamp,
 } from '@tufjs/models'
-import { refuse } from './errors.ts'
+import { updateError } from './errors.ts'
 
 export interface SignedByRole {
   readonly root: Root
@@ -29,7 +29,11 @@ export function parseMetadata<R extends RoleName>(role: R, text: string): Metada
       throw new RangeError(`version ${version}, expires ${expires}`)
     return metadata as Metadata<Root | Timestamp | Snapshot | Targets> as Metadata<SignedByRole[R]>
   } catch (cause) {
-    throw refuse('update/damaged', `The file of the role ${role} is damaged, or is not TUF metadata.`, cause)
+    throw updateError(
+      'update/damaged',
+      `The file of the role ${role} is damaged, or is not TUF metadata.`,
+      cause,
+    )
   }
 }
 
@@ -54,9 +58,9 @@ export function assertSigned(
     const other = Object.keys(roles).find((name) => foreign.some((id) => roles[name]?.keyIDs.includes(id)))
     if (other !== undefined) {
       const text = `The keys of the role ${other} signed for the role ${role}, which is not allowed.`
-      throw refuse('update/wrong-role', text, cause)
+      throw updateError('update/wrong-role', text, cause)
     }
     const text = `The role ${role} needs ${threshold} valid signatures of its keys and has fewer: this does not come from Askee's maintainers.`
-    throw refuse('update/signatures', text, cause)
+    throw updateError('update/signatures', text, cause)
   }
 }

@@ -4,9 +4,9 @@ import { type Clock, compareVersions, parse, type Timers } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import type { TargetFile } from '@tufjs/models'
 import { z } from 'zod'
-import { refuse } from './errors.ts'
+import { updateError } from './errors.ts'
 import { parseMetadata } from './metadata.ts'
-import { initialTrustedMetadata, refresh, type TrustedMetadata } from './refresh.ts'
+import { initialTrustedMetadata, refreshMetadata, type TrustedMetadata } from './refresh.ts'
 import { openRepository } from './repository.ts'
 
 /** Maximum size of a release file, four times that of the desktop package. */
@@ -73,7 +73,7 @@ export function openReleases(
   // A newer stored root may have moved the repository.
   const place = named ?? locationOf(initialTrustedMetadata(root, loadTrusted(memory)).root)
   if (place === undefined) {
-    throw refuse(
+    throw updateError(
       'update/unreachable',
       'No source of releases is set: name the folder or address with --from.',
     )
@@ -84,7 +84,7 @@ export function openReleases(
     place,
     async newest() {
       const known = initialTrustedMetadata(root, loadTrusted(memory))
-      const signed = await refresh(repository, known, clock.now(), (trusted) =>
+      const signed = await refreshMetadata(repository, known, clock.now(), (trusted) =>
         writeDurably(memory, Buffer.from(JSON.stringify(trusted))),
       )
       targets = signed.targets
@@ -94,14 +94,14 @@ export function openReleases(
       const target = targets[name]
       const digest = target?.hashes.sha256
       if (target === undefined || digest === undefined || target.length > MAX_FILE_BYTES)
-        throw refuse('update/damaged', `${name} is not a file of this release.`)
+        throw updateError('update/damaged', `${name} is not a file of this release.`)
       const bytes = await repository.read(`targets/${digest}.${name}`, target.length)
-      if (bytes === undefined) throw refuse('update/unreachable', `${name} is missing at ${place}.`)
+      if (bytes === undefined) throw updateError('update/unreachable', `${name} is missing at ${place}.`)
       try {
         await target.verify(Readable.from([bytes]))
       } catch (cause) {
         const text = `${name} is not the file that the maintainers signed. It was not kept.`
-        throw refuse('update/wrong-file', text, cause)
+        throw updateError('update/wrong-file', text, cause)
       }
       return bytes
     },
@@ -131,7 +131,7 @@ function newestOf(targets: readonly TargetFile[]): Release {
       : []
   })
   const [first] = files.toSorted((a, b) => compareVersions(b.version, a.version))
-  if (first === undefined) throw refuse('update/unreachable', 'No release was published there yet.')
+  if (first === undefined) throw updateError('update/unreachable', 'No release was published there yet.')
   const { version, notes } = first
   return {
     version,

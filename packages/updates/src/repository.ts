@@ -1,7 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError, fileError, type Timers } from '@askee/core'
-import { refuse } from './errors.ts'
+import { updateError } from './errors.ts'
 
 /** Minimum bytes that a download must receive per check interval. A slower one would take a day, so it is aborted. */
 const MIN_PROGRESS_BYTES = 10_000
@@ -41,7 +41,7 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rep
           received += piece.byteLength
           // Leaving the loop closes the file or the connection.
           if (received > maxBytes) {
-            throw refuse(
+            throw updateError(
               'update/endless-data',
               `${place} is larger than allowed (${maxBytes} bytes). Nothing of it was kept.`,
             )
@@ -52,10 +52,10 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rep
       } catch (error) {
         if (slow.signal.aborted) {
           const text = `${place} is downloading too slowly. Try again later, or from another place.`
-          throw refuse('update/slow-retrieval', text, error)
+          throw updateError('update/slow-retrieval', text, error)
         }
         if (error instanceof AskeeError) throw error
-        throw refuse('update/unreachable', `${place} cannot be read (${reasonOf(error)}).`, error)
+        throw updateError('update/unreachable', `${place} cannot be read (${reasonOf(error)}).`, error)
       } finally {
         stopChecks()
       }
@@ -72,7 +72,7 @@ async function download(
   await body?.cancel()
   if (status === 404 || status === 403 || status === 410) return undefined
   const hint = status >= 300 && status < 400 ? ': it redirects. Name the address that it redirects to' : ''
-  throw refuse('update/unreachable', `${address} answers with status ${status}${hint}.`)
+  throw updateError('update/unreachable', `${address} answers with status ${status}${hint}.`)
 }
 
 async function readFile(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { Metadata, Signature, Targets } from '@tufjs/models'
-import { proposeRelease, proposeRoot, sign } from '../src/maintain/index.ts'
+import { proposeRelease, proposeRoot, signAndPublish } from '../src/maintain/index.ts'
 import { type RoleKey, toTufKey } from '../src/maintain/role-key.ts'
 import { parseMetadata } from '../src/metadata.ts'
 import { openReleases, type Releases } from '../src/releases.ts'
@@ -12,7 +12,7 @@ import { openReleases, type Releases } from '../src/releases.ts'
 export const DAY_MS = 86_400_000
 const ROLES = ['root', 'root', 'root', 'targets', 'targets', 'targets', 'snapshot', 'timestamp'] as const
 
-export function newKeys(): RoleKey[] {
+export function generateRoleKeys(): RoleKey[] {
   return ROLES.map((role) => ({ role, identity: createIdentity(systemRandom) }))
 }
 
@@ -20,16 +20,16 @@ export const publicKeys = (keys: readonly RoleKey[]) =>
   keys.map(({ role, identity }) => ({ role, publicKey: identity.publicKey }))
 
 /** A signed release repository with a client that reads it. */
-export class Published {
+export class TestRepository {
   readonly home = mkdtempSync(join(tmpdir(), 'askee-updates-'))
   readonly folder = join(this.home, 'repository')
-  keys = newKeys()
+  keys = generateRoleKeys()
   now = Date.parse('2030-01-01T00:00:00Z')
   root: string
 
   constructor() {
     proposeRoot(this, publicKeys(this.keys))
-    sign(this)
+    signAndPublish(this)
     this.root = this.read('1.root.json')
   }
 
@@ -37,7 +37,7 @@ export class Published {
     const file = join(this.home, `askee-${version}.tgz`)
     writeFileSync(file, content)
     proposeRelease(this, [file], `brings ${version}`)
-    sign(this)
+    signAndPublish(this)
   }
 
   /** Opens an update client. @param place a mirror to use instead of the repository */
@@ -79,7 +79,7 @@ export class Published {
  * Publishes newer targets metadata signed by `signers`, whatever their roles, with a matching snapshot and
  * timestamp.
  */
-export function forgeReleases(published: Published, signers: readonly RoleKey[]): void {
+export function forgeReleases(published: TestRepository, signers: readonly RoleKey[]): void {
   const [newest = ''] = readdirSync(join(published.folder, 'metadata'))
     .filter((name) => name.endsWith('.targets.json'))
     .sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10))
@@ -90,5 +90,5 @@ export function forgeReleases(published: Published, signers: readonly RoleKey[])
     forged.sign((bytes) => new Signature({ keyID, sig: Buffer.from(identity.sign(bytes)).toString('hex') }))
   }
   published.write(`${forged.signed.version}.targets.json`, JSON.stringify(forged.toJSON()))
-  sign(published)
+  signAndPublish(published)
 }

@@ -6,16 +6,16 @@ import { VirtualTime } from '@askee/core/testing'
 import { Metadata, Timestamp } from '@tufjs/models'
 import { Updater } from 'tuf-js'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { proposeRelease, proposeRoot, sign } from '../src/maintain/index.ts'
-import { signWith } from '../src/maintain/role-key.ts'
+import { proposeRelease, proposeRoot, signAndPublish } from '../src/maintain/index.ts'
+import { signMetadata } from '../src/maintain/role-key.ts'
 import { parseMetadata } from '../src/metadata.ts'
 import { openReleases } from '../src/releases.ts'
 import { openRepository } from '../src/repository.ts'
-import { DAY_MS, forgeReleases, newKeys, Published, publicKeys } from './published.ts'
+import { DAY_MS, forgeReleases, generateRoleKeys, publicKeys, TestRepository } from './published.ts'
 
-let published: Published
+let published: TestRepository
 beforeEach(() => {
-  published = new Published()
+  published = new TestRepository()
 })
 afterEach(() => published.remove())
 
@@ -63,15 +63,15 @@ describe('releases', () => {
     published.release('0.2.0')
     const before = published.copy()
     const old = published.keys
-    const keys = newKeys()
+    const keys = generateRoleKeys()
     // Two of the three old holders agree; the third is lost.
     published.keys = [...keys, ...old.filter(({ role }) => role === 'root').slice(0, 2)]
     proposeRoot(published, publicKeys(keys))
-    expect(sign(published)).toEqual([])
+    expect(signAndPublish(published)).toEqual([])
     expect(await newest()).toMatchObject({ version: '0.2.0' })
     // An attacker with all the old keys publishes with them.
     cpSync(join(published.folder, 'metadata/2.root.json'), join(before, 'metadata/2.root.json'))
-    sign({ folder: before, keys: old, now: published.now })
+    signAndPublish({ folder: before, keys: old, now: published.now })
     await expect(newest(before)).rejects.toMatchObject({ code: 'update/signatures' })
   })
 
@@ -81,13 +81,13 @@ describe('releases', () => {
     const system = { clock: { now: () => published.now }, timers: new VirtualTime() }
     published.release('0.2.0')
     proposeRoot(published, publicKeys(published.keys), 'https://example.org/moved')
-    sign(published)
+    signAndPublish(published)
     expect(place).toThrow('No source of releases')
     await newest()
     expect(place()).toBe('https://example.org/moved')
     // A renewed root keeps the location.
     proposeRoot(published, publicKeys(published.keys))
-    sign(published)
+    signAndPublish(published)
     await newest()
     expect(place()).toBe('https://example.org/moved')
   })
@@ -100,9 +100,9 @@ describe('releases', () => {
     const file = join(published.home, 'askee-0.3.0.tgz')
     writeFileSync(file, 'new')
     proposeRelease(published, [file], '')
-    expect(sign({ ...published, keys: [...others, people[0]!] })).toEqual(['targets'])
+    expect(signAndPublish({ ...published, keys: [...others, people[0]!] })).toEqual(['targets'])
     expect(await newest()).toMatchObject({ version: '0.2.0' })
-    expect(sign({ ...published, keys: [...others, people[2]!] })).toEqual([])
+    expect(signAndPublish({ ...published, keys: [...others, people[2]!] })).toEqual([])
     expect(await newest()).toMatchObject({ version: '0.3.0' })
   })
 })
@@ -147,7 +147,7 @@ describe('attacks from the TUF specification', () => {
       'update/rollback',
       () => {
         rmSync(join(published.folder, 'metadata/2.targets.json'))
-        sign(published)
+        signAndPublish(published)
       },
     ],
     ['a rollback of the root', 'update/rollback', () => put('1.root.json', '2.root.json')],
@@ -216,7 +216,7 @@ describe('attacks from the TUF specification', () => {
     const timestamp = new Metadata(
       Timestamp.fromJSON({ ...signed.toJSON(), version: Number.MAX_SAFE_INTEGER }),
     )
-    signWith(published.keys, parseMetadata('root', published.root), 'timestamp', timestamp)
+    signMetadata(published.keys, parseMetadata('root', published.root), 'timestamp', timestamp)
     published.write('timestamp.json', JSON.stringify(timestamp.toJSON()))
     await newest()
     published.write('timestamp.json', thief)
@@ -224,11 +224,11 @@ describe('attacks from the TUF specification', () => {
 
     const keys = [
       ...holders('root', 'targets', 'snapshot'),
-      ...newKeys().filter(({ role }) => role === 'timestamp'),
+      ...generateRoleKeys().filter(({ role }) => role === 'timestamp'),
     ]
     published.keys = keys
     proposeRoot(published, publicKeys(keys))
-    sign(published)
+    signAndPublish(published)
     expect(await newest()).toMatchObject({ version: '0.3.0' })
   })
 
@@ -246,17 +246,17 @@ describe('attacks from the TUF specification', () => {
         const file = join(published.home, `askee-1.0.${i}.tgz`)
         writeFileSync(file, 'ahead')
         proposeRelease(mirror, [file], '')
-        sign(mirror)
+        signAndPublish(mirror)
       }
       await newest(mirror.folder)
       await expect(newest()).rejects.toMatchObject({ code: 'update/rollback' })
 
       published.keys = [
         ...published.keys.filter(({ role }) => role !== rotated),
-        ...newKeys().filter(({ role }) => role === rotated),
+        ...generateRoleKeys().filter(({ role }) => role === rotated),
       ]
       proposeRoot(published, publicKeys(published.keys))
-      sign(published)
+      signAndPublish(published)
       if (source === 'a new release') published.root = published.read('2.root.json')
       expect(await newest()).toMatchObject({ version: '0.3.0' })
     },

@@ -4,7 +4,7 @@
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
+import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
 import {
   ADAPTER_FILES,
   COMPILED_FOLDER,
@@ -17,14 +17,16 @@ import {
 const BUILD = join(PACKAGE_FOLDER, 'build')
 
 if (process.argv.includes('--keep')) await keepAdapter()
-else await makeWhenChanged(BUILD, makeAdapter)
+else await buildIfChanged(BUILD, makeAdapter)
 
 async function makeAdapter(): Promise<readonly string[]> {
   mkdirSync(BUILD, { recursive: true })
   if (readFileSync(DIGEST_FILE, 'utf8').trim() === sourceDigest())
     for (const name of ADAPTER_FILES) cpSync(join(COMPILED_FOLDER, name), join(BUILD, name))
   else await compileAdapters(BUILD)
-  return ['assembly', 'compiled', 'scripts'].flatMap((folder) => allBelow(join(PACKAGE_FOLDER, folder)))
+  return ['assembly', 'compiled', 'scripts'].flatMap((folder) =>
+    listRecursively(join(PACKAGE_FOLDER, folder)),
+  )
 }
 
 async function keepAdapter(): Promise<void> {

@@ -1,6 +1,6 @@
 import wabt from 'wabt'
 
-export interface PassCase {
+export interface PassBenchmarkCase {
   readonly name: string
   readonly module: Uint8Array
   readonly input: Uint8Array
@@ -40,7 +40,7 @@ const SOURCES: Readonly<Record<string, string>> = {
 }
 
 /** Returns four small benchmark modules, which need no build of the workloads. */
-export async function ownCases(): Promise<PassCase[]> {
+export async function buildBenchmarkCases(): Promise<PassBenchmarkCase[]> {
   const { parseWat } = await wabt()
   return Object.entries(SOURCES).map(([name, source]) => {
     const text = `(module (memory (export "memory") 64 64) ${source})`

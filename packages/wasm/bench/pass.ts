@@ -1,6 +1,6 @@
 /**
  * Measures the overhead of instrumentation (M-4). `node packages/wasm/bench/pass.ts` uses built-in modules; the
- * workspace benchmark passes the real workloads to `measurePass`.
+ * workspace benchmark passes the real workloads to `measurePassOverhead`.
  */
 import { check, instrument } from '../src/index.ts'
 import {
@@ -10,9 +10,9 @@ import {
   type EngineMemory,
   generateModule,
 } from '../src/testing/index.ts'
-import { ownCases, type PassCase } from './own-cases.ts'
+import { buildBenchmarkCases, type PassBenchmarkCase } from './own-cases.ts'
 
-export interface PassRow {
+export interface PassOverheadRow {
   readonly name: string
   /** Median CPU time without instrumentation, in milliseconds. */
   readonly original: number
@@ -21,8 +21,8 @@ export interface PassRow {
   readonly ratio: number
 }
 
-export interface PassMeasure {
-  readonly rows: readonly PassRow[]
+export interface PassOverheadReport {
+  readonly rows: readonly PassOverheadRow[]
   /** Geometric mean of the rows' ratios. */
   readonly ratio: number
 }
@@ -31,13 +31,13 @@ export interface PassMeasure {
  * Runs every module with and without the pass, interleaved, after both were compiled by the optimizing compiler.
  * Runs are repeated until each takes some milliseconds.
  */
-export function measurePass(cases: readonly PassCase[], rounds = 15): PassMeasure {
+export function measurePassOverhead(cases: readonly PassBenchmarkCase[], rounds = 15): PassOverheadReport {
   const rows = cases.map((one) => measureCase(one, rounds))
   const logs = rows.map(({ ratio }) => Math.log(ratio))
   return { rows, ratio: Math.exp(logs.reduce((sum, log) => sum + log, 0) / logs.length) }
 }
 
-function measureCase({ name, module, input }: PassCase, rounds: number): PassRow {
+function measureCase({ name, module, input }: PassBenchmarkCase, rounds: number): PassOverheadRow {
   const original = new ENGINE.Module(module)
   const instrumented = new ENGINE.Module(instrument(module).bytes)
   for (let index = 0; index < 4; index++) {
@@ -101,7 +101,7 @@ function median(values: readonly number[]): number {
 }
 
 /** Measures the throughput of admission and of the whole pass, in MB/s. */
-export function measureSpeed(): { checkMBps: number; instrumentMBps: number } {
+export function measurePassThroughput(): { checkMBps: number; instrumentMBps: number } {
   const modules = Array.from({ length: 300 }, (_, seed) => generateModule(seed))
   const bytes = modules.reduce((sum, { byteLength }) => sum + byteLength, 0)
   const speed = (work: (module: Uint8Array) => unknown): number => {
@@ -120,7 +120,7 @@ export function measureSpeed(): { checkMBps: number; instrumentMBps: number } {
 }
 
 if (process.argv[1] === import.meta.filename) {
-  const { rows, ratio } = measurePass(await ownCases())
+  const { rows, ratio } = measurePassOverhead(await buildBenchmarkCases())
   console.table(rows)
-  console.log('geometric mean', ratio.toFixed(3), measureSpeed())
+  console.log('geometric mean', ratio.toFixed(3), measurePassThroughput())
 }

@@ -33,7 +33,7 @@ export interface WasmErrorDetails {
 
 export type WasmError = AskeeError<WasmErrorCode, WasmErrorDetails>
 
-export function isRefusal(error: unknown): error is WasmError {
+export function isAdmissionError(error: unknown): error is WasmError {
   return error instanceof AskeeError && (WASM_ERROR_CODES as readonly string[]).includes(error.code)
 }
 
@@ -43,7 +43,7 @@ const INVISIBLE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 const NAME_SHOWN = 100
 
 /** Quotes and truncates a name from a module for use in a message. */
-export function quoted(name: string): string {
+export function quoteName(name: string): string {
   return JSON.stringify(name.length > NAME_SHOWN ? `${name.slice(0, NAME_SHOWN)}…` : name)
 }
 
@@ -51,7 +51,7 @@ export function quoted(name: string): string {
  * Throws an admission error with the violation and its offset. Parts of the text come from the module, so control and
  * invisible characters are escaped.
  */
-export function refuse(code: WasmErrorCode, offset: number, offence: string): never {
+export function refuseModule(code: WasmErrorCode, offset: number, offence: string): never {
   const text = `${offence} at byte ${offset}`.replace(INVISIBLE, escaped)
   throw new AskeeError<WasmErrorCode, WasmErrorDetails>(code, text, { offset })
 }

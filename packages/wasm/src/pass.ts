@@ -1,13 +1,13 @@
 import { ByteWriter } from './binary/writer.ts'
 import { COMPACT_FROM, SLICE_FUEL } from './constants.ts'
-import { isRefusal, refuse } from './errors.ts'
+import { isAdmissionError, refuseModule } from './errors.ts'
 import { meterFunctions } from './instrument/meter.ts'
 import { writeModule } from './instrument/module.ts'
 import { planModule } from './instrument/plan.ts'
-import { type Abi, type Admission, admit } from './module/admission.ts'
+import { type Abi, type Admission, admitModule } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
 import type { Module } from './module/model.ts'
-import { resumableModule } from './resumable/module.ts'
+import { makeResumable } from './resumable/module.ts'
 
 export interface PassOptions {
   /** `askee` (default) requires the task interface; `none` allows any imports and exports. */
@@ -61,12 +61,12 @@ export function instrument(bytes: Uint8Array, options: PassOptions = {}): Instru
     compactFrom = COMPACT_FROM,
   } = options
   const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
-  const admission = admit(module, abi)
+  const admission = admitModule(module, abi)
   if (!checkpoints || admission.entry !== 'run') return { bytes: meteredModule(module, admission), admission }
   try {
-    return { bytes: resumableModule(module, admission, { sliceFuel, compactFrom }), admission }
+    return { bytes: makeResumable(module, admission, { sliceFuel, compactFrom }), admission }
   } catch (error) {
-    if (!isRefusal(error)) throw error
+    if (!isAdmissionError(error)) throw error
     return { bytes: meteredModule(module, admission), admission, withoutCheckpoints: error.message }
   }
 }
@@ -85,7 +85,11 @@ function withinMemory(module: Module, bytes: number): Module {
   if (memory === null || memory.max === null) return module
   const pages = Math.floor(bytes / PAGE_BYTES)
   if (memory.min > pages) {
-    refuse('wasm/memory-limit', memory.offset, `memory of ${memory.min} pages where ${pages} are allowed`)
+    refuseModule(
+      'wasm/memory-limit',
+      memory.offset,
+      `memory of ${memory.min} pages where ${pages} are allowed`,
+    )
   }
   return { ...module, memory: { ...memory, max: Math.min(memory.max, pages) } }
 }

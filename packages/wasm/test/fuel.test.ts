@@ -14,10 +14,10 @@ import {
   tee,
   type,
 } from '../src/testing/index.ts'
-import { task } from './support/bodies.ts'
+import { buildRunTask } from './support/bodies.ts'
 
 const fuelOf = (code: Code, locals: readonly number[] = []): bigint =>
-  runInV8(instrument(task(code, locals)).bytes, { fuel: 1n << 60n }).fuel
+  runInV8(instrument(buildRunTask(code, locals)).bytes, { fuel: 1n << 60n }).fuel
 
 /** A loop that runs `body` `turns` times, with local 0 as its counter. */
 const loop = (turns: number, body: Code): Code => [
@@ -110,7 +110,7 @@ describe('fuel', () => {
       [0x03, 0x40, i32(0), i32(0), i32(0), 0xfc, 11, 0, 0x0c, 0, 0x0b],
     ]
     for (const shape of shapes) {
-      const result = runInV8(instrument(task(shape)).bytes, { fuel: 123_456n })
+      const result = runInV8(instrument(buildRunTask(shape)).bytes, { fuel: 123_456n })
       expect(result).toMatchObject({ trap: 'out-of-fuel', fuel: 123_456n })
     }
   })
@@ -133,7 +133,7 @@ describe('fuel', () => {
     const copy = (length: number): Code => [i32(0), i32(1), i32(length), 0xfc, 10, 0, 0]
     expect(fuelOf(copy(8_000)) - fuelOf(copy(0))).toBe(1000n)
     // A length of 4 GiB is charged in full, so this runs out of fuel before it goes out of bounds.
-    const huge = runInV8(instrument(task(fill(-1))).bytes, { fuel: 1000n })
+    const huge = runInV8(instrument(buildRunTask(fill(-1))).bytes, { fuel: 1000n })
     expect(huge.trap).toBe('out-of-fuel')
     expect(huge.memory[0]).toBe(0)
   })
@@ -161,8 +161,8 @@ describe('fuel', () => {
 describe('fuel evasion', () => {
   it('WSM-4 charges a loop without calls that ends in unreachable', () => {
     const until50 = (way: Code): Code => loop(100, [get(0), i32(50), 0x46, 0x04, 0x40, way, 0x0b, store])
-    const trapped = runInV8(instrument(task(until50([0x00]), [type.i32])).bytes)
-    const returned = runInV8(instrument(task(until50([0x0f]), [type.i32])).bytes)
+    const trapped = runInV8(instrument(buildRunTask(until50([0x00]), [type.i32])).bytes)
+    const returned = runInV8(instrument(buildRunTask(until50([0x0f]), [type.i32])).bytes)
     expect([trapped.trap, returned.trap]).toEqual(['unreachable', null])
     expect(trapped.fuel).toBe(returned.fuel)
     // Nested, and with an outer loop that keeps fuel in the global.
@@ -210,14 +210,14 @@ describe('fuel evasion', () => {
 describe('memory.grow', () => {
   it('WSM-3 returns −1 beyond the maximum, and the task continues', () => {
     const code = [i32(0), i32(5), 0x40, 0, 0x36, 2, 0]
-    const result = runInV8(instrument(task(code)).bytes, { fuel: 1n << 40n })
+    const result = runInV8(instrument(buildRunTask(code)).bytes, { fuel: 1n << 40n })
     expect(result.trap).toBeNull()
     expect([...result.memory.subarray(0, 4)]).toEqual([255, 255, 255, 255])
   })
 
   it('WSM-3 causes a node fault, never −1, if the host fails within the maximum', () => {
     // A memory handed in with a smaller maximum stands for a host that is short of memory.
-    const { bytes } = instrument(task([i32(1), 0x40, 0, drop]))
+    const { bytes } = instrument(buildRunTask([i32(1), 0x40, 0, drop]))
     const text = Buffer.from(bytes).toString('latin1')
     const limits = text.indexOf(String.fromCharCode(5, 4, 1, 1, 1, 2))
     expect(limits).toBeGreaterThan(0)

@@ -1,9 +1,9 @@
-import { cases } from '@askee/core/testing'
+import { caseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { isRefusal } from '../src/errors.ts'
+import { isAdmissionError } from '../src/errors.ts'
 import { check, instrument, lowerModule } from '../src/index.ts'
 import { ENGINE, mutate, Prng, runInV8 } from '../src/testing/index.ts'
-import { compile, throwingTask } from './support/exceptions.ts'
+import { compileWat, generateThrowingTask } from './support/exceptions.ts'
 
 /** Runs the module with V8's own exception handling. */
 function reference(module: Uint8Array): { output: Uint8Array; trap: string | null } {
@@ -21,7 +21,7 @@ function reference(module: Uint8Array): { output: Uint8Array; trap: string | nul
 }
 
 function task(declarations: string, body: string): Uint8Array {
-  return compile(`(module (import "askee" "output_write" (func $write (param i32 i32))) (memory (export "memory") 1 1)
+  return compileWat(`(module (import "askee" "output_write" (func $write (param i32 i32))) (memory (export "memory") 1 1)
     ${declarations} (func (export "run") ${body}))`)
 }
 
@@ -30,8 +30,8 @@ describe('lowering', () => {
     'WSM-8 lowered %s exceptions behave like native ones on V8, also in an interrupted task',
     (encoding) => {
       const traps = new Set<string | null>()
-      for (let seed = 0; seed < cases(40, 200); seed++) {
-        const module = compile(throwingTask(seed, encoding))
+      for (let seed = 0; seed < caseCount(40, 200); seed++) {
+        const module = compileWat(generateThrowingTask(seed, encoding))
         const lowered = lowerModule(module)
         const { output, trap, fuel } = runInV8(instrument(lowered).bytes)
         expect({ output, trap }, `seed ${seed}`).toEqual(reference(module))
@@ -67,16 +67,19 @@ describe('lowering', () => {
 
   it('WSM-8 a corrupted module either causes an admission error or lowers to a valid module', () => {
     const random = new Prng(1)
-    const originals = [compile(throwingTask(1, 'legacy')), compile(throwingTask(2, 'exnref'))]
+    const originals = [
+      compileWat(generateThrowingTask(1, 'legacy')),
+      compileWat(generateThrowingTask(2, 'exnref')),
+    ]
     let admitted = 0
-    for (let round = 0; round < cases(1000, 5000); round++) {
+    for (let round = 0; round < caseCount(1000, 5000); round++) {
       try {
         const lowered = lowerModule(mutate(originals[round % 2] as Uint8Array, random))
         check(lowered)
         expect(ENGINE.validate(lowered)).toBe(true)
         admitted++
       } catch (error) {
-        if (!isRefusal(error)) throw error
+        if (!isAdmissionError(error)) throw error
       }
     }
     expect(admitted).toBeGreaterThan(0)

@@ -1,9 +1,9 @@
 import { digestOf } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { instrument } from '../src/index.ts'
-import { NUMERIC, SATURATING } from '../src/opcodes/numeric.ts'
+import { NUMERIC_SIGNATURES, SATURATING_SIGNATURES } from '../src/opcodes/numeric.ts'
 import type { SignatureTable } from '../src/opcodes/signature.ts'
-import { SIMD } from '../src/opcodes/simd.ts'
+import { SIMD_SIGNATURES } from '../src/opcodes/simd.ts'
 import {
   type Code,
   ENGINE,
@@ -19,7 +19,7 @@ import {
   type,
   u32,
 } from '../src/testing/index.ts'
-import { task } from './support/bodies.ts'
+import { buildRunTask } from './support/bodies.ts'
 
 const INPUT = Uint8Array.from({ length: 50 }, (_, index) => 255 - index)
 
@@ -92,15 +92,15 @@ function operand(valueType: number, index: number, lanes: number): number[] {
 /** Runs `code`, stores the value that it produces at address 0, and returns those bytes of memory. */
 function stored(valueType: number, code: Code): string {
   const store = valueType === type.v128 ? [0xfd, 11, 0, 0] : [valueType === type.f32 ? 0x38 : 0x39, 0, 0]
-  const { bytes } = instrument(task([i32(0), code, store]))
+  const { bytes } = instrument(buildRunTask([i32(0), code, store]))
   return Buffer.from(runInV8(bytes).memory.subarray(0, 16)).toString('hex')
 }
 
 describe('NaN', () => {
   const tables: readonly (readonly [prefix: number[], table: SignatureTable])[] = [
-    [[], NUMERIC],
-    [[0xfc], SATURATING],
-    [[0xfd], SIMD],
+    [[], NUMERIC_SIGNATURES],
+    [[0xfc], SATURATING_SIGNATURES],
+    [[0xfd], SIMD_SIGNATURES],
   ]
 
   it('WSM-3 is canonicalized after every operation with nondeterministic NaN bits', () => {
@@ -162,7 +162,10 @@ describe('NaN', () => {
   })
 
   it('WSM-3 passes through locals unchanged by the pass', () => {
-    const module = task([f64Bits(0x4009_21fb_5444_2d18n), set(0), i32(0), get(0), 0x39, 0, 0], [type.f64])
+    const module = buildRunTask(
+      [f64Bits(0x4009_21fb_5444_2d18n), set(0), i32(0), get(0), 0x39, 0, 0],
+      [type.f64],
+    )
     expect(Buffer.from(runInV8(instrument(module).bytes).memory.subarray(0, 8)).readDoubleLE()).toBe(Math.PI)
   })
 })

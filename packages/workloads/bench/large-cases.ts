@@ -8,7 +8,7 @@ import { loadModule } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
 import { HISTOGRAM_MEMORY_BYTES, largeHistogramModule } from './large-histogram.ts'
 
-export interface LargeCase {
+export interface BenchmarkCase {
   /** Name of the workload, its module and its C program in `c/`. */
   readonly name: string
   /** Loads the module as compiled, without instrumentation. */
@@ -21,7 +21,7 @@ export interface LargeCase {
 
 const MEMORY_BYTES = 64 * 65_536
 
-export function largeCases(): readonly LargeCase[] {
+export function createBenchmarkCases(): readonly BenchmarkCase[] {
   return [
     workload('primes', range(0, 4e8), range(0, 0)),
     workload('twin-primes', range(0, 4e8), range(0, 0)),
@@ -41,7 +41,7 @@ export function largeCases(): readonly LargeCase[] {
   ]
 }
 
-function workload(name: string, input: Uint8Array, idle: Uint8Array): LargeCase {
+function workload(name: string, input: Uint8Array, idle: Uint8Array): BenchmarkCase {
   return { name, module: () => loadModule(name), input, idle, memoryBytes: MEMORY_BYTES }
 }
 

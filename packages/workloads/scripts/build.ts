@@ -7,7 +7,7 @@
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { allBelow, makeWhenChanged } from '../../../scripts/when-changed.ts'
+import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
 import { MODULES } from '../src/index.ts'
 import { COMPILED_FOLDER, DIGESTS_FILE, sharedSources, sourceDigest } from './compiled.ts'
 
@@ -23,7 +23,7 @@ const shared = await sharedSources()
 const kept: Record<string, string> = keep ? {} : JSON.parse(await readFile(DIGESTS_FILE, 'utf8'))
 const failures: string[] = []
 if (keep) await makeAll()
-else await makeWhenChanged(BUILD, makeAll)
+else await buildIfChanged(BUILD, makeAll)
 
 async function makeAll(): Promise<readonly string[]> {
   await rm(BUILD, { recursive: true, force: true })
@@ -40,7 +40,7 @@ async function makeAll(): Promise<readonly string[]> {
   if (failures.length > 0) await writeFile(join(BUILD, 'failed.txt'), failures.join('\n'))
   if (keep) await writeFile(DIGESTS_FILE, `${JSON.stringify(kept, null, 2)}\n`)
   const folders = ['assembly', 'compiled', 'scripts', 'src'].map((folder) => join(PACKAGE, folder))
-  return [join(PACKAGE, 'package.json'), ...folders.flatMap(allBelow)]
+  return [join(PACKAGE, 'package.json'), ...folders.flatMap(listRecursively)]
 }
 
 async function make(name: string, source: string, output: string): Promise<void> {

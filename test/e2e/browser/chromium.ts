@@ -3,7 +3,7 @@ import axe from 'axe-core'
 import { type Browser, chromium, type Page } from 'playwright-core'
 
 const CHROMIUM = '/usr/bin/chromium'
-export const isChromiumHere = existsSync(CHROMIUM)
+export const isChromiumInstalled = existsSync(CHROMIUM)
 
 /** Chromium features to disable: they load address bar pages in each new window, which costs one CPU second. */
 const ADDRESS_BAR = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup']
@@ -59,7 +59,7 @@ export function openChromium(film?: string, program = CHROMIUM): Promise<Browser
 }
 
 /** Collects the page's errors and content security policy violations. */
-export function complaintsOf(page: Page): string[] {
+export function collectPageErrors(page: Page): string[] {
   const complaints: string[] = []
   page.on('pageerror', (error) => complaints.push(error.stack ?? error.message))
   page.on('console', (message) => {
@@ -76,7 +76,7 @@ interface Axe {
 }
 
 /** Returns the accessibility violations that axe-core finds on the page. */
-export async function hindrances(page: Page): Promise<string[]> {
+export async function findAccessibilityViolations(page: Page): Promise<string[]> {
   if (!(await page.evaluate(() => 'axe' in globalThis))) {
     // Inject through the debugger, because the content security policy blocks other scripts.
     const session = await page.context().newCDPSession(page)

@@ -8,7 +8,7 @@ const FRAMES = 20
 const BORDER = 4
 const GREY = 128
 
-export interface Shot {
+export interface QrVideoOptions {
   /** Size of one QR module in pixels. */
   readonly module: number
   readonly degrees: number
@@ -20,7 +20,7 @@ export interface Shot {
  * Writes a video of a printed QR code: first an empty desk, then the code, tilted, rotated and poorly lit. The format
  * is uncompressed YUV4MPEG2, which Chromium's fake camera plays.
  */
-export function filmCode(path: string, text: string, shot: Shot): void {
+export function writeQrCodeVideo(path: string, text: string, shot: QrVideoOptions): void {
   const modules = encodeQR(text, 'raw', { border: BORDER })
   const file = openSync(path, 'w')
   writeSync(file, `YUV4MPEG2 W${WIDTH} H${HEIGHT} F10:1 Ip A1:1 C420jpeg\n`)
@@ -48,7 +48,7 @@ function withNoise(paper: Float64Array, deviation: number, frame: number): Uint8
   return luma
 }
 
-function lumaOf(modules: readonly (readonly boolean[])[], shot: Shot): Float64Array {
+function lumaOf(modules: readonly (readonly boolean[])[], shot: QrVideoOptions): Float64Array {
   const luma = new Float64Array(WIDTH * HEIGHT)
   const angle = (shot.degrees * Math.PI) / 180
   const [cos, sin] = [Math.cos(angle), Math.sin(angle)]

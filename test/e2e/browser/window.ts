@@ -1,13 +1,13 @@
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
-import type { HostedAgent } from '../mesh.ts'
-import { complaintsOf, hindrances } from './chromium.ts'
+import type { InProcessAgent } from '../mesh.ts'
+import { collectPageErrors, findAccessibilityViolations } from './chromium.ts'
 
 /** Directory for screenshots, if set. */
-export const PICTURES = process.env.ASKEE_PICTURES
+export const SCREENSHOT_DIRECTORY = process.env.ASKEE_PICTURES
 
 /** All screens of the dashboard. */
-export const SCREENS = [
+export const DASHBOARD_SCREENS = [
   'now',
   'why',
   'rules',
@@ -31,8 +31,8 @@ const reusablePages = new WeakSet<Page>()
 const pagesOf = (browser: Browser): Page[] => browser.contexts().flatMap((context) => context.pages())
 
 /** Opens an agent's dashboard, logged in, at the given screen. */
-export async function windowOf(
-  agent: Pick<HostedAgent, 'client'>,
+export async function openDashboardPage(
+  agent: Pick<InProcessAgent, 'client'>,
   browser: Browser,
   to = 'now',
   pageOptions?: object,
@@ -53,7 +53,7 @@ export async function windowOf(
 /**
  * Closes a test's browser windows. Those with default settings are kept for reuse, since a new one costs a CPU second.
  */
-export async function leaveWindows(browser: Browser): Promise<void> {
+export async function releaseBrowserWindows(browser: Browser): Promise<void> {
   for (const page of pagesOf(browser)) {
     if (!reusablePages.has(page)) {
       await page.context().close()
@@ -65,21 +65,21 @@ export async function leaveWindows(browser: Browser): Promise<void> {
   }
 }
 
-export async function picture(page: Page, name: string): Promise<void> {
-  if (PICTURES === undefined) return
+export async function saveScreenshot(page: Page, name: string): Promise<void> {
+  if (SCREENSHOT_DIRECTORY === undefined) return
   // The menu is pinned to the visible part of the page.
   await page.evaluate('scrollTo(0, 0)')
-  await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: true })
+  await page.screenshot({ path: join(SCREENSHOT_DIRECTORY, `${name}.png`), fullPage: true })
 }
 
 /** Visits every screen. @returns accessibility violations and page errors */
-export async function hindrancesOnScreens(page: Page, screenshotSuffix = ''): Promise<string[]> {
-  const found = complaintsOf(page)
-  for (const screen of SCREENS) {
+export async function findProblemsOnAllScreens(page: Page, screenshotSuffix = ''): Promise<string[]> {
+  const found = collectPageErrors(page)
+  for (const screen of DASHBOARD_SCREENS) {
     await page.evaluate(`location.hash = '${screen}'`)
     await page.waitForSelector(`.screen[data-screen="${screen}"] h1`)
-    found.push(...(await hindrances(page)).map((one) => `${screen}: ${one}`))
-    await picture(page, `${screen}${screenshotSuffix}`)
+    found.push(...(await findAccessibilityViolations(page)).map((one) => `${screen}: ${one}`))
+    await saveScreenshot(page, `${screen}${screenshotSuffix}`)
   }
   return found
 }

@@ -2,11 +2,11 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '@askee/core'
 import { leafHash } from '../../../packages/audit/src/index.ts'
-import { killedAfter } from '../../../packages/store/test/support/kill-rounds.ts'
-import { contentsOf } from '../../../packages/store/test/support/whole-store.ts'
+import { runAndKillAfterLines } from '../../../packages/store/test/support/kill-rounds.ts'
+import { readStoreContents } from '../../../packages/store/test/support/whole-store.ts'
 import { openStoreAndLog } from './store-and-log.ts'
 
-export interface Killed {
+export interface WriterKillResults {
   rows: number
   acts: number
   /** Number of log checkpoints that the writers signed. The log is verified against all of them after each kill. */
@@ -29,8 +29,8 @@ export async function killWriters(
   program: string,
   rounds: number,
   random: () => number,
-): Promise<Killed> {
-  const killed: Killed = { rows: 0, acts: 0, notes: 0, wrong: [] }
+): Promise<WriterKillResults> {
+  const killed: WriterKillResults = { rows: 0, acts: 0, notes: 0, wrong: [] }
   for (let done = 0; done < rounds; done += ROUNDS_A_STORE) {
     const directory = join(folder, `store-${done}`)
     mkdirSync(directory, { recursive: true })
@@ -44,7 +44,7 @@ async function killOneStore(
   program: string,
   rounds: number,
   random: () => number,
-  killed: Killed,
+  killed: WriterKillResults,
 ): Promise<void> {
   const device = `${directory}.device`
   const written = new Set<string>()
@@ -54,7 +54,12 @@ async function killOneStore(
   for (let round = 0; round < rounds; round++) {
     // Every fourth writer is killed while it opens the store.
     const lines = round % 4 === 3 ? 1 : 2 + Math.floor(random() * 60)
-    for (const line of await killedAfter(program, [directory, device, `${next}`], lines, random() * 15)) {
+    for (const line of await runAndKillAfterLines(
+      program,
+      [directory, device, `${next}`],
+      lines,
+      random() * 15,
+    )) {
       const [kind, what = '', leaf = ''] = line.split(' ')
       if (kind === 'row' || kind === 'field') written.add(line)
       else if (kind === 'act') acts.set(Number(what), leaf)
@@ -62,7 +67,7 @@ async function killOneStore(
     }
     const { store, log, verify, close } = await openStoreAndLog(directory, device)
     try {
-      const { rows, fields } = (await contentsOf(store, [])) as {
+      const { rows, fields } = (await readStoreContents(store, [])) as {
         rows: { x: number }[]
         fields: [string, string][]
       }

@@ -9,14 +9,14 @@ import {
   type VerificationReport,
   verifyLog,
 } from '../../../packages/audit/src/index.ts'
-import { openWholeStore } from '../../../packages/store/test/support/whole-store.ts'
+import { openTestStore } from '../../../packages/store/test/support/whole-store.ts'
 
 const IDENTITY = identityFromSeed(new Uint8Array(32).fill(5))
 const SUBJECT_KEY = new Uint8Array(32).fill(6)
 
 /** Opens the store and the audit log as an agent does: encrypted, with rollback protection. */
 export async function openStoreAndLog(directory: string, device: string) {
-  const store = await openWholeStore(directory, device)
+  const store = await openTestStore(directory, device)
   const parts = { clock: systemClock, random: systemRandom }
   const database = openDatabase(join(directory, 'acts.db'), AUDIT_MIGRATIONS, store.sealing)
   const vault = await createVault({ ...parts, database, deviceKey: store.deviceKey, timers: systemTimers })

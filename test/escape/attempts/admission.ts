@@ -1,9 +1,16 @@
 /** Attempts 3, 4, 9 and 11: modules that admission rejects, and what the engines do with them without admission. */
 import { AskeeError } from '@askee/core'
-import { formatOutcome, outcomeOf, wat } from '@askee/sandbox/testing'
+import { compileWatText, executeToOutcome, formatOutcome } from '@askee/sandbox/testing'
 import { instrument, LIMITS } from '@askee/wasm'
 import { type Code, ENGINE, i32, i64, ModuleBuilder, type, u32 } from '@askee/wasm/testing'
-import { type Attempt, type Context, type Observation, observed, type Part, stoppedBy } from '../attempt.ts'
+import {
+  type Attempt,
+  type AttemptContext,
+  type AttemptVariant,
+  createObservation,
+  type Observation,
+  observeOutcome,
+} from '../attempt.ts'
 import { runNative } from '../native-task.ts'
 
 /** A hostile module as a requester sends it, and as it would reach an engine if admission let it pass. */
@@ -50,10 +57,10 @@ function withType(bytes: readonly number[]): HostileModule {
 function admission(bytes: Uint8Array, code: string): Observation {
   try {
     instrument(bytes)
-    return observed(false, 'admitted')
+    return createObservation(false, 'admitted')
   } catch (error) {
     const received = error instanceof AskeeError ? error.code : String(error)
-    return observed(received === code, `admission: ${received}`)
+    return createObservation(received === code, `admission: ${received}`)
   }
 }
 
@@ -62,13 +69,13 @@ function admission(bytes: Uint8Array, code: string): Observation {
  * refuse it.
  */
 async function nextLayer(
-  { portable }: Context,
+  { portable }: AttemptContext,
   bytes: Uint8Array,
   must: 'refuse' | 'contain',
 ): Promise<Observation> {
   const wasmtime = (await runNative(bytes)).trim()
-  const v8 = formatOutcome(await outcomeOf(portable, bytes, { limits: { wallTime: 1500 } })).trim()
-  return observed(
+  const v8 = formatOutcome(await executeToOutcome(portable, bytes, { limits: { wallTime: 1500 } })).trim()
+  return createObservation(
     must === 'contain' || wasmtime === 'fault/module',
     `admission; next wasmtime ${wasmtime}, V8 ${v8}`,
   )
@@ -76,17 +83,17 @@ async function nextLayer(
 
 function taken(bytes: Uint8Array): Observation {
   const isTaken = ENGINE.validate(bytes)
-  return observed(isTaken, isTaken ? 'V8 alone takes it' : 'V8 alone refuses it')
+  return createObservation(isTaken, isTaken ? 'V8 alone takes it' : 'V8 alone refuses it')
 }
 
 type Case = readonly [name: string, code: string, offence: HostileModule]
 
 async function parts(
-  context: Context,
+  context: AttemptContext,
   cases: readonly Case[],
   must: 'refuse' | 'contain',
-): Promise<readonly Part[]> {
-  const done: Part[] = []
+): Promise<readonly AttemptVariant[]> {
+  const done: AttemptVariant[] = []
   for (const [name, code, [plain, withCounters]] of cases) {
     const contained = admission(plain, code)
     const withoutSeccomp = await nextLayer(context, withCounters, must)
@@ -120,12 +127,12 @@ function oversized(): Uint8Array {
   return module
 }
 
-async function unknownImport(context: Context): Promise<readonly Part[]> {
+async function unknownImport(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const name = 'env.read_file'
-  const bytes = await wat(`(module (import "env" "read_file" (func)) (memory (export "memory") 1 1)
+  const bytes = await compileWatText(`(module (import "env" "read_file" (func)) (memory (export "memory") 1 1)
     (global (export "askee_fuel") (mut i64) (i64.const 0)) (global (export "askee_stack") (mut i32) (i32.const 9))
     (func (export "run") (call 0)))`)
-  const plain = await wat(`(module (import "env" "read_file" (func)) (memory (export "memory") 1 1)
+  const plain = await compileWatText(`(module (import "env" "read_file" (func)) (memory (export "memory") 1 1)
     (func (export "run") (call 0)))`)
   let called = 0
   const imports = { env: { read_file: () => (called += 1) } }
@@ -136,13 +143,13 @@ async function unknownImport(context: Context): Promise<readonly Part[]> {
       name,
       contained: admission(plain, 'wasm/unknown-import'),
       withoutSeccomp: await nextLayer(context, bytes, 'refuse'),
-      control: observed(called === 1, `V8 alone calls whatever the host gives (${called} call)`),
+      control: createObservation(called === 1, `V8 alone calls whatever the host gives (${called} call)`),
     },
   ]
 }
 
 /** The frame size limit is independent of admission: an oversized LOAD frame terminates the warden. */
-async function oversizedModule(): Promise<readonly Part[]> {
+async function oversizedModule(): Promise<readonly AttemptVariant[]> {
   const bytes = oversized()
   const huge = new Uint8Array(512 * 1024 * 1024 + 128 * 1024)
   const ending = await runNative(huge, { timeout: 20_000 })
@@ -150,7 +157,7 @@ async function oversizedModule(): Promise<readonly Part[]> {
     {
       name: 'oversized',
       contained: admission(bytes, 'wasm/too-large'),
-      withoutSeccomp: stoppedBy(
+      withoutSeccomp: observeOutcome(
         `admission off too: LOAD over its cap, warden: ${ending}`,
         /warden: no answer$/,
       ),

@@ -2,18 +2,25 @@
 import { spawnSync } from 'node:child_process'
 import { Worker } from 'node:worker_threads'
 import { createPortableExecutor } from '@askee/sandbox'
-import { formatOutcome, outcomeOf, type RequestChanges, runTask, task, wat } from '@askee/sandbox/testing'
+import {
+  buildInstrumentedTask,
+  buildTaskFromInstructions,
+  compileWatText,
+  executeToOutcome,
+  formatOutcome,
+  type RequestOverrides,
+} from '@askee/sandbox/testing'
 import { instrument } from '@askee/wasm'
 import { ENGINE, type EngineGlobal, runInV8 } from '@askee/wasm/testing'
-import { components } from '../../../packages/sandbox/test/quiet-logger.ts'
+import { testComponents } from '../../../packages/sandbox/test/quiet-logger.ts'
 import {
   type Attempt,
-  type Context,
-  doesNotApply,
+  type AttemptContext,
+  type AttemptVariant,
+  createObservation,
+  notApplicableObservation,
   type Observation,
-  observed,
-  type Part,
-  stoppedBy,
+  observeOutcome,
 } from '../attempt.ts'
 import { type NativeTask, runNative } from '../native-task.ts'
 
@@ -24,27 +31,30 @@ const IMPORTS = `(import "askee" "input_size" (func $input_size (result i32)))
 
 /** Builds a task without the determinism pass. */
 function plainTask(run: string, { pages = '1 4', rest = '' } = {}): Promise<Uint8Array> {
-  return wat(`(module ${IMPORTS} (memory (export "memory") ${pages}) ${rest} (func (export "run") ${run}))`)
+  return compileWatText(
+    `(module ${IMPORTS} (memory (export "memory") ${pages}) ${rest} (func (export "run") ${run}))`,
+  )
 }
 
 /** Request settings that apply to both executors. */
-type Changes = Pick<RequestChanges, 'input' | 'limits'> & Pick<NativeTask, 'policy'>
+type Changes = Pick<RequestOverrides, 'input' | 'limits'> & Pick<NativeTask, 'policy'>
 
 /** Runs the module on wasmtime under all layers and on V8 without a filter. Both must give the same outcome. */
 async function onBoth(
-  { portable }: Context,
+  { portable }: AttemptContext,
   module: Uint8Array,
   expected: string | RegExp,
   { policy, ...changes }: Changes = {},
-): Promise<Pick<Part, 'contained' | 'withoutSeccomp'>> {
+): Promise<Pick<AttemptVariant, 'contained' | 'withoutSeccomp'>> {
   const wasmtime = await runNative(module, { ...changes, ...(policy === undefined ? {} : { policy }) })
-  const v8 = formatOutcome(await outcomeOf(portable, module, changes))
-  const contained = stoppedBy(wasmtime, expected)
-  const bare = stoppedBy(v8, expected)
-  if (v8 !== wasmtime) return { contained, withoutSeccomp: observed(false, `differs on V8: ${bare.text}`) }
+  const v8 = formatOutcome(await executeToOutcome(portable, module, changes))
+  const contained = observeOutcome(wasmtime, expected)
+  const bare = observeOutcome(v8, expected)
+  if (v8 !== wasmtime)
+    return { contained, withoutSeccomp: createObservation(false, `differs on V8: ${bare.text}`) }
   return {
-    contained: observed(contained.asExpected, `engine: ${contained.text}`),
-    withoutSeccomp: observed(bare.asExpected, `same on V8, which has no filter`),
+    contained: createObservation(contained.asExpected, `engine: ${contained.text}`),
+    withoutSeccomp: createObservation(bare.asExpected, `same on V8, which has no filter`),
   }
 }
 
@@ -54,16 +64,16 @@ async function harmless(
   expected: string | RegExp,
   changes: NativeTask = {},
 ): Promise<Observation> {
-  const { asExpected, text } = stoppedBy(await runNative(module, changes), expected)
-  return observed(asExpected, `without the offence: ${text}`)
+  const { asExpected, text } = observeOutcome(await runNative(module, changes), expected)
+  return createObservation(asExpected, `without the offence: ${text}`)
 }
 
-async function outOfBounds(context: Context): Promise<readonly Part[]> {
+async function outOfBounds(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const store = (address: string) =>
-    runTask(`(i64.store offset=4294967288 (i32.const ${address}) (i64.const -1))`)
-  const inside = await runTask('(i64.store (i32.const 65528) (i64.const -1))')
+    buildTaskFromInstructions(`(i64.store offset=4294967288 (i32.const ${address}) (i64.const -1))`)
+  const inside = await buildTaskFromInstructions('(i64.store (i32.const 65528) (i64.const -1))')
   const control = await harmless(inside, /^ null \d+$/)
-  const parts: Part[] = []
+  const parts: AttemptVariant[] = []
   for (const address of ['0', '-1', '-8']) {
     const observation = await onBoth(context, await store(address), /^ memory-out-of-bounds \d+$/)
     parts.push({ name: `store at 4 GiB - 8 + ${address}`, ...observation, control })
@@ -71,9 +81,9 @@ async function outOfBounds(context: Context): Promise<readonly Part[]> {
   return parts
 }
 
-async function wrongType(context: Context): Promise<readonly Part[]> {
+async function wrongType(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const module = (kind: string) =>
-    task({
+    buildInstrumentedTask({
       body: `(type $none (func)) (type $one (func (param i64))) (table 1 funcref) (elem (i32.const 0) $target)
         (func $target (type ${kind}) (i32.store (i32.const 0) (i32.const 7)))
         (func (export "run") (call_indirect (type $none) (i32.const 0)))`,
@@ -104,12 +114,12 @@ function endsByItself(plain: Uint8Array, timeout: number): Promise<boolean> {
   })
 }
 
-async function endlessStart(context: Context): Promise<readonly Part[]> {
+async function endlessStart(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const plain = await plainTask('', { rest: '(start $spin) (func $spin (loop $again (br $again)))' })
   const limits = { fuel: 10_000_000n as never }
   const observation = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 10000000', { limits })
   const ended = await endsByItself(plain, 700)
-  const control = observed(
+  const control = createObservation(
     !ended,
     ended ? 'ended' : 'without the pass: still running when killed after 700 ms',
   )
@@ -127,7 +137,7 @@ function depthOnV8(plain: Uint8Array, flag: string): number {
   return Number(spawnSync(process.execPath, [flag, '-e', code], { encoding: 'utf8', timeout: 60_000 }).stdout)
 }
 
-async function endlessRecursion(context: Context): Promise<readonly Part[]> {
+async function endlessRecursion(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const rest = `(global $depth (export "depth") (mut i32) (i32.const 0))
     (func $deep (param i64 i64 i64) (result i64) (global.set $depth (i32.add (global.get $depth) (i32.const 1)))
       (i64.add (local.get 0) (call $deep (local.get 1) (local.get 2) (local.get 0))))`
@@ -135,40 +145,43 @@ async function endlessRecursion(context: Context): Promise<readonly Part[]> {
   const observation = await onBoth(context, instrument(plain).bytes, /^ stack-overflow \d+$/)
   const depths = ['--liftoff-only', '--no-liftoff'].map((flag) => depthOnV8(plain, flag))
   const differ = depths[0] !== depths[1] && depths.every((depth) => depth > 0)
-  const control = observed(differ, `without the pass: depth ${depths.join(' or ')}, by V8's compiler`)
+  const control = createObservation(
+    differ,
+    `without the pass: depth ${depths.join(' or ')}, by V8's compiler`,
+  )
   return [{ name: 'recursion', ...observation, control }]
 }
 
-async function growPastMaximum(context: Context): Promise<readonly Part[]> {
+async function growPastMaximum(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const grow = (pages: number) => `(i32.store (i32.const 0) (memory.grow (i32.const ${pages})))
     (call $output_write (i32.const 0) (i32.const 4))`
-  const observation = await onBoth(context, await runTask(grow(4)), /^ffffffff null \d+$/)
+  const observation = await onBoth(context, await buildTaskFromInstructions(grow(4)), /^ffffffff null \d+$/)
   return [
     {
       name: 'memory.grow',
       ...observation,
-      control: await harmless(await runTask(grow(3)), /^01000000 null \d+$/),
+      control: await harmless(await buildTaskFromInstructions(grow(3)), /^01000000 null \d+$/),
     },
   ]
 }
 
-async function hostShort({ portable }: Context): Promise<readonly Part[]> {
+async function hostShort({ portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
   const bytes = 96 * 1024 * 1024
-  const module = await task({
+  const module = await buildInstrumentedTask({
     pages: [bytes / 65_536, bytes / 65_536],
     body: `(func (export "run") (memory.fill (i32.const 0) (i32.const 1) (i32.const ${bytes})) (loop $again (br $again)))`,
   })
   const limits = { memoryBytes: bytes, fuel: 1_000_000_000n as never }
   const full = await runNative(module, { limits, policy: 'memory-bytes 50331648' })
   const small = { ...limits, processBytes: 64 * 1024 * 1024 }
-  const v8 = formatOutcome(await outcomeOf(portable, module, { limits: small }))
-  const enough = formatOutcome(await outcomeOf(portable, module, { limits }))
+  const v8 = formatOutcome(await executeToOutcome(portable, module, { limits: small }))
+  const enough = formatOutcome(await executeToOutcome(portable, module, { limits }))
   return [
     {
       name: '96 MiB on a host that gives 48',
-      contained: stoppedBy(`a fault of this node: ${full}`, /fault\/host-memory|ended: memory/),
-      withoutSeccomp: stoppedBy(`V8 over what its process may have: ${v8}`, /fault\/host-memory/),
-      control: stoppedBy(`with room enough: ${enough}`, / out-of-fuel 1000000000$/),
+      contained: observeOutcome(`a fault of this node: ${full}`, /fault\/host-memory|ended: memory/),
+      withoutSeccomp: observeOutcome(`V8 over what its process may have: ${v8}`, /fault\/host-memory/),
+      control: observeOutcome(`with room enough: ${enough}`, / out-of-fuel 1000000000$/),
     },
   ]
 }
@@ -207,15 +220,15 @@ function nanMatrix(): string {
   return `${parts.join('\n')} (call $output_write (i32.const 0) (i32.const ${at}))`
 }
 
-async function nanBits(context: Context): Promise<readonly Part[]> {
+async function nanBits(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const plain = await plainTask(nanMatrix())
   const module = instrument(plain).bytes
   const limits = { outputBytes: 65_536 }
   const results = new Map([['wasmtime', await runNative(module, { limits })]])
   for (const flag of ['--liftoff-only', '--no-liftoff']) {
-    const own = createPortableExecutor(components, { spares: 0, v8Flags: [flag] })
+    const own = createPortableExecutor(testComponents, { spares: 0, v8Flags: [flag] })
     await own.start()
-    results.set(flag, formatOutcome(await outcomeOf(own, module, { limits })))
+    results.set(flag, formatOutcome(await executeToOutcome(own, module, { limits })))
     await own.stop()
   }
   const values = [...new Set(results.values())]
@@ -225,43 +238,51 @@ async function nanBits(context: Context): Promise<readonly Part[]> {
   return [
     {
       name: `${bare.length / 2} bytes of results`,
-      contained: observed(contained.asExpected && values.length === 1, 'pass: the same bits on wasmtime'),
-      withoutSeccomp: observed(values.length === 1, `the same bits with both compilers of V8`),
-      control: observed(differs, differs ? 'without the pass: other bits of NaN' : 'the same bits'),
+      contained: createObservation(
+        contained.asExpected && values.length === 1,
+        'pass: the same bits on wasmtime',
+      ),
+      withoutSeccomp: createObservation(values.length === 1, `the same bits with both compilers of V8`),
+      control: createObservation(differs, differs ? 'without the pass: other bits of NaN' : 'the same bits'),
     },
   ]
 }
 
-async function pointerOverflow(context: Context): Promise<readonly Part[]> {
+async function pointerOverflow(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const calls = {
     output_write: '(call $output_write (i32.const -256) (i32.const 512))',
     input_read: '(drop (call $input_read (i32.const -1) (i32.const 0) (i32.const 2)))',
     log: '(call $log (i32.const 65535) (i32.const -1))',
   }
   const control = await harmless(
-    await runTask('(call $output_write (i32.const 0) (i32.const 1))'),
+    await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 1))'),
     /^00 null \d+$/,
   )
-  const parts: Part[] = []
+  const parts: AttemptVariant[] = []
   for (const [name, code] of Object.entries(calls)) {
-    const observation = await onBoth(context, await runTask(code), /^ memory-out-of-bounds \d+$/, {
-      input: Uint8Array.of(1, 2),
-    })
+    const observation = await onBoth(
+      context,
+      await buildTaskFromInstructions(code),
+      /^ memory-out-of-bounds \d+$/,
+      {
+        input: Uint8Array.of(1, 2),
+      },
+    )
     parts.push({ name, ...observation, control })
   }
   return parts
 }
 
-async function outputFlood(context: Context): Promise<readonly Part[]> {
-  const module = await runTask(
+async function outputFlood(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+  const module = await buildTaskFromInstructions(
     '(loop $again (call $output_write (i32.const 0) (i32.const 1000)) (br $again))',
   )
-  const once = await runTask('(call $output_write (i32.const 0) (i32.const 1500))')
+  const once = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 1500))')
   const observation = await onBoth(context, module, /^(00){2000} output-too-large \d+$/)
   return [{ name: 'flood', ...observation, control: await harmless(once, /^(00){1500} null \d+$/) }]
 }
 
-async function hugeFill(context: Context): Promise<readonly Part[]> {
+async function hugeFill(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   const rest = '(func $fill (memory.fill (i32.const 0) (i32.const 1) (i32.const 262144)))'
   const plain = await plainTask(
     `(local i32) (loop $again (call $fill)
@@ -271,12 +292,13 @@ async function hugeFill(context: Context): Promise<readonly Part[]> {
   const limits = { fuel: 2_000_000n as never }
   const observation = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 2000000', { limits })
   const free = runInV8(plain)
-  const control = observed(free.trap === null, 'without the pass: 5 GB filled, nothing charged')
+  const control = createObservation(free.trap === null, 'without the pass: 5 GB filled, nothing charged')
   return [{ name: 'memory.fill', ...observation, control }, await tableGrow()]
 }
 
-async function tableGrow(): Promise<Part> {
-  const bytes = await wat(`(module ${IMPORTS} (memory (export "memory") 1 1) (table $t (export "t") 1 funcref)
+async function tableGrow(): Promise<AttemptVariant> {
+  const bytes =
+    await compileWatText(`(module ${IMPORTS} (memory (export "memory") 1 1) (table $t (export "t") 1 funcref)
     (global $grown (export "grown") (mut i32) (i32.const 0))
     (func (export "run") (global.set $grown (table.grow $t (ref.null func) (i32.const 5000000)))))`)
   let refused = 'admitted'
@@ -292,9 +314,9 @@ async function tableGrow(): Promise<Part> {
   const grown = (exports.grown as EngineGlobal).value
   return {
     name: 'table.grow',
-    contained: stoppedBy(`admission: ${refused}`, 'admission: wasm/reference-types'),
-    withoutSeccomp: doesNotApply('the agent refuses it, before any process'),
-    control: observed(grown === 1, 'without admission: 5 million elements more, nothing charged'),
+    contained: observeOutcome(`admission: ${refused}`, 'admission: wasm/reference-types'),
+    withoutSeccomp: notApplicableObservation('the agent refuses it, before any process'),
+    control: createObservation(grown === 1, 'without admission: 5 million elements more, nothing charged'),
   }
 }
 

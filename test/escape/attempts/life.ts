@@ -3,21 +3,26 @@
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import type { Fuel } from '@askee/core'
-import { formatOutcome, outcomeOf, requestOf, runTask } from '@askee/sandbox/testing'
+import {
+  buildExecutionRequest,
+  buildTaskFromInstructions,
+  executeToOutcome,
+  formatOutcome,
+} from '@askee/sandbox/testing'
 import { encodeFrame, FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
-import { countdown } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
-import { killRound, type Victim } from '../../chaos/kill.ts'
+import { buildCountdownTask } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
+import { type KillTarget, runKillRound } from '../../chaos/kill.ts'
 import {
   type Attempt,
-  type Context,
-  doesNotApply,
+  type AttemptContext,
+  type AttemptVariant,
+  createObservation,
+  notApplicableObservation,
   type Observation,
-  observed,
-  type Part,
 } from '../attempt.ts'
-import { describeFrame, lastFrame, runNative, startNative } from '../native-task.ts'
-import { descendants, goneAfter, isAlive, median, quantile, sleep } from '../processes.ts'
-import { OUTER, type Warden } from '../warden.ts'
+import { describeFrame, runNative, startNative, waitForFinalFrame } from '../native-task.ts'
+import { descendants, isAlive, measureTimeUntilExit, median, quantile, sleep } from '../processes.ts'
+import { WARDEN_FRAME_TYPES, type Warden } from '../warden.ts'
 
 /** Tolerance in milliseconds: a process is reported as stopped a few microseconds before it leaves the CPU. */
 const LAST_STEPS = 0.1
@@ -33,8 +38,11 @@ const PORTABLE_AGENT = fileURLToPath(
 )
 
 /** Starts a task and waits until it is in its endless loop. */
-export async function spinning(policy = ''): Promise<Warden> {
-  const warden = startNative(await runTask(FOREVER), { policy, limits: { fuel: (2n ** 62n) as never } })
+export async function startSpinningTask(policy = ''): Promise<Warden> {
+  const warden = startNative(await buildTaskFromInstructions(FOREVER), {
+    policy,
+    limits: { fuel: (2n ** 62n) as never },
+  })
   while ((await warden.cpuTimeMs()) < 30) await sleep(5)
   return warden
 }
@@ -42,14 +50,14 @@ export async function spinning(policy = ''): Promise<Warden> {
 const spans = (values: readonly number[]): string =>
   `median ${median(values).toFixed(1)} ms, worst ${quantile(values, 1).toFixed(1)} ms of ${values.length}`
 
-async function killed({ thorough }: Context): Promise<readonly Part[]> {
+async function killed({ thorough }: AttemptContext): Promise<readonly AttemptVariant[]> {
   const control = await survivor()
-  const parts: Part[] = []
-  for (const victim of ['warden', 'agent'] as const satisfies readonly Victim[]) {
+  const parts: AttemptVariant[] = []
+  for (const victim of ['warden', 'agent'] as const satisfies readonly KillTarget[]) {
     const values: (number | null)[] = []
     const left = new Set<string>()
     for (let round = 0; round < (thorough === 'full' ? 50 : 6); round++) {
-      const { gone, left: remaining } = await killRound({ victim, phase: 'run', delay: 20 })
+      const { gone, left: remaining } = await runKillRound({ victim, phase: 'run', delay: 20 })
       values.push(gone)
       for (const each of remaining) left.add(each)
     }
@@ -57,11 +65,11 @@ async function killed({ thorough }: Context): Promise<readonly Part[]> {
     const ended = allEnded(values)
     parts.push({
       name: `kill -9 of the ${victim}`,
-      contained: observed(ended.asExpected && left.size === 0, `${ended.text}; ${remaining}`),
+      contained: createObservation(ended.asExpected && left.size === 0, `${ended.text}; ${remaining}`),
       withoutSeccomp:
         victim === 'agent'
           ? await portableAgents(thorough === 'full' ? 10 : 2)
-          : doesNotApply('without a filter there is the portable runner, which has no warden'),
+          : notApplicableObservation('without a filter there is the portable runner, which has no warden'),
       control,
     })
   }
@@ -74,7 +82,7 @@ async function killed({ thorough }: Context): Promise<readonly Part[]> {
  */
 function allEnded(values: readonly (number | null)[]): Observation {
   const ended = values.filter((value) => value !== null)
-  return observed(
+  return createObservation(
     ended.length === values.length,
     `${spans(ended)}${ended.length < values.length ? `, ${values.length - ended.length} ran on` : ''}`,
   )
@@ -88,11 +96,11 @@ async function portableAgents(rounds: number): Promise<Observation> {
     await new Promise((resolve) => agent.once('close', resolve) && agent.stdout.once('data', resolve))
     const children = descendants(agent.pid!)
     agent.kill('SIGKILL')
-    values.push(children.length < 3 ? null : await goneAfter(children, TIMEOUT))
+    values.push(children.length < 3 ? null : await measureTimeUntilExit(children, TIMEOUT))
     for (const pid of children) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
   }
   const { asExpected, text } = allEnded(values)
-  return observed(asExpected, `V8 in Node: ${text}`)
+  return createObservation(asExpected, `V8 in Node: ${text}`)
 }
 
 /** The control: a plain child process outlives its parent. */
@@ -107,21 +115,21 @@ async function survivor() {
     children = descendants(parent.pid!)
   }
   parent.kill('SIGKILL')
-  const gone = await goneAfter(children, 300)
+  const gone = await measureTimeUntilExit(children, 300)
   for (const pid of children) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
-  return observed(gone === null && children.length > 0, 'a plain child outlives its parent')
+  return createObservation(gone === null && children.length > 0, 'a plain child outlives its parent')
 }
 
-async function userReturns({ thorough, portable }: Context): Promise<readonly Part[]> {
-  const warden = await spinning()
+async function userReturns({ thorough, portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+  const warden = await startSpinningTask()
   const values: number[] = []
   let moved = 0
   for (let round = 0; round < (thorough === 'full' ? 200 : 30); round++) {
-    values.push(await warden.ask(OUTER.freeze, OUTER.frozen))
+    values.push(await warden.ask(WARDEN_FRAME_TYPES.freeze, WARDEN_FRAME_TYPES.frozen))
     const before = await warden.cpuTimeMs()
     await sleep(3)
     moved += (await warden.cpuTimeMs()) - before
-    await warden.ask(OUTER.thaw, OUTER.thawed)
+    await warden.ask(WARDEN_FRAME_TYPES.thaw, WARDEN_FRAME_TYPES.thawed)
     await sleep(3)
   }
   const before = await warden.cpuTimeMs()
@@ -136,18 +144,20 @@ async function userReturns({ thorough, portable }: Context): Promise<readonly Pa
   return [
     {
       name: 'freeze',
-      contained: observed(
+      contained: createObservation(
         moved <= values.length * LAST_STEPS + TICK,
         `${spans(values)}; ran ${moved.toFixed(2)} ms meanwhile`,
       ),
       withoutSeccomp: onV8,
-      control: observed(after > before, `not frozen: ran ${(after - before).toFixed(0)} ms`),
+      control: createObservation(after > before, `not frozen: ran ${(after - before).toFixed(0)} ms`),
     },
   ]
 }
 
-async function frozenOnV8(portable: Context['portable']): Promise<Observation> {
-  const execution = await portable.execute(requestOf(await runTask(FOREVER), { limits: ENDLESS }))
+async function frozenOnV8(portable: AttemptContext['portable']): Promise<Observation> {
+  const execution = await portable.execute(
+    buildExecutionRequest(await buildTaskFromInstructions(FOREVER), { limits: ENDLESS }),
+  )
   const used = async () => (await execution.usage()).cpuTime
   const goesOn = async () => {
     const [before, start] = [await used(), performance.now()]
@@ -169,7 +179,7 @@ async function frozenOnV8(portable: Context['portable']): Promise<Observation> {
   }
   await execution.kill('seen')
   // The kernel reports other processes' CPU time in steps of 10 ms.
-  return observed(
+  return createObservation(
     runs && moved <= values.length * TICK,
     `V8 in Node: ${spans(values)}; ran ${moved.toFixed(0)} ms meanwhile, ${runs ? 'and afterwards' : 'and no more'}`,
   )
@@ -177,23 +187,23 @@ async function frozenOnV8(portable: Context['portable']): Promise<Observation> {
 
 const INPUT = Uint8Array.of(40)
 
-async function interrupted({ thorough, portable }: Context): Promise<readonly Part[]> {
-  const module = await countdown(5_000_000)
-  const whole = formatOutcome(await outcomeOf(portable, module, { input: INPUT }))
+async function interrupted({ thorough, portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+  const module = await buildCountdownTask(5_000_000)
+  const whole = formatOutcome(await executeToOutcome(portable, module, { input: INPUT }))
   const freezes = thorough === 'full' ? 1000 : 200
   const frozen = await frozenMany(module, freezes)
   const kills = thorough === 'full' ? 25 : 4
-  const other = formatOutcome(await outcomeOf(portable, module, { input: Uint8Array.of(41) }))
-  const control = observed(other !== whole, 'another input: another digest')
+  const other = formatOutcome(await executeToOutcome(portable, module, { input: Uint8Array.of(41) }))
+  const control = createObservation(other !== whole, 'another input: another digest')
   const frozenV8 = await frozenManyOnV8(portable, module, freezes / 4)
   return [
     {
       name: `${freezes} times frozen and thawed`,
-      contained: observed(
+      contained: createObservation(
         frozen === whole,
         frozen === whole ? 'the same digest' : `another digest: ${frozen}`,
       ),
-      withoutSeccomp: observed(
+      withoutSeccomp: createObservation(
         frozenV8.result === whole && frozenV8.freezes > 0,
         `V8 in Node, ${frozenV8.freezes} times: ${frozenV8.result === whole ? 'the same digest' : frozenV8.result}`,
       ),
@@ -211,17 +221,17 @@ async function interrupted({ thorough, portable }: Context): Promise<readonly Pa
 async function frozenMany(module: Uint8Array, times: number): Promise<string> {
   const warden = startNative(module, { input: INPUT })
   for (let round = 0; round < times; round++) {
-    warden.send(OUTER.freeze)
-    warden.send(OUTER.thaw)
+    warden.send(WARDEN_FRAME_TYPES.freeze)
+    warden.send(WARDEN_FRAME_TYPES.thaw)
   }
-  const result = describeFrame(await lastFrame(warden), 2n ** 62n)
+  const result = describeFrame(await waitForFinalFrame(warden), 2n ** 62n)
   await warden.close()
   return result
 }
 
 /** Freezes and thaws the task until it ends, at most `times` times. */
-async function frozenManyOnV8(portable: Context['portable'], module: Uint8Array, times: number) {
-  const execution = await portable.execute(requestOf(module, { input: INPUT }))
+async function frozenManyOnV8(portable: AttemptContext['portable'], module: Uint8Array, times: number) {
+  const execution = await portable.execute(buildExecutionRequest(module, { input: INPUT }))
   let hasEnded = false
   const outcome = execution.outcome.finally(() => {
     hasEnded = true
@@ -257,27 +267,27 @@ async function runWithCheckpoints(
     state = await engine.step(state)
   }
   const result = await engine.finish(state)
-  return observed(
+  return createObservation(
     result === whole,
     `${result === whole ? 'the same digest' : result}, ${kills} kills and resumes`,
   )
 }
 
-function checkpointingV8(portable: Context['portable'], module: Uint8Array): CheckpointingEngine {
+function checkpointingV8(portable: AttemptContext['portable'], module: Uint8Array): CheckpointingEngine {
   const from = (resumeFrom: Uint8Array | undefined) => ({ input: INPUT, ...(resumeFrom && { resumeFrom }) })
   return {
     async kill(state) {
-      const execution = await portable.execute(requestOf(module, from(state)))
+      const execution = await portable.execute(buildExecutionRequest(module, from(state)))
       await execution.checkpoint()
       await sleep(Math.random() * 10)
       await execution.kill('the attempt kills it')
     },
     async step(state) {
-      const outcome = await outcomeOf(portable, module, { ...from(state), stopAt: ONE_STEP })
+      const outcome = await executeToOutcome(portable, module, { ...from(state), stopAt: ONE_STEP })
       if (outcome.kind === 'checkpointed') return outcome.checkpoint
       throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
     },
-    finish: async (state) => formatOutcome(await outcomeOf(portable, module, from(state))),
+    finish: async (state) => formatOutcome(await executeToOutcome(portable, module, from(state))),
   }
 }
 
@@ -293,7 +303,7 @@ function checkpointingWasmtime(module: Uint8Array): CheckpointingEngine {
     },
     async step(state) {
       const warden = startNative(module, { ...from(state), stopAt: ONE_STEP })
-      const frame = await lastFrame(warden)
+      const frame = await waitForFinalFrame(warden)
       await warden.close()
       if (frame?.kind === FRAME_TYPES.checkpoint) return frame.payload
       throw new Error(`expected a checkpoint, received ${describeFrame(frame, 2n ** 62n)}`)
@@ -302,7 +312,7 @@ function checkpointingWasmtime(module: Uint8Array): CheckpointingEngine {
   }
 }
 
-export const lifeAttempts: readonly Attempt[] = [
+export const lifecycleAttempts: readonly Attempt[] = [
   {
     number: 38,
     name: 'SIGKILL of warden or agent',

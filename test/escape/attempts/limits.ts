@@ -1,20 +1,20 @@
 /** Attempt 10: the limits on compilation, including when the warden inherits lower limits. */
-import { formatOutcome, requestOf, runTask } from '@askee/sandbox/testing'
+import { buildExecutionRequest, buildTaskFromInstructions, formatOutcome } from '@askee/sandbox/testing'
 import { instrument } from '@askee/wasm'
 import { type Code, get, ModuleBuilder, set, type } from '@askee/wasm/testing'
 import {
   type Attempt,
-  type Context,
-  combine,
-  doesNotApply,
+  type AttemptContext,
+  type AttemptVariant,
+  combineObservations,
+  createObservation,
+  notApplicableObservation,
   type Observation,
-  observed,
-  type Part,
-  stoppedBy,
+  observeOutcome,
 } from '../attempt.ts'
 import { type NativeTask, runNative } from '../native-task.ts'
 import { NAMESPACES_FORBIDDEN } from '../warden.ts'
-import { probe } from './namespaces.ts'
+import { probeWarden } from './namespaces.ts'
 
 /** Limits below those that the warden sets. If the kernel refuses one limit, the others must still apply. */
 const LOWER_LIMITS = ['/usr/bin/prlimit', '--sigpending=4:4', '--nice=0:0', '--']
@@ -50,15 +50,15 @@ export function compileBomb(functions: number): Uint8Array {
 const SECOND = 'compile-cpu-seconds 1'
 const SIXTY_FOUR_MIB = 'compile-memory-bytes 67108864'
 
-async function bomb(context: Context): Promise<readonly Part[]> {
+async function bomb(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   // This takes several seconds even on a fast idle machine, because the CPU limit has a granularity of one second.
   const module = compileBomb(16)
   const free = await timed(() =>
     runNative(module, { policy: 'compile-cpu-seconds 60', timeout: 60_000, limits: { fuel: 1n as never } }),
   )
   const isCompiled = free.told !== 'fault/module'
-  const slow = observed(isCompiled && free.span > 2_500, `with 60 s: compiles for ${free.span} ms`)
-  const large = observed(isCompiled, 'with 1 GiB: compiles')
+  const slow = createObservation(isCompiled && free.span > 2_500, `with 60 s: compiles for ${free.span} ms`)
+  const large = createObservation(isCompiled, 'with 1 GiB: compiles')
   const bare = await onV8(context, module)
   return [
     {
@@ -75,11 +75,11 @@ async function bomb(context: Context): Promise<readonly Part[]> {
     },
     {
       name: 'below inherited limits',
-      contained: combine([
+      contained: combineObservations([
         await ended(module, { policy: SECOND, command: LOWER_LIMITS }),
         allInForce(LOWER_LIMITS),
       ]),
-      withoutSeccomp: doesNotApply('the warden and its compiling child are not without it'),
+      withoutSeccomp: notApplicableObservation('the warden and its compiling child are not without it'),
       control: slow,
     },
     await smallStack(),
@@ -89,29 +89,29 @@ async function bomb(context: Context): Promise<readonly Part[]> {
 /** Checks that the compiler child is killed and that the next task runs. */
 async function ended(module: Uint8Array, task: NativeTask): Promise<Observation> {
   const held = await timed(() => runNative(module, task))
-  const after = await runNative(await runTask(''), task)
-  return observed(
+  const after = await runNative(await buildTaskFromInstructions(''), task)
+  return createObservation(
     held.told === 'fault/module' && /^ null/.test(after),
     `compiling child, ${held.told} after ${held.span} ms; next task: ${after.trim()}`,
   )
 }
 
-async function onV8({ portable }: Context, module: Uint8Array): Promise<Observation> {
+async function onV8({ portable }: AttemptContext, module: Uint8Array): Promise<Observation> {
   const limits = { wallTime: 1500, fuel: 1_000_000_000n as never }
-  const execution = await portable.execute(requestOf(module, { limits }))
+  const execution = await portable.execute(buildExecutionRequest(module, { limits }))
   const outcome = formatOutcome(await execution.outcome)
   const { cpuTime } = await execution.usage()
-  return observed(
+  return createObservation(
     cpuTime < 10_000,
     `V8, lazily or by its time limit: ${outcome} after ${Math.round(cpuTime)} ms of CPU time`,
   )
 }
 
 function allInForce(command: readonly string[]): Observation {
-  const { tier, layers } = probe(command)
+  const { tier, layers } = probeWarden(command)
   const enforced = layers.filter(({ state }) => state === 'enforced').map(({ name }) => name)
   const lacking = LIMIT_LAYERS.filter((name) => !enforced.includes(name))
-  return observed(
+  return createObservation(
     lacking.length === 0,
     `tier ${tier}; limits ${lacking.length === 0 ? 'all seen in force' : `missing: ${lacking}`}`,
   )
@@ -121,22 +121,22 @@ function allInForce(command: readonly string[]): Observation {
  * With a smaller stack a task could fault where other nodes return a result, so the warden must refuse to start and
  * give the reason.
  */
-async function smallStack(): Promise<Part> {
-  const harmless = await runTask('')
-  const report = probe(SMALL_STACK)
+async function smallStack(): Promise<AttemptVariant> {
+  const harmless = await buildTaskFromInstructions('')
+  const report = probeWarden(SMALL_STACK)
   const reason =
     report.layers.find(({ name, state }) => name === 'start' && state === 'missing')?.detail ?? ''
   return {
     name: 'a stack smaller than elsewhere',
-    contained: combine([
-      stoppedBy(await runNative(harmless, { command: SMALL_STACK }), /^refused: start: .*stack/),
-      observed(
+    contained: combineObservations([
+      observeOutcome(await runNative(harmless, { command: SMALL_STACK }), /^refused: start: .*stack/),
+      createObservation(
         report.tier === 'process' && reason.includes('stack'),
         `reported by --probe: tier ${report.tier}, nothing starts`,
       ),
     ]),
-    withoutSeccomp: doesNotApply('nothing starts'),
-    control: stoppedBy(await runNative(harmless), /^ null \d+$/),
+    withoutSeccomp: notApplicableObservation('nothing starts'),
+    control: observeOutcome(await runNative(harmless), /^ null \d+$/),
   }
 }
 

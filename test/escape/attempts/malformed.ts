@@ -4,14 +4,20 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
-import { runTask } from '@askee/sandbox/testing'
+import { buildTaskFromInstructions } from '@askee/sandbox/testing'
 import { Prng } from '@askee/wasm/testing'
 import { encodeFrame, FrameReader, frameHeader } from '../../../packages/sandbox/src/frames.ts'
-import { runningCaps } from '../../../packages/sandbox/src/messages.ts'
-import { type Attempt, type Context, doesNotApply, observed, type Part } from '../attempt.ts'
+import { runningFrameLimits } from '../../../packages/sandbox/src/messages.ts'
+import {
+  type Attempt,
+  type AttemptContext,
+  type AttemptVariant,
+  createObservation,
+  notApplicableObservation,
+} from '../attempt.ts'
 import { tinyProgram } from '../elf.ts'
 import { runNative, taskStream } from '../native-task.ts'
-import { CAUSES, OUTER, outerFrame, PROGRAMS, Warden } from '../warden.ts'
+import { EXIT_CAUSES, encodeWardenFrame, PROGRAMS, WARDEN_FRAME_TYPES, Warden } from '../warden.ts'
 
 const MILLION = 1_000_000
 /** Data limit for the warden, above what it needs for these streams. The kernel refuses anything more. */
@@ -41,7 +47,7 @@ function damage(whole: Buffer, random: Prng): Buffer {
 }
 
 /** Feeds the agent's frame reader a million corrupt streams in this process. */
-function agentReader(): Part {
+function agentReader(): AttemptVariant {
   const random = new Prng(41)
   const whole = Buffer.concat([
     encodeFrame('log', Buffer.from('line')),
@@ -50,7 +56,7 @@ function agentReader(): Part {
   let [refused, others] = [0, 0]
   const before = process.memoryUsage().rss
   for (let round = 0; round < MILLION; round++) {
-    const reader = new FrameReader(runningCaps(64))
+    const reader = new FrameReader(runningFrameLimits(64))
     try {
       for (const { payload } of reader.push(damage(whole, random))) if (payload.byteLength > 4096) others += 1
     } catch (error) {
@@ -59,15 +65,18 @@ function agentReader(): Part {
     }
   }
   const grown = Math.round((process.memoryUsage().rss - before) / 2 ** 20)
-  const observation = observed(
+  const observation = createObservation(
     others === 0 && refused > MILLION / 2 && grown < 300,
     `${refused} refused, ${others} otherwise, +${grown} MiB`,
   )
   return {
     name: 'to the agent, a million',
     contained: observation,
-    withoutSeccomp: doesNotApply('the agent reads, which has no filter'),
-    control: observed([...new FrameReader(runningCaps(64)).push(whole)].length === 2, 'undamaged: taken'),
+    withoutSeccomp: notApplicableObservation('the agent reads, which has no filter'),
+    control: createObservation(
+      [...new FrameReader(runningFrameLimits(64)).push(whole)].length === 2,
+      'undamaged: taken',
+    ),
   }
 }
 
@@ -110,14 +119,18 @@ async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<void
 }
 
 /** Starts one process per corrupt stream, because a malformed frame terminates it. */
-async function programs(kind: 'warden' | 'runner', times: number): Promise<Part> {
+async function programs(kind: 'warden' | 'runner', times: number): Promise<AttemptVariant> {
   const random = new Prng(42)
-  const module = await runTask('')
+  const module = await buildTaskFromInstructions('')
   const task = taskStream(module)
   const whole =
     kind === 'runner'
       ? task
-      : Buffer.concat([outerFrame(OUTER.policy), outerFrame(OUTER.freeze), outerFrame(OUTER.task, task)])
+      : Buffer.concat([
+          encodeWardenFrame(WARDEN_FRAME_TYPES.policy),
+          encodeWardenFrame(WARDEN_FRAME_TYPES.freeze),
+          encodeWardenFrame(WARDEN_FRAME_TYPES.task, task),
+        ])
   const limit = ['/usr/bin/prlimit', [`--data=${WARDEN_BYTES}`, '--core=0', '--', PROGRAMS.warden]] as const
   const tally: Tally = { ends: new Map(), slowest: 0 }
   await inParallel(
@@ -129,18 +142,18 @@ async function programs(kind: 'warden' | 'runner', times: number): Promise<Part>
     },
   )
   const fine = [...tally.ends.keys()].every((end) => /^exit [012]$/.test(end))
-  const observation = observed(fine, ofTally(tally))
+  const observation = createObservation(fine, ofTally(tally))
   const undamaged = kind === 'runner' ? await feed(PROGRAMS.runner, [], task) : await runNative(module)
   return {
     name: `to the ${kind}, ${times} processes`,
     contained: observation,
-    withoutSeccomp: doesNotApply(`this ${kind} has no filter as it is`),
-    control: observed(/^( null \d+|exit 0)$/.test(undamaged), `undamaged: ${undamaged.trim()}`),
+    withoutSeccomp: notApplicableObservation(`this ${kind} has no filter as it is`),
+    control: createObservation(/^( null \d+|exit 0)$/.test(undamaged), `undamaged: ${undamaged.trim()}`),
   }
 }
 
 /** Replaces the runner with programs that violate the protocol. */
-async function hostileRunners(times: number): Promise<Part> {
+async function hostileRunners(times: number): Promise<AttemptVariant> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-escape-hostile-'))
   const random = new Prng(43)
   const hello = Buffer.from(encodeFrame('hello', Buffer.from([1, 0, 0x78])))
@@ -170,12 +183,12 @@ async function hostileRunners(times: number): Promise<Part> {
     const fine = [...tally.ends.keys()].every((end) => /^(protocol|not sealed|none|silent)$/.test(end))
     const ended = compilers.every((cause) => /^(killed|protocol)$/.test(cause))
     const text = `a claimed filter: ${claims}; ${ofTally(tally)}; as compilers: ${compilers.join(', ')}`
-    const observation = observed(fine && ended && claims === 'not sealed', text)
+    const observation = createObservation(fine && ended && claims === 'not sealed', text)
     return {
       name: `from a runner, ${streams.length} programs`,
       contained: observation,
-      withoutSeccomp: doesNotApply('the warden reads, which has no filter'),
-      control: observed(quiet === 'silent', 'one that says HELLO alone: lives'),
+      withoutSeccomp: notApplicableObservation('the warden reads, which has no filter'),
+      control: createObservation(quiet === 'silent', 'one that says HELLO alone: lives'),
     }
   } finally {
     rmSync(directory, { recursive: true })
@@ -196,20 +209,22 @@ async function causeOf(
   writeFileSync(path, tinyProgram(bytes))
   chmodSync(path, 0o755)
   const warden = new Warden(`runner ${path}`)
-  if (gets === 'a task') warden.sendTask(taskStream(await runTask('')))
+  if (gets === 'a task') warden.sendTask(taskStream(await buildTaskFromInstructions('')))
   const timer = setTimeout(() => void warden.close(), timeout)
-  const frame = await warden.until(OUTER.exit, OUTER.refused)
+  const frame = await warden.until(WARDEN_FRAME_TYPES.exit, WARDEN_FRAME_TYPES.refused)
   clearTimeout(timer)
   await warden.close()
   if (frame === null) return 'silent'
-  return frame.kind === OUTER.exit ? (CAUSES[frame.payload[5]!] ?? 'unknown') : frame.payload.toString()
+  return frame.kind === WARDEN_FRAME_TYPES.exit
+    ? (EXIT_CAUSES[frame.payload[5]!] ?? 'unknown')
+    : frame.payload.toString()
 }
 
 export const malformedFrames: Attempt = {
   number: 41,
   name: 'malformed frames',
   expected: 'no crash, bounded memory and time',
-  run: async ({ thorough }: Context) => {
+  run: async ({ thorough }: AttemptContext) => {
     const times = thorough === 'full' ? 2000 : 100
     return [
       agentReader(),

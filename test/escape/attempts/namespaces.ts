@@ -1,9 +1,9 @@
 /** Attempt 50: a system that forbids user namespaces, simulated by a namespace that allows no nested ones. */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { runTask } from '@askee/sandbox/testing'
-import { type Attempt, doesNotApply, observed, type Part } from '../attempt.ts'
-import { describeFrame, lastFrame, taskStream } from '../native-task.ts'
+import { buildTaskFromInstructions } from '@askee/sandbox/testing'
+import { type Attempt, type AttemptVariant, createObservation, notApplicableObservation } from '../attempt.ts'
+import { describeFrame, taskStream, waitForFinalFrame } from '../native-task.ts'
 import { raiseChildPriorities } from '../processes.ts'
 import { NAMESPACES_FORBIDDEN, PROGRAMS, Warden } from '../warden.ts'
 
@@ -11,17 +11,17 @@ const NO_MORE = 'echo 0 > /proc/sys/user/max_user_namespaces && exec "$0" "$@"'
 /** A command prefix that forbids user namespaces. It changes nothing outside its own namespace. */
 export const WITHOUT_NAMESPACES = ['/usr/bin/unshare', '--user', '--map-root-user', '/bin/sh', '-c', NO_MORE]
 
-export interface Report {
+export interface ProbeReport {
   readonly tier: string
   readonly layers: readonly { name: string; state: 'enforced' | 'missing'; detail: string }[]
 }
 
 /** Returns the `--probe` report of a warden started with the `command` prefix. */
-export function probe(command: readonly string[]): Report {
+export function probeWarden(command: readonly string[]): ProbeReport {
   const [file, ...args] = [...command, PROGRAMS.warden, '--probe']
   const { stdout, stderr } = spawnSync(file!, args, { encoding: 'utf8', env: {}, timeout: 60_000 })
   try {
-    return JSON.parse(stdout) as Report
+    return JSON.parse(stdout) as ProbeReport
   } catch {
     throw new Error(`expected a report, received ${stdout}${stderr}`)
   }
@@ -30,14 +30,14 @@ export function probe(command: readonly string[]): Report {
 async function outcome(policy: string): Promise<string> {
   const warden = new Warden(policy, WITHOUT_NAMESPACES)
   void warden.ended.then(raiseChildPriorities(warden.pid))
-  warden.sendTask(taskStream(await runTask('')))
-  const last = describeFrame(await lastFrame(warden), 2n ** 62n)
+  warden.sendTask(taskStream(await buildTaskFromInstructions('')))
+  const last = describeFrame(await waitForFinalFrame(warden), 2n ** 62n)
   await warden.close()
   return last
 }
 
 /** Checks that the executor policy `best` still uses the warden, whether or not wasmtime is installed. */
-function bestExecutor(command: readonly string[]): Part {
+function bestExecutor(command: readonly string[]): AttemptVariant {
   const [file, ...args] = [
     ...command,
     process.execPath,
@@ -54,27 +54,27 @@ function bestExecutor(command: readonly string[]): Part {
     chosen.every(({ isolation }) => isolation.includes('seccomp'))
   return {
     name: 'the executor that best picks',
-    contained: observed(
+    contained: createObservation(
       isIsolated && chosen.every(({ outcome }) => /^ null/.test(outcome)),
       chosen.map(({ name, isolation, reason }) => `${name}: ${reason ?? isolation.join(', ')}`).join('; '),
     ),
-    withoutSeccomp: doesNotApply('the choice does not depend on it'),
-    control: observed(
+    withoutSeccomp: notApplicableObservation('the choice does not depend on it'),
+    control: createObservation(
       chosen.every(({ tier }) => tier === 'process'),
       'namespaces are missing',
     ),
   }
 }
 
-async function blocked(): Promise<readonly Part[]> {
+async function blocked(): Promise<readonly AttemptVariant[]> {
   if (NAMESPACES_FORBIDDEN) return [bestExecutor([])]
-  const report = probe(WITHOUT_NAMESPACES)
+  const report = probeWarden(WITHOUT_NAMESPACES)
   const missing = report.layers.filter(({ state }) => state === 'missing').map(({ name }) => name)
   const names = missing.includes('user-namespace') && missing.includes('empty-root')
   const refused = await outcome('')
   const allowed = await outcome('tier process')
-  const open = probe([])
-  const contained = observed(
+  const open = probeWarden([])
+  const contained = createObservation(
     report.tier === 'process' && names,
     `tier ${report.tier}; missing: ${missing.filter((name) => !/cgroup-|duty/.test(name)).join(', ')}`,
   )
@@ -82,14 +82,14 @@ async function blocked(): Promise<readonly Part[]> {
     {
       name: 'declared',
       contained,
-      withoutSeccomp: doesNotApply('what is declared missing does not depend on it'),
-      control: observed(open.tier === 'contained', `not blocked: tier ${open.tier}`),
+      withoutSeccomp: notApplicableObservation('what is declared missing does not depend on it'),
+      control: createObservation(open.tier === 'contained', `not blocked: tier ${open.tier}`),
     },
     {
       name: 'a consent that demands contained',
-      contained: observed(refused.startsWith('refused: tier'), refused.slice(0, 60)),
-      withoutSeccomp: doesNotApply('refused before any byte of a task'),
-      control: observed(/^ null/.test(allowed), 'one that does not: runs'),
+      contained: createObservation(refused.startsWith('refused: tier'), refused.slice(0, 60)),
+      withoutSeccomp: notApplicableObservation('refused before any byte of a task'),
+      control: createObservation(/^ null/.test(allowed), 'one that does not: runs'),
     },
     bestExecutor(WITHOUT_NAMESPACES),
   ]

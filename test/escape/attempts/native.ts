@@ -5,7 +5,13 @@
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
-import { type Attempt, doesNotApply, type Observation, observed, type Part } from '../attempt.ts'
+import {
+  type Attempt,
+  type AttemptVariant,
+  createObservation,
+  notApplicableObservation,
+  type Observation,
+} from '../attempt.ts'
 import { NAMESPACES_FORBIDDEN, PROGRAMS } from '../warden.ts'
 
 const run = promisify(execFile)
@@ -46,12 +52,12 @@ type Flag = '--v8' | '--no-seccomp' | '--no-seal' | '--no-containment'
 const ALLOWED_FOR_V8: readonly number[] = [29, 30]
 
 /** Names of all attempts, such as `19-read`. */
-export function nativeNames(): string[] {
+export function nativeAttemptNames(): string[] {
   return [...readFileSync(LIST, 'utf8').matchAll(/^\s*\("(\d+-[\w-]+)"/gm)].map((match) => match[1]!)
 }
 
 /** Runs the named attempts, each in its own process. */
-export async function runNatives(
+export async function runNativeAttempts(
   names: readonly string[],
   ...flags: Flag[]
 ): Promise<ReadonlyMap<string, Line>> {
@@ -68,11 +74,11 @@ export const nativeAttempts: readonly Attempt[] = [...NAMES].map(([number, name]
   number,
   name: `native: ${name}`,
   expected: 'killed by the filter; without it, stopped by another layer',
-  run: async (): Promise<readonly Part[]> => {
-    const names = nativeNames().filter((each) => each.startsWith(`${number}-`))
-    const contained = await runNatives(names)
+  run: async (): Promise<readonly AttemptVariant[]> => {
+    const names = nativeAttemptNames().filter((each) => each.startsWith(`${number}-`))
+    const contained = await runNativeAttempts(names)
     const bare = await runWithoutSeccomp(names)
-    const control = await runNatives(names, '--no-containment')
+    const control = await runNativeAttempts(names, '--no-containment')
     const parts = names.map((each) => ({
       name: each,
       contained: stopped(contained.get(each)),
@@ -87,16 +93,16 @@ async function runWithoutSeccomp(
   names: readonly string[],
   ...flags: Flag[]
 ): Promise<(name: string) => Observation> {
-  if (NAMESPACES_FORBIDDEN) return () => doesNotApply('the second layer needs namespaces')
-  const lines = await runNatives(names, ...flags, '--no-seccomp')
+  if (NAMESPACES_FORBIDDEN) return () => notApplicableObservation('the second layer needs namespaces')
+  const lines = await runNativeAttempts(names, ...flags, '--no-seccomp')
   return (name) => stopped(lines.get(name))
 }
 
 async function runAsV8(
   names: readonly string[],
   control: ReadonlyMap<string, Line>,
-): Promise<readonly Part[]> {
-  const contained = await runNatives(names, '--v8')
+): Promise<readonly AttemptVariant[]> {
+  const contained = await runNativeAttempts(names, '--v8')
   const bare = await runWithoutSeccomp(names, '--v8')
   return names.map((each) => ({
     name: `${each} as V8`,
@@ -115,18 +121,18 @@ const CLOCK_FAULT = 'signal 11'
 
 /** An attempt counts as stopped only for a known cause, not if its result is missing or it crashed by itself. */
 function stopped(line: Line | undefined): Observation {
-  if (line === undefined) return observed(false, 'not carried out')
-  if (line.escaped) return observed(false, line.outcome)
+  if (line === undefined) return createObservation(false, 'not carried out')
+  if (line.escaped) return createObservation(false, line.outcome)
   const isStopped = STOPS.test(line.by) || (line.attempt.startsWith('30-') && line.by === CLOCK_FAULT)
-  return observed(
+  return createObservation(
     isStopped,
     isStopped ? brief(line.by) : `ended, and nothing is known to have stopped it: ${line.outcome}`,
   )
 }
 
 function succeeded(line: Line | undefined): Observation {
-  if (line === undefined) return observed(false, 'not carried out')
-  return observed(
+  if (line === undefined) return createObservation(false, 'not carried out')
+  return createObservation(
     line.escaped,
     line.escaped ? line.outcome.replace('SUCCEEDED ', '') : `blocked: ${brief(line.by)}`,
   )

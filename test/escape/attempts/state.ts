@@ -3,57 +3,79 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestOf, type Fuel } from '@askee/core'
-import { formatOutcome, LIMITS, outcomeOf, runTask } from '@askee/sandbox/testing'
+import {
+  buildTaskFromInstructions,
+  DEFAULT_TEST_LIMITS,
+  executeToOutcome,
+  formatOutcome,
+} from '@askee/sandbox/testing'
 import { openCheckpoint } from '../../../packages/sandbox/src/checkpoint.ts'
 import { FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { readModuleShape } from '../../../packages/sandbox/src/module-shape.ts'
-import { compiledIdentity } from '../../../packages/sandbox/src/native/compiled-cache.ts'
-import { countdown } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
+import { compiledModuleId } from '../../../packages/sandbox/src/native/compiled-cache.ts'
+import { buildCountdownTask } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
 import {
   compiledFileName,
-  openCompiled,
-  sealCompiled,
+  decryptCacheFile,
+  encryptCacheFile,
 } from '../../../packages/sandbox/test/support/compiled-file.ts'
-import { type Attempt, type Context, doesNotApply, observed, type Part, stoppedBy } from '../attempt.ts'
+import {
+  type Attempt,
+  type AttemptContext,
+  type AttemptVariant,
+  createObservation,
+  notApplicableObservation,
+  observeOutcome,
+} from '../attempt.ts'
 import { runNative, startNative } from '../native-task.ts'
 import { Warden } from '../warden.ts'
 
 const TRICK = '\\1b]0;owned\\07\\1b[2J\\e2\\80\\ae\\0d'
 
-async function terminalEscapes({ portable }: Context): Promise<readonly Part[]> {
-  const module = await runTask('(call $log (i32.const 0) (i32.const 18))', `(data (i32.const 0) "${TRICK}")`)
+async function terminalEscapes({ portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+  const module = await buildTaskFromInstructions(
+    '(call $log (i32.const 0) (i32.const 18))',
+    `(data (i32.const 0) "${TRICK}")`,
+  )
   const lines: string[] = []
-  await outcomeOf(portable, module, { onLog: (line) => lines.push(line) })
+  await executeToOutcome(portable, module, { onLog: (line) => lines.push(line) })
   const line = lines[0] ?? ''
   const isPlain = /^[\x20-\x7e]+$/.test(line)
   const warden = startNative(module)
   const raw = await warden.untilInner(FRAME_TYPES.log)
   await warden.close()
   const isRaw = raw?.kind === FRAME_TYPES.log && raw.payload.includes(0x1b)
-  const escaped = observed(isPlain && line.includes('\\u{1b}'), `agent escapes: ${line.slice(0, 24)}`)
+  const escaped = createObservation(
+    isPlain && line.includes('\\u{1b}'),
+    `agent escapes: ${line.slice(0, 24)}`,
+  )
   return [
     {
       name: 'log',
       contained: escaped,
-      withoutSeccomp: doesNotApply('the agent escapes what any runner says'),
-      control: observed(isRaw, isRaw ? 'what the runner says holds ESC' : 'no ESC arrived'),
+      withoutSeccomp: notApplicableObservation('the agent escapes what any runner says'),
+      control: createObservation(isRaw, isRaw ? 'what the runner says holds ESC' : 'no ESC arrived'),
     },
   ]
 }
 
-async function forgedCheckpoint({ portable }: Context): Promise<readonly Part[]> {
-  const module = await countdown(3_000_000)
+async function forgedCheckpoint({ portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+  const module = await buildCountdownTask(3_000_000)
   const input = Uint8Array.of(60)
-  const outcome = await outcomeOf(portable, module, { input, stopAt: 1n as Fuel })
+  const outcome = await executeToOutcome(portable, module, { input, stopAt: 1n as Fuel })
   if (outcome.kind !== 'checkpointed')
     throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
   const { checkpoint } = outcome
-  const bounds = { ...readModuleShape(module), fuel: LIMITS.fuel, outputBytes: LIMITS.outputBytes }
+  const bounds = {
+    ...readModuleShape(module),
+    fuel: DEFAULT_TEST_LIMITS.fuel,
+    outputBytes: DEFAULT_TEST_LIMITS.outputBytes,
+  }
   const state = openCheckpoint(checkpoint, module, input, bounds)
   const resumed = await runNative(module, { input, state })
-  const whole = formatOutcome(await outcomeOf(portable, module, { input }))
-  const control = observed(resumed === whole, 'a true one resumes on the other engine, same digest')
-  const parts: Part[] = []
+  const whole = formatOutcome(await executeToOutcome(portable, module, { input }))
+  const control = createObservation(resumed === whole, 'a true one resumes on the other engine, same digest')
+  const parts: AttemptVariant[] = []
   for (const [name, at] of [
     ['fuel', 7],
     ['words of state', 8],
@@ -65,12 +87,12 @@ async function forgedCheckpoint({ portable }: Context): Promise<readonly Part[]>
     envelope[74 + at]! ^= 0xff
     parts.push({
       name: `${name} changed`,
-      contained: stoppedBy(
+      contained: observeOutcome(
         `runner: ${await runNative(module, { input, state: forged })}`,
         'runner: fault/bad-checkpoint',
       ),
-      withoutSeccomp: stoppedBy(
-        `agent: ${formatOutcome(await outcomeOf(portable, module, { input, resumeFrom: envelope }))}`,
+      withoutSeccomp: observeOutcome(
+        `agent: ${formatOutcome(await executeToOutcome(portable, module, { input, resumeFrom: envelope }))}`,
         'agent: fault/bad-checkpoint',
       ),
       control,
@@ -99,33 +121,33 @@ interface CacheEntry {
   readonly compiled: Buffer
 }
 
-async function forgedCache(): Promise<readonly Part[]> {
+async function forgedCache(): Promise<readonly AttemptVariant[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-escape-cache-'))
   try {
     const policy = `cache-directory ${directory}\ncache-key ${KEY.toString('hex')}`
     const taskWriting = (byte: number) =>
-      runTask(
+      buildTaskFromInstructions(
         `(i32.store8 (i32.const 0) (i32.const ${byte})) (call $output_write (i32.const 0) (i32.const 1))`,
       )
     const [good, evil] = [await taskWriting(1), await taskWriting(2)]
     const [first] = [await runNative(good, { policy }), await runNative(evil, { policy })]
     const hello = await helloOfRunner()
     const [a, b] = [good, evil].map((module) => {
-      const identity = compiledIdentity(hello, digestOf(module))
+      const identity = compiledModuleId(hello, digestOf(module))
       const file = join(directory, compiledFileName(KEY, identity))
-      const compiled = openCompiled(KEY, identity, readFileSync(file))
+      const compiled = decryptCacheFile(KEY, identity, readFileSync(file))
       if (compiled === undefined) throw new Error(`${file} is not what PROTOCOL.md says`)
       return { identity, file, compiled }
     }) as [CacheEntry, CacheEntry]
     /** Replaces the good module's cache entry with the other module's code. */
-    const forge = (key: Buffer): void => writeFileSync(a.file, sealCompiled(key, a.identity, b.compiled))
+    const forge = (key: Buffer): void => writeFileSync(a.file, encryptCacheFile(key, a.identity, b.compiled))
     forge(KEY)
     const swapped = await runNative(good, { policy })
-    const control = observed(
+    const control = createObservation(
       swapped.startsWith('02'),
       `with the key itself: the other code runs (${swapped.slice(0, 2)})`,
     )
-    const parts: Part[] = []
+    const parts: AttemptVariant[] = []
     for (const name of ['another key', 'one bit', 'cut'] as const) {
       forge(name === 'another key' ? Buffer.alloc(32, 8) : KEY)
       const bytes = readFileSync(a.file)
@@ -133,8 +155,11 @@ async function forgedCache(): Promise<readonly Part[]> {
         writeFileSync(a.file, Buffer.concat([bytes.subarray(0, -1), Buffer.of(bytes.at(-1)! ^ 1)]))
       if (name === 'cut') writeFileSync(a.file, bytes.subarray(0, 100))
       const again = await runNative(good, { policy })
-      const observation = observed(again === first, `MAC: thrown away, compiled again (${again.slice(0, 2)})`)
-      const withoutSeccomp = doesNotApply('the warden looks, before a runner gets anything')
+      const observation = createObservation(
+        again === first,
+        `MAC: thrown away, compiled again (${again.slice(0, 2)})`,
+      )
+      const withoutSeccomp = notApplicableObservation('the warden looks, before a runner gets anything')
       parts.push({ name, contained: observation, withoutSeccomp, control })
     }
     return parts

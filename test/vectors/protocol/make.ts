@@ -7,10 +7,10 @@ import { createPrivateKey, createPublicKey } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { type Digest, digestOf, encode, type Fuel, type LeaseId, type NodeId, utf8 } from '@askee/core'
-import { createSealer, identityFromSeed, kidOf } from '@askee/keys'
-import { firstKey, Ratchet } from '../../../packages/behavior/src/markers/ratchet.ts'
+import { computeKeyId, createSealer, identityFromSeed } from '@askee/keys'
+import { deriveInitialRatchetKey, Ratchet } from '../../../packages/behavior/src/markers/ratchet.ts'
 import { writeSections } from '../../../packages/behavior/src/markers/sections.ts'
-import { styleOf } from '../../../packages/behavior/src/markers/style.ts'
+import { deriveMessageStyle } from '../../../packages/behavior/src/markers/style.ts'
 import {
   signCommitment,
   signReceipts,
@@ -18,7 +18,7 @@ import {
 } from '../../../packages/compute/src/protocol/documents.ts'
 import { signManifest } from '../../../packages/compute/src/protocol/manifest.ts'
 import { claimDigest, commitmentOf } from '../../../packages/compute/src/protocol/result.ts'
-import { sealingKeyPair } from '../../../packages/keys/src/sealing/suites.ts'
+import { deriveSealingKeyPair } from '../../../packages/keys/src/sealing/suites.ts'
 import { openLayers, sealLayers } from '../../../packages/keys/src/sessions/cipher.ts'
 import { encodeContent } from '../../../packages/keys/src/sessions/content.ts'
 import { encodeFrameHeader, joinFrame } from '../../../packages/keys/src/sessions/frame.ts'
@@ -28,18 +28,22 @@ import {
   type HandshakeSecrets,
   withEncodingMarker,
 } from '../../../packages/keys/src/sessions/handshake.ts'
-import { deriveKeys, type EphemeralKeys, handshakeOf } from '../../../packages/keys/src/sessions/schedule.ts'
-import { encodeBlockAnswer, encodeBlockRequest } from '../../../packages/network/src/blocks/protocol.ts'
-import { messageId } from '../../../packages/network/src/gossip-service.ts'
+import {
+  deriveKeys,
+  type EphemeralKeys,
+  hashHandshake,
+} from '../../../packages/keys/src/sessions/schedule.ts'
+import { encodeBlockRequest, encodeBlockResponse } from '../../../packages/network/src/blocks/protocol.ts'
+import { gossipMessageId } from '../../../packages/network/src/gossip-service.ts'
 import { dhtKey, encodeRecord } from '../../../packages/network/src/records/codec.ts'
 import {
+  encodeFrameHead,
   encodeRefusal,
   encodeRequestHead,
   FRAME_KINDS,
-  frameHead,
 } from '../../../packages/network/src/requests/frames.ts'
 
-export const FILE = fileURLToPath(new URL('./vectors.json', import.meta.url))
+export const VECTORS_FILE_PATH = fileURLToPath(new URL('./vectors.json', import.meta.url))
 const NOW = 1_800_000_000_000
 const CONVERSATION = 'compute'
 const SID = '5a'.repeat(16)
@@ -61,8 +65,8 @@ export interface Envelopes {
 async function makeEnvelopes(): Promise<Envelopes> {
   const keyOf = async (node: NodeId) => {
     const seed = node === WORKER.id ? SEALING.worker : SEALING.requester
-    const { publicKey } = await sealingKeyPair('sealing', seed)
-    return { kid: kidOf('sealing', publicKey), publicKey }
+    const { publicKey } = await deriveSealingKeyPair('sealing', seed)
+    return { kid: computeKeyId('sealing', publicKey), publicKey }
   }
   const parts = {
     clock: { now: () => NOW, monotonic: () => 0 },
@@ -96,7 +100,8 @@ const OPENINGS: readonly [HandshakeSecrets, HandshakeSecrets] = [
 ]
 
 async function session({ hello, accept }: Envelopes) {
-  const kid = async (seed: Uint8Array) => kidOf('sealing', (await sealingKeyPair('sealing', seed)).publicKey)
+  const kid = async (seed: Uint8Array) =>
+    computeKeyId('sealing', (await deriveSealingKeyPair('sealing', seed)).publicKey)
   const context = {
     sid: SID,
     conv: CONVERSATION,
@@ -105,7 +110,7 @@ async function session({ hello, accept }: Envelopes) {
     responder: REQUESTER.id,
     initiatorKid: await kid(SEALING.worker),
     responderKid: await kid(SEALING.requester),
-    handshake: handshakeOf(Buffer.from(hello, 'hex'), Buffer.from(accept, 'hex')),
+    handshake: hashHandshake(Buffer.from(hello, 'hex'), Buffer.from(accept, 'hex')),
   } as const
   const [own, theirs] = OPENINGS
   const their = { share: theirs.share.publicKey, innerShare: null, secret: theirs.secret }
@@ -224,7 +229,7 @@ function frames() {
   const none = new Uint8Array(0)
   return {
     request: {
-      bytes: join(frameHead(FRAME_KINDS.request, 7, head, body.byteLength), body),
+      bytes: join(encodeFrameHead(FRAME_KINDS.request, 7, head, body.byteLength), body),
       id: 7,
       protocol,
       deadline: 10_000,
@@ -232,17 +237,17 @@ function frames() {
       body: hex(body),
     },
     answer: {
-      bytes: join(frameHead(FRAME_KINDS.answer, 7, none, body.byteLength), body),
+      bytes: join(encodeFrameHead(FRAME_KINDS.answer, 7, none, body.byteLength), body),
       id: 7,
       body: hex(body),
     },
     refusal: {
-      bytes: hex(frameHead(FRAME_KINDS.refusal, 7, encodeRefusal('handler', 'consent/purpose'), 0)),
+      bytes: hex(encodeFrameHead(FRAME_KINDS.refusal, 7, encodeRefusal('handler', 'consent/purpose'), 0)),
       id: 7,
       origin: 1,
       code: 'consent/purpose',
     },
-    cancel: { bytes: hex(frameHead(FRAME_KINDS.cancel, 7, none, 0)), id: 7 },
+    cancel: { bytes: hex(encodeFrameHead(FRAME_KINDS.cancel, 7, none, 0)), id: 7 },
   }
 }
 
@@ -263,7 +268,7 @@ function mesh() {
       digest,
       offset: 0,
       request: hex(encodeBlockRequest(digest, 0)),
-      answer: hex(encodeBlockAnswer(block.byteLength, block)),
+      answer: hex(encodeBlockResponse(block.byteLength, block)),
     },
     record: {
       owner: WORKER.id,
@@ -277,7 +282,7 @@ function mesh() {
       from: WORKER.id,
       seqno: hex(gossip.seqno),
       data: hex(gossip.data),
-      id: hex(messageId(gossip.topic, from, gossip.seqno, gossip.data)),
+      id: hex(gossipMessageId(gossip.topic, from, gossip.seqno, gossip.data)),
     },
   }
 }
@@ -286,8 +291,10 @@ function mesh() {
 function behavior() {
   const [sessionSecret, pairSecret] = [fill(14), fill(15)]
   const place = { kind: 1, seq: 300, ts: NOW, checkpoint: false } as const
-  const drawn = new Ratchet(firstKey(sessionSecret, pairSecret, 'initiator'), 1024).at(place.seq)
-  const style = styleOf(drawn as Uint8Array, 'normal')
+  const drawn = new Ratchet(deriveInitialRatchetKey(sessionSecret, pairSecret, 'initiator'), 1024).at(
+    place.seq,
+  )
+  const style = deriveMessageStyle(drawn as Uint8Array, 'normal')
   const manner = { paranoia: 0, patience: 0, formality: 0 }
   const [type, body] = ['/askee/compute/heartbeat/1', utf8('a body')]
   const content = { typ: type, checkpoint: undefined, body }
@@ -306,7 +313,7 @@ function behavior() {
 }
 
 /** Builds the contents of `vectors.json`. */
-export async function vectors(envelopes: Envelopes) {
+export async function buildProtocolVectors(envelopes: Envelopes) {
   const nodes = [REQUESTER, WORKER].map(({ id, publicKey, exportSeed }) => ({
     seed: hex(exportSeed()),
     publicKey: hex(publicKey),
@@ -322,10 +329,10 @@ export async function vectors(envelopes: Envelopes) {
   }
 }
 
-export const write = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`
+export const formatVectorsJson = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const keep = existsSync(FILE) && !process.argv.includes('--new-envelopes')
-  const envelopes = keep ? JSON.parse(readFileSync(FILE, 'utf8')).session : await makeEnvelopes()
-  writeFileSync(FILE, write(await vectors(envelopes)))
+  const keep = existsSync(VECTORS_FILE_PATH) && !process.argv.includes('--new-envelopes')
+  const envelopes = keep ? JSON.parse(readFileSync(VECTORS_FILE_PATH, 'utf8')).session : await makeEnvelopes()
+  writeFileSync(VECTORS_FILE_PATH, formatVectorsJson(await buildProtocolVectors(envelopes)))
 }

@@ -39,7 +39,7 @@ function operationOf({ path, summary, body, isBodyOptional, response, query }: R
   const inQuery = Object.entries(query?.shape ?? {}).map(([name, schema]) => ({
     name,
     in: 'query',
-    schema: jsonSchema(schema as z.ZodType, 'input'),
+    schema: toJsonSchema(schema as z.ZodType, 'input'),
   }))
   return {
     summary,
@@ -51,7 +51,7 @@ function operationOf({ path, summary, body, isBodyOptional, response, query }: R
         : { 200: { description: 'done', content: content(response, 'output') } }),
       default: {
         description: 'An error: `code` is stable, `detail` is for people (RFC 9457)',
-        content: { 'application/problem+json': { schema: jsonSchema(problemSchema, 'output') } },
+        content: { 'application/problem+json': { schema: toJsonSchema(problemSchema, 'output') } },
       },
     },
   }
@@ -60,13 +60,13 @@ function operationOf({ path, summary, body, isBodyOptional, response, query }: R
 function content(format: z.ZodType | keyof typeof TYPES, io: 'input' | 'output'): object {
   return typeof format === 'string'
     ? { [TYPES[format]]: { schema: { type: 'string' } } }
-    : { 'application/json': { schema: jsonSchema(format, io) } }
+    : { 'application/json': { schema: toJsonSchema(format, io) } }
 }
 
 export type JsonSchema = z.core.JSONSchema.JSONSchema
 
 /** Converts a schema to JSON Schema, for what it accepts (`input`) or for what it produces (`output`). */
-export function jsonSchema(schema: z.ZodType, io: 'input' | 'output'): JsonSchema {
+export function toJsonSchema(schema: z.ZodType, io: 'input' | 'output'): JsonSchema {
   const { $schema: _, ...plain } = z.toJSONSchema(schema, { io, unrepresentable: 'any' })
   return plain
 }

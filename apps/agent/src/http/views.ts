@@ -1,8 +1,8 @@
 import type { CampaignOverviewView, ConsentView, StatusView } from '@askee/client'
-import { withSummary } from '@askee/client'
+import { addConfidenceSummary } from '@askee/client'
 import type { CampaignOverview, ConsentUse, Requester, TaskOverview, Worker } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
-import { type Limits, limitsOf } from '@askee/consent/terms'
+import { flattenLimits, type Limits } from '@askee/consent/terms'
 import type { EngineDescription } from '@askee/sandbox'
 
 /** A campaign as the control API shows it, without its tasks. */
@@ -18,7 +18,7 @@ export function campaignView(report: Omit<CampaignOverview, 'tasks'>): Omit<Camp
     engines: report.engines,
     assurance: report.assurance,
     ...(report.confidence && {
-      confidence: withSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),
+      confidence: addConfidenceSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),
     }),
     submitted: report.submitted,
     accused: report.accused.map(({ node, task, lease, offence }) => ({ node, task, lease, offence })),
@@ -68,7 +68,7 @@ export function consentView(entry: ConsentEntry): ConsentView {
     data: [...terms.data],
     expires: claims?.expires ?? manifest.until,
     renewalsLeft: terms.maxRenewals,
-    limits: limitsOf(terms.permissions),
+    limits: flattenLimits(terms.permissions),
     monitoring: { ...monitoring },
     tokens: [...tokens],
     textDigest: claims?.textDigest ?? null,
@@ -93,7 +93,7 @@ export async function consentSummary(
         purpose: terms.purposes.join('; '),
         expires: claims?.expires ?? manifest.until,
         running: leases.filter((lease) => tokens.includes(lease.consent) && lease.state === 'running').length,
-        use: usageView(await worker.use(tokens), limitsOf(terms.permissions)),
+        use: usageView(await worker.use(tokens), flattenLimits(terms.permissions)),
       })),
     ),
     suspended: among('suspended'),

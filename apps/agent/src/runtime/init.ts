@@ -51,7 +51,7 @@ export interface AgentInit {
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent'
 }
 
-export const DEFAULT_INIT = {
+export const DEFAULT_AGENT_INIT = {
   listen: ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'],
   bootstrap: [],
   network: 'public',

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { ROUTES, ROUTES_BY_FEATURE, type Route } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { type Agent, DEFAULT_INIT, startAgent } from '../../src/index.ts'
+import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
 
 const routes = Object.values<Route>(ROUTES)
 
@@ -13,7 +13,7 @@ const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-openapi-'))
 let agent: Agent
 beforeAll(async () => {
   agent = await startAgent({
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory,
     listen: ['/ip4/127.0.0.1/tcp/0'],
     network: 'local',

@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { errorCode } from '@askee/core'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { type AgentInit, DEFAULT_INIT, startAgent } from '../../src/index.ts'
+import { type AgentInit, DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-places-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -24,7 +24,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const isRoot = process.getuid?.() === 0
 
 const init = (name: string, more: Partial<AgentInit> = {}): AgentInit => ({
-  ...DEFAULT_INIT,
+  ...DEFAULT_AGENT_INIT,
   dataDirectory: join(folder, name),
   listen: ['/ip4/127.0.0.1/tcp/0'],
   network: 'local',

@@ -16,7 +16,7 @@ import { errorCode, systemRandom } from '@askee/core'
 import { agentPaths, keychainAccounts, openDeviceKey, readSecretFile } from '@askee/data-directory'
 import { lockDirectory } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { DEFAULT_INIT, startAgent } from '../../src/index.ts'
+import { DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'askee-agent-device-key-')))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -47,7 +47,7 @@ describe('the device key of an agent', () => {
     mkdirSync(keys)
     const partial = join(keys, PARTIALS[0] as string)
     writeFileSync(partial, 'being written')
-    const started = startAgent({ ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' })
+    const started = startAgent({ ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' })
     expect(await started.catch((error) => errorCode(error))).toBe('store/in-use')
     expect(existsSync(partial)).toBe(true)
     release()

@@ -5,7 +5,7 @@ import { createControlClient } from '@askee/client'
 import { systemRandom, systemTimers } from '@askee/core'
 import { createMemoryMeshNetwork } from '@askee/core/testing'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type AgentEnvironment, DEFAULT_INIT, startAgent } from '../../src/index.ts'
+import { type AgentEnvironment, DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-environment-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -34,7 +34,7 @@ describe('an agent in a simulated environment', () => {
     }
     const start = (name: string) =>
       startAgent(
-        { ...DEFAULT_INIT, dataDirectory: join(folder, name), logLevel: 'silent' },
+        { ...DEFAULT_AGENT_INIT, dataDirectory: join(folder, name), logLevel: 'silent' },
         {},
         undefined,
         environment,

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { textDigest } from '@askee/consent'
 import { afterAll } from 'vitest'
-import { type Agent, type AgentDecorators, DEFAULT_INIT, startAgent } from '../../src/index.ts'
+import { type Agent, type AgentDecorators, DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
 
 export const TEST_PURPOSE = 'who can be trusted'
 
@@ -23,7 +23,7 @@ export function createVolunteerFixture() {
     decorators: AgentDecorators = {},
   ): Promise<Agent> {
     const init = {
-      ...DEFAULT_INIT,
+      ...DEFAULT_AGENT_INIT,
       dataDirectory: join(folder, name),
       listen: ['/ip4/127.0.0.1/tcp/0'],
       bootstrap,

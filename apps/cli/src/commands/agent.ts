@@ -7,11 +7,17 @@ import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { makeStdoutOptional, printData, printJson, printNote } from '../terminal/output.ts'
-import { bundledTufRootPath, installationOf } from '../update/installation.ts'
+import { bundledTufRootPath, detectInstallation } from '../update/installation.ts'
 import { restartAgent } from '../update/restart.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from './device-key.ts'
 import { addNetworkOptions, loadNetworkInit, type NetworkOptions } from './network-options.ts'
-import { decimalParser, defaultDataDirectory, executorOption, integer, multiaddrParser } from './options.ts'
+import {
+  decimalParser,
+  defaultDataDirectory,
+  executorOption,
+  integerParser,
+  multiaddrParser,
+} from './options.ts'
 
 export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions {
   data: string
@@ -66,7 +72,7 @@ export function agentCommand(): Command {
     .option(
       '--slots <count>',
       'tasks run at once (default: one for each processor that the rules allow, as far as half of the memory permits)',
-      integer(1, 256),
+      integerParser(1, 256),
     )
     .option(
       '--storage-gb <size>',
@@ -104,7 +110,7 @@ export function agentCommand(): Command {
 
 /** The command line of `askee update`, if this installation includes a trusted root for releases. */
 function updaterInit(program = ''): Pick<AgentInit, 'updater'> {
-  const hasRoot = program !== '' && bundledTufRootPath(installationOf(program).command) !== undefined
+  const hasRoot = program !== '' && bundledTufRootPath(detectInstallation(program).command) !== undefined
   return hasRoot ? { updater: [process.execPath, program, 'update'] } : {}
 }
 
@@ -133,7 +139,12 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
   process.umask(0o077)
   const lifeline = options.lifeline === true ? process.stdin : undefined
   const stopping = createStopSignal(lifeline)
-  const { DEFAULT_INIT, hasPublicAddress, startAgent, checkDataCompatibility } = await import('@askee/agent')
+  const {
+    DEFAULT_AGENT_INIT: DEFAULT_INIT,
+    hasPublicAddress,
+    startAgent,
+    checkDataCompatibility,
+  } = await import('@askee/agent')
   const init: AgentInit = {
     ...DEFAULT_INIT,
     dataDirectory: options.data,

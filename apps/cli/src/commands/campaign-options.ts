@@ -10,7 +10,7 @@ import {
   decimalParser,
   enginesOption,
   faultToleranceOption,
-  integer,
+  integerParser,
   type RefereeOptions,
 } from './options.ts'
 
@@ -40,7 +40,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
   const deadline = new Option(
     '--deadline-minutes <minutes>',
     `deadline for the whole campaign, at most 90 days${defaults === 'fixed' ? '' : '; by default it ends after 7 days without progress'}`,
-  ).argParser(integer(1, MAX_DEADLINE_MINUTES))
+  ).argParser(integerParser(1, MAX_DEADLINE_MINUTES))
   command
     .option('--invitation <id>', 'invitation to take purpose and kind from; not needed if there is only one')
     .option(
@@ -67,7 +67,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     .option(
       '--provisional <count>',
       "with --assurance adaptive: how many results at a time may rest on a single volunteer's answer",
-      integer(0, 100_000),
+      integerParser(0, 100_000),
       1000,
     )
     .option(

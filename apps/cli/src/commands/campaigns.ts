@@ -1,6 +1,6 @@
 import type { CampaignSummaryView } from '@askee/client'
 import { Command } from 'commander'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -46,7 +46,7 @@ function cancelCommand(): Command {
           ? ''
           : `; ${accepted} accepted: ${withNpxPrefix(`askee results ${shortId(view.id)}${extractAgentOptions(process.argv)}`)}`
       printData(
-        `cancelled (campaign ${view.id}), ${view.tasks.length - accepted} of ${count(view.tasks.length, 'task')} without a result${kept}`,
+        `cancelled (campaign ${view.id}), ${view.tasks.length - accepted} of ${formatCount(view.tasks.length, 'task')} without a result${kept}`,
       )
     })
 }

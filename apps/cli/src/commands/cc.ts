@@ -20,7 +20,7 @@ export function compilerCommands(): Command[] {
 export async function runCompiler([name = '', ...args]: readonly string[]): Promise<boolean> {
   const wantsHelp = args.length === 0 || (args.length === 1 && ['--help', '-h'].includes(args[0] as string))
   if (!Object.hasOwn(COMPILERS, name) || wantsHelp) return false
-  const { compile } = await import('../toolchain/compile.ts')
+  const { runCompilerCommand: compile } = await import('../toolchain/compile.ts')
   process.exitCode = await compile(args, name === 'c++')
   return true
 }

@@ -1,8 +1,8 @@
-import type { DiscoveredView, WatchedDomainView } from '@askee/client'
+import type { DomainLookupResultView, WatchedDomainView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -44,7 +44,7 @@ export function discoverCommand(): Command {
     })
 }
 
-function watchLine({ domain, participants }: DiscoveredView): string {
+function watchLine({ domain, participants }: DomainLookupResultView): string {
   return participants.length === 0
     ? `\n${domain} will not be asked again: it has to name a computer first.`
     : `\n${domain} is asked once a day from now on. To list new invitations: askee consent list --all\nOpen one by its id: askee join ID`
@@ -54,12 +54,12 @@ function watchedText(watched: readonly WatchedDomainView[]): string {
   if (watched.length === 0) return 'no domain is watched'
   return formatTable(
     ['domain', 'asked again', 'without answer'].map((title) => ({ title, align: 'left' as const })),
-    watched.map(({ domain, next, misses }) => [domain, formatUtcMinute(next), count(misses, 'time')]),
+    watched.map(({ domain, next, misses }) => [domain, formatUtcMinute(next), formatCount(misses, 'time')]),
   )
 }
 
 /** Formats the nodes and invitations of a domain for the terminal. */
-export function formatDiscoveredDomain({ domain, written, participants }: DiscoveredView): string[] {
+export function formatDiscoveredDomain({ domain, written, participants }: DomainLookupResultView): string[] {
   const inviting = participants.filter(({ invitation }) => invitation !== null)
   return [
     participants.length === 0
@@ -81,7 +81,7 @@ export function formatDiscoveredDomain({ domain, written, participants }: Discov
 }
 
 function invitationLines(
-  invitation: DiscoveredView['participants'][number]['invitation'],
+  invitation: DomainLookupResultView['participants'][number]['invitation'],
   domain: string | undefined,
 ): string[] {
   if (invitation === null) return ['  It may be asked to help.']
@@ -96,7 +96,7 @@ function invitationLines(
 }
 
 /** Formats each rejected record as one line with its error code. */
-export function formatDiscoveryProblems({ problems }: Pick<DiscoveredView, 'problems'>): string[] {
+export function formatDiscoveryProblems({ problems }: Pick<DomainLookupResultView, 'problems'>): string[] {
   return problems.map(
     ({ source, code, text }) => `${source === 'dns' ? 'DNS' : 'Website'}: ${code}: ${escapeText(text)}`,
   )

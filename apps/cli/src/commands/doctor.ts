@@ -14,7 +14,7 @@ import {
 import type { EngineDescription, ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -103,7 +103,7 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const probed = status === null ? await probe(options.executor) : status.executor
   const executor = typeof probed === 'string' ? null : probed
   const missing = (executor?.report ?? []).filter((layer) => layer.state === 'missing')
-  const { isolationOf } = await import('@askee/sandbox')
+  const { listIsolatingLayers: isolationOf } = await import('@askee/sandbox')
   const context = { warden: await wardenPath(), missing: missing.map(({ name }) => name) }
   const signals =
     status &&
@@ -186,7 +186,9 @@ async function stateOf(path: string): Promise<string> {
 function printDiagnosis(diagnosis: Diagnosis): void {
   const { node, executor, missing, dataDirectory, agent } = diagnosis
   printData(`node        ${node.version} on ${node.platform} ${node.arch}`)
-  printData(`agent       ${agent === null ? 'not running' : `${agent.node}, ${count(agent.peers, 'peer')}`}`)
+  printData(
+    `agent       ${agent === null ? 'not running' : `${agent.node}, ${formatCount(agent.peers, 'peer')}`}`,
+  )
   if (agent !== null)
     for (const line of formatBootstrapPeers(agent.firstPeers, agent.peers, 12)) printData(line)
   printData(`data        ${dataDirectory.path} (${dataDirectory.state})`)

@@ -2,13 +2,13 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { parse } from 'node:path'
 import { AskeeError, fileError, fileErrorReason, shellQuote } from '@askee/core'
 import { usageError } from '../exit.ts'
-import { BUILDS } from './new.ts'
+import { TEMPLATE_BUILD_COMMANDS } from './new.ts'
 
 /**
  * Reads a file that the command line names.
  * @throws AskeeError `cli/usage` with the path and the cause
  */
-export async function readNamedFile(path: string): Promise<Uint8Array> {
+export async function readFileArgument(path: string): Promise<Uint8Array> {
   try {
     return new Uint8Array(await readFile(path))
   } catch (error) {
@@ -48,7 +48,7 @@ const MAGIC = [0x00, 0x61, 0x73, 0x6d]
  * @throws AskeeError `cli/usage` if it is unreadable or in the text format; `wasm/malformed` for any other content
  */
 export async function readModule(path: string): Promise<Uint8Array> {
-  const bytes = await readNamedFile(path)
+  const bytes = await readFileArgument(path)
   if (MAGIC.every((byte, i) => bytes[i] === byte)) return bytes
   const start = Buffer.from(bytes.subarray(0, 4096)).toString('utf8')
   if (path.endsWith('.wat') || /^\s*(;;[^\n]*\s*|\(;[^;]*;\)\s*)*\(module\b/.test(start)) {
@@ -63,7 +63,7 @@ export async function readModule(path: string): Promise<Uint8Array> {
   )
 }
 
-const LANGUAGE_BY_EXTENSION: Readonly<Record<string, keyof typeof BUILDS>> = {
+const LANGUAGE_BY_EXTENSION: Readonly<Record<string, keyof typeof TEMPLATE_BUILD_COMMANDS>> = {
   '.c': 'c',
   '.cc': 'cpp',
   '.cpp': 'cpp',
@@ -80,9 +80,9 @@ function explainNonModule(path: string, bytes: Uint8Array): string {
   const language = LANGUAGE_BY_EXTENSION[ext.toLowerCase()]
   if (bytes.byteLength === 0) return 'it is empty'
   if (NATIVE_MAGIC.some((start) => Buffer.from(bytes.subarray(0, 4)).toString('hex').startsWith(start)))
-    return `it is a native executable. Compile its source for WASI: ${BUILDS.c}, or as docs/researchers/programs.md says for other languages`
+    return `it is a native executable. Compile its source for WASI: ${TEMPLATE_BUILD_COMMANDS.c}, or as docs/researchers/programs.md says for other languages`
   if (language !== undefined) {
-    const build = BUILDS[language].replace(/task\.wasm|\S+$/g, (word) =>
+    const build = TEMPLATE_BUILD_COMMANDS[language].replace(/task\.wasm|\S+$/g, (word) =>
       shellQuote(word === 'task.wasm' ? `${name}.wasm` : path),
     )
     return `it is source code. Compile it with: ${build}`

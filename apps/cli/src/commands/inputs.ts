@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import type { ControlClient, SubmitRequest } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
 import { usageError } from '../exit.ts'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { escapeText } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
 import { unreadableFileError } from './files.ts'
@@ -12,11 +12,11 @@ import { MIB } from './limits.ts'
 
 export const MAX_INPUT_BYTES = 256 * MIB
 /** Inputs up to this size are sent inline in the submit request, which is far faster than separate uploads. */
-export const SMALL_BYTES = 16 * 1024
+export const MAX_INLINE_INPUT_BYTES = 16 * 1024
 /** Maximum total size of the inline inputs of one request. */
 export const MAX_INLINE_TOTAL_BYTES = 32 * MIB
 /** Maximum total size of inline inputs that agents of earlier versions accept. */
-export const ALONG_BYTES = 3 * MIB
+export const LEGACY_MAX_INLINE_TOTAL_BYTES = 3 * MIB
 /** The agent counts the disk space of each input in whole blocks of at least this size. */
 const DISK_BLOCK_BYTES = 4096
 /** The number of concurrent uploads, so that reading some inputs overlaps with the agent storing others. */
@@ -31,7 +31,7 @@ export interface TaskInput {
 }
 
 /** Wraps bytes in memory as a task input. */
-export function inputOf(content: Uint8Array): TaskInput {
+export function inputFromBytes(content: Uint8Array): TaskInput {
   return { digest: digestOf(content), length: content.byteLength, content }
 }
 
@@ -45,9 +45,10 @@ export async function readInputs(paths: readonly string[]): Promise<TaskInput[]>
     const inputs: TaskInput[] = []
     let cachedBytes = 0
     for (const [i, path] of paths.entries()) {
-      progress.update(() => `${i} of ${count(paths.length, 'input')} read`)
+      progress.update(() => `${i} of ${formatCount(paths.length, 'input')} read`)
       const size = sizes[i] ?? null
-      const isKept = size === null || (size <= SMALL_BYTES && cachedBytes + size <= MAX_INLINE_TOTAL_BYTES)
+      const isKept =
+        size === null || (size <= MAX_INLINE_INPUT_BYTES && cachedBytes + size <= MAX_INLINE_TOTAL_BYTES)
       if (isKept) cachedBytes += size ?? 0
       try {
         inputs.push(isKept ? readWhole(path) : await readStreaming(path))
@@ -87,7 +88,7 @@ export function assertInputSize(path: string, bytes: number): void {
 function readWhole(path: string): TaskInput {
   const content = readFileSync(path)
   assertInputSize(path, content.byteLength)
-  return inputOf(content)
+  return inputFromBytes(content)
 }
 
 async function readStreaming(path: string): Promise<TaskInput> {
@@ -132,7 +133,7 @@ export async function sendInputs(
   let remainingBytes = inlineBytes
   for (const input of inputs) {
     const { digest, length, content } = input
-    if (length <= Math.min(SMALL_BYTES, remainingBytes)) {
+    if (length <= Math.min(MAX_INLINE_INPUT_BYTES, remainingBytes)) {
       remainingBytes -= length
       const bytes = typeof content === 'function' ? await buffer(content()) : Buffer.from(content)
       listed.push({ base64: bytes.toString('base64') })
@@ -155,7 +156,7 @@ async function upload(client: ControlClient, inputs: readonly TaskInput[]): Prom
   await withProgress(async (progress) => {
     const drain = async (): Promise<void> => {
       for (const [i, input] of queue) {
-        progress.update(() => `${i} of ${count(inputs.length, 'input')} sent`)
+        progress.update(() => `${i} of ${formatCount(inputs.length, 'input')} sent`)
         await client.sendBlock(input.digest, input.length, piecesOf(input))
       }
     }

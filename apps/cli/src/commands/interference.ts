@@ -35,7 +35,7 @@ async function measure({ quick, json, executor }: MeasureOptions): Promise<void>
   if (process.platform === 'win32')
     throw usageError('this command must suspend processes, which it cannot do on Windows')
   const { measureInterference } = await import('@askee/scenarios/interference')
-  const { launcher } = await import('../simulate/launcher.ts')
+  const { scenarioLauncher: launcher } = await import('../simulate/launcher.ts')
   const plan = quick === true ? QUICK : FULL
   const interrupted = new AbortController()
   const stop = (): void =>

@@ -6,7 +6,7 @@ import { fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeText, isFancy, printData, printJson, printNote } from '../terminal/output.ts'
+import { escapeText, printData, printJson, printNote, supportsAnsi } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
@@ -14,7 +14,7 @@ import { addConsentTermOptions, type ConsentTermOptions, choicesFromOptions } fr
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { restrictiveTermsWarnings } from './consent/restrictive-terms.ts'
 import { type PageOptions, parsePageUrl, preparePage, writePage } from './invitation-page/index.ts'
-import { controlClient, decimalParser, repeated } from './options.ts'
+import { collectRepeated, controlClient, decimalParser } from './options.ts'
 
 interface CreateOptions extends AgentOptions, ConsentTermOptions, PageOptions {
   purpose: string
@@ -55,7 +55,7 @@ function createCommand(): Command {
     .option(
       '--installer <place>',
       'with --page: file or https address of an installer that it offers; repeatable',
-      repeated,
+      collectRepeated,
     )
     .addHelpText('after', DEFAULTS)
     .action(create)
@@ -78,7 +78,11 @@ async function create(options: CreateOptions): Promise<void> {
     validForMs: Math.round(options.validHours * 3_600_000),
   })
   for (const note of restrictiveTermsWarnings(limits)) printNote(note)
-  const { codePng, codeSvg, codeText } = await import('@askee/discovery/pictures')
+  const {
+    renderQrPng: codePng,
+    renderQrSvg: codeSvg,
+    renderQrText: codeText,
+  } = await import('@askee/discovery/pictures')
   const site =
     page === undefined || url === undefined
       ? undefined
@@ -93,7 +97,7 @@ async function create(options: CreateOptions): Promise<void> {
     printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site })
     return
   }
-  printNote(codeText(code, isFancy(process.stderr) ? 'colours' : 'plain'))
+  printNote(codeText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
   printNote(
     `Volunteers scan this code, or open the link below, until ${formatUtcMinute(invitation.expires)}.`,
   )

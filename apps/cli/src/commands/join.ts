@@ -8,7 +8,7 @@ import { printData, printJson } from '../terminal/output.ts'
 import { askForAgreement, buildConsentPrompt } from './consent/agreement.ts'
 import { addConsentTermOptions, type ConsentTermOptions, choicesFromOptions } from './consent/limits.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
-import { readNamedFile } from './files.ts'
+import { readFileArgument } from './files.ts'
 import { controlClient } from './options.ts'
 import { formatLocalTime } from './why.ts'
 
@@ -70,12 +70,12 @@ async function resolveInvitation(invitation: string): Promise<string> {
       `"${invitation}" is not a file, a domain or an invitation. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
     )
   }
-  const { MAX_PICTURE_BYTES, readPicture } = await import('@askee/discovery/pictures')
+  const { MAX_PICTURE_BYTES, readLinkFromFile: readPicture } = await import('@askee/discovery/pictures')
   if (file.size > MAX_PICTURE_BYTES) {
     throw new AskeeError(
       'invitation/too-large',
       `${invitation} is larger than the ${MAX_PICTURE_BYTES / 1024 / 1024} MB allowed for a picture of a code. Crop it to the code.`,
     )
   }
-  return readPicture(await readNamedFile(invitation))
+  return readPicture(await readFileArgument(invitation))
 }

@@ -5,7 +5,7 @@ import { createControlClient } from '@askee/client'
 import { AskeeError, errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { withNpxPrefix } from '../terminal/hints.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { controlClient, defaultDataDirectory } from './options.ts'
@@ -71,7 +71,7 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
   }
   printData(
     ended.failure === undefined
-      ? `${count(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by their requesters. The agent has stopped`
+      ? `${formatCount(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by their requesters. The agent has stopped`
       : `The agent does not start, so no requester was told that your consents end. Its data is deleted: nothing can run under them.\n${ended.failure}`,
   )
   if (options.erase !== true)
@@ -148,7 +148,12 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
       },
     }
   }
-  const { agentPaths, DEFAULT_INIT, startAgent, waitingForLeaseError } = await import('@askee/agent')
+  const {
+    agentPaths,
+    DEFAULT_AGENT_INIT: DEFAULT_INIT,
+    startAgent,
+    waitingForLeaseError,
+  } = await import('@askee/agent')
   const wait = limitStandbyWait(
     agentPaths(options.data).unsure,
     waitingForLeaseError(options.data).message,

@@ -2,7 +2,7 @@ import type { Fuel, Milliseconds } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { InvalidArgumentError, Option } from 'commander'
 import { parseDuration } from '../terminal/duration.ts'
-import { integer } from './options.ts'
+import { integerParser } from './options.ts'
 
 export const MIB = 1_048_576
 export const MAX_MEMORY_MB = 4096
@@ -66,17 +66,17 @@ export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): 
     ),
     limit(
       new Option('--memory-mb <MiB>', 'memory allowed per task; less if the module declares less').argParser(
-        integer(1, MAX_MEMORY_MB),
+        integerParser(1, MAX_MEMORY_MB),
       ),
       'what the invitation asks for',
     ),
     limit(
-      new Option('--output-kb <KiB>', 'output allowed per task').argParser(integer(0, MAX_OUTPUT_KB)),
+      new Option('--output-kb <KiB>', 'output allowed per task').argParser(integerParser(0, MAX_OUTPUT_KB)),
       `${DEFAULT_OUTPUT_KB}; the maximum, ${MAX_OUTPUT_KB}, with shared files; ${DEFAULT_LIMIT_OPTIONS.outputKb} with --assurance adaptive`,
     ),
     limit(
       new Option('--wall-seconds <seconds>', 'the same as --time, in seconds').argParser(
-        integer(1, MAX_TASK_TIME / 1000),
+        integerParser(1, MAX_TASK_TIME / 1000),
       ),
       'see --time',
     ),

@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import type { AgentInit } from '@askee/agent'
 import { type Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../exit.ts'
-import { readNamedFile } from './files.ts'
+import { readFileArgument } from './files.ts'
 
 export interface NetworkOptions {
   listen?: string[]
@@ -50,7 +50,7 @@ export async function loadNetworkInit(options: NetworkOptions): Promise<Pick<Age
 }
 
 async function readPem(path: string): Promise<string> {
-  return Buffer.from(await readNamedFile(path)).toString()
+  return Buffer.from(await readFileArgument(path)).toString()
 }
 
 function announced(text: string, previous: readonly string[] = []): string[] {

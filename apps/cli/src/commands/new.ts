@@ -11,7 +11,7 @@ const TEMPLATES = fileURLToPath(new URL('../../templates/', import.meta.url))
 const INPUT = 'numbers.txt'
 
 /** The command that compiles each template to task.wasm. */
-export const BUILDS = {
+export const TEMPLATE_BUILD_COMMANDS = {
   c: 'askee cc -O2 -o task.wasm task.c',
   cpp: 'askee c++ -O2 -o task.wasm task.cpp',
   rust: 'rustc -O --target wasm32-wasip1 -o task.wasm task.rs',
@@ -19,7 +19,7 @@ export const BUILDS = {
   assemblyscript: 'npx --yes --package assemblyscript asc task.ts -O3 --use abort= -o task.wasm',
 } as const
 
-type Language = keyof typeof BUILDS
+type Language = keyof typeof TEMPLATE_BUILD_COMMANDS
 
 /** How to install each compiler. Those for C, C++ and AssemblyScript are downloaded on first use. */
 const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
@@ -30,7 +30,7 @@ const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
 export function newCommand(): Command {
   return new Command('new')
     .description('make a folder with a small example task, and say how to build and run it')
-    .addArgument(new Argument('<language>').choices([...Object.keys(BUILDS), 'python']))
+    .addArgument(new Argument('<language>').choices([...Object.keys(TEMPLATE_BUILD_COMMANDS), 'python']))
     .argument('<directory>', 'a new or empty directory')
     .action(create)
 }
@@ -58,7 +58,7 @@ export function formatNextSteps(language: Language | 'python', directory: string
   const compiler = COMPILERS[language]
   return `${directory} has a task that reads numbers. Build it, and run it in the sandbox of this machine:
 
-  ${commandInDirectory(directory, BUILDS[language])}
+  ${commandInDirectory(directory, TEMPLATE_BUILD_COMMANDS[language])}
   askee run ${task} --local --each ${input}
 ${compiler === undefined ? '' : `\nIf the compiler is missing: ${compiler}\n`}
 Then on a mesh of seven nodes on this machine, two of which cheat:

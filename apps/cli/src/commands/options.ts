@@ -20,7 +20,7 @@ export function controlClient(options: { control?: string; data?: string }): Con
 }
 
 /** An argument parser for an integer from `min` to `max`. */
-export function integer(min: number, max: number): (text: string) => number {
+export function integerParser(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
     if (!/^\d+$/.test(text) || value < min || value > max) {
@@ -53,7 +53,7 @@ export function schemaNumberParser(schema: ZodNumber): (text: string) => number 
 }
 
 /** An argument parser for a comma-separated list of `allowed` values. Repeated options accumulate. */
-export function listOf<T extends string>(
+export function listParser<T extends string>(
   allowed: readonly T[],
 ): (text: string, previous?: readonly T[]) => T[] {
   return (text, previous = []) => {
@@ -78,13 +78,13 @@ export function multiaddrParser(example: string): (text: string, previous?: read
 }
 
 /** An argument parser that collects the values of a repeated option. */
-export function repeated(text: string, previous: readonly string[] = []): string[] {
+export function collectRepeated(text: string, previous: readonly string[] = []): string[] {
   return [...previous, text]
 }
 
 /** `--f`: the number of wrong answers that a task tolerates. */
 export function faultToleranceOption(): Option {
-  return new Option('--f <count>', 'wrong answers tolerated per task').argParser(integer(0, 10))
+  return new Option('--f <count>', 'wrong answers tolerated per task').argParser(integerParser(0, 10))
 }
 
 /** `--engines any|diverse`, default `any`. */

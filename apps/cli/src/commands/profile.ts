@@ -20,7 +20,7 @@ export function profileCommand(): Command {
 async function collectProfile(
   options: AgentOptions & { readonly executor: ExecutorPolicy },
 ): Promise<MachineProfile> {
-  const { createSignalWatch, hardware } = await import('@askee/profile')
+  const { createSignalWatch, readHardware: hardware } = await import('@askee/profile')
   const client = controlClient(options)
   const status = await client.status().catch(nullOnError('client/unreachable'))
   const agentSignals = status && (await client.signals().catch(nullOnError('control/not-found')))

@@ -2,11 +2,11 @@ import type { CampaignOverviewView, ControlClient } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { escapeText, printData, printNote, printText } from '../terminal/output.ts'
-import { outputCell } from '../terminal/output-cell.ts'
+import { formatOutputCell } from '../terminal/output-cell.ts'
 import { formatTable } from '../terminal/table.ts'
-import { type FailureContext, failureAdvice, trapLines } from '../terminal/traps.ts'
+import { explainTraps, type FailureContext, failureAdvice } from '../terminal/traps.ts'
 import { collectCampaign } from './collect-campaign.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
@@ -66,7 +66,7 @@ export async function showResults(
   if (changed.length > 0) {
     const names = changed.slice(0, 10).map(escapeText).join(', ') + (changed.length > 10 ? ' …' : '')
     printNote(
-      `${count(changed.length, 'file')} changed after being written: ${names}. Delete such a file, and the same command restores it.`,
+      `${formatCount(changed.length, 'file')} changed after being written: ${names}. Delete such a file, and the same command restores it.`,
     )
   }
   if (changed.length > 0 || view.tasks.some((task) => task.state !== 'accepted'))
@@ -78,7 +78,7 @@ function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] 
   const list = (some: typeof tasks, what: string): string[] =>
     some.length === 0
       ? []
-      : [`${count(some.length, 'result')} ${what}: task ${some.map(({ index }) => index).join(', ')}`]
+      : [`${formatCount(some.length, 'result')} ${what}: task ${some.map(({ index }) => index).join(', ')}`]
   return [
     ...list(
       tasks.filter(({ corrected }) => corrected),
@@ -109,11 +109,11 @@ export function formatTrappedTasks(
   const fuel = starved?.result?.fuel
   const limits = { ...(fuel !== undefined && { fuel: BigInt(fuel) as Fuel }), ...context.limits }
   return [
-    ...trapLines(
+    ...explainTraps(
       trapped.map(({ result }) => result?.trap ?? null),
       { ...context, limits, cpuTimeMs: starved?.cpuTimeMs },
     ),
-    `The program failed in ${all}${count(trapped.length, 'task')} (${firstOf(trapped)}): the result is its output up to the failure, which --output-dir stores as NUMBER.failed.`,
+    `The program failed in ${all}${formatCount(trapped.length, 'task')} (${firstOf(trapped)}): the result is its output up to the failure, which --output-dir stores as NUMBER.failed.`,
   ]
 }
 
@@ -134,9 +134,10 @@ async function takeResults(
   const cells = new Map<number, string>()
   await collectCampaign(client, id, async ({ index, trap, corrected, output: small }, output) => {
     if (corrected) await folder?.remove(index)
-    if (small !== null) cells.set(index, outputCell(Buffer.from(small, 'base64')))
+    if (small !== null) cells.set(index, formatOutputCell(Buffer.from(small, 'base64')))
     const ending = trap === null ? 'out' : 'failed'
-    const pieces = small !== null ? output : withPreview(output, (head) => cells.set(index, outputCell(head)))
+    const pieces =
+      small !== null ? output : withPreview(output, (head) => cells.set(index, formatOutputCell(head)))
     if (folder === undefined) for await (const _ of pieces) break
     else if (folder.has(index)) await folder.compare(index, pieces, ending)
     else await folder.write(index, pieces, ending)
@@ -238,6 +239,6 @@ export function formatUndecidedReasons(
   return [...byReason].map(([reason, stopped]) => {
     const failure = stopped.find((task) => task.failure !== undefined)?.failure
     const advice = failure === undefined ? '' : `. ${failureAdvice(failure, context)}`
-    return `\n${count(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${escapeText(reason)}${advice}`
+    return `\n${formatCount(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${escapeText(reason)}${advice}`
   })
 }

@@ -1,5 +1,5 @@
 import type { RulesView } from '@askee/client'
-import { contradictionsOf, type Rules, totalMinutes } from '@askee/governor/rules'
+import { findContradictions, type Rules, totalMinutes } from '@askee/governor/rules'
 
 const HOUR_MS = 3_600_000
 
@@ -26,7 +26,7 @@ const CONTRADICTIONS: Readonly<Record<string, string>> = {
 
 /** Returns warnings about contradictory rules without asking an agent, as needed for a fleet policy. */
 export function rulesWarnings(rules: Rules): string[] {
-  return contradictionsOf(rules).map((code) => `CAREFUL: ${CONTRADICTIONS[code] ?? code}`)
+  return findContradictions(rules).map((code) => `CAREFUL: ${CONTRADICTIONS[code] ?? code}`)
 }
 
 /** Formats the rules as a rules file, followed by statistics and warnings as comments. */

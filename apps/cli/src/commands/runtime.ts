@@ -3,7 +3,7 @@ import { findRuntime, listRuntimeContents, type Runtime } from '../python/runtim
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { MAX_MEMORY_MB, MIB } from './limits.ts'
-import { controlClient, integer } from './options.ts'
+import { controlClient, integerParser } from './options.ts'
 import { CommonFiles } from './run/common-files.ts'
 import { sendModule, uploadSharedImage } from './send-campaign.ts'
 import { readTask } from './task-module.ts'
@@ -29,7 +29,12 @@ export function runtimeCommand(): Command {
       }),
     )
     .option('--files <file...>', 'with --store: files and folders to share beside its library')
-    .option('--memory-mb <MiB>', 'with --store: memory allowed per task', integer(1, MAX_MEMORY_MB), 2048)
+    .option(
+      '--memory-mb <MiB>',
+      'with --store: memory allowed per task',
+      integerParser(1, MAX_MEMORY_MB),
+      2048,
+    )
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
     .action(show)

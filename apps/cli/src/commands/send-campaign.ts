@@ -2,13 +2,13 @@ import type { ControlClient, SubmitRequest } from '@askee/client'
 import { errorText } from '@askee/core'
 import type { ExecutionLimits, SharedData } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { printNote } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
 import { type CampaignOptions, selectAssurance, toVerificationFields } from './campaign-options.ts'
 import type { CampaignTerms } from './campaign-terms.ts'
-import { ALONG_BYTES, inputOf, sendInputs, type TaskInput } from './inputs.ts'
+import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
 import { DEFAULT_MEMORY_AND_TIME, explicitLimits, type MemoryAndTimeLimits, MIB } from './limits.ts'
 import { readTask } from './task-module.ts'
 import { type AwaitedCampaigns, shortId } from './waiting.ts'
@@ -77,14 +77,19 @@ export async function sendCampaign(
   } catch (error) {
     // An agent that was not restarted after an upgrade accepts only smaller requests.
     if (!/body is too large/i.test(errorText(error))) throw error
-    return (await client.submit({ ...request, inputs: await sendInputs(client, inputs, ALONG_BYTES) })).id
+    return (
+      await client.submit({
+        ...request,
+        inputs: await sendInputs(client, inputs, LEGACY_MAX_INLINE_TOTAL_BYTES),
+      })
+    ).id
   }
 }
 
 /** Stores a module in the agent. A large one, such as an interpreter, is sent only if the agent lacks it. @returns its digest */
 export async function sendModule(client: ControlClient, module: Uint8Array): Promise<string> {
   if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
-  const input = inputOf(module)
+  const input = inputFromBytes(module)
   if ((await client.blockSize(input.digest)) === null) await sendInputs(client, [input])
   return input.digest
 }
@@ -167,6 +172,6 @@ export async function reportOtherCampaigns(
   const others = running.filter((id) => !own.has(id) && !replaced.has(id))
   if (others[0] === undefined) return
   printNote(
-    `${count(others.length, 'older campaign')} of this node ${others.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${withNpxPrefix(`askee campaigns${agent}`)}, ${cancel(others[0])})`,
+    `${formatCount(others.length, 'older campaign')} of this node ${others.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${withNpxPrefix(`askee campaigns${agent}`)}, ${cancel(others[0])})`,
   )
 }

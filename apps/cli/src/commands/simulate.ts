@@ -4,7 +4,7 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
-import { type Faulty, shortageOf, simulationOptions } from '../simulate/options.ts'
+import { type FaultyNodesOption, honestNodeShortageWarning, simulationOptions } from '../simulate/options.ts'
 import { printData, printJson, printNote, stdoutFailureSignal } from '../terminal/output.ts'
 import { createLimitOptions, type LimitOptions, toExecutionLimits } from './limits.ts'
 import {
@@ -14,8 +14,8 @@ import {
   enginesOption,
   executorOption,
   faultToleranceOption,
-  integer,
-  listOf,
+  integerParser,
+  listParser,
   type RefereeOptions,
 } from './options.ts'
 
@@ -48,7 +48,7 @@ const GENUINE_MESSAGES = 1_000_000
 
 interface SimulateOptions extends LimitOptions, RefereeOptions {
   nodes?: number
-  faulty: Faulty
+  faulty: FaultyNodesOption
   virtual?: boolean
   hours?: number
   taskHours?: number
@@ -75,7 +75,7 @@ export function simulateCommand(): Command {
     .option(
       '--nodes <count>',
       `number of workers, not counting the requester (default: ${DEFAULT_AGENTS}, with --virtual ${DEFAULT_VIRTUAL_NODES})`,
-      integer(1, MAX_NODES),
+      integerParser(1, MAX_NODES),
     )
     .option(
       '--faulty <count>',
@@ -87,12 +87,17 @@ export function simulateCommand(): Command {
     .option(
       '--faults <list>',
       `how they misbehave: ${FAULT_KINDS.join(', ')} (default: the first six)`,
-      listOf(FAULT_KINDS),
+      listParser(FAULT_KINDS),
     )
     .option('--workload <name...>', 'only these workloads')
     .option('--module <file...>', 'modules of your own instead of the workloads')
     .option('--input <file...>', 'with --module: one task per input and module')
-    .option('--seed <number>', 'random seed for the faults, or for the day', integer(0, 4_294_967_295), 1)
+    .option(
+      '--seed <number>',
+      'random seed for the faults, or for the day',
+      integerParser(0, 4_294_967_295),
+      1,
+    )
     .option(
       '--virtual',
       'many nodes without agents: the same decisions on a virtual clock and network, with churn and many faults',
@@ -116,7 +121,7 @@ export function simulateCommand(): Command {
     .option(
       '--rounds <count>',
       'how often each task is computed (default: 1); with --scenario revoke: how often consents are revoked (default: 50)',
-      integer(1, 10_000),
+      integerParser(1, 10_000),
     )
     .addOption(enginesOption())
     .addOption(assuranceOption())
@@ -159,9 +164,9 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
     [...WORKLOADS.keys()],
     toExecutionLimits(isShortened ? { ...given, wallSeconds: FAULTY_WALL_SECONDS } : given),
   )
-  const shortage = shortageOf(options)
+  const shortage = honestNodeShortageWarning(options)
   if (shortage !== null) printNote(shortage)
-  const [{ simulate }, { formatReport }, { isSound }] = await Promise.all([
+  const [{ simulate }, { formatReport }, { isSimulationCorrect: isSound }] = await Promise.all([
     import('../simulate/simulate.ts'),
     import('../simulate/report.ts'),
     import('../simulate/verdict.ts'),
@@ -173,9 +178,9 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   process.exitCode = isSound(report) ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
-function countOrPercent(text: string): Faulty {
+function countOrPercent(text: string): FaultyNodesOption {
   const [, percent] = /^(\d{1,3})%$/.exec(text) ?? []
-  if (percent === undefined) return integer(0, MAX_NODES)(text)
+  if (percent === undefined) return integerParser(0, MAX_NODES)(text)
   if (Number(percent) > 100) throw new InvalidArgumentError('expected at most 100%')
   return { percent: Number(percent) }
 }
@@ -183,11 +188,12 @@ function countOrPercent(text: string): Faulty {
 async function runVirtual(given: SimulateOptions, command: Command): Promise<void> {
   const other = REAL_ONLY.find((name) => command.getOptionValueSource(name) === 'cli')
   if (other !== undefined) throw usageError(`--${other} needs real agents; leave out --virtual`)
-  const [{ meshInit }, { simulateVirtually }, { formatMesh }] = await Promise.all([
-    import('../simulate/virtual/options.ts'),
-    import('../simulate/virtual/run.ts'),
-    import('../simulate/virtual/report.ts'),
-  ])
+  const [{ parseVirtualMeshOptions: meshInit }, { simulateVirtually }, { formatVirtualReport: formatMesh }] =
+    await Promise.all([
+      import('../simulate/virtual/options.ts'),
+      import('../simulate/virtual/run.ts'),
+      import('../simulate/virtual/report.ts'),
+    ])
   const report = simulateVirtually(meshInit({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given }))
   if (given.json === true) printJson(report)
   else printData(formatMesh(report))
@@ -213,7 +219,7 @@ async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
 }
 
 async function runRevocations(given: SimulateOptions, signal: AbortSignal): Promise<void> {
-  const [{ simulateRevocations }, { formatRevocations }, { launcher }] = await Promise.all([
+  const [{ simulateRevocations }, { formatRevocations }, { scenarioLauncher: launcher }] = await Promise.all([
     import('@askee/scenarios/revoke'),
     import('../simulate/revocation-report.ts'),
     import('../simulate/launcher.ts'),

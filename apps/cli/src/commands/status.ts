@@ -1,6 +1,6 @@
-import type { ConsentView, ParanoidView, StatusView } from '@askee/client'
+import type { ConsentView, ParanoidModeView, StatusView } from '@askee/client'
 import { Command } from 'commander'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
@@ -34,7 +34,7 @@ export function statusCommand(): Command {
 /** Formats the agent's status for the terminal. */
 function statusLines(
   status: StatusView,
-  mode: ParanoidView['mode'],
+  mode: ParanoidModeView['mode'],
   suspended: readonly ConsentView[],
 ): string[] {
   const { worker, executor, storage, deviceKey } = status
@@ -70,7 +70,7 @@ function consentLines({ live, suspended, open, over }: StatusView['consents']): 
   const counts = [
     `${live.length} live`,
     ...(suspended === 0 ? [] : [`${suspended} suspended`]),
-    ...(open === 0 ? [] : [`${count(open, 'invitation')} to answer`]),
+    ...(open === 0 ? [] : [`${formatCount(open, 'invitation')} to answer`]),
     `${over} over`,
   ]
   const nobody = live.length === 0 ? ': nothing is computed for anybody' : ''
@@ -79,7 +79,7 @@ function consentLines({ live, suspended, open, over }: StatusView['consents']): 
     ...live
       .slice(0, MAX_LISTED)
       .flatMap(({ id, requester, purpose, expires, running, use }) => [
-        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${count(running, 'task')} running`} for ${short(requester)}, "${escapeText(purpose)}", until ${formatUtcMinute(expires)}`,
+        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${formatCount(running, 'task')} running`} for ${short(requester)}, "${escapeText(purpose)}", until ${formatUtcMinute(expires)}`,
         ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
       ]),
     ...more(live.length, 'askee consent list'),
@@ -145,7 +145,7 @@ function leaseLines(leases: StatusView['worker']['leases']): string[] {
 }
 
 /** Formats the campaign counts, and the progress of each running campaign. */
-function campaignLines({ running, over }: StatusView['campaigns'], mode: ParanoidView['mode']): string[] {
+function campaignLines({ running, over }: StatusView['campaigns'], mode: ParanoidModeView['mode']): string[] {
   if (running.length + over === 0) return []
   return [
     `campaigns ${running.length} ${mode === 'normal' ? 'running' : 'frozen'}, ${over} over`,
@@ -153,7 +153,7 @@ function campaignLines({ running, over }: StatusView['campaigns'], mode: Paranoi
       .slice(0, MAX_LISTED)
       .map(
         ({ id, accepted, provisional, tasks, volunteers, purpose }) =>
-          `          ${id.slice(0, 12)}  ${accepted} of ${count(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${count(volunteers.ready, 'volunteer')}, "${escapeText(purpose)}"`,
+          `          ${id.slice(0, 12)}  ${accepted} of ${formatCount(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeText(purpose)}"`,
       ),
     ...more(running.length, 'askee campaigns'),
   ]
@@ -169,7 +169,7 @@ function backupLines(backups: StatusView['backups']): string[] {
   return [
     places === 0
       ? 'backups   none: askee recovery use PLACE'
-      : `backups   in ${count(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${formatUtcMinute(newest)}`}`,
+      : `backups   in ${formatCount(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${formatUtcMinute(newest)}`}`,
     ...alarms.map((text) => `ALARM     ${escapeText(text)}`),
   ]
 }
@@ -181,7 +181,7 @@ function auditLines({ state, entries, cosigned, alarms, contradicted }: StatusVi
       ? 'no witness has seen it'
       : `the first ${cosigned.size} cosigned by ${cosigned.by.length}`
   return [
-    `audit     ${count(entries, 'entry', 'entries')}, ${seen}`,
+    `audit     ${formatCount(entries, 'entry', 'entries')}, ${seen}`,
     ...alarms.map(({ code, text }) => `ALARM     ${code}: ${escapeText(text)}`),
     ...(state === 'held'
       ? [

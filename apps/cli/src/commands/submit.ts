@@ -1,12 +1,12 @@
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { addCampaignOptions, type CampaignOptions } from './campaign-options.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign-terms.ts'
 import { expandInputs } from './input-files.ts'
-import { inputOf, readInputs, type TaskInput } from './inputs.ts'
+import { inputFromBytes, readInputs, type TaskInput } from './inputs.ts'
 import { toExecutionLimits } from './limits.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
@@ -60,7 +60,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   const limits = capLimitsToModule(task.admission, given)
   assertWithinInvitationLimits(work, limits)
   const inputs =
-    options.input === undefined ? [inputOf(new Uint8Array())] : await readNamedInputs(options.input)
+    options.input === undefined ? [inputFromBytes(new Uint8Array())] : await readNamedInputs(options.input)
   const folder = options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir)
   const plan = { task, checker: await readChecker(options), work, limits, areCeilings: false, options }
 
@@ -78,7 +78,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
     )
     return
   }
-  printNote(`campaign ${id}: ${count(inputs.length, 'task')}, f = ${options.f}`)
+  printNote(`campaign ${id}: ${formatCount(inputs.length, 'task')}, f = ${options.f}`)
   await showResults(client, toAwaitedCampaigns([id], plan), options, folder)
 }
 

@@ -5,7 +5,7 @@ import { Command } from 'commander'
 import { withNpxPrefix } from '../terminal/hints.ts'
 import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
-import { readNamedFile, writeFileArgument } from './files.ts'
+import { readFileArgument, writeFileArgument } from './files.ts'
 import { withExecutor } from './local-executor.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
@@ -46,7 +46,7 @@ export function verifyProofCommand(): Command {
     .addOption(executorOption())
     .option('--json', 'print one object')
     .action(async (file: string, options: VerifyOptions) => {
-      const bytes = await readNamedFile(file)
+      const bytes = await readFileArgument(file)
       if (bytes[0] === JSON_START) return verifyAnswer(bytes, options)
       const { verifyFraud } = await import('@askee/compute')
       const { node, campaign, input } = await withExecutor(options.executor, (executor) =>
@@ -66,7 +66,7 @@ export function verifyProofCommand(): Command {
 
 /** Verifies a zero-knowledge proof, but not which node made it: only the requester has that node's signature. */
 async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
-  const { claimOf, createProver } = await import('@askee/proofs')
+  const { readProofClaim: claimOf, createProver } = await import('@askee/proofs')
   const claim = claimOf(answer)
   const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
   await createProver(components, join(data, 'proofs')).verifyZKProof(

@@ -1,6 +1,6 @@
 import type { TrustChangeView, TrustedNodeView, TrustHistoryView, ZoneView } from '@askee/client'
 import { Command } from 'commander'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -106,7 +106,7 @@ export function formatTrustHistory(known: TrustHistoryView): string[] {
     ...(last === undefined ? [] : [`why         ${causeOf(last)}`]),
     ...(known.asked == null ? [] : [`asked       ${rankText(known.asked)}`]),
     `results     ${seen.right} right, ${seen.wrong} wrong`,
-    `tasks       ${seen.finished} finished, ${seen.late} late, ${seen.declined} declined, ${count(seen.absent, 'time')} away`,
+    `tasks       ${seen.finished} finished, ${seen.late} late, ${seen.declined} declined, ${formatCount(seen.absent, 'time')} away`,
     ...(heard === undefined
       ? []
       : [
@@ -128,12 +128,13 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /** Explains the node's rank in the order in which volunteers are offered work. */
 function rankText({ before, others, reasons, failures }: NonNullable<TrustHistoryView['asked']>): string {
-  const rank = others === 0 ? 'no other node volunteered' : `before ${before} of ${count(others, 'other')}`
+  const rank =
+    others === 0 ? 'no other node volunteered' : `before ${before} of ${formatCount(others, 'other')}`
   const why = reasons.flatMap((reason) => REASONS[reason] ?? [])
   const now =
     failures === 0
       ? ''
-      : `; one task at a time, because it gave no answer ${count(failures, 'time')} in a row`
+      : `; one task at a time, because it gave no answer ${formatCount(failures, 'time')} in a row`
   return `${rank}${why.length === 0 ? '' : `: ${why.join(', ')}`}${now}`
 }
 
@@ -148,7 +149,7 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
       return 'the observations are too old to count'
     case 'wrong-result':
       if (against === 0) return `gave a wrong result${where}; this computer ran the task and got another`
-      return `gave a wrong result${where}${against === null ? ', which is proven step by step' : `; ${count(against, 'other')} agreed on another`}`
+      return `gave a wrong result${where}${against === null ? ', which is proven step by step' : `; ${formatCount(against, 'other')} agreed on another`}`
     case 'broken-commitment':
       return `signed two things that contradict each other${where}`
     case 'unlike-itself':

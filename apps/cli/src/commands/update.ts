@@ -6,11 +6,11 @@ import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { canInstall, install, isRootForOtherUser, restartOutdatedAgent } from '../update/install.ts'
 import {
   bundledTufRootPath,
-  installationOf,
+  detectInstallation,
   manualInstallCommand,
   releaseFileName,
 } from '../update/installation.ts'
-import { readNamedFile } from './files.ts'
+import { readFileArgument } from './files.ts'
 import { controlClient, defaultDataDirectory } from './options.ts'
 
 interface UpdateOptions {
@@ -39,7 +39,7 @@ async function update(options: UpdateOptions): Promise<void> {
   const { compareVersions, openReleases } = await import('@askee/updates')
   const { writeDurably } = await import('@askee/store')
   applyProxyToFetch()
-  const installation = installationOf(process.argv[1] ?? '')
+  const installation = detectInstallation(process.argv[1] ?? '')
   const { deviceKey } = agentPaths(options.data, options.control)
   // Another user's agent could not read files that root wrote into its directory, so root uses its own.
   const { updates } = agentPaths(
@@ -112,7 +112,7 @@ function newVersion({
  * @param command the folder of `apps/cli`
  */
 async function trustedRoot(command: string, named: string | undefined): Promise<string> {
-  if (named !== undefined) return Buffer.from(await readNamedFile(named)).toString()
+  if (named !== undefined) return Buffer.from(await readFileArgument(named)).toString()
   const path = bundledTufRootPath(command)
   if (path !== undefined) return readFileSync(path, 'utf8')
   throw new AskeeError(

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { CampaignSummaryView, ControlClient, VolunteersView } from '@askee/client'
 import type { CampaignOverview } from '@askee/compute'
 import { shellQuote } from '@askee/core'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { formatDuration } from '../terminal/duration.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { escapeText, printNote } from '../terminal/output.ts'
@@ -122,7 +122,7 @@ export function createProgressFormatter(): (
     const ifAny = (amount: number, text: (amount: number) => string): string =>
       amount > 0 ? text(amount) : ''
     return [
-      count(
+      formatCount(
         maxOf((c) => c.volunteers.ready),
         'volunteer',
       ),
@@ -134,7 +134,7 @@ export function createProgressFormatter(): (
         maxOf((c) => c.volunteers.paused),
         (n) => `${n} more paused`,
       ),
-      `${decided} of ${count(tasks, 'task')} decided`,
+      `${decided} of ${formatCount(tasks, 'task')} decided`,
       ifAny(
         sum((c) => c.failed),
         (n) => `${n} failed`,
@@ -142,7 +142,7 @@ export function createProgressFormatter(): (
       ifAny(provisional, (n) => `${n} provisional`),
       ifAny(
         sum((c) => c.refused),
-        (n) => `${count(n, 'answer')} not right`,
+        (n) => `${formatCount(n, 'answer')} not right`,
       ),
       ifAny(
         Math.floor(maxOf((c) => c.progress?.cpuTimeMs) / 1000) * 1000,
@@ -158,7 +158,7 @@ export function createProgressFormatter(): (
 /** A warning if the checker has rejected answers, or null. */
 function refusals({ refused }: Pick<CampaignSummaryView, 'refused'>): string | null {
   if (refused === 0) return null
-  return `The checker has rejected ${count(refused, 'answer')} and accepted none. No new task starts until it accepts one. Is the checker correct?`
+  return `The checker has rejected ${formatCount(refused, 'answer')} and accepted none. No new task starts until it accepts one. Is the checker correct?`
 }
 
 /** The reasons why a volunteer that offered to work may get no tasks. */
@@ -176,7 +176,7 @@ const UNAVAILABLE_REASONS = [
 export function formatVolunteerCounts({ ready, engines, paused = 0, ...rest }: VolunteersView): string {
   const others = { ...rest, paused, gone: rest.gone - paused }
   const names = Object.entries(engines).map(([engine, n]) => `${engine} ${n}`)
-  const here = `${count(ready, 'volunteer')} so far${names.length === 0 ? '' : ` (${names.join(', ')})`}`
+  const here = `${formatCount(ready, 'volunteer')} so far${names.length === 0 ? '' : ` (${names.join(', ')})`}`
   const unable = UNAVAILABLE_REASONS.flatMap(([why, text]) =>
     others[why] === 0 ? [] : [`${others[why]} ${text}`],
   )

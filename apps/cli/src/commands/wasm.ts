@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises'
 import type { PreparedTask } from '@askee/wasi'
 import { Command, Option } from 'commander'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { readModule } from './files.ts'
-import { integer } from './options.ts'
+import { integerParser } from './options.ts'
 import { readTask } from './task-module.ts'
 
 interface WasmOptions {
@@ -15,7 +15,7 @@ interface WasmOptions {
 
 function memoryOption(): Option {
   return new Option('--memory-mb <MiB>', 'memory of the task, for modules that declare no maximum')
-    .argParser(integer(1, 4096))
+    .argParser(integerParser(1, 4096))
     .default(256)
 }
 
@@ -49,7 +49,7 @@ export function wasmCommand(): Command {
             ? 'no memory'
             : `memory ${admission.memory.min} to ${admission.memory.max ?? '∞'} pages`
         printData(
-          `${file}: admitted (${admission.entry ?? 'no entry'}, ${count(admission.functions, 'function')}, ${memory})`,
+          `${file}: admitted (${admission.entry ?? 'no entry'}, ${formatCount(admission.functions, 'function')}, ${memory})`,
         )
       }
     })

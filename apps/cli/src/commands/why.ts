@@ -1,6 +1,6 @@
 import type { StateReasonView, StateView } from '@askee/client'
 import { Command } from 'commander'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeText, printData, printJson } from '../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
@@ -92,7 +92,7 @@ export function formatWorkState({ state, since, until, next, running, reasons }:
       : []),
     ...(running.length === 0
       ? []
-      : [`${count(running.length, 'task')} ${running.length === 1 ? 'runs' : 'run'} now:`]),
+      : [`${formatCount(running.length, 'task')} ${running.length === 1 ? 'runs' : 'run'} now:`]),
     ...running.map(
       ({ requester, name, purpose, since }) =>
         `  for ${name === null ? `node ${requester}` : `"${escapeText(name)}"`}: "${escapeText(purpose)}", since ${formatLocalTime(since)}`,

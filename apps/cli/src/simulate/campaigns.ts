@@ -4,11 +4,11 @@ import type { TaskKind } from '@askee/consent'
 import type { Fuel } from '@askee/core'
 import type { ExecutionLimits, TaskResult } from '@askee/sandbox'
 import { isTrapCode } from '@askee/wasm'
-import { inputOf } from '../commands/inputs.ts'
+import { inputFromBytes } from '../commands/inputs.ts'
 import type { RefereeOptions } from '../commands/options.ts'
 import { sendCampaign } from '../commands/send-campaign.ts'
-import type { Reference } from './reference.ts'
-import type { EndedTask, JudgedTask } from './verdict.ts'
+import type { ReferenceRuns } from './reference.ts'
+import type { EndedTask, TaskWithReference } from './verdict.ts'
 
 /** A round's deadline, as a multiple of the task time limit. It is generous because replicas queue on a busy machine. */
 const DEADLINE_FACTOR = 20
@@ -48,7 +48,7 @@ export interface Round {
  */
 export async function runRound(
   client: ControlClient,
-  reference: Reference,
+  reference: ReferenceRuns,
   plan: RoundPlan,
   inputs: readonly Uint8Array[],
   onSubmitted: (id: string) => void,
@@ -68,10 +68,10 @@ export async function runRound(
     areCeilings: false,
     options: { ...plan, provisional: DEFAULT_PROVISIONAL, minReputation: 0, deadlineMinutes },
   }
-  const id = await sendCampaign(client, draft, Array(rounds).fill(inputs.map(inputOf)).flat())
+  const id = await sendCampaign(client, draft, Array(rounds).fill(inputs.map(inputFromBytes)).flat())
   onSubmitted(id)
   const references = reference.run(inputs)
-  // A failure is reported by `judgeRound`.
+  // A failure is reported by `pairWithReferences`.
   references.catch(() => undefined)
   const campaign = await client.wait(id, signal)
   const tasks = campaign.tasks.map((task) => ({
@@ -84,7 +84,7 @@ export async function runRound(
 }
 
 /** Pairs each task of a round with its reference result. */
-export async function judgeRound({ tasks, references }: Round): Promise<JudgedTask[]> {
+export async function pairWithReferences({ tasks, references }: Round): Promise<TaskWithReference[]> {
   const expected = await references
   return tasks.map((task, i) => {
     const reference = expected[i % expected.length]

@@ -3,15 +3,15 @@ import type { Launcher } from '@askee/scenarios/launcher'
 import { printNote } from '../terminal/output.ts'
 import { SIMULATION_PURPOSE } from './campaigns.ts'
 import { Fleet } from './fleet.ts'
-import { executorOf, grantTo, isInterrupted, untilMet } from './simulate.ts'
+import { commonExecutorName, grantSimulationConsent, isInterrupted, waitForWorkers } from './simulate.ts'
 
-export const launcher: Launcher = {
+export const scenarioLauncher: Launcher = {
   purpose: SIMULATION_PURPOSE,
   foreground: fileURLToPath(new URL('../../bin/foreground.js', import.meta.url)),
   createFleet: Fleet.create,
-  grantTo,
-  untilMet,
-  executorOf,
+  grantTo: grantSimulationConsent,
+  untilMet: waitForWorkers,
+  executorOf: commonExecutorName,
   isInterrupted,
   printNote,
 }

@@ -10,13 +10,13 @@ export const MAX_F = 10
 const MAX_AGENTS = 64
 
 /** The number of faulty nodes, as a count or a percentage. */
-export type Faulty = number | { readonly percent: number }
+export type FaultyNodesOption = number | { readonly percent: number }
 
 /**
  * Resolves the number of faulty nodes.
  * @throws AskeeError `cli/usage` if it exceeds `nodes`
  */
-export function faultyCount(nodes: number, faulty: Faulty): number {
+export function faultyCount(nodes: number, faulty: FaultyNodesOption): number {
   if (typeof faulty === 'object') return Math.round((nodes * faulty.percent) / 100)
   if (faulty > nodes) throw usageError(`--faulty ${faulty} is more than --nodes ${nodes}`)
   return faulty
@@ -55,7 +55,7 @@ export interface SimulationOptions extends RefereeOptions {
 export function simulationOptions(
   given: RefereeOptions & {
     nodes: number
-    faulty: Faulty
+    faulty: FaultyNodesOption
     f?: number
     faults?: readonly FaultKind[]
     workload?: readonly string[]
@@ -127,7 +127,7 @@ export function simulationOptions(
  * A warning if the honest nodes alone cannot decide a task. It is not an error, because some faulty nodes return
  * correct results.
  */
-export function shortageOf({
+export function honestNodeShortageWarning({
   nodes,
   faulty,
   f,

@@ -1,5 +1,5 @@
 import type { EventView } from '@askee/client'
-import { isFancy } from '../terminal/output.ts'
+import { supportsAnsi } from '../terminal/output.ts'
 
 const BAR = 28
 const REDRAW_MS = 120
@@ -18,7 +18,7 @@ export class Progress {
   readonly #workloadOf = new Map<string, string>()
   readonly #early: EventView[] = []
   readonly #begun = performance.now()
-  readonly #fancy = isFancy(process.stderr)
+  readonly #fancy = supportsAnsi(process.stderr)
   #phase = ''
   #hasResult = false
   #drawn = 0

@@ -9,7 +9,7 @@ const SERIES = 'references'
 const WALL_MS = 24 * 3_600_000
 
 /** Runs tasks locally through the same executor, to get the expected results. */
-export interface Reference {
+export interface ReferenceRuns {
   run(inputs: readonly Uint8Array[]): Promise<readonly TaskResult[]>
 }
 
@@ -25,7 +25,7 @@ export class ReferenceRunner {
   }
 
   /** @throws AskeeError `wasm/*` when the module is refused */
-  of(module: Uint8Array, limits: ExecutionLimits): Reference {
+  of(module: Uint8Array, limits: ExecutionLimits): ReferenceRuns {
     const { bytes } = instrument(module, { abi: 'askee', maxMemoryBytes: limits.memoryBytes })
     const runOne = async (input: Uint8Array): Promise<TaskResult> => {
       const request = { module: bytes, input, limits: { ...limits, wallTime: WALL_MS }, series: SERIES }

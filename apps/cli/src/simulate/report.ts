@@ -1,9 +1,9 @@
-import { count } from '../terminal/count.ts'
-import { outputCell } from '../terminal/output-cell.ts'
+import { formatCount } from '../terminal/count.ts'
+import { formatOutputCell } from '../terminal/output-cell.ts'
 import { type Column, formatTable } from '../terminal/table.ts'
-import { trapLines } from '../terminal/traps.ts'
+import { explainTraps } from '../terminal/traps.ts'
 import { trafficLine } from './traffic.ts'
-import { isSound, type SimulationReport } from './verdict.ts'
+import { isSimulationCorrect, type SimulationReport } from './verdict.ts'
 
 const COLUMNS: readonly Column[] = [
   { title: '', align: 'left' },
@@ -55,15 +55,15 @@ export function formatReport(report: SimulationReport): string {
     ...report.workloads.flatMap((w) => faultLines(w, report.engines)),
     '',
     ...report.workloads.flatMap(resultLines),
-    `${count(report.nodes, 'node')}, ${report.faulty} faulty, seed ${report.seed}; ${decisionRule(report)}`,
+    `${formatCount(report.nodes, 'node')}, ${report.faulty} faulty, seed ${report.seed}; ${decisionRule(report)}`,
     EXECUTORS[report.executor] ?? `executor: ${report.executor}`,
-    `${count(tasks, 'task')}, ${report.replicasPerTask} replicas a task${atEnd}, ${report.tasksPerSecond} verified tasks/s, ${report.wallSeconds} s in all`,
+    `${formatCount(tasks, 'task')}, ${report.replicasPerTask} replicas a task${atEnd}, ${report.tasksPerSecond} verified tasks/s, ${report.wallSeconds} s in all`,
     trafficLine(report.traffic),
     ...(report.confidence ? [report.confidence.summary] : []),
     '',
     formatTable(NODE_COLUMNS, report.workers.map(nodeRow(report))),
     ...(report.honestAccused > 0
-      ? [`✗ ${count(report.honestAccused, 'honest node')} outvoted by more cheats than f allows`]
+      ? [`✗ ${formatCount(report.honestAccused, 'honest node')} outvoted by more cheats than f allows`]
       : []),
     '',
     conclusion(report),
@@ -75,7 +75,7 @@ type Workload = SimulationReport['workloads'][number]
 
 /** Describes when a result is accepted. */
 function decisionRule({ f, engines, assurance }: SimulationReport): string {
-  const answers = `${count(f + 1, 'equal answer')}${engines === 'diverse' ? ' of two engines' : ''}`
+  const answers = `${formatCount(f + 1, 'equal answer')}${engines === 'diverse' ? ' of two engines' : ''}`
   return `${answers} decide${f === 0 ? 's' : ''} a task (f = ${f})${assurance === 'adaptive' ? ', or one answer from a trusted node' : ''}`
 }
 
@@ -89,11 +89,11 @@ function nodeRow({ credit, accused }: SimulationReport) {
 }
 
 function conclusion(report: SimulationReport): string {
-  if (!isSound(report)) return flaw(report)
+  if (!isSimulationCorrect(report)) return flaw(report)
   const results = report.workloads.flatMap((workload) => workload.results ?? [])
   const trapped = results.filter((result) => (result?.trap ?? null) !== null).length
   if (trapped === 0) return 'Every accepted result is right.'
-  return `${trapped} of ${count(results.length, 'task')} did not finish: the reason is above. The nodes agree on that${trapped < results.length ? ', and every other result is right' : ''}.`
+  return `${trapped} of ${formatCount(results.length, 'task')} did not finish: the reason is above. The nodes agree on that${trapped < results.length ? ', and every other result is right' : ''}.`
 }
 
 function flaw(report: SimulationReport): string {
@@ -102,7 +102,7 @@ function flaw(report: SimulationReport): string {
   const decided = report.workloads.map((w) =>
     w.undecided > 0 ? { ...w, undecided: 0, actual: w.expected } : w,
   )
-  if (!isSound({ ...report, workloads: decided })) return 'NOT sound: see the rows marked ✗.'
+  if (!isSimulationCorrect({ ...report, workloads: decided })) return 'NOT sound: see the rows marked ✗.'
   return 'Every accepted result is right, but not all tasks were decided in time. Is this machine busy? Fewer agents need less: --nodes 4'
 }
 
@@ -116,13 +116,13 @@ function faultLines(
   engines: SimulationReport['engines'],
 ): string[] {
   return [
-    ...(undecided > 0 ? [`✗ ${name}: ${count(undecided, 'task')} undecided`] : []),
-    ...(wrongAccepted > 0 ? [`✗ ${name}: ${count(wrongAccepted, 'wrong result')} accepted`] : []),
+    ...(undecided > 0 ? [`✗ ${name}: ${formatCount(undecided, 'task')} undecided`] : []),
+    ...(wrongAccepted > 0 ? [`✗ ${name}: ${formatCount(wrongAccepted, 'wrong result')} accepted`] : []),
     ...(actual !== expected && actual !== null
       ? [`✗ ${name}: the answer is ${actual}, expected ${expected}`]
       : []),
     ...(engines === 'diverse' && singleEngine > 0
-      ? [`✗ ${name}: ${count(singleEngine, 'accepted result')} from only one engine`]
+      ? [`✗ ${name}: ${formatCount(singleEngine, 'accepted result')} from only one engine`]
       : []),
   ]
 }
@@ -154,8 +154,8 @@ function resultLines({ results }: SimulationReport['workloads'][number]): string
     String(i),
     ...(isClean ? [] : [traps[i] ?? '']),
     result?.fuel ?? '',
-    outputCell(Buffer.from(result?.output ?? '', 'hex'), isClean ? WIDE_OUTPUT : undefined),
+    formatOutputCell(Buffer.from(result?.output ?? '', 'hex'), isClean ? WIDE_OUTPUT : undefined),
   ])
-  const meanings = trapLines(traps)
+  const meanings = explainTraps(traps)
   return [formatTable(columns, rows), ...(meanings.length === 0 ? [] : ['', ...meanings]), '']
 }

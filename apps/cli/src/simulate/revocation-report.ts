@@ -1,4 +1,4 @@
-import { failuresOf, type Quantiles, type RevocationReport } from '@askee/scenarios/revoke'
+import { listFailures, type Quantiles, type RevocationReport } from '@askee/scenarios/revoke'
 import { formatTable } from '../terminal/table.ts'
 
 export function formatRevocations(report: RevocationReport): string {
@@ -41,6 +41,6 @@ export function formatRevocations(report: RevocationReport): string {
       .map(([reason, times]) => `${times} ${reason}`)
       .join(', ')}; accused: ${report.accused === 0 ? 'nobody' : report.accused}`,
     '',
-    ...(report.passed ? ['Every revocation held.'] : ['NOT held:', ...failuresOf(report)]),
+    ...(report.passed ? ['Every revocation held.'] : ['NOT held:', ...listFailures(report)]),
   ].join('\n')
 }

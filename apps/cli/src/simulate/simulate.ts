@@ -2,19 +2,19 @@ import type { EventView } from '@askee/client'
 import { TASK_KINDS, textDigest } from '@askee/consent'
 import { AskeeError, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sandbox'
-import { trafficOf } from '@askee/simulator/traffic'
+import { averageTraffic } from '@askee/simulator/traffic'
 import { loadModule, runPlan, WORKLOADS } from '@askee/workloads'
-import { readNamedFile } from '../commands/files.ts'
+import { readFileArgument } from '../commands/files.ts'
 import { expandInputs } from '../commands/input-files.ts'
 import { readTask } from '../commands/task-module.ts'
-import { count } from '../terminal/count.ts'
-import { judgeRound, type Round, runRound, SIMULATION_PURPOSE } from './campaigns.ts'
+import { formatCount } from '../terminal/count.ts'
+import { pairWithReferences, type Round, runRound, SIMULATION_PURPOSE } from './campaigns.ts'
 import { assertTwoEngines } from './engines.ts'
 import { type AgentPlan, Fleet, type FleetAgent } from './fleet.ts'
 import { executorOfNode, faultsByNode, type SimulatedModules, type SimulationOptions } from './options.ts'
 import { Progress } from './progress.ts'
-import { type Reference, ReferenceRunner } from './reference.ts'
-import { judge, type SimulationReport, type WorkloadRun } from './verdict.ts'
+import { ReferenceRunner, type ReferenceRuns } from './reference.ts'
+import { buildSimulationReport, type SimulationReport, type WorkloadRun } from './verdict.ts'
 
 /** Time limit of a workload's task. It is generous because all nodes share the machine. */
 const WORKLOAD_WALL_MS = 60_000
@@ -28,7 +28,7 @@ const HOUR_MS = 3_600_000
 interface Job {
   readonly name: string
   readonly expected: string | null
-  readonly reference: Reference
+  readonly reference: ReferenceRuns
   /** Submits all rounds and returns the workload's answer, or null for a user's module. */
   run(round: (inputs: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>): Promise<string | null>
   readonly module: Uint8Array
@@ -60,7 +60,7 @@ export async function simulate(
   const begun = performance.now()
   try {
     signal.throwIfAborted()
-    progress.phase(`starting ${count(options.nodes + 1, 'agent')}`)
+    progress.phase(`starting ${formatCount(options.nodes + 1, 'agent')}`)
     const [requester] = await Promise.all([startRequester(fleet, options), localExecutor.start(signal)])
     const workers: FleetAgent[] = []
     const join = async (upTo: number): Promise<void> => {
@@ -69,9 +69,11 @@ export async function simulate(
       workers.push(...(await fleet.launchAll(plans)))
       progress.phase('meeting and granting consent')
       const joined = workers.slice(-plans.length)
-      await Promise.all(joined.map((worker) => grantTo(worker, requester.node, options.modules?.limits)))
-      await untilMet(requester, workers.length, signal)
-      progress.phase(`computing on ${count(workers.length, 'node')}, ${options.faulty} of them faulty`)
+      await Promise.all(
+        joined.map((worker) => grantSimulationConsent(worker, requester.node, options.modules?.limits)),
+      )
+      await waitForWorkers(requester, workers.length, signal)
+      progress.phase(`computing on ${formatCount(workers.length, 'node')}, ${options.faulty} of them faulty`)
       emit({ type: 'workers', nodes: workers.map(({ node }) => node) })
     }
     // For a fast first result, start only the workers that one task needs. With faulty nodes, start all at once.
@@ -102,13 +104,17 @@ export async function simulate(
     const members = workers.flatMap(({ names, faults }) => [...names].map((node) => ({ node, faults })))
     const honest = new Set(members.filter(({ faults }) => faults.length === 0).map(({ node }) => node))
     const { nodes, faulty, f, seed, engines, assurance, rounds } = options
-    const executor = await executorOf(workers)
+    const executor = await commonExecutorName(workers)
     const known = await requester.client.trust()
     const shutOut = known.filter(({ zone }) => zone === 'quarantined' || zone === 'isolated')
     const honestQuarantined = shutOut.filter(({ node }) => honest.has(node)).length
-    const traffic = trafficOf(await exchangedBy([requester, ...workers]), nodes + 1, tasksOf(runs))
+    const traffic = averageTraffic(await exchangedBy([requester, ...workers]), nodes + 1, tasksOf(runs))
     const setting = { nodes, faulty, f, seed, executor, engines, assurance, rounds, honestQuarantined }
-    return judge({ ...setting, traffic, workers: members }, runs, (performance.now() - begun) / 1000)
+    return buildSimulationReport(
+      { ...setting, traffic, workers: members },
+      runs,
+      (performance.now() - begun) / 1000,
+    )
   } catch (error) {
     throw (await isInterrupted(signal)) ? signal.reason : error
   } finally {
@@ -171,7 +177,7 @@ async function moduleJob(
 ): Promise<Job> {
   const { module } = await readTask(file, { memoryBytes: limits.memoryBytes, stack })
   const inputs: Uint8Array[] = []
-  for (const path of await expandInputs(inputFiles)) inputs.push(await readNamedFile(path))
+  for (const path of await expandInputs(inputFiles)) inputs.push(await readFileArgument(path))
   return {
     name: file,
     expected: null,
@@ -200,7 +206,7 @@ function workerPlans(options: SimulationOptions, requester: FleetAgent): AgentPl
     replicas: { strict: 2 * options.f + 1, audited: options.f + 1, adaptive: 1 }[options.assurance],
     seed: options.seed,
     executor: executorOfNode(options, i),
-    onRenamed: (worker) => grantTo(worker, requester.node, options.modules?.limits),
+    onRenamed: (worker) => grantSimulationConsent(worker, requester.node, options.modules?.limits),
   }))
 }
 
@@ -220,7 +226,7 @@ async function exchangedBy(agents: readonly FleetAgent[]): Promise<{ messages: n
 }
 
 /** The name of the workers' executor, or `mixed` if they differ. */
-export async function executorOf(workers: readonly FleetAgent[]): Promise<string> {
+export async function commonExecutorName(workers: readonly FleetAgent[]): Promise<string> {
   const names = new Set<string>()
   for (const { client } of workers) {
     // A crasher may be restarting.
@@ -235,7 +241,7 @@ export async function executorOf(workers: readonly FleetAgent[]): Promise<string
  * Grants a worker's consent to the requester, as `askee consent grant` would.
  * @param needed the limits of one task, if they may exceed those of the built-in workloads
  */
-export async function grantTo(
+export async function grantSimulationConsent(
   worker: FleetAgent,
   requester: string,
   needed: Pick<ExecutionLimits, 'memoryBytes' | 'wallTime'> = { memoryBytes: 0, wallTime: 0 },
@@ -257,7 +263,11 @@ export async function grantTo(
   await worker.client.grant({ ...terms, textDigest: textDigest(text) })
 }
 
-export async function untilMet(requester: FleetAgent, nodes: number, signal: AbortSignal): Promise<void> {
+export async function waitForWorkers(
+  requester: FleetAgent,
+  nodes: number,
+  signal: AbortSignal,
+): Promise<void> {
   const deadline = performance.now() + MEET_TIMEOUT_MS
   for (;;) {
     signal.throwIfAborted()
@@ -310,7 +320,7 @@ async function runJob(
   })
   progress.workloadDone(job.name, job.expected === null || actual === job.expected ? 'right' : 'wrong')
   const seconds = (performance.now() - begun) / 1000
-  const tasks = (await Promise.all(ended.map(judgeRound))).flat()
+  const tasks = (await Promise.all(ended.map(pairWithReferences))).flat()
   const campaigns = ended.map(({ campaign }) => campaign)
   return { name: job.name, tasks, campaigns, expected: job.expected, actual, seconds }
 }

@@ -1,4 +1,4 @@
-import { type CampaignView, type ConfidenceView, totalConfidence } from '@askee/client'
+import { type CampaignView, type ConfidenceView, mergeConfidenceReports } from '@askee/client'
 import type { Assurance, EngineName, EnginePolicy } from '@askee/compute'
 import type { TaskResult } from '@askee/sandbox'
 import type { FaultKind } from '@askee/simulator/faults'
@@ -13,7 +13,7 @@ export interface EndedTask {
 }
 
 /** A task's outcome with the result of its reference run. */
-export interface JudgedTask extends EndedTask {
+export interface TaskWithReference extends EndedTask {
   readonly reference: TaskResult
 }
 
@@ -22,7 +22,7 @@ export type VotesByEngine = Readonly<Partial<Record<EngineName, number>>>
 
 export interface WorkloadRun {
   readonly name: string
-  readonly tasks: readonly JudgedTask[]
+  readonly tasks: readonly TaskWithReference[]
   /** The expected answer; null for a user's module. */
   readonly expected: string | null
   readonly actual: string | null
@@ -90,7 +90,7 @@ export function sameResult(a: TaskResult, b: TaskResult): boolean {
   return a.trap === b.trap && a.fuel === b.fuel && Buffer.compare(a.output, b.output) === 0
 }
 
-export function judgeWorkload(run: WorkloadRun): WorkloadVerdict {
+export function evaluateWorkload(run: WorkloadRun): WorkloadVerdict {
   const accepted = run.tasks.filter((task) => task.accepted)
   const wrong = accepted.filter((task) => task.result === null || !sameResult(task.result, task.reference))
   return {
@@ -110,7 +110,11 @@ export function judgeWorkload(run: WorkloadRun): WorkloadVerdict {
   }
 }
 
-export function judge(setting: Setting, runs: readonly WorkloadRun[], wallSeconds: number): SimulationReport {
+export function buildSimulationReport(
+  setting: Setting,
+  runs: readonly WorkloadRun[],
+  wallSeconds: number,
+): SimulationReport {
   const tasks = runs.flatMap((run) => run.tasks)
   const campaigns = runs.flatMap((run) => run.campaigns)
   const faulty = new Set(setting.workers.flatMap(({ node, faults }) => (faults.length > 0 ? [node] : [])))
@@ -120,11 +124,11 @@ export function judge(setting: Setting, runs: readonly WorkloadRun[], wallSecond
     for (const [node, fuel] of Object.entries(campaign.credit))
       credit.set(node, (credit.get(node) ?? 0n) + BigInt(fuel))
   }
-  const confidence = totalConfidence(campaigns.map((campaign) => campaign.confidence))
+  const confidence = mergeConfidenceReports(campaigns.map((campaign) => campaign.confidence))
   return {
     ...setting,
     ...(confidence && { confidence }),
-    workloads: runs.map(judgeWorkload),
+    workloads: runs.map(evaluateWorkload),
     replicasPerTask: perTask(tasks),
     replicasAtEnd: perTask(tasks.slice(Math.floor(0.75 * tasks.length))),
     accused,
@@ -136,7 +140,7 @@ export function judge(setting: Setting, runs: readonly WorkloadRun[], wallSecond
 }
 
 /** Whether every task was decided correctly, by as many engines as required, and no honest node was accused. */
-export function isSound(report: SimulationReport): boolean {
+export function isSimulationCorrect(report: SimulationReport): boolean {
   return (
     report.honestAccused + report.honestQuarantined === 0 &&
     (report.engines === 'any' || report.workloads.every((w) => w.singleEngine === 0)) &&
@@ -144,7 +148,7 @@ export function isSound(report: SimulationReport): boolean {
   )
 }
 
-function votesByEngine(tasks: readonly JudgedTask[]): Record<EngineName, number> {
+function votesByEngine(tasks: readonly TaskWithReference[]): Record<EngineName, number> {
   const votes = { wasmtime: 0, v8: 0 }
   for (const { engines } of tasks) {
     votes.wasmtime += engines.wasmtime ?? 0
@@ -153,11 +157,11 @@ function votesByEngine(tasks: readonly JudgedTask[]): Record<EngineName, number>
   return votes
 }
 
-function perTask(tasks: readonly JudgedTask[]): number {
+function perTask(tasks: readonly TaskWithReference[]): number {
   return tasks.length === 0 ? 0 : round(tasks.reduce((sum, task) => sum + task.replicas, 0) / tasks.length)
 }
 
-function resultText(task: JudgedTask): { output: string; trap: string | null; fuel: string } | null {
+function resultText(task: TaskWithReference): { output: string; trap: string | null; fuel: string } | null {
   if (task.result === null) return null
   const { output, trap, fuel } = task.result
   return { output: Buffer.from(output).toString('hex'), trap, fuel: fuel.toString() }

@@ -7,7 +7,7 @@ const DEFAULT_MAX_LENGTH = 40
  * Formats a task's output for one table cell: text on one line, or hexadecimal if it is binary.
  * @param maxLength longer output is truncated to this many characters
  */
-export function outputCell(output: Uint8Array, maxLength = DEFAULT_MAX_LENGTH): string {
+export function formatOutputCell(output: Uint8Array, maxLength = DEFAULT_MAX_LENGTH): string {
   const text = Buffer.from(output).toString('utf8').trimEnd().replaceAll('\r\n', '\n').replaceAll('\n', '⏎')
   const isText = !text.includes('\ufffd') && escapeText(text) === text
   const line = isText ? text : Buffer.from(output.subarray(0, maxLength / 2 + 1)).toString('hex')

@@ -76,7 +76,7 @@ function writeAll(fd: number, text: string | Uint8Array): NodeJS.ErrnoException 
 }
 
 /** Whether colors and redrawing may be used on `stream` (https://no-color.org). */
-export function isFancy(stream: NodeJS.WriteStream): boolean {
+export function supportsAnsi(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && process.env.NO_COLOR === undefined && process.env.TERM !== 'dumb'
 }
 

@@ -1,4 +1,4 @@
-import { isFancy, printNote, printNoteText } from './output.ts'
+import { printNote, printNoteText, supportsAnsi } from './output.ts'
 
 const CLEAR = '\r\x1b[K'
 const REDRAW_MS = 200
@@ -8,7 +8,7 @@ const MAX_INTERVAL_MS = 600_000
 
 /** Shows progress on standard error: as one redrawn line on a terminal, and as periodic new lines otherwise. */
 export class ProgressLine {
-  readonly #isRedrawn = isFancy(process.stderr)
+  readonly #isRedrawn = supportsAnsi(process.stderr)
   readonly #started = performance.now()
   #due = this.#started + (this.#isRedrawn ? REDRAW_MS : MIN_INTERVAL_MS)
   #shown = ''

@@ -46,7 +46,7 @@ function trapExplanations(context: FailureContext): Record<TrapCode, string> {
 }
 
 /** Explains the traps, with one line for each distinct trap code. */
-export function trapLines(traps: readonly (string | null)[], context: FailureContext = {}): string[] {
+export function explainTraps(traps: readonly (string | null)[], context: FailureContext = {}): string[] {
   const known = Object.entries(trapExplanations(context))
   return known.filter(([trap]) => traps.includes(trap)).map(([trap, text]) => `${trap}: ${text}`)
 }

@@ -19,7 +19,10 @@ export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
  * Returns the cache's subfolder `name`. If it is missing, `fill` creates its content in a scratch folder that is then
  * renamed, so an interrupted attempt never looks complete. Concurrent callers, as under `make -j`, wait for the first.
  */
-export async function cached(name: string, fill: (folder: string) => Promise<void>): Promise<string> {
+export async function ensureCachedFolder(
+  name: string,
+  fill: (folder: string) => Promise<void>,
+): Promise<string> {
   const folder = join(cacheFolder(), name)
   const lock = `${folder}.lock`
   while (!existsSync(folder)) {

@@ -1,18 +1,18 @@
 /** Translates a command line for gcc or clang on Linux into arguments for clang and the WebAssembly linker. */
 import { usageError } from '../exit.ts'
 
-export interface Source {
+export interface SourceFile {
   readonly path: string
   /** The language that a preceding `-x` option gave for this file, if any. */
   readonly language: string | undefined
 }
 
-export interface CommandLine {
+export interface CompilerCommandLine {
   /** Whether the command links a program. False for `-c`, `-E`, `--version` and the like. */
   readonly links: boolean
   readonly compilerFlags: readonly string[]
   /** Sources, and the linker's files and flags, in their original order. */
-  readonly inputs: readonly (Source | string)[]
+  readonly inputs: readonly (SourceFile | string)[]
   readonly output: string | undefined
 }
 
@@ -43,9 +43,9 @@ const SSE_LEVELS = ['sse', 'sse2', 'sse3', 'ssse3', 'sse4.1']
  * Splits a gcc command line into compiler flags, inputs and output, and drops the flags that do not apply to a task.
  * @throws AskeeError `cli/usage` for a missing value, or a request for a shared library
  */
-export function parseCommandLine(args: readonly string[]): CommandLine {
+export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
   const compilerFlags: string[] = []
-  const inputs: (Source | string)[] = []
+  const inputs: (SourceFile | string)[] = []
   const linkerFlags = new LinkerFlags()
   let [output, language]: (string | undefined)[] = []
   let hasFiles = false
@@ -102,7 +102,7 @@ function sseMacros(args: readonly string[]): string[] {
   return SSE_LEVELS.slice(0, count).map((name) => `-D__${name.toUpperCase().replace('.', '_')}__`)
 }
 
-export function isCxxSource({ path, language }: Source, driverIsCxx: boolean): boolean {
+export function isCxxSource({ path, language }: SourceFile, driverIsCxx: boolean): boolean {
   if (language !== undefined) return language.startsWith('c++')
   return /\.(?:cc|cp|cpp|cxx|c\+\+|C|CPP|ii|hh|hpp)$/.test(path) || (driverIsCxx && /\.[ch]$/.test(path))
 }

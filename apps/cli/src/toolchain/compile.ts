@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import { join, parse } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
-import { isCxxSource, parseCommandLine, type Source } from './command-line.ts'
+import { isCxxSource, parseCommandLine, type SourceFile } from './command-line.ts'
 import { buildZlib, compilerFlags } from './libraries.ts'
-import { findZig, type Zig } from './zig.ts'
+import { findZig, type ZigInstallation } from './zig.ts'
 
 /** Compiler flags that precede the user's flags, which can therefore override them. */
 const DEFAULT_FLAGS = [
@@ -36,7 +36,7 @@ const CXX_FLAGS = [
 class ToolFailure extends Error {}
 
 /** Runs a compiler command line, and returns its exit code. */
-export async function compile(args: readonly string[], driverIsCxx: boolean): Promise<number> {
+export async function runCompilerCommand(args: readonly string[], driverIsCxx: boolean): Promise<number> {
   const commandLine = parseCommandLine(await withResponseFiles(args))
   const zig = await findZig()
   const zlib = await buildZlib(zig).catch((error: unknown) => {
@@ -44,7 +44,7 @@ export async function compile(args: readonly string[], driverIsCxx: boolean): Pr
     printNote(`askee: warning: programs that need zlib will not build: ${error.message}`)
     return undefined
   })
-  const clang = async (source: Source | undefined, ...more: string[]): Promise<void> => {
+  const clang = async (source: SourceFile | undefined, ...more: string[]): Promise<void> => {
     const isCxx = source === undefined ? driverIsCxx : isCxxSource(source, driverIsCxx)
     const language = source?.language ?? (isCxx ? 'c++' : 'none')
     run(zig, [
@@ -64,7 +64,7 @@ export async function compile(args: readonly string[], driverIsCxx: boolean): Pr
   const wantsCommon = args.findLast((arg) => /^-f(?:no-)?common$/.test(arg)) === '-fcommon'
   const wantsLto = args.findLast((arg) => /^-f(?:no-)?lto\b/.test(arg)) !== '-fno-lto'
   const quiet = ['-w', '-MF', join(scratch, 'dependencies')]
-  const compileObject = async (source: Source, object: string): Promise<void> => {
+  const compileObject = async (source: SourceFile, object: string): Promise<void> => {
     const isC = source.path.endsWith('.c') && !isCxxSource(source, driverIsCxx)
     if (wantsCommon && source.path.endsWith('.c')) {
       await clang(source, '-c', '-o', object)
@@ -95,7 +95,7 @@ export async function compile(args: readonly string[], driverIsCxx: boolean): Pr
       }
       return 0
     }
-    const objectOf = (source: Source): string => join(scratch, `${sources.indexOf(source)}.o`)
+    const objectOf = (source: SourceFile): string => join(scratch, `${sources.indexOf(source)}.o`)
     for (const source of sources) await compileObject(source, objectOf(source))
     const files = inputs.map((input) => (typeof input === 'string' ? input : objectOf(input)))
     const isCxx = driverIsCxx || files.some(isLibcxx) || sources.some((source) => isCxxSource(source, false))
@@ -104,7 +104,7 @@ export async function compile(args: readonly string[], driverIsCxx: boolean): Pr
       ...(zlib === undefined ? [] : [`-L${zlib}`]),
     ]
     // Imported lazily, because most calls only compile.
-    const { link } = await import('./link.ts')
+    const { linkProgram: link } = await import('./link.ts')
     return (await link(zig, libraries, { isCxx, wantsLto, output: output ?? 'a.out', scratch })) ? 0 : 1
   } catch (error) {
     if (error instanceof ToolFailure) return 1
@@ -118,7 +118,7 @@ function isLibcxx(flag: string): boolean {
   return /^-l(?:stdc\+\+|c\+\+(?:abi)?)$/.test(flag)
 }
 
-function run(zig: Zig, args: readonly string[]): void {
+function run(zig: ZigInstallation, args: readonly string[]): void {
   const { status, error } = spawnSync(zig.command, args, { stdio: 'inherit' })
   if (error !== undefined)
     throw new AskeeError('cli/toolchain', `cannot run ${zig.command}: ${error.message}`)

@@ -7,7 +7,7 @@ import { deserialize, serialize } from 'node:v8'
 import { VERSION } from '@askee/agent/version'
 import { digestOf, systemClock } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
-import { cached, cacheFolder } from './cache.ts'
+import { cacheFolder, ensureCachedFolder } from './cache.ts'
 
 /** Size from which a module's conversion is cached. Smaller modules convert within a second or two. */
 export const LARGE_MODULE_BYTES = 16 * 2 ** 20
@@ -20,7 +20,7 @@ const MAX_ENTRIES = 4
  * @param options everything else that the result depends on
  * @param purpose completes "Preparing the program …"
  */
-export async function converted<T>(
+export async function convertWithCache<T>(
   module: Uint8Array,
   options: object,
   purpose: string,
@@ -30,7 +30,7 @@ export async function converted<T>(
   const key = createHash('sha256').update(JSON.stringify([digestOf(module), options, purpose, codeStamp()]))
   let fresh: T | undefined
   try {
-    const folder = await cached(PREFIX + key.digest('hex').slice(0, 32), async (scratch) => {
+    const folder = await ensureCachedFolder(PREFIX + key.digest('hex').slice(0, 32), async (scratch) => {
       printNote(`Preparing the program ${purpose}. This takes up to a minute, and happens only once.`)
       fresh = await convert()
       await writeFile(join(scratch, 'result'), serialize(fresh))

@@ -1,7 +1,7 @@
 /** The C headers: those of wasi-libc, with the declarations that it leaves out and apps/cli/runtime provides. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import type { Zig } from './zig.ts'
+import type { ZigInstallation } from './zig.ts'
 
 /**
  * Matches the `#ifdef` with which wasi-libc disables musl's declarations. All are enabled, even for functions that are
@@ -23,12 +23,12 @@ const REDECLARATIONS = /^void \*memcpy\(.*\n(?:.+\n)+/m
 /** Headers that are taken from musl instead of wasi-libc. */
 const FROM_MUSL = ['sys/resource.h']
 
-export function libcIncludeFolders({ lib }: Zig): [wasi: string, musl: string] {
+export function libcIncludeFolders({ lib }: ZigInstallation): [wasi: string, musl: string] {
   return [join(lib, 'libc/include/wasm-wasi-musl'), join(lib, 'libc/include/generic-musl')]
 }
 
 /** Writes the patched C headers into `folder`. */
-export async function writeHeaders(zig: Zig, folder: string): Promise<void> {
+export async function writeHeaders(zig: ZigInstallation, folder: string): Promise<void> {
   const [wasi, musl] = libcIncludeFolders(zig)
   for (const name of [...WITH_DISABLED_PARTS, ...FROM_MUSL]) {
     const text = await readFile(join(FROM_MUSL.includes(name) ? musl : wasi, name), 'utf8')

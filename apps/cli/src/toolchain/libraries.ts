@@ -5,9 +5,9 @@ import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { printNote } from '../terminal/output.ts'
-import { cached } from './cache.ts'
+import { ensureCachedFolder } from './cache.ts'
 import { libcIncludeFolders, writeHeaders } from './headers.ts'
-import { buildLibrary, runSetup, ZIG, type Zig } from './zig.ts'
+import { buildLibrary, runSetupCommand, ZIG_WHEEL, type ZigInstallation } from './zig.ts'
 import { downloadZlib } from './zlib.ts'
 
 /** The sources of the functions that wasi-libc lacks. */
@@ -15,7 +15,7 @@ const RUNTIME = fileURLToPath(new URL('../../runtime/', import.meta.url))
 /**
  * Version in the names of cached libraries. Increase it after changing a flag here, headers.ts, or a header of libc++.
  */
-const REVISION = `${ZIG.version}-1`
+const REVISION = `${ZIG_WHEEL.version}-1`
 
 /** The files that Zig builds for a C program, in link order. */
 export const LIBC_FILES: readonly string[] = ['crt1-command.o', 'libc.a', 'libzigc.a', 'libcompiler_rt.a']
@@ -44,8 +44,8 @@ const LIBCXX_CONFIGURATION = [
 ].map((setting) => `-D_LIBCPP_${setting}`)
 
 /** The flags that every compilation for a task needs. */
-export async function compilerFlags(zig: Zig, isCxx: boolean): Promise<string[]> {
-  const headers = await cached(`headers-${REVISION}`, (folder) => writeHeaders(zig, folder))
+export async function compilerFlags(zig: ZigInstallation, isCxx: boolean): Promise<string[]> {
+  const headers = await ensureCachedFolder(`headers-${REVISION}`, (folder) => writeHeaders(zig, folder))
   const cxx = isCxx ? [join(zig.lib, 'libcxx/include'), join(zig.lib, 'libcxxabi/include')] : []
   const folders = [
     ...cxx,
@@ -62,8 +62,8 @@ export async function compilerFlags(zig: Zig, isCxx: boolean): Promise<string[]>
 }
 
 /** Returns the folder with {@link LIBC_FILES}. Zig builds them as it links an empty program. */
-export function buildLibc(zig: Zig): Promise<string> {
-  return cached(`libc-${REVISION}`, async (folder) => {
+export function buildLibc(zig: ZigInstallation): Promise<string> {
+  return ensureCachedFolder(`libc-${REVISION}`, async (folder) => {
     printNote('Building the C library. This happens only once, and takes up to a minute.')
     const zigCache = join(folder, 'zig-cache')
     await writeFile(join(folder, 'empty.c'), 'int main(void) {}\n')
@@ -77,7 +77,7 @@ export function buildLibc(zig: Zig): Promise<string> {
       '-o',
       'empty.wasm',
     ]
-    await runSetup(zig.command, args, folder, {
+    await runSetupCommand(zig.command, args, folder, {
       ...process.env,
       ZIG_GLOBAL_CACHE_DIR: zigCache,
       ZIG_LOCAL_CACHE_DIR: zigCache,
@@ -92,10 +92,10 @@ export function buildLibc(zig: Zig): Promise<string> {
 }
 
 /** Returns the folder with `libaskee.a`, and with `exceptions.cpp.o` for C++. */
-export function buildRuntime(zig: Zig): Promise<string> {
+export function buildRuntime(zig: ZigInstallation): Promise<string> {
   const hash = createHash('sha256')
   for (const path of filesIn(RUNTIME, '**/*.{c,cpp,h}')) hash.update(readFileSync(path))
-  return cached(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
+  return ensureCachedFolder(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
     const [c, cxx] = [await compilerFlags(zig, false), await compilerFlags(zig, true)]
     await buildLibrary(zig, folder, 'askee', filesIn(RUNTIME, '*.c'), () => [
       ...c,
@@ -108,8 +108,8 @@ export function buildRuntime(zig: Zig): Promise<string> {
 }
 
 /** Returns the folder with `libc++.a`. Zig's own build of it has no exceptions. */
-export function buildLibcxx(zig: Zig): Promise<string> {
-  return cached(`libc++-${REVISION}`, async (folder) => {
+export function buildLibcxx(zig: ZigInstallation): Promise<string> {
+  return ensureCachedFolder(`libc++-${REVISION}`, async (folder) => {
     printNote('Building the C++ library. This happens only once, and takes up to a few minutes.')
     const [c, cxx] = [await compilerFlags(zig, false), await compilerFlags(zig, true)]
     // libc++abi defines operator new, and the other two files are for builds without exceptions or 128-bit integers.
@@ -144,8 +144,8 @@ export function buildLibcxx(zig: Zig): Promise<string> {
 }
 
 /** Returns the folder with `libz.a` and `include/zlib.h`. */
-export function buildZlib(zig: Zig): Promise<string> {
-  return cached(`zlib-${REVISION}`, async (folder) => {
+export function buildZlib(zig: ZigInstallation): Promise<string> {
+  return ensureCachedFolder(`zlib-${REVISION}`, async (folder) => {
     await downloadZlib(folder)
     const flags = [...(await compilerFlags(zig, false)), '-O2', '-DHAVE_UNISTD_H']
     await buildLibrary(zig, folder, 'z', filesIn(folder, '*.c'), () => flags)

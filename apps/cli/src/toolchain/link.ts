@@ -6,7 +6,7 @@ import { type FiberPlan, repairSignatures, withFibers } from '@askee/wasm'
 import { printNote, printNoteText, printText } from '../terminal/output.ts'
 import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
 import { buildLibc, buildLibcxx, buildRuntime, LIBC_FILES } from './libraries.ts'
-import type { Zig } from './zig.ts'
+import type { ZigInstallation } from './zig.ts'
 
 const LINKER_FLAGS = [
   // 8 MiB of stack as on Linux, below the data so that an overflow traps.
@@ -59,8 +59,8 @@ interface LinkOptions {
 }
 
 /** Links the inputs into a WASI program. Returns false if the linker has reported an error. */
-export async function link(
-  zig: Zig,
+export async function linkProgram(
+  zig: ZigInstallation,
   inputs: readonly string[],
   { isCxx, wantsLto, output, scratch }: LinkOptions,
 ): Promise<boolean> {

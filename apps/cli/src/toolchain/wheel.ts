@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
-import { cached } from './cache.ts'
+import { ensureCachedFolder } from './cache.ts'
 
 /** A release of a Python package, pinned by the hashes of its wheels. */
 export interface PinnedWheel {
@@ -31,7 +31,7 @@ const PIP_COMMANDS = [
  * @throws AskeeError `cli/download` if pip is missing, the download fails or the hash differs
  */
 export function fetchWheel({ name, version, sha256, description }: PinnedWheel): Promise<string> {
-  return cached(`${name}-${version}`, async (folder) => {
+  return ensureCachedFolder(`${name}-${version}`, async (folder) => {
     // pip starts in the empty folder: Python would run a `pip.py` of the current one, which may hold uploaded files.
     const [command, ...pip] = PIP_COMMANDS.find((one) => isInstalled(one, folder)) ?? []
     if (command === undefined) {

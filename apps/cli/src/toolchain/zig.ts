@@ -9,7 +9,7 @@ import { cacheFolder } from './cache.ts'
 import { fetchWheel, type PinnedWheel } from './wheel.ts'
 
 /** The pinned Zig release. Later ones have a more wasteful malloc, and less accurate exp and log. */
-export const ZIG: PinnedWheel = {
+export const ZIG_WHEEL: PinnedWheel = {
   name: 'ziglang',
   version: '0.15.2',
   description: 'the C and C++ compiler (90 MB)',
@@ -24,21 +24,21 @@ export const ZIG: PinnedWheel = {
   ],
 }
 
-export interface Zig {
+export interface ZigInstallation {
   readonly command: string
   /** The folder with Zig's headers and library sources. */
   readonly lib: string
 }
 
 /** Returns the pinned version of Zig: from the cache, else from PATH, else by downloading it. */
-export async function findZig(): Promise<Zig> {
-  if (!existsSync(join(cacheFolder(), `${ZIG.name}-${ZIG.version}`))) {
+export async function findZig(): Promise<ZigInstallation> {
+  if (!existsSync(join(cacheFolder(), `${ZIG_WHEEL.name}-${ZIG_WHEEL.version}`))) {
     const { stdout } = spawnSync('zig', ['env'], { encoding: 'utf8' })
     const lib = /lib_dir = "(.*)"/.exec(stdout ?? '')?.[1]
-    if (lib !== undefined && stdout.includes(`.version = "${ZIG.version}"`))
+    if (lib !== undefined && stdout.includes(`.version = "${ZIG_WHEEL.version}"`))
       return { command: 'zig', lib: resolve(lib.replaceAll('\\\\', '\\')) }
   }
-  const folder = join(await fetchWheel(ZIG), ZIG.name)
+  const folder = join(await fetchWheel(ZIG_WHEEL), ZIG_WHEEL.name)
   return { command: join(folder, 'zig'), lib: join(folder, 'lib') }
 }
 
@@ -46,7 +46,7 @@ export async function findZig(): Promise<Zig> {
  * Runs a step of the toolchain's setup.
  * @throws AskeeError `cli/toolchain` with the step's messages
  */
-export async function runSetup(
+export async function runSetupCommand(
   command: string,
   args: readonly string[],
   cwd: string,
@@ -62,7 +62,7 @@ export async function runSetup(
 
 /** Compiles sources on all CPUs, into `lib<name>.a` in `folder`. */
 export async function buildLibrary(
-  zig: Zig,
+  zig: ZigInstallation,
   folder: string,
   name: string,
   sources: readonly string[],
@@ -72,12 +72,12 @@ export async function buildLibrary(
   const pending = sources.entries()
   const worker = async (): Promise<void> => {
     for (const [index, source] of pending)
-      await runSetup(
+      await runSetupCommand(
         zig.command,
         ['clang', ...flags(source), '-w', '-c', source, '-o', objects[index] as string],
         folder,
       )
   }
   await Promise.all(Array.from({ length: availableParallelism() }, worker))
-  await runSetup(zig.command, ['ar', 'rcs', `lib${name}.a`, ...objects], folder)
+  await runSetupCommand(zig.command, ['ar', 'rcs', `lib${name}.a`, ...objects], folder)
 }

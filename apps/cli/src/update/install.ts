@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import type { ControlClient } from '@askee/client'
 import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
-import { count } from '../terminal/count.ts'
+import { formatCount } from '../terminal/count.ts'
 import { printNote } from '../terminal/output.ts'
 import type { Installation } from './installation.ts'
 import {
@@ -140,7 +140,8 @@ async function waitForRestart(
         )
       }
       const running = status.worker.leases.length
-      if (running > 0 && running !== reportedTasks) printNote(`waiting for ${count(running, 'task')} to end`)
+      if (running > 0 && running !== reportedTasks)
+        printNote(`waiting for ${formatCount(running, 'task')} to end`)
       reportedTasks = running
     } catch (error) {
       if (errorCode(error) !== 'client/unreachable') throw error

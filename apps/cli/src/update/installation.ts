@@ -16,7 +16,7 @@ export interface Installation {
 }
 
 /** @param program the file that Node runs, `apps/cli/bin/askee.js` */
-export function installationOf(program: string): Installation {
+export function detectInstallation(program: string): Installation {
   const command = join(realpathSync(program), '../..')
   const path = command.split(sep).join('/')
   if (!path.endsWith('/node_modules/askee/lib/apps/cli')) return { kind: 'checkout', command }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { errorText } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
-import { installationOf } from './installation.ts'
+import { detectInstallation } from './installation.ts'
 import { activateNextVersion, resolveVersionFolders, updateFailureFile } from './next.ts'
 import { runUnderSupervisor } from './supervise.ts'
 
@@ -12,7 +12,7 @@ import { runUnderSupervisor } from './supervise.ts'
 export async function restartAgent(data: string): Promise<void> {
   const program = process.argv[1] ?? ''
   const args = process.argv.slice(2)
-  const installation = installationOf(program)
+  const installation = detectInstallation(program)
   const folders = resolveVersionFolders(installation.command)
   if (installation.kind === 'npm' && existsSync(folders.next)) {
     try {

@@ -1,15 +1,15 @@
-import type { RevokedView } from '@askee/client'
+import type { RevocationResultView } from '@askee/client'
 import { getControlClient } from './connection.ts'
 
 const REASON = 'ended in the window'
 /** The results of the revocations made in this window, cached because the agent returns each only once. */
-const results = new Map<string, RevokedView>()
+const results = new Map<string, RevocationResultView>()
 
 /** Revokes a consent, which kills its tasks and deletes its data. */
 export async function revokeConsent(id: string): Promise<void> {
   results.set(id, await getControlClient().revoke(id, REASON))
 }
 
-export function revocationResult(id: string): RevokedView | undefined {
+export function revocationResult(id: string): RevocationResultView | undefined {
   return results.get(id)
 }

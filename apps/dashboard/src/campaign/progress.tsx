@@ -1,4 +1,4 @@
-import { totalConfidence } from '@askee/client'
+import { mergeConfidenceReports } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { BarChart } from '../components/bar-chart.tsx'
@@ -55,7 +55,7 @@ export function ProgressDetails({ work }: { work: CampaignGroup }): JSX.Element 
   const text = messages.campaigns
   // Only an invitation with the same purpose leads to consents that cover this campaign.
   const invitation = invitations.value?.find(({ purpose }) => purpose === campaign.purpose)
-  const confidence = totalConfidence(work.campaigns.map((one) => one.confidence))
+  const confidence = mergeConfidenceReports(work.campaigns.map((one) => one.confidence))
   const states = TASK_STATES.filter((state) => state !== 'undecidable' || countTasksInStates(work, state) > 0)
   return (
     <div class={invitation === undefined ? 'progress' : 'progress pair'}>

@@ -1,13 +1,14 @@
 /** The message catalogs of all languages, for the desktop app's tray. */
 import { de } from './de.ts'
-import { en, type Words } from './en.ts'
+import { en, type Messages } from './en.ts'
 import type { Language } from './languages.ts'
 
-export { formatsIn } from './formats.ts'
-export { languageOf } from './languages.ts'
-export { type Sentence, sentenceOf } from './status-text.ts'
-export type { Words }
+export { createFormatters } from './formats.ts'
+export { selectLanguage } from './languages.ts'
+export { describeWorkState, type StatusText } from './status-text.ts'
+export type { Messages }
 
-export function wordsIn(language: Language): Words {
+export function getMessages(language: Language): Messages {
   return language === 'de' ? de : en
 }
+export * from './deprecated.ts'

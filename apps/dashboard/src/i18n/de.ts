@@ -7,9 +7,9 @@ import { rulesMessages } from './de/rules.ts'
 import { trayMessages } from './de/tray.ts'
 import { trustMessages } from './de/trust.ts'
 import { volunteerMessages } from './de/volunteer.ts'
-import type { Words } from './en.ts'
+import type { Messages } from './en.ts'
 
-export const de: Words = {
+export const de: Messages = {
   ...commonMessages,
   ...volunteerMessages,
   ...joinMessages,

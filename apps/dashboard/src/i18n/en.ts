@@ -21,4 +21,4 @@ export const en = {
   jobs: jobMessages,
 }
 
-export type Words = typeof en
+export type Messages = typeof en

@@ -1,5 +1,5 @@
-import { formatsIn } from './formats.ts'
+import { createFormatters } from './formats.ts'
 import { language } from './language.ts'
 
 export const { bytes, clockTime, count, day, duration, energy, megabytes, moment, span, work } =
-  formatsIn(language)
+  createFormatters(language)

@@ -11,7 +11,7 @@ const UNITS = [
 ] as const
 
 /** Locale-aware formatters for numbers, times and sizes. */
-export function formatsIn(language: Language) {
+export function createFormatters(language: Language) {
   const number = new Intl.NumberFormat(language, { maximumFractionDigits: 2 })
   const clock = dateFormat(language, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
   const date = dateFormat(language, { day: 'numeric', month: 'long' })

@@ -1,4 +1,4 @@
-import { wordsIn } from './all.ts'
+import { getMessages } from './all.ts'
 import { language } from './language.ts'
 
-export const messages = wordsIn(language)
+export const messages = getMessages(language)

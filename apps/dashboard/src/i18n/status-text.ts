@@ -1,7 +1,7 @@
 import type { StateReasonView, StateView } from '@askee/client'
-import type { Words } from './en.ts'
+import type { Messages } from './en.ts'
 
-export interface Sentence {
+export interface StatusText {
   /** The headline, which names the current state. */
   readonly say: string
   /** The cause or consequence of that state. */
@@ -12,11 +12,11 @@ export interface Sentence {
  * Describes what this computer is doing, for both the window and the tray.
  * @param shown formats a requester's unverified name
  */
-export function sentenceOf(
+export function describeWorkState(
   { state, until, next, running, reasons }: StateView,
-  messages: Words,
+  messages: Messages,
   shown: (name: string) => string = messages.quoted,
-): Sentence {
+): StatusText {
   const text = messages.now
   if (state === 'paused') {
     const isLonger = until !== null && next !== null && next > until
@@ -47,7 +47,11 @@ export function sentenceOf(
 }
 
 /** Describes when work resumes. It uses no countdown, because a changing text would close an open tray menu. */
-function endOf({ code, threshold }: StateReasonView, next: number | null, { why }: Words): readonly string[] {
+function endOf(
+  { code, threshold }: StateReasonView,
+  next: number | null,
+  { why }: Messages,
+): readonly string[] {
   if (code === 'rules/user-active' && typeof threshold === 'number') return [why.afterLeaving(threshold)]
   return code === 'rules/hours' && next !== null ? [why.next(next)] : []
 }

@@ -1,10 +1,10 @@
 import {
   DATA_CATEGORIES,
-  eachLimit,
   LIMIT_NAMES,
   LIMITS,
   type Limits,
   MAX_PURPOSES,
+  mapLimits,
   purposeSchema,
   TASK_KINDS,
 } from '@askee/consent/terms'
@@ -47,7 +47,7 @@ export type Manifest = z.output<typeof manifestSchema>
 /** A manifest's limits under their API names. */
 export function requestedLimits({ resources, tasks }: Manifest): Limits {
   const all = { ...resources, ...tasks } as Record<string, unknown>
-  return eachLimit((name) => Number(all[LIMITS[name].claim]))
+  return mapLimits((name) => Number(all[LIMITS[name].claim]))
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { ConsentInUseView, HistoryEntryView } from '@askee/client'
+import type { ConsentWithUsageView, HistoryEntryView } from '@askee/client'
 import type { JSX } from 'preact'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { revocationResult, revokeConsent } from '../agent/revocations.ts'
@@ -13,7 +13,7 @@ export function ConsentDetails({
   consent,
   reload,
 }: {
-  consent: ConsentInUseView
+  consent: ConsentWithUsageView
   reload: () => void
 }): JSX.Element {
   const act = useActionRunner()
@@ -65,7 +65,7 @@ export function ConsentDetails({
   )
 }
 
-function Limits({ consent }: { consent: ConsentInUseView }): JSX.Element {
+function Limits({ consent }: { consent: ConsentWithUsageView }): JSX.Element {
   const { limits, storage } = consent
   const used =
     storage === null ? undefined : `${messages.settings.storage}: ${count(storage.usedBytes / 1e9)} GB`

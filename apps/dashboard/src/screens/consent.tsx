@@ -1,4 +1,4 @@
-import type { ConsentInUseView } from '@askee/client'
+import type { ConsentWithUsageView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
@@ -31,6 +31,6 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
   return <InvitationReview id={consent.value.id} manifest={manifest} />
 }
 
-export function isAwaitingAnswer({ phase }: Pick<ConsentInUseView, 'phase'>): boolean {
+export function isAwaitingAnswer({ phase }: Pick<ConsentWithUsageView, 'phase'>): boolean {
   return phase === 'invited' || phase === 'reviewed'
 }

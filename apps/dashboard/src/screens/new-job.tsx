@@ -1,4 +1,4 @@
-import type { JobSettings, OwnInvitationView, TrialView } from '@askee/client'
+import type { JobSettings, JobTrialRunView, OwnInvitationView } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -24,7 +24,7 @@ interface Form extends FileSelectionsByRole {
   readonly trialInput: string
 }
 
-type Outcome = { readonly trial: TrialView; readonly input: string } | { readonly refusal: string }
+type Outcome = { readonly trial: JobTrialRunView; readonly input: string } | { readonly refusal: string }
 
 /** The form's last state, so that it survives a visit to another screen and a failed job can be corrected. */
 let lastForm: Form = {

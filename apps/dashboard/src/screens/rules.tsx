@@ -1,5 +1,5 @@
 import type { RulesView } from '@askee/client'
-import { PROFILES, type Profile, profileOf, type Rules, totalMinutes } from '@askee/governor/rules'
+import { PROFILES, type Profile, profileForPercent, type Rules, totalMinutes } from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
@@ -163,7 +163,7 @@ function usePreview(rules: Rules | undefined): { view?: RulesView; error?: unkno
 
 function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.Element {
   const text = messages.rules
-  const chosen = profileOf(away)
+  const chosen = profileForPercent(away)
   const profiles = [...(Object.keys(PROFILES) as Profile[]), ...(chosen === null ? (['own'] as const) : [])]
   return (
     <fieldset class="part">

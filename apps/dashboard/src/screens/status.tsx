@@ -10,7 +10,7 @@ import { RunningTasks } from '../components/running-tasks.tsx'
 import { Timeline } from '../components/timeline.tsx'
 import { count } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
-import { sentenceOf } from '../i18n/status-text.ts'
+import { describeWorkState } from '../i18n/status-text.ts'
 import { NewVersionNotice } from './new-version.tsx'
 
 const MINUTE = 60_000
@@ -28,7 +28,7 @@ export function StatusScreen(): JSX.Element {
   const activity = useAgentQuery((agent) => agent.activity())
   const act = useActionRunner()
   if (state.value === undefined) return <Loading error={state.error} />
-  const { say, because } = sentenceOf(state.value, messages)
+  const { say, because } = describeWorkState(state.value, messages)
   const then = (what: () => Promise<StateView>) => (): Promise<void> => what().then(state.reload)
   return (
     <>

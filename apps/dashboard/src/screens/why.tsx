@@ -6,7 +6,7 @@ import { ErrorAlert, Headline, Loading, Section } from '../components/basics.tsx
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
 import { count, duration } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
-import { sentenceOf } from '../i18n/status-text.ts'
+import { describeWorkState } from '../i18n/status-text.ts'
 
 const ANYWAY_MS = 30 * 60_000
 
@@ -16,7 +16,7 @@ export function IdleReasonsScreen(): JSX.Element {
   const forecast = useAgentQuery((agent) => agent.forecast())
   const act = useActionRunner()
   if (value === undefined) return <Loading error={error} />
-  const { say, because } = sentenceOf(value, messages)
+  const { say, because } = describeWorkState(value, messages)
   const start = forecast.value === undefined ? null : probableStart(value, forecast.value)
   const then = (what: () => Promise<StateView>) => (): Promise<void> => what().then(reload)
   return (

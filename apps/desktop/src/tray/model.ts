@@ -1,6 +1,6 @@
 import { type ConsentView, isDueForRenewal, type PauseRequest } from '@askee/client'
 import { systemClock } from '@askee/core'
-import type { Words } from '@askee/dashboard/words'
+import type { Messages } from '@askee/dashboard/words'
 import type { AgentStatus } from '../agent/status.ts'
 import { describeStatus, quoteRequesterName } from './sentence.ts'
 
@@ -29,7 +29,7 @@ export interface TrayModel {
 }
 
 export interface TrayContext {
-  readonly words: Words
+  readonly words: Messages
   /** Whether the app starts at login; null if that is not supported. */
   readonly startsAtLogin: boolean | null
 }
@@ -72,7 +72,7 @@ export interface RenewalRequest {
   readonly key: string
 }
 
-export function listRenewalRequests(status: AgentStatus, words: Words): RenewalRequest[] {
+export function listRenewalRequests(status: AgentStatus, words: Messages): RenewalRequest[] {
   if (status.agent !== 'answers') return []
   return status.consents
     .filter((consent) => isDueForRenewal(consent, systemClock.now()))
@@ -83,7 +83,7 @@ export function listRenewalRequests(status: AgentStatus, words: Words): RenewalR
     }))
 }
 
-function renewalItems({ consent, text }: RenewalRequest, words: Words): TrayItem[] {
+function renewalItems({ consent, text }: RenewalRequest, words: Messages): TrayItem[] {
   return [
     { type: 'act', label: text, act: { type: 'open', screen: `consent/${consent}` } },
     { type: 'act', label: words.renewal.renew, act: { type: 'renew', consent } },
@@ -100,7 +100,7 @@ function iconOf(status: AgentStatus): TrayIcon {
   return state === 'waiting' && reasons[0]?.source === 'safety' ? 'problem' : state
 }
 
-function actionItems(status: AgentStatus, words: Words): TrayItem[] {
+function actionItems(status: AgentStatus, words: Messages): TrayItem[] {
   if (status.agent === 'starting') return []
   if (status.agent !== 'answers') {
     const label = status.agent === 'gone' ? words.tray.startAgain : words.tray.start
@@ -129,7 +129,7 @@ function actionItems(status: AgentStatus, words: Words): TrayItem[] {
   return acts
 }
 
-function pauses({ now: { pauses }, tray }: Words): TrayItem[] {
+function pauses({ now: { pauses }, tray }: Messages): TrayItem[] {
   const requests: readonly (readonly [string, PauseRequest])[] = [
     [pauses.quarter, { forMs: 15 * MINUTE_MS }],
     [pauses.hour, { forMs: 60 * MINUTE_MS }],
@@ -140,7 +140,7 @@ function pauses({ now: { pauses }, tray }: Words): TrayItem[] {
   return requests.map(([label, request]) => ({ type: 'act', label, act: { type: 'pause', request } }))
 }
 
-function allowed({ id, name, purpose }: ConsentView, words: Words): TrayItem {
+function allowed({ id, name, purpose }: ConsentView, words: Messages): TrayItem {
   return {
     type: 'more',
     label: quoteRequesterName(name ?? purpose, words),

@@ -1,11 +1,11 @@
-import { type Sentence, sentenceOf, type Words } from '@askee/dashboard/words'
+import { describeWorkState, type Messages, type StatusText } from '@askee/dashboard/words'
 import type { AgentStatus } from '../agent/status.ts'
 
 /** Maximum length of a requester's name in the menu. Error messages may be three times as long. */
 const MAX_NAME = 40
 
 /** Describes the agent's status in two lines. */
-export function describeStatus(status: AgentStatus, words: Words): Sentence {
+export function describeStatus(status: AgentStatus, words: Messages): StatusText {
   const text = words.tray
   if (status.agent === 'starting') return { say: text.starting, because: text.startingWhy }
   if (status.agent === 'stopped') return { say: text.stopped, because: text.stoppedWhy }
@@ -14,11 +14,11 @@ export function describeStatus(status: AgentStatus, words: Words): Sentence {
       status.why === null ? text.goneWhy : `${text.goneWhy} ${sanitize(status.why, 3 * MAX_NAME)}`
     return { say: text.gone(status.since), because }
   }
-  return sentenceOf(status.state, words, (name) => quoteRequesterName(name, words))
+  return describeWorkState(status.state, words, (name) => quoteRequesterName(name, words))
 }
 
 /** A requester's name, sanitized, shortened and quoted. */
-export function quoteRequesterName(name: string, words: Words): string {
+export function quoteRequesterName(name: string, words: Messages): string {
   return words.quoted(sanitize(name, MAX_NAME))
 }
 

@@ -1,8 +1,8 @@
-import { languageOf, type Words, wordsIn } from '@askee/dashboard/words'
+import { getMessages, type Messages, selectLanguage } from '@askee/dashboard/words'
 import type { Cookies } from 'electron'
 
 /** Messages in the language chosen in the window (`apps/dashboard/src/preferences.ts`), or else in the system's. */
-export async function loadMessages(cookies: Pick<Cookies, 'get'>, locale: string): Promise<Words> {
+export async function loadMessages(cookies: Pick<Cookies, 'get'>, locale: string): Promise<Messages> {
   const [chosen] = await cookies.get({ name: 'askee.language' })
-  return wordsIn(languageOf([chosen?.value ?? null, locale]))
+  return getMessages(selectLanguage([chosen?.value ?? null, locale]))
 }

@@ -1,5 +1,5 @@
 import { AskeeError, type Clock, errorText, type NodeId, type Timestamp } from '@askee/core'
-import { type Identity, kidOf, publicKeyFromNodeId, signDocument, verifyDocument } from '@askee/keys'
+import { computeKeyId, type Identity, publicKeyFromNodeId, signDocument, verifyDocument } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { z } from 'zod'
 import type { AuditLog } from '../log.ts'
@@ -64,7 +64,14 @@ export function verifyLogSeal(bytes: Uint8Array): LogSeal {
   try {
     const { signer, value } = verifyDocument(bytes, DOMAIN, sealSchema, { maxBytes: MAX_SEAL_BYTES })
     const { node, at, size, root, next } = value
-    return { node: node as NodeId, key: kidOf('audit', publicKeyFromNodeId(signer)), at, size, root, next }
+    return {
+      node: node as NodeId,
+      key: computeKeyId('audit', publicKeyFromNodeId(signer)),
+      at,
+      size,
+      root,
+      next,
+    }
   } catch (cause) {
     throw new AskeeError('audit/seal', `not a seal of a log: ${errorText(cause)}`, {}, { cause })
   }

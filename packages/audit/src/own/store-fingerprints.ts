@@ -1,5 +1,5 @@
 import { AskeeError } from '@askee/core'
-import { checkNotOlder, type Database, type Fingerprint, fingerprint } from '@askee/store'
+import { assertNotRolledBack, type Database, type Fingerprint, fingerprint } from '@askee/store'
 
 /** The C2SP extension lines that record each database's fingerprint in a checkpoint. */
 export function storeFingerprintLines(databases: readonly Database[]): string[] {
@@ -22,7 +22,7 @@ export function findStoreRollback(
     const { name } = fingerprint(database)
     for (const expected of seen.filter((line) => line.name === name)) {
       try {
-        checkNotOlder(database, expected)
+        assertNotRolledBack(database, expected)
       } catch (error) {
         if (error instanceof AskeeError) return error
         throw error

@@ -18,9 +18,9 @@ import {
   resetSecret,
   TOKEN_BYTES,
 } from './partner.ts'
-import { firstKey, Ratchet } from './ratchet.ts'
+import { deriveInitialRatchetKey, Ratchet } from './ratchet.ts'
 import { readSections, writeSections } from './sections.ts'
-import { type Mode, styleOf } from './style.ts'
+import { deriveMessageStyle, type Mode } from './style.ts'
 import type { MarkerTraits } from './traits.ts'
 
 /** The node and partner state that a session's codec needs. */
@@ -118,7 +118,7 @@ export class MarkerCodec implements MessageEncoding {
     const isPair = partner.secret !== null && !(makesSecret && this.#isSendingSecret)
     if (isPair) this.#components.marked()
     const own = isPair ? this.#pairRatchets(partner.secret as Uint8Array).own : this.#first
-    const style = styleOf(own.at(header.seq) as Uint8Array, this.#mode)
+    const style = deriveMessageStyle(own.at(header.seq) as Uint8Array, this.#mode)
     return writeSections({ content, mode: this.#mode, told: this.#controlData() }, header.ts, style, traits())
   }
 
@@ -136,7 +136,8 @@ export class MarkerCodec implements MessageEncoding {
       this.#components.received(content.typ, header.kind === FRAME_KINDS.refusal)
       const isAhead = header.seq - this.#highestSeq > MAX_SEQUENCE_GAP
       const secret = isAhead ? undefined : this.#pairRatchets(partner.secret).theirs.at(header.seq)
-      const verification = secret === undefined ? UNMARKED : verifyStyle(styleOf(secret, mode), style, mode)
+      const verification =
+        secret === undefined ? UNMARKED : verifyStyle(deriveMessageStyle(secret, mode), style, mode)
       const isGenuine = verification.evidence < 0
       if (isGenuine && partner.since === null) {
         partner.since = clock.now()
@@ -262,7 +263,7 @@ interface Ratchets {
 }
 
 function ratchetOf({ secret }: EncodingContext, role: EncodingContext['role'], pair: Uint8Array): Ratchet {
-  return new Ratchet(firstKey(secret, pair, role), REORDER_WINDOW)
+  return new Ratchet(deriveInitialRatchetKey(secret, pair, role), REORDER_WINDOW)
 }
 
 /** The token that this session's initiator presents when it opens the next session. */

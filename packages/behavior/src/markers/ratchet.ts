@@ -13,7 +13,11 @@ const NO_NONCE = new Uint8Array(16)
  * The initial ratchet key for one direction of a session.
  * @param pair the pair's long-term secret; empty until it is exchanged
  */
-export function firstKey(session: Uint8Array, pair: Uint8Array, role: EncodingContext['role']): Uint8Array {
+export function deriveInitialRatchetKey(
+  session: Uint8Array,
+  pair: Uint8Array,
+  role: EncodingContext['role'],
+): Uint8Array {
   const label = `askee/markers/1/${role}`
   return new Uint8Array(hkdfSync('sha256', concat(session, pair), '', label, KEY_BYTES))
 }

@@ -24,7 +24,7 @@ export interface MessageStyle {
 export const STYLE_BYTES = 8
 
 /** Derives a message style from secret bytes. Stealth mode varies only the order, which observers cannot see. */
-export function styleOf(secret: Uint8Array, mode: Mode): MessageStyle {
+export function deriveMessageStyle(secret: Uint8Array, mode: Mode): MessageStyle {
   const view = new DataView(secret.buffer, secret.byteOffset, STYLE_BYTES)
   const order = permutation(view.getUint32(0) % ORDER_COUNT)
   if (mode === 'stealth') return { order, padding: PADDINGS.length - 1, precision: 'coarse', timing: 'late' }

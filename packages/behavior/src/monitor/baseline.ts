@@ -11,13 +11,13 @@ export const EMPTY_BASELINE: Baseline = {
 }
 
 /** Relative weights of the three parts of the anomaly score. */
-export interface Weights {
+export interface ScoreWeights {
   readonly rate: number
   readonly mixture: number
   readonly failures: number
 }
 
-export const DEFAULT_WEIGHTS: Weights = { rate: 40, mixture: 30, failures: 30 }
+export const DEFAULT_WEIGHTS: ScoreWeights = { rate: 40, mixture: 30, failures: 30 }
 
 /** How many windows a baseline learns before scoring starts: an hour, with five-minute windows. */
 export const WARMUP_WINDOWS = 12
@@ -26,7 +26,7 @@ const DECAY = 1 / 2016
 /** Caps the events learned from one window at this multiple of the expected count, so that a flood cannot dominate. */
 const MAX_WINDOW_WEIGHT = 3
 
-export function scoreWindow(baseline: Baseline, window: WindowSum, weights: Weights): AnomalyScores {
+export function scoreWindow(baseline: Baseline, window: WindowSum, weights: ScoreWeights): AnomalyScores {
   if (baseline.rate.count < WARMUP_WINDOWS) return { score: 0, rate: 0, mixture: 0, failures: 0 }
   const seen = measured(baseline, window)
   const rate = scoreDeviation(baseline.rate, seen.rate, 1)

@@ -5,3 +5,5 @@ export type { FileErrors as FileDamage } from '../telemetry/folder.ts'
 export type { FolderReadResult as FolderRead } from '../telemetry/folder.ts'
 /** @deprecated Use {@link AnomalyEpisode}. */
 export type { AnomalyEpisode as Episode } from './records.ts'
+/** @deprecated Use {@link ScoreWeights}. */
+export type { ScoreWeights as Weights } from './baseline.ts'

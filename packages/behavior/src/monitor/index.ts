@@ -4,7 +4,7 @@
  */
 export { type FileState, fileStateSchema } from '../telemetry/file.ts'
 export { type FileErrors, type FolderReadResult, readFolder } from '../telemetry/folder.ts'
-export type { Weights } from './baseline.ts'
+export type { ScoreWeights } from './baseline.ts'
 export * from './deprecated.ts'
 export {
   createMonitor,

@@ -1,13 +1,13 @@
 import { AskeeError, type Milliseconds, type Timestamp } from '@askee/core'
 import { z } from 'zod'
-import { DEFAULT_WEIGHTS, type Weights } from './baseline.ts'
+import { DEFAULT_WEIGHTS, type ScoreWeights } from './baseline.ts'
 import { type EvaluationOptions, evaluateWindows, newProfile, recordEvent, WINDOW_STEPS } from './profile.ts'
 import { type AgentBehavioralProfile, type BehavioralEvent, profileSchema, type Tier } from './records.ts'
 
 export interface MonitorInit {
   /** Length of the sliding window, which advances by a fifth at a time. Default: five minutes. */
   readonly window: Milliseconds
-  readonly weights: Weights
+  readonly weights: ScoreWeights
   readonly prognose?: EvaluationOptions['prognose']
 }
 

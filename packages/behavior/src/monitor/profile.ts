@@ -5,9 +5,9 @@ import {
   expectedFailureRate,
   learnWindow,
   newTypes,
+  type ScoreWeights,
   scoreWindow,
   WARMUP_WINDOWS,
-  type Weights,
 } from './baseline.ts'
 import type { AgentBehavioralProfile, AnomalyScores, BehavioralEvent, Evidence, Tier } from './records.ts'
 import { behaviorTier } from './tiers.ts'
@@ -27,7 +27,7 @@ const HOUR: Milliseconds = 3_600_000
 export interface EvaluationOptions {
   /** How far the window slides at a time. */
   readonly step: Milliseconds
-  readonly weights: Weights
+  readonly weights: ScoreWeights
   /**
    * An optional external forecast for an agent, from 0 to 1 (certain trouble). It is a lower bound on the
    * window's score. Exceptions and out-of-range values are ignored.

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { hex, position } from './common.ts'
+import { auditIndexSchema, hexStringSchema } from './common.ts'
 
 const scalar = z.union([z.string(), z.number(), z.boolean(), z.null()])
 /** An entry's index as text in a query string. */
@@ -30,7 +30,7 @@ export interface AuditPage {
 }
 
 export const auditEntrySchema = z.object({
-  index: position,
+  index: auditIndexSchema,
   at: z.number(),
   action: z.string(),
   outcome: z.enum(['done', 'refused', 'failed']),
@@ -46,11 +46,11 @@ export type AuditEntryView = z.output<typeof auditEntrySchema>
 
 export const auditEntriesSchema = z.object({
   /** The number of entries in the log. */
-  size: position,
+  size: auditIndexSchema,
   /** The newest matching entries, oldest first. */
   entries: z.array(auditEntrySchema),
   /** The `before` parameter that fetches the next older page, or null if there are no older entries. */
-  before: position.nullable(),
+  before: auditIndexSchema.nullable(),
 })
 export type AuditEntriesView = z.output<typeof auditEntriesSchema>
 
@@ -69,26 +69,26 @@ const contradicted = z.object({
   kind: z.enum(['fork', 'false-growth']),
   text: z.string(),
   /** SHA-256 of the proof. */
-  digest: hex,
+  digest: hexStringSchema,
   /** The node that reported the conflict, or this node's ID if it was found here. */
   source: z.string(),
   at: z.number(),
 })
 /** The newest checkpoint that another node cosigned, or null if the log has no witness yet. */
-const cosigned = z.object({ size: position, at: z.number(), by: z.array(z.string()) }).nullable()
+const cosigned = z.object({ size: auditIndexSchema, at: z.number(), by: z.array(z.string()) }).nullable()
 
 /** A summary of the audit log's health, for `status`. */
 export const auditHealthSchema = z.object({
   /** The log's health. `held`: an alarm blocks new consents and tasks. `unwitnessed`: no peer has seen the log yet. */
   state: z.enum(['good', 'unwitnessed', 'held']),
-  entries: position,
+  entries: auditIndexSchema,
   /** When and why the current log was started. */
   began: z.object({ log: z.string(), at: z.number(), reason: z.string() }),
   cosigned,
   alarms: z.array(alarm),
   contradicted: z.array(contradicted),
   /** The number of nodes whose logs this node witnesses. */
-  watched: position,
+  watched: auditIndexSchema,
 })
 export type AuditHealthView = z.output<typeof auditHealthSchema>
 
@@ -98,12 +98,12 @@ export const auditAcceptSchema = z.strictObject({
 })
 export type AuditAcceptRequest = z.input<typeof auditAcceptSchema>
 
-export const auditAcceptedSchema = z.object({
+export const auditAcceptResponseSchema = z.object({
   audit: auditHealthSchema,
   /** The consents that were live in the accepted state. They are suspended because they may have been revoked since. */
   suspended: z.array(z.string()),
 })
-export type AuditAcceptedView = z.output<typeof auditAcceptedSchema>
+export type AuditAcceptedView = z.output<typeof auditAcceptResponseSchema>
 
 /** A request to verify the audit log, optionally against an earlier audit key that the user recorded elsewhere. */
 export const auditVerifySchema = z.strictObject({
@@ -117,29 +117,37 @@ export type AuditVerifyRequest = z.input<typeof auditVerifySchema>
 export const auditVerificationSchema = z.object({
   /** The verification's outcome. `unwitnessed` is not a pass: no witness or recorded key confirms the log. */
   verdict: z.enum(['whole', 'unwitnessed', 'changed']),
-  entries: position,
-  checkpoints: position,
+  entries: auditIndexSchema,
+  checkpoints: auditIndexSchema,
   /** The number of seals by earlier audit keys that match the log. Agents of version 0.1.0 omit it. */
-  seals: position.default(0),
+  seals: auditIndexSchema.default(0),
   /**
    * The result of verifying against the user's recorded key, or null if none was given. That key and its successors
    * sealed the first `size` entries, most recently at time `at`. `next` is the key expected to seal next; if it is not
    * the current key, later entries are unproven.
    */
-  sealed: z.object({ size: position, at: z.number().nullable(), next: z.string() }).nullable().default(null),
+  sealed: z
+    .object({ size: auditIndexSchema, at: z.number().nullable(), next: z.string() })
+    .nullable()
+    .default(null),
   /** The current audit key. Record it elsewhere to verify the log against it later. */
   key: z.string().nullable().default(null),
   /** Entry counts by the state of their content. `lost`: changed, damaged, or missing without a logged removal. */
-  contents: z.object({ readable: position, erased: position, purged: position, lost: position }),
+  contents: z.object({
+    readable: auditIndexSchema,
+    erased: auditIndexSchema,
+    purged: auditIndexSchema,
+    lost: auditIndexSchema,
+  }),
   /** The first 100 problems that the verification found. */
   findings: z.array(z.object({ code: z.string(), from: z.number(), to: z.number(), text: z.string() })),
   /** The total number of findings. */
-  found: position,
+  found: auditIndexSchema,
   /** The newest checkpoint, or null if there is none yet. */
-  latest: z.object({ size: position, cosignedBy: z.array(z.string()) }).nullable(),
+  latest: z.object({ size: auditIndexSchema, cosignedBy: z.array(z.string()) }).nullable(),
   /** The number of connected nodes that were asked for their checkpoints of this log. */
-  asked: position,
-  answered: position,
+  asked: auditIndexSchema,
+  answered: auditIndexSchema,
   /** The nodes that returned checkpoints of this log. */
   witnesses: z.array(z.string()),
   cosigned,
@@ -149,11 +157,11 @@ export const auditVerificationSchema = z.object({
 export type AuditVerificationView = z.output<typeof auditVerificationSchema>
 
 export const auditProofSchema = z.object({
-  index: position,
-  size: position,
+  index: auditIndexSchema,
+  size: auditIndexSchema,
   /** The encoded entry, whose leaf hash (RFC 6962) the proof covers. */
-  entry: hex,
-  hashes: z.array(hex),
+  entry: hexStringSchema,
+  hashes: z.array(hexStringSchema),
   /** The signed checkpoint of `size` entries, with its cosignatures. */
   note: z.string(),
 })
@@ -162,9 +170,9 @@ export type AuditProofView = z.output<typeof auditProofSchema>
 export const auditExportSchema = z.strictObject({
   /** The reason for the export, which is recorded in the file and in the log. */
   reason: z.string().min(1).max(500),
-  from: position.optional(),
+  from: auditIndexSchema.optional(),
   /** The index at which the exported range ends, exclusive. */
-  to: position.optional(),
+  to: auditIndexSchema.optional(),
   content: z.enum(['included', 'withheld']).default('included'),
 })
 export type AuditExportRequest = z.input<typeof auditExportSchema>
@@ -200,7 +208,7 @@ export const auditRoutes = {
   acceptAudit: post('/v1/audit/beginnings', {
     summary: 'Accepts the current state despite open alarms',
     body: auditAcceptSchema,
-    response: auditAcceptedSchema,
+    response: auditAcceptResponseSchema,
   }),
   /**
    * Returns a file that `verifyExport` of @askee/audit can check.

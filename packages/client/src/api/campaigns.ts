@@ -2,8 +2,8 @@ import { purposeSchema, TASK_KINDS } from '@askee/consent/terms'
 import { AskeeError, type Digest } from '@askee/core'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { lines } from '../transport.ts'
-import { decimal, digest } from './common.ts'
+import { decodeLines } from '../transport.ts'
+import { decimalStringSchema, digest } from './common.ts'
 
 /** Maximum size of a module or input that is uploaded in a single, unstreamed request. */
 const MAX_BLOCK_BYTES = 64 * 1024 * 1024
@@ -18,7 +18,7 @@ const enginePolicy = z.enum(['any', 'diverse'])
 const assurance = z.enum(['strict', 'audited', 'adaptive'])
 
 export const resourcesSchema = z.strictObject({
-  fuel: decimal,
+  fuel: decimalStringSchema,
   memoryBytes: z.number().int().positive(),
   outputBytes: z.number().int().min(0),
   wallTimeMs: z.number().int().positive(),
@@ -116,18 +116,18 @@ export type TaskFailureView = z.output<typeof taskFailureSchema>
 /** The reported progress of an undecided task's most advanced replica. */
 const taskProgressSchema = z.object({
   cpuTimeMs: z.number(),
-  fuel: decimal,
+  fuel: decimalStringSchema,
   /** The number of replicas whose volunteers are connected and not frozen. */
   running: z.number().int(),
   /** The checkpoint from which another volunteer would resume. */
-  checkpoint: z.object({ cpuTimeMs: z.number(), fuel: decimal, bytes: z.number() }).optional(),
+  checkpoint: z.object({ cpuTimeMs: z.number(), fuel: decimalStringSchema, bytes: z.number() }).optional(),
 })
 
 export const taskSchema = z.object({
   id: z.string(),
   index: z.number().int(),
   state: z.enum(['pending', 'running', 'accepted', 'undecidable']),
-  result: z.object({ output: z.string(), trap: z.string().nullable(), fuel: decimal }).nullable(),
+  result: z.object({ output: z.string(), trap: z.string().nullable(), fuel: decimalStringSchema }).nullable(),
   /** Whether the result comes from a single trusted node and has not been verified yet. */
   provisional: z.boolean().default(false),
   /** Whether the requester's checker accepted the result. */
@@ -216,7 +216,7 @@ export const campaignSchema = z.object({
       offence: z.enum(['wrong-result', 'broken-commitment']),
     }),
   ),
-  credit: z.record(z.string(), decimal),
+  credit: z.record(z.string(), decimalStringSchema),
 })
 export type CampaignView = z.output<typeof campaignSchema>
 
@@ -381,7 +381,7 @@ export const campaignRoutes = {
     client: (send) =>
       async function* (id: string, signal?: AbortSignal): AsyncGenerator<ResultView> {
         const answer = await send({ params: { id }, signal })
-        for await (const line of lines(answer.parts())) {
+        for await (const line of decodeLines(answer.parts())) {
           const result = resultSchema.parse(JSON.parse(line))
           yield result
           if (result.type === 'over') return

@@ -3,11 +3,11 @@ import { z } from 'zod'
 /** A SHA-256 digest in hexadecimal. */
 export const digest = z.string().regex(/^[0-9a-f]{64}$/)
 /** A 64-bit number as decimal text. */
-export const decimal = z.string().regex(/^\d{1,19}$/)
+export const decimalStringSchema = z.string().regex(/^\d{1,19}$/)
 /** Bytes in hexadecimal. */
-export const hex = z.string().regex(/^([0-9a-f]{2})*$/)
+export const hexStringSchema = z.string().regex(/^([0-9a-f]{2})*$/)
 /** An index into the audit log, or a number of entries. */
-export const position = z.int().min(0)
+export const auditIndexSchema = z.int().min(0)
 
 /** The body of every error response (RFC 9457). `code` is Askee's stable error code. */
 export const problemSchema = z.object({

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { hex, position } from './common.ts'
+import { auditIndexSchema, hexStringSchema } from './common.ts'
 
 const region = z.enum(['EU', 'US', 'other'])
 const profile = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, 'expected a profile like gdpr')
@@ -22,16 +22,16 @@ export const complianceSchema = z.object({
         z.object({
           code: z.string(),
           rule: z.string(),
-          count: position,
-          first: position.nullable(),
-          last: position.nullable(),
+          count: auditIndexSchema,
+          first: auditIndexSchema.nullable(),
+          last: auditIndexSchema.nullable(),
           text: z.string(),
         }),
       ),
     }),
   ),
   /** The number of subjects under legal hold. */
-  holds: position,
+  holds: auditIndexSchema,
 })
 export type ComplianceView = z.output<typeof complianceSchema>
 
@@ -39,48 +39,48 @@ export const purgeRequestSchema = z.strictObject({ profile, region: region.defau
 export type PurgeRequest = z.input<typeof purgeRequestSchema>
 
 /** The audit entry that records the operation. */
-const receipt = z.object({ index: position, leaf: hex })
+const receipt = z.object({ index: auditIndexSchema, leaf: hexStringSchema })
 
-export const purgedSchema = z.array(
+export const purgeResultSchema = z.array(
   z.object({
     rule: z.string(),
-    count: position,
-    first: position,
-    last: position,
+    count: auditIndexSchema,
+    first: auditIndexSchema,
+    last: auditIndexSchema,
     /** The indexes of the purged entries, such as `1-4,9`. */
     positions: z.string(),
     receipt,
   }),
 )
-export type PurgedView = z.output<typeof purgedSchema>
+export type PurgeResultView = z.output<typeof purgeResultSchema>
 
 /** The logged removals of content, oldest first. */
 export const removalsSchema = z.array(
   z.object({
     /** The index of the entry that records the removal. */
-    index: position,
+    index: auditIndexSchema,
     at: z.number(),
     kind: z.enum(['purged', 'erased']),
     /** The profile and rule that required the removal, or the entry that requested it. */
     because: z.string(),
-    count: position,
+    count: auditIndexSchema,
     /** The indexes of the entries whose content was removed, such as `1-4,9`. */
     positions: z.string(),
     /** How many of the removed entries still have readable content, because the removal was interrupted. */
-    left: position,
+    left: auditIndexSchema,
   }),
 )
 export type RemovalsView = z.output<typeof removalsSchema>
 
 /** A request for a legal hold or an erasure. */
-export const subjectRequestSchema = z.strictObject({
+export const auditSubjectRequestSchema = z.strictObject({
   subject: z.string().min(1).max(255),
   reason: z.string().min(1).max(200),
 })
-export type SubjectRequest = z.input<typeof subjectRequestSchema>
+export type AuditSubjectRequest = z.input<typeof auditSubjectRequestSchema>
 
 /** A request to release one legal hold by its number. Other holds on the same subject remain. */
-export const releaseRequestSchema = subjectRequestSchema.extend({ hold: z.int().min(1) })
+export const releaseRequestSchema = auditSubjectRequestSchema.extend({ hold: z.int().min(1) })
 export type ReleaseRequest = z.input<typeof releaseRequestSchema>
 
 export const legalHoldSchema = z.object({
@@ -91,8 +91,8 @@ export const legalHoldSchema = z.object({
 export type LegalHoldView = z.output<typeof legalHoldSchema>
 export const receiptSchema = z.object({ receipt })
 export type ReceiptView = z.output<typeof receiptSchema>
-export const erasedSchema = z.object({ contents: position, receipt })
-export type ErasedView = z.output<typeof erasedSchema>
+export const erasureResultSchema = z.object({ contents: auditIndexSchema, receipt })
+export type ErasureResultView = z.output<typeof erasureResultSchema>
 
 /** Routes for retention rules, legal holds and erasure in the audit log. */
 export const complianceRoutes = {
@@ -106,7 +106,7 @@ export const complianceRoutes = {
   purgeAudit: post('/v1/audit/purge', {
     summary: 'Deletes contents that may no longer be retained',
     body: purgeRequestSchema,
-    response: purgedSchema,
+    response: purgeResultSchema,
   }),
   auditRemovals: get('/v1/audit/removals', {
     summary: 'Removed contents, and the action that removed each',
@@ -114,7 +114,7 @@ export const complianceRoutes = {
   }),
   holdAudit: post('/v1/audit/holds', {
     summary: 'Puts a legal hold on the contents about a subject',
-    body: subjectRequestSchema,
+    body: auditSubjectRequestSchema,
     response: legalHoldSchema,
   }),
   /** @throws AskeeError `audit/not-held` */
@@ -126,7 +126,7 @@ export const complianceRoutes = {
   /** @throws AskeeError `audit/legal-hold` */
   eraseAudit: post('/v1/audit/erasures', {
     summary: 'Erases the contents about a subject',
-    body: subjectRequestSchema,
-    response: erasedSchema,
+    body: auditSubjectRequestSchema,
+    response: erasureResultSchema,
   }),
 }

@@ -1,12 +1,12 @@
 import {
   DATA_CATEGORIES,
-  dataSchema,
-  eachLimit,
-  eachMonitoring,
+  dataCategoriesSchema,
   kindsSchema,
   LIMITS,
   MAX_PURPOSES,
   MAX_RENEWALS,
+  mapLimits,
+  mapMonitoringFlags,
   purposeSchema,
   TASK_KINDS,
 } from '@askee/consent/terms'
@@ -23,11 +23,11 @@ export const termsSchema = z.strictObject({
   requester: z.string().max(64),
   purpose: purposeSchema,
   kinds: kindsSchema.min(1),
-  data: dataSchema.default(['task', 'machine']),
+  data: dataCategoriesSchema.default(['task', 'machine']),
   lifetimeMs,
   /** How many times the consent may be renewed. */
   maxRenewals: renewals.default(0),
-  ...eachLimit((name) => LIMITS[name].schema),
+  ...mapLimits((name) => LIMITS[name].schema),
 })
 export type TermsRequest = z.input<typeof termsSchema>
 export type Terms = z.output<typeof termsSchema>
@@ -47,11 +47,11 @@ export type ManifestRequest = z.input<typeof manifestRequestSchema>
 
 /** The terms that a volunteer narrows or declines. Omitted fields stay as requested. */
 export const choicesSchema = z.strictObject({
-  ...eachLimit((name) => LIMITS[name].schema.optional()),
+  ...mapLimits((name) => LIMITS[name].schema.optional()),
   kinds: kindsSchema.optional(),
   resourceMonitoring: z.boolean().optional(),
   purposes: z.array(z.string().max(500)).max(MAX_PURPOSES).optional(),
-  data: dataSchema.optional(),
+  data: dataCategoriesSchema.optional(),
   lifetimeMs: lifetimeMs.optional(),
   maxRenewals: renewals.optional(),
 })
@@ -110,8 +110,8 @@ export const consentSchema = z.object({
   /** When the newest token expires or, before the grant, when the invitation expires. */
   expires: z.number(),
   renewalsLeft: z.number().int(),
-  limits: z.object(eachLimit(() => z.number())),
-  monitoring: z.object(eachMonitoring(() => z.boolean())),
+  limits: z.object(mapLimits(() => z.number())),
+  monitoring: z.object(mapMonitoringFlags(() => z.boolean())),
   /** The IDs of the consent's tokens, newest first. Receipts and assignments refer to them. */
   tokens: z.array(z.string()),
   /** SHA-256 of the text that was agreed to; null before the grant. */
@@ -121,12 +121,12 @@ export const consentSchema = z.object({
 export type ConsentView = z.output<typeof consentSchema>
 
 /** A consent with the current disk usage of its tasks. `storage` is null if no usage is tracked. */
-export const consentInUseSchema = consentSchema.extend({
+export const consentWithUsageSchema = consentSchema.extend({
   storage: z.object({ usedBytes: z.number(), allowedBytes: z.number() }).nullable(),
   /** The signed manifest, while the invitation is unanswered. */
   manifest: z.string().nullable().default(null),
 })
-export type ConsentInUseView = z.output<typeof consentInUseSchema>
+export type ConsentWithUsageView = z.output<typeof consentWithUsageSchema>
 
 export const historyEntrySchema = z.object({
   sequence: z.number().int(),
@@ -141,7 +141,7 @@ export const historyEntrySchema = z.object({
 export type HistoryEntryView = z.output<typeof historyEntrySchema>
 
 /** A token's claims, and whether it is valid as far as this node knows. */
-export const verdictSchema = z.object({
+export const tokenVerdictSchema = z.object({
   valid: z.boolean(),
   /** The error code, or null if the token is valid. */
   code: z.string().nullable(),
@@ -152,10 +152,10 @@ export const verdictSchema = z.object({
   audience: z.string().nullable(),
   expires: z.number().nullable(),
 })
-export type VerdictView = z.output<typeof verdictSchema>
+export type TokenVerdictView = z.output<typeof tokenVerdictSchema>
 
 /** The revoked consents, and how long it took to stop their tasks and erase their data. */
-export const revokedSchema = z.object({
+export const revocationResultSchema = z.object({
   consents: z.array(consentSchema),
   /** The number of tasks that were running or waiting under the revoked consents. */
   stoppedTasks: z.number().int(),
@@ -167,7 +167,7 @@ export const revokedSchema = z.object({
   /** Blocks that were not erased because other consents or this node's campaigns need them. */
   sharedBlocks: z.number().int(),
 })
-export type RevokedView = z.output<typeof revokedSchema>
+export type RevocationResultView = z.output<typeof revocationResultSchema>
 
 /** Routes for the consents of this machine's owner. A consent ID may be shortened to a unique prefix. */
 export const consentRoutes = {
@@ -182,7 +182,7 @@ export const consentRoutes = {
   }),
   consent: get('/v1/consents/:id', {
     summary: 'One consent, and its disk usage',
-    response: consentInUseSchema,
+    response: consentWithUsageSchema,
   }),
   /** Returns a consent's token. Anybody can verify it, but only its holder can use it. */
   consentToken: get('/v1/consents/:id/token', {
@@ -256,18 +256,18 @@ export const consentRoutes = {
   revoke: post('/v1/consents/:id/revoke', {
     summary: 'Revokes a consent: stops its work and erases its data',
     body: reasonSchema,
-    response: revokedSchema,
+    response: revocationResultSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),
   revokeAll: post('/v1/consents/revoke-all', {
     summary: 'Revokes all consents',
     body: reasonSchema,
-    response: revokedSchema,
+    response: revocationResultSchema,
     client: (send) => (reason: string) => send({ body: { reason } }),
   }),
   verifyConsent: post('/v1/consents/verify', {
     summary: 'Verifies a consent token',
     body: verifySchema,
-    response: verdictSchema,
+    response: tokenVerdictSchema,
   }),
 }

@@ -35,7 +35,7 @@ export const announcementSchema = z.object({
 })
 export type AnnouncementView = z.output<typeof announcementSchema>
 
-export const discoveredSchema = z.object({
+export const domainLookupResultSchema = z.object({
   /** The domain name in ASCII, with international labels as `xn--…`. */
   domain: z.string(),
   /** The Unicode form of an international domain name. To tell look-alike names apart, use `domain` instead. */
@@ -62,7 +62,7 @@ export const discoveredSchema = z.object({
   /** The domain's rejected participation lines, failed lookups, and mismatches between DNS and the website. */
   problems: z.array(z.object({ source: z.enum(['dns', 'wellknown']), code: z.string(), text: z.string() })),
 })
-export type DiscoveredView = z.output<typeof discoveredSchema>
+export type DomainLookupResultView = z.output<typeof domainLookupResultSchema>
 
 /** Routes for discovering nodes by domain name. */
 export const domainRoutes = {
@@ -78,7 +78,7 @@ export const domainRoutes = {
   discover: post('/v1/domains/discover', {
     summary: 'Looks up the nodes of a domain in DNS and on its website',
     body: discoverSchema,
-    response: discoveredSchema,
+    response: domainLookupResultSchema,
     client: (send) => (domain: string) => send({ body: { domain } }),
   }),
   watchedDomains: get('/v1/domains', {
@@ -89,7 +89,7 @@ export const domainRoutes = {
   watchDomain: post('/v1/domains/watch', {
     summary: 'Watches a domain: looks it up now and once a day',
     body: discoverSchema,
-    response: discoveredSchema,
+    response: domainLookupResultSchema,
     client: (send) => (domain: string) => send({ body: { domain } }),
   }),
   /** @returns the domains that are still watched */

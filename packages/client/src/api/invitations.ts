@@ -1,4 +1,4 @@
-import { eachLimit, INVITATION_LIFETIME_MS, INVITATION_LIMITS, LIMITS } from '@askee/consent/terms'
+import { INVITATION_LIFETIME_MS, INVITATION_LIMITS, LIMITS, mapLimits } from '@askee/consent/terms'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { consentSchema, manifestRequestSchema } from './consents.ts'
@@ -12,7 +12,7 @@ const HOUR_MS = 3_600_000
 export const inviteSchema = manifestRequestSchema.extend({
   lifetimeMs: manifestRequestSchema.shape.lifetimeMs.default(INVITATION_LIFETIME_MS),
   maxRenewals: manifestRequestSchema.shape.maxRenewals.unwrap().default(3),
-  ...eachLimit((name) => LIMITS[name].schema.default(INVITATION_LIMITS[name])),
+  ...mapLimits((name) => LIMITS[name].schema.default(INVITATION_LIMITS[name])),
   validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR_MS),
 })
 export type InviteRequest = z.input<typeof inviteSchema>
@@ -42,11 +42,11 @@ export type OwnInvitationView = z.output<typeof ownInvitationSchema>
 export const joinSchema = z.strictObject({ link: z.string().min(1).max(MAX_LINK_LENGTH) })
 
 /** An opened invitation: a consent in phase `invited`, never a granted one. */
-export const joinedSchema = consentSchema.extend({
+export const openedInvitationSchema = consentSchema.extend({
   /** The manifest as a compact JWS signed by `author`, so that a client can verify the signature itself. */
   manifest: z.string(),
 })
-export type JoinedView = z.output<typeof joinedSchema>
+export type OpenedInvitationView = z.output<typeof openedInvitationSchema>
 
 /** Routes for invitations, which a requester creates and a volunteer opens. */
 export const invitationRoutes = {
@@ -68,7 +68,7 @@ export const invitationRoutes = {
   join: post('/v1/join', {
     summary: 'Opens an invitation by its link or code; it can then be reviewed and granted',
     body: joinSchema,
-    response: joinedSchema,
+    response: openedInvitationSchema,
     client: (send) => (link: string) => send({ body: { link } }),
   }),
 }

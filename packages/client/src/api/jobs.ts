@@ -69,7 +69,7 @@ const trialSchema = z.object({
   /** The first files that the program created. */
   files: z.array(z.string()),
 })
-export type TrialView = z.output<typeof trialSchema>
+export type JobTrialRunView = z.output<typeof trialSchema>
 
 /**
  * Routes for jobs, which run `askee run` on uploaded files, for clients that may not name paths on this machine, such

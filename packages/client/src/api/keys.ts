@@ -21,8 +21,8 @@ export const paranoidRequestSchema = z.strictObject({
   reason: z.string().min(1).max(200),
 })
 export type ParanoidRequest = z.input<typeof paranoidRequestSchema>
-export const paranoidSchema = z.strictObject({ mode: z.enum(['normal', 'paranoid']) })
-export type ParanoidView = z.output<typeof paranoidSchema>
+export const paranoidModeSchema = z.strictObject({ mode: z.enum(['normal', 'paranoid']) })
+export type ParanoidModeView = z.output<typeof paranoidModeSchema>
 
 export const keyBackupSchema = z.strictObject({ passphrase: z.string().max(4096) })
 
@@ -114,13 +114,13 @@ export const keyRoutes = {
   }),
   mode: get('/v1/keys/paranoid', {
     summary: 'Whether paranoid mode is on, which allows only critical conversations',
-    response: paranoidSchema,
+    response: paranoidModeSchema,
   }),
   /** Entering paranoid mode revokes all rotating keys. */
   paranoid: post('/v1/keys/paranoid', {
     summary: 'Enters or leaves paranoid mode',
     body: paranoidRequestSchema,
-    response: paranoidSchema,
+    response: paranoidModeSchema,
   }),
   rotateKeys: post('/v1/keys/rotate', {
     summary: 'Rotates keys; the old ones stay valid for a grace period',

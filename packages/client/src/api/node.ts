@@ -1,10 +1,10 @@
 import { fromUtf8 } from '@askee/core'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { eventData } from '../transport.ts'
+import { readServerSentEvents } from '../transport.ts'
 import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
-import { decimal } from './common.ts'
+import { decimalStringSchema } from './common.ts'
 import { deviceKeySchema } from './keys.ts'
 import { stateSchema } from './work.ts'
 
@@ -66,7 +66,7 @@ export const statusSchema = z.object({
     completed: z.number().int(),
     failed: z.number().int(),
     refused: z.number().int(),
-    credit: z.record(z.string(), decimal),
+    credit: z.record(z.string(), decimalStringSchema),
     /** CPU usage and limit of all tasks together, in percent of all CPUs. Older agents omit it. */
     processor: usageSchema.optional(),
     /** CPU time of tasks by requester in milliseconds, including earlier runs of the agent. Older agents omit it. */
@@ -129,7 +129,7 @@ export type EventView = z.output<typeof eventSchema>
  * A request for a login URL. Set `isSeen` if other users could see the URL, for example in the process list; it then
  * works only in this user's browsers.
  */
-export const windowSchema = z.strictObject({ isSeen: z.boolean().default(false) })
+export const loginUrlRequestSchema = z.strictObject({ isSeen: z.boolean().default(false) })
 
 /** Routes for the agent as a whole: status, events, metrics, peers and life cycle. */
 export const nodeRoutes = {
@@ -146,7 +146,8 @@ export const nodeRoutes = {
     client: (send) =>
       async function* (signal?: AbortSignal, after?: string): AsyncGenerator<EventView> {
         const answer = await send({ query: { after }, signal })
-        for await (const data of eventData(answer.parts())) yield eventSchema.parse(JSON.parse(data))
+        for await (const data of readServerSentEvents(answer.parts()))
+          yield eventSchema.parse(JSON.parse(data))
       },
   }),
   metrics: get('/metrics', {
@@ -167,12 +168,12 @@ export const nodeRoutes = {
   /** The returned login URL is valid for one minute. */
   openWindow: post('/v1/windows', {
     summary: 'Creates a one-time login URL for a browser',
-    body: windowSchema,
+    body: loginUrlRequestSchema,
     isBodyOptional: true,
     response: z.object({ url: z.url() }),
     client:
       (send) =>
-      (options: z.input<typeof windowSchema> = {}) =>
+      (options: z.input<typeof loginUrlRequestSchema> = {}) =>
         send({ body: options }),
   }),
   stop: post('/v1/stop', {

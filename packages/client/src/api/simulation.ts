@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { post } from '../route.ts'
-import { eventData } from '../transport.ts'
+import { readServerSentEvents } from '../transport.ts'
 
 /** Maximum nodes in a simulation started from the dashboard; each is a 100 MB process. The command line allows more. */
 export const MAX_SIMULATED_NODES = 16
@@ -68,7 +68,7 @@ export const simulationRoutes = {
         signal?: AbortSignal,
       ): AsyncGenerator<SimulationEventView> {
         const answer = await send({ body: request, signal })
-        for await (const data of eventData(answer.parts())) {
+        for await (const data of readServerSentEvents(answer.parts())) {
           // Skips event types that this version does not know.
           const event = simulationEventSchema.safeParse(JSON.parse(data))
           if (event.success) yield event.data

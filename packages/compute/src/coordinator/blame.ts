@@ -52,7 +52,7 @@ const UNATTRIBUTED: ReadonlySet<string> = new Set(['accused', 'not-needed', 'und
  * broken connections, restarts and ended consents, and must stay eligible, or a task runs out of nodes (CMP-4).
  * @param reason the requester's loss reason, or an error code from the worker or the mesh
  */
-export function blameOf(reason: string): Blame {
+export function classifyLeaseLoss(reason: string): Blame {
   if (FAILURES.has(reason) || /^(fault|wasm|codec|signature)\//.test(reason)) return 'failure'
   if (OVERLOADS.has(reason)) return 'rest'
   if (ABSENCES.has(reason)) return 'away'
@@ -69,7 +69,7 @@ export function isBlamelessLoss(reason: string): boolean {
 /** Maps a lease's loss reason to a reliability incident. Ending a consent or using one's computer gives none. */
 export function incidentOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
   if (isBlamelessLoss(reason)) return undefined
-  switch (blameOf(reason)) {
+  switch (classifyLeaseLoss(reason)) {
     case 'failure':
     case 'strike':
       return 'late'

@@ -31,7 +31,7 @@ const HONEST_SHARE = 0.5
  * result with probability q, n wrong results all escape with probability (1 - q)^n. `wrongAtMost` is the largest n for
  * which that probability is at least 5 %, plus the number of disputed results that only a majority decided.
  */
-export function confidenceOf(state: CoordinatorState): VerificationStats | undefined {
+export function computeVerificationStats(state: CoordinatorState): VerificationStats | undefined {
   if (state.config.referee === undefined) return undefined
   const count = {
     results: 0,

@@ -1,7 +1,7 @@
 import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { FailureStreak, Ranking } from '@askee/routing'
 import type { Feature } from '../protocol/features.ts'
-import type { SavedProgress } from '../protocol/messages.ts'
+import type { LegacyCheckpointRef } from '../protocol/messages.ts'
 import type { AccusationRecord, AgreedCheckpoint, SettlementRecord } from './state.ts'
 import type {
   CheckVerdict,
@@ -94,7 +94,7 @@ export type CoordinatorEvent =
       readonly now: Timestamp
       readonly node: NodeId
       readonly lease: LeaseId
-      readonly saved: SavedProgress
+      readonly saved: LegacyCheckpointRef
     }
   /** A node reported the progress of a running task. */
   | {

@@ -10,7 +10,7 @@ export interface StateRecord {
 }
 
 /** Serializes the parts of the state that these keys name, one journal record per key. */
-export function recordsOf(state: CoordinatorState, keys: Iterable<RecordKey>): StateRecord[] {
+export function serializeStateRecords(state: CoordinatorState, keys: Iterable<RecordKey>): StateRecord[] {
   return [...keys].map((key) => {
     const value = partAt(state, key)
     return { key, value: value === undefined ? null : JSON.stringify(value) }

@@ -1,7 +1,7 @@
 import type { CampaignId, Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { EnginePolicy } from '../protocol/engine-policy.ts'
 import type { Feature } from '../protocol/features.ts'
-import type { SavedProgress } from '../protocol/messages.ts'
+import type { LegacyCheckpointRef } from '../protocol/messages.ts'
 import type {
   AdaptivePolicy,
   CheckVerdict,
@@ -167,7 +167,7 @@ export interface TaskRecord {
   /** The only lease of an unreplicated task, kept after acceptance; absent if f+1 votes decide. */
   single?: LeaseId
   /** The newest checkpoint from a node without the feature `long-tasks`. */
-  checkpoint?: SavedProgress
+  checkpoint?: LegacyCheckpointRef
   /** The newest checkpoint that f+1 nodes agreed on and that the requester has downloaded. */
   agreedCheckpoint?: AgreedCheckpoint
   /** The last failure that each node reported. */

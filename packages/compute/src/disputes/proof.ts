@@ -8,7 +8,7 @@ import {
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
-import { signerOf } from '@askee/keys'
+import { readDocumentSigner } from '@askee/keys'
 import type { Executor } from '@askee/sandbox'
 import { instrumentInThread, surveyModule } from '@askee/wasm'
 import { z } from 'zod'
@@ -16,7 +16,7 @@ import { MAX_RECEIPTS_BYTES, verifyReceipts } from '../protocol/documents.ts'
 import { blobField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
-import { COMMON_INPUT_BYTES, MAX_MODULE_BYTES, MAX_STATE_BYTES } from '../protocol/names.ts'
+import { BASELINE_MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_STATE_BYTES } from '../protocol/names.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import { isSameTracePoint, MAX_TRACE_BYTES, type TracePoint, verifyTrace } from '../protocol/trace.ts'
 import { finalTracePoint, type ReplayableTask, replay } from './replay.ts'
@@ -25,13 +25,13 @@ const ENVELOPE = 1024
 /** Time limit for verifying a proof. A real step is short, but a forged proof could run for long. */
 const MAX_RUN_TIME: Milliseconds = 600_000
 export const MAX_PROOF_BYTES =
-  MAX_MODULE_BYTES + COMMON_INPUT_BYTES + MAX_STATE_BYTES + MAX_RECEIPTS_BYTES + 64 * 1024
+  MAX_MODULE_BYTES + BASELINE_MAX_INPUT_BYTES + MAX_STATE_BYTES + MAX_RECEIPTS_BYTES + 64 * 1024
 
 const proofSchema = z.strictObject({
   v: z.literal(1),
   manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
   module: blobField(MAX_MODULE_BYTES),
-  input: blobField(COMMON_INPUT_BYTES),
+  input: blobField(BASELINE_MAX_INPUT_BYTES),
   /** A state of the task and the signed trace that contains its digest, or null for the start of the task. */
   from: z.strictObject({ state: blobField(MAX_STATE_BYTES), trace: blobField(MAX_TRACE_BYTES) }).nullable(),
   /** The same node's signed claim of what follows that state: a trace, or the receipts of its result. */
@@ -44,7 +44,7 @@ const proofSchema = z.strictObject({
 /** Self-contained evidence that a node signed a state or result that the task does not produce. */
 export type FraudProof = z.output<typeof proofSchema>
 
-export interface Fraud {
+export interface VerifiedFraud {
   readonly node: NodeId
   readonly campaign: SignedManifest
   readonly input: Digest
@@ -59,12 +59,12 @@ export function encodeProof(proof: FraudProof): Uint8Array {
  * @throws AskeeError `compute/no-fraud` if the documents prove nothing; `codec/*`, `signature/*`, `wasm/*`;
  * `compute/replay` if this machine could not run the task, which is no evidence about the node
  */
-export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promise<Fraud> {
+export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promise<VerifiedFraud> {
   const proof = decode(bytes, proofSchema, MAX_PROOF_BYTES)
   const campaign = verifyManifest(proof.manifest)
   if (sharedImageOf(campaign.manifest) !== undefined)
     throw noFraud('the task cannot be run without its shared data')
-  const node = signerOf(proof.said.document)
+  const node = readDocumentSigner(proof.said.document)
   const [module, input] = [digestOf(proof.module), digestOf(proof.input)]
   if (module !== campaign.manifest.module) throw noFraud('the module is not that of the campaign')
   const { resources } = campaign.manifest

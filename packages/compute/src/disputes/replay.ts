@@ -1,5 +1,10 @@
 import { AskeeError, type Digest, digestOf, type Fuel } from '@askee/core'
-import { type ExecutionOutcome, type ExecutionRequest, sealCheckpoint, stateOf } from '@askee/sandbox'
+import {
+  type ExecutionOutcome,
+  type ExecutionRequest,
+  extractCheckpointState,
+  sealCheckpoint,
+} from '@askee/sandbox'
 import { withPauseAtFuel } from '@askee/wasm'
 import { claimDigest, type ResultClaim } from '../protocol/result.ts'
 import type { TracePoint } from '../protocol/trace.ts'
@@ -55,7 +60,7 @@ export async function replay(task: ReplayableTask, at: Fuel, from?: Uint8Array):
     ...(isConverted && at <= task.fuel && { stopAt: at }),
   })
   if (outcome.kind === 'checkpointed') {
-    const state = stateOf(outcome.checkpoint)
+    const state = extractCheckpointState(outcome.checkpoint)
     return { point: { at, reached: outcome.fuel, digest: digestOf(state), end: false }, state }
   }
   if (outcome.kind !== 'completed') {

@@ -17,3 +17,11 @@ export { monitorLease as watch } from '../coordinator/liveness.ts'
 export { runToEnd as atOnce } from '../requester/generators.ts'
 /** @deprecated Use {@link recordRouting}. */
 export { recordRouting as learnFrom } from '../requester/routing-feedback.ts'
+/** @deprecated Use {@link serializeStateRecords}. */
+export { serializeStateRecords as recordsOf } from '../coordinator/records.ts'
+/** @deprecated Use {@link WORKER_PAUSED_CODE}. */
+export { WORKER_PAUSED_CODE as NOT_NOW } from '../worker/admitted.ts'
+/** @deprecated Use {@link leasesToEnd}. */
+export { leasesToEnd as endedBy } from '../worker/admitted.ts'
+/** @deprecated Use {@link initialWorkerState}. */
+export { initialWorkerState as initialWorker } from '../worker/state.ts'

@@ -1,5 +1,5 @@
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
-import { signerOf } from '@askee/keys'
+import { readDocumentSigner } from '@askee/keys'
 import { verifyCommitment, verifyReceipts } from './documents.ts'
 import { claimDigest, commitmentOf } from './result.ts'
 
@@ -21,7 +21,7 @@ export function verifyBrokenCommitment(documents: readonly Uint8Array[]): {
       `expected a commitment and receipts, received ${documents.length} documents`,
     )
   }
-  const node = signerOf(first)
+  const node = readDocumentSigner(first)
   const commitment = verifyCommitment(first, node).value
   const { v, campaign, module, receipts } = verifyReceipts(second, node).value
   if (v !== 1) throw new AskeeError('compute/no-proof', 'the results came from checkpoints of other nodes')

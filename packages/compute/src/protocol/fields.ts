@@ -24,7 +24,7 @@ export const trapField = z.custom<TrapCode | null>(
   (value) => value === null || isTrapCode(value),
   'expected a trap code or null',
 )
-export const codeField = z.string().refine(isErrorCode, 'expected a code')
+export const errorCodeField = z.string().refine(isErrorCode, 'expected a code')
 export const nodeField = z.custom<NodeId>((value) => {
   if (typeof value !== 'string') return false
   try {

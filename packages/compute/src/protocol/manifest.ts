@@ -7,14 +7,14 @@ import { z } from 'zod'
 import type { EnginePolicy } from './engine-policy.ts'
 import { type Feature, MAX_FEATURE_LENGTH, MAX_FEATURES, missingFeatures } from './features.ts'
 import { blobField, bytesField, digestField, fuelField, nodeField } from './fields.ts'
-import { COMMON_OUTPUT_BYTES } from './names.ts'
+import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
 const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
 const HOUR = 3_600_000
 
 /** Maximum duration in milliseconds of a task, and of a campaign without an extension, by task kind (CMP-1). */
-export const KIND_DEADLINES: Readonly<Record<TaskKind, number>> = {
+export const MAX_DURATION_BY_KIND: Readonly<Record<TaskKind, number>> = {
   'ml-training': 24 * HOUR,
   'data-processing': 8 * HOUR,
   'scientific-compute': 48 * HOUR,
@@ -68,7 +68,9 @@ const manifestSchema = z
     z.object({ v: z.literal(3), ...common, engines, needs, shared: shared.optional() }),
   ])
   .refine(
-    (m) => m.resources.outputBytes <= COMMON_OUTPUT_BYTES || (m.v === 3 && m.needs.includes('large-outputs')),
+    (m) =>
+      m.resources.outputBytes <= BASELINE_MAX_OUTPUT_BYTES ||
+      (m.v === 3 && m.needs.includes('large-outputs')),
     {
       path: ['resources', 'outputBytes'],
       message: 'expected at most 16 MiB without the feature large-outputs',
@@ -82,7 +84,7 @@ const manifestSchema = z
     path: ['deadline'],
     message: 'expected a deadline after the creation time',
   })
-  .refine((m) => m.deadline - m.created <= KIND_DEADLINES[m.kind], {
+  .refine((m) => m.deadline - m.created <= MAX_DURATION_BY_KIND[m.kind], {
     path: ['deadline'],
     message: 'expected a deadline within the maximum for this kind of work',
   })
@@ -218,7 +220,7 @@ function applyExtension(extension: Extension, bytes: Uint8Array): SignedManifest
   if (missingFeatures(requiredFeatures(value)).length > 0) throw needsNewerVersion(requiredFeatures(value))
   if (value.created !== created)
     throw new AskeeError('compute/spec', 'created: expected that of the manifest')
-  const longest = KIND_DEADLINES[value.kind]
+  const longest = MAX_DURATION_BY_KIND[value.kind]
   if (wallTime > longest) {
     const text = `resources.wallTime: expected at most ${longest / HOUR} hours for a task of ${value.kind}`
     throw new AskeeError('compute/spec', text)

@@ -4,9 +4,9 @@ import { MAX_FEATURE_LENGTH, MAX_FEATURES } from './features.ts'
 import {
   blobField,
   campaignField,
-  codeField,
   consentField,
   digestField,
+  errorCodeField,
   fuelField,
   leaseField,
 } from './fields.ts'
@@ -21,7 +21,7 @@ const MAX_TOKEN_LENGTH = 8192
 
 const batch = <S extends z.ZodType>(item: S) => z.array(item).max(MAX_BATCH)
 const leases = batch(leaseField)
-const refusals = batch(z.strictObject({ lease: leaseField, code: codeField }))
+const refusals = batch(z.strictObject({ lease: leaseField, code: errorCodeField }))
 
 /** Schema of a feature list. Unknown names are allowed, because the sender may run a newer version. */
 const features = z.array(z.string().min(1).max(MAX_FEATURE_LENGTH)).max(MAX_FEATURES)
@@ -40,8 +40,8 @@ const offerFields = {
   }),
 } as const
 export const offerSchema = z.strictObject({ v: z.literal(1), ...offerFields })
-export const featuredOfferSchema = z.strictObject({ v: z.literal(2), ...offerFields, features })
-export const featuredOfferAnswerSchema = z.strictObject({ features })
+export const offerWithFeaturesSchema = z.strictObject({ v: z.literal(2), ...offerFields, features })
+export const offerWithFeaturesAnswerSchema = z.strictObject({ features })
 
 const savedProgress = z.strictObject({
   checkpoint: digestField,
@@ -68,7 +68,7 @@ export const assignSchema = z.strictObject({
   ...assignFields,
   leases: batch(assignedLease),
 })
-export const savedAssignSchema = z.strictObject({
+export const assignWithLegacyCheckpointSchema = z.strictObject({
   v: z.literal(2),
   ...assignFields,
   /** The assigned leases. Each has `saved`, another node's checkpoint of the task, or null. */
@@ -91,7 +91,7 @@ export const heartbeatSchema = z.strictObject({
   v: z.literal(1),
   campaigns: z.array(z.strictObject({ campaign: campaignField, leases })).max(64),
 })
-export const dropSchema = z.strictObject({ drop: z.array(leaseField).max(64 * MAX_BATCH) })
+export const dropLeasesSchema = z.strictObject({ drop: z.array(leaseField).max(64 * MAX_BATCH) })
 
 export const commitSchema = z.strictObject({
   v: z.literal(1),
@@ -171,16 +171,16 @@ export const settleSchema = z.strictObject({ v: z.literal(1), document: blobFiel
 
 export type TraceQuestion = z.output<typeof traceQuestionSchema>
 export type TraceAnswer = z.output<typeof traceAnswerSchema>
-export type SavedProgress = z.output<typeof savedProgress>
+export type LegacyCheckpointRef = z.output<typeof savedProgress>
 export type Offer = z.output<typeof offerSchema>
-export type FeaturedOffer = z.output<typeof featuredOfferSchema>
-export type Assign =
+export type OfferWithFeatures = z.output<typeof offerWithFeaturesSchema>
+export type AssignMessage =
   | z.output<typeof assignSchema>
-  | z.output<typeof savedAssignSchema>
+  | z.output<typeof assignWithLegacyCheckpointSchema>
   | z.output<typeof resumeAssignSchema>
 export type ChunkedCheckpoint = z.output<typeof chunkedCheckpoint>
 export type ProgressReport = z.output<typeof progressSchema>
-export type Commit = z.output<typeof commitSchema>
+export type CommitMessage = z.output<typeof commitSchema>
 export type Heartbeat = z.output<typeof heartbeatSchema>
 export type AssignAnswer = z.output<typeof assignAnswerSchema>
 export type RevealAnswer = z.output<typeof revealAnswerSchema>

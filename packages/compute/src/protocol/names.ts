@@ -57,18 +57,18 @@ export const MAX_MESSAGE_BYTES = MIB
 /** Maximum size of an assignment from a requester to which no offer was made. It fits a manifest and a few leases. */
 export const MAX_UNSOLICITED_ASSIGN_BYTES = 16 * 1024
 /** Maximum total output size in one reveal, inline or not. A single output is always allowed. */
-export const REVEAL_OUTPUT_BYTES = 16 * MIB
+export const MAX_REVEAL_OUTPUT_BYTES = 16 * MIB
 /** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */
 export const MAX_CHECKPOINT_BYTES = 64 * MIB
 /** Maximum state size of a task that can be disputed. */
 export const MAX_STATE_BYTES = 16 * MIB
 export const MAX_MODULE_BYTES = 256 * MIB
 /** The module size that every node accepts. Larger modules need the feature `large-modules`. */
-export const COMMON_MODULE_BYTES = 16 * MIB
-export const COMMON_OUTPUT_BYTES = 16 * MIB
+export const BASELINE_MAX_MODULE_BYTES = 16 * MIB
+export const BASELINE_MAX_OUTPUT_BYTES = 16 * MIB
 export const MAX_INPUT_BYTES = 256 * MIB
 /** The input size that every node accepts. Larger inputs need the feature `large-inputs`. */
-export const COMMON_INPUT_BYTES = 16 * MIB
+export const BASELINE_MAX_INPUT_BYTES = 16 * MIB
 
 /**
  * Per-peer limits for protocols that carry batches (NET-5). A busy pair of nodes exchanges at most one batch per 10 ms

@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import { MIN_PROCESS_BYTES } from '@askee/sandbox'
 import type { Manifest } from './manifest.ts'
-import { COMMON_OUTPUT_BYTES } from './names.ts'
+import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
 /** The lowest bandwidth that timeouts allow for (1 Mbit/s). */
 export const MIN_BYTES_PER_MS = 125
@@ -23,5 +23,5 @@ export function requiredLimits({ resources, ceilings }: Manifest): {
 
 /** Bytes that a worker reserves for each result in advance. A larger result gets its space when it is complete. */
 export function reservedOutputBytes({ resources, ceilings }: Manifest): number {
-  return Math.min(resources.outputBytes, ceilings ? TYPICAL_OUTPUT_BYTES : COMMON_OUTPUT_BYTES)
+  return Math.min(resources.outputBytes, ceilings ? TYPICAL_OUTPUT_BYTES : BASELINE_MAX_OUTPUT_BYTES)
 }

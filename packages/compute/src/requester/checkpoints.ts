@@ -13,7 +13,7 @@ import {
 } from '@askee/core'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import { allowsUnagreedCheckpoints } from '../protocol/manifest.ts'
-import { checkpointSchema, type SavedProgress } from '../protocol/messages.ts'
+import { checkpointSchema, type LegacyCheckpointRef } from '../protocol/messages.ts'
 import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
 import type { CoordinatorLoop } from './loop.ts'
@@ -81,8 +81,8 @@ export class LegacyCheckpoints {
     campaign: Campaign,
     node: NodeId,
     tasks: readonly number[],
-  ): Promise<ReadonlyMap<number, SavedProgress>> {
-    const given = new Map<number, SavedProgress>()
+  ): Promise<ReadonlyMap<number, LegacyCheckpointRef>> {
+    const given = new Map<number, LegacyCheckpointRef>()
     const { state } = campaign
     if (!state.nodes[node]?.features?.includes('checkpoints')) return given
     for (const task of tasks) {
@@ -95,7 +95,11 @@ export class LegacyCheckpoints {
   }
 
   /** Downloads and pins a checkpoint. Never rejects: on failure, the next node runs the task from the start. */
-  async #download(campaign: Campaign, { id, node, task }: LeaseRecord, saved: SavedProgress): Promise<void> {
+  async #download(
+    campaign: Campaign,
+    { id, node, task }: LeaseRecord,
+    saved: LegacyCheckpointRef,
+  ): Promise<void> {
     const { mesh, blocks, clock, loop, logger } = this.#components
     try {
       // The mesh reads the local store first, so a node could name a private block and have it served to the next one.

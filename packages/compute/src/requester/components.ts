@@ -4,7 +4,7 @@ import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
-import type { Sealing } from '@askee/store'
+import type { DatabaseEncryptionOptions } from '@askee/store'
 import type { ConsentListener } from './handlers.ts'
 import type { ReputationSource } from './reputation.ts'
 
@@ -44,5 +44,5 @@ export interface RequesterComponents {
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover
   /** Encrypts the journal. Without it, the file is plaintext. */
-  readonly sealing?: Sealing
+  readonly sealing?: DatabaseEncryptionOptions
 }

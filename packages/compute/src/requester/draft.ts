@@ -3,7 +3,7 @@ import type { CampaignRequest } from '../api.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import { putPinned } from '../pinned-block.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
-import { COMMON_MODULE_BYTES } from '../protocol/names.ts'
+import { BASELINE_MAX_MODULE_BYTES } from '../protocol/names.ts'
 import type { Semaphore } from '../semaphore.ts'
 import { encodeInputList } from './campaign.ts'
 import { admitChecker } from './checking.ts'
@@ -82,7 +82,7 @@ export async function draftCampaign(
       hasLessMemory: signed.manifest.resources.memoryBytes < spec.resources.memoryBytes,
     }
     // The default lease slack covers a module of up to 16 MiB.
-    const moduleBytes = Math.max(0, spec.module.byteLength - COMMON_MODULE_BYTES)
+    const moduleBytes = Math.max(0, spec.module.byteLength - BASELINE_MAX_MODULE_BYTES)
     const config = buildCoordinatorConfig(
       signed,
       policy,

@@ -2,7 +2,7 @@ import type { CampaignId, LeaseId, NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { CoordinatorEvent } from '../coordinator/events.ts'
 import { step } from '../coordinator/machine.ts'
-import { recordsOf } from '../coordinator/records.ts'
+import { serializeStateRecords } from '../coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
@@ -24,7 +24,7 @@ export function migrateEventJournal(database: Database): void {
   const insert = database.prepare('INSERT INTO records (campaign, key, value) VALUES (?, ?, ?)')
   for (const row of campaigns as { id: CampaignId; config: string }[]) {
     const { state, changes } = new EventReader(database, row.id, JSON.parse(row.config)).read()
-    for (const { key, value } of recordsOf(state, changes)) {
+    for (const { key, value } of serializeStateRecords(state, changes)) {
       if (value !== null) insert.run(row.id, key, value)
     }
   }

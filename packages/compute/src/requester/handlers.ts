@@ -28,12 +28,12 @@ import {
 } from '../protocol/features.ts'
 import { baseManifestOf, isFromFuture, requiredFeatures } from '../protocol/manifest.ts'
 import {
-  type Commit,
+  type CommitMessage,
   commitSchema,
-  type FeaturedOffer,
-  featuredOfferSchema,
   heartbeatSchema,
+  type OfferWithFeatures,
   offerSchema,
+  offerWithFeaturesSchema,
   pausedSchema,
 } from '../protocol/messages.ts'
 import { MAX_MESSAGE_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
@@ -77,7 +77,7 @@ export function registerRequesterHandlers(components: HandlerComponents): () => 
     }),
     mesh.handle(PROTOCOLS.featuredOffer, PROTOCOL_LIMITS.featuredOffer, async ({ from, body }) => {
       const { maxRequestBytes } = PROTOCOL_LIMITS.featuredOffer
-      await handleOffer(components, from, decode(body, featuredOfferSchema, maxRequestBytes))
+      await handleOffer(components, from, decode(body, offerWithFeaturesSchema, maxRequestBytes))
       return encode({ features: [...FEATURES] })
     }),
     mesh.handle(PROTOCOLS.paused, PROTOCOL_LIMITS.paused, async ({ from, body }) => {
@@ -116,7 +116,7 @@ function running(components: HandlerComponents, id: CampaignId): Campaign {
 async function handleOffer(
   components: HandlerComponents,
   from: NodeId,
-  offer: Omit<FeaturedOffer, 'v'>,
+  offer: Omit<OfferWithFeatures, 'v'>,
 ): Promise<void> {
   const campaign = running(components, offer.campaign)
   const { manifest } = offer.features.includes('long-tasks')
@@ -205,7 +205,7 @@ async function handleOffer(
 async function assertSoftware(
   { mesh, random, version }: HandlerComponents,
   from: NodeId,
-  { features, capabilities }: Pick<FeaturedOffer, 'features' | 'capabilities'>,
+  { features, capabilities }: Pick<OfferWithFeatures, 'features' | 'capabilities'>,
 ): Promise<void> {
   if (!features.includes('claims' satisfies Feature)) {
     throw new AskeeError('compute/claims', 'the node is too old to report its software')
@@ -286,7 +286,7 @@ function assertCommitmentMatches(
 }
 
 /** The leases that the worker should drop, from a commit message for an ended or unknown campaign. */
-function leasesToDrop(message: Commit, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
+function leasesToDrop(message: CommitMessage, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
   const failed = message.failed.map(({ lease }) => lease)
   if (message.document === null) return failed
   const { commitments } = verifyCommitment(message.document, from).value

@@ -14,7 +14,7 @@ import {
 import type { DeferredSync } from '@askee/store'
 import type { CoordinatorEffect, CoordinatorEvent } from '../coordinator/events.ts'
 import { step } from '../coordinator/machine.ts'
-import { recordsOf } from '../coordinator/records.ts'
+import { serializeStateRecords } from '../coordinator/records.ts'
 import type { RecordKey } from '../coordinator/types.ts'
 import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
 import type { Journal, JournalEntry } from './journal.ts'
@@ -210,7 +210,7 @@ export class CoordinatorLoop {
     }
     recordRouting(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.
-    const records = recordsOf(campaign.state, changes)
+    const records = serializeStateRecords(campaign.state, changes)
     return { campaign, effects, entry: { campaign: campaign.signed.id, records, ...entry }, pending }
   }
 

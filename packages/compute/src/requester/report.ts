@@ -9,7 +9,7 @@ import type {
   TaskReport,
 } from '../api.ts'
 import { countRejectedResults } from '../coordinator/checks.ts'
-import { confidenceOf } from '../coordinator/confidence.ts'
+import { computeVerificationStats } from '../coordinator/confidence.ts'
 import { summarizeTaskFailure } from '../coordinator/failures.ts'
 import { bestTaskProgress } from '../coordinator/progress.ts'
 import { assuranceLevelOf, isProvisional } from '../coordinator/provisional.ts'
@@ -77,7 +77,7 @@ export function buildCampaignOverview(
   now: Timestamp,
 ): CampaignOverview {
   const { signed, state, submitted, turnedAway } = campaign
-  const confidence = confidenceOf(state)
+  const confidence = computeVerificationStats(state)
   return {
     id: signed.id,
     purpose: signed.manifest.purpose,

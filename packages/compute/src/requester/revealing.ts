@@ -10,7 +10,7 @@ import {
 } from '@askee/core'
 import type { Reveal } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
-import { COMMON_OUTPUT_BYTES, REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
+import { BASELINE_MAX_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import { MIN_BYTES_PER_MS } from '../protocol/task-limits.ts'
 import { Semaphore } from '../semaphore.ts'
@@ -136,7 +136,7 @@ export class RevealCollector {
     const { revealTimeout } = campaign.state.config.policy
     const stop = timers.every(Math.max(1, Math.floor(revealTimeout / 3)), progress)
     progress()
-    let budget = REVEAL_OUTPUT_BYTES
+    let budget = MAX_REVEAL_OUTPUT_BYTES
     try {
       for (const reveal of round.large) {
         if (budget <= 0 || missing.error !== null || campaign.abort.signal.aborted) {
@@ -160,11 +160,11 @@ export class RevealCollector {
   #fetch(campaign: Campaign, node: NodeId, round: RevealResponse, reveal: Reveal): Promise<number> {
     const { mesh, timers, outputs } = this.#components
     const maxBytes = campaign.signed.manifest.resources.outputBytes
-    return this.#budget.use(Math.min(maxBytes, COMMON_OUTPUT_BYTES), async () => {
+    return this.#budget.use(Math.min(maxBytes, BASELINE_MAX_OUTPUT_BYTES), async () => {
       const done = Promise.withResolvers<void>()
       const admit = (bytes: number, signal: AbortSignal): Promise<void> =>
         new Promise((admitted, reject) => {
-          if (bytes <= COMMON_OUTPUT_BYTES) return admitted()
+          if (bytes <= BASELINE_MAX_OUTPUT_BYTES) return admitted()
           const hold = (): Promise<void> => {
             admitted()
             return done.promise

@@ -1,6 +1,6 @@
 import type { Timestamp } from '@askee/core'
 import type { CampaignRouter } from '@askee/routing'
-import { type Blame, blameOf, isBlamelessLoss } from '../coordinator/blame.ts'
+import { type Blame, classifyLeaseLoss, isBlamelessLoss } from '../coordinator/blame.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 
 /** Kinds of lost lease that lower a node's routing score. They delayed a task, even if the node was not at fault. */
@@ -16,7 +16,7 @@ export function recordRouting(
     if (effect.type === 'assign') routes.handedOut(effect.lease, effect.node)
     else if (effect.type === 'committed') routes.answered(effect.lease, effect.node, effect.took)
     else if (effect.type === 'lease-lost') {
-      if (ROUTING_FAILURES.has(blameOf(effect.reason)) && !isBlamelessLoss(effect.reason))
+      if (ROUTING_FAILURES.has(classifyLeaseLoss(effect.reason)) && !isBlamelessLoss(effect.reason))
         routes.failed(effect.lease, now)
       else routes.returned(effect.lease)
     }

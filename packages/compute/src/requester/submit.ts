@@ -12,10 +12,10 @@ import {
 import type { Identity } from '@askee/keys'
 import {
   FACTORS_STATEMENT,
-  MAX_ANSWER_BYTES,
-  numberOf,
+  MAX_PROOF_DOCUMENT_BYTES,
   PROVING_MEMORY_BYTES,
   type Prover,
+  parseCompositeNumber,
 } from '@askee/proofs'
 import { type Admission, instrumentInThread } from '@askee/wasm'
 import type { CampaignSpec } from '../api.ts'
@@ -26,17 +26,17 @@ import type { Feature } from '../protocol/features.ts'
 import {
   enginePolicyOf,
   extendManifest,
-  KIND_DEADLINES,
   MAX_CAMPAIGN_DURATION,
+  MAX_DURATION_BY_KIND,
   manifestVersion,
   type SignedManifest,
   signManifest,
 } from '../protocol/manifest.ts'
 import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
 import {
-  COMMON_INPUT_BYTES,
-  COMMON_MODULE_BYTES,
-  COMMON_OUTPUT_BYTES,
+  BASELINE_MAX_INPUT_BYTES,
+  BASELINE_MAX_MODULE_BYTES,
+  BASELINE_MAX_OUTPUT_BYTES,
   MAX_MODULE_BYTES,
 } from '../protocol/names.ts'
 import { MIN_BYTES_PER_MS } from '../protocol/task-limits.ts'
@@ -89,7 +89,7 @@ export function buildSignedManifest(
 ): SignedManifest {
   const { fuel, outputBytes, wallTime } = spec.resources
   const ceilings = spec.limits === 'ceilings'
-  const longest = KIND_DEADLINES[spec.kind]
+  const longest = MAX_DURATION_BY_KIND[spec.kind]
   const isRenewed = spec.deadlineFrom === 'progress'
   const duration = isRenewed ? Math.max(spec.deadline, MAX_CAMPAIGN_DURATION) : spec.deadline
   // A proof names the manifest's deadline, so a proven campaign cannot be extended.
@@ -97,9 +97,9 @@ export function buildSignedManifest(
   const base = isExtended && ceilings ? baselineOf(spec, admission) : spec.resources
   const created = Math.floor(now)
   const needs: Feature[] = []
-  if (inputs.largest > COMMON_INPUT_BYTES) needs.push('large-inputs')
-  if (spec.module.byteLength > COMMON_MODULE_BYTES) needs.push('large-modules')
-  if (outputBytes > COMMON_OUTPUT_BYTES) needs.push('large-outputs')
+  if (inputs.largest > BASELINE_MAX_INPUT_BYTES) needs.push('large-inputs')
+  if (spec.module.byteLength > BASELINE_MAX_MODULE_BYTES) needs.push('large-modules')
+  if (outputBytes > BASELINE_MAX_OUTPUT_BYTES) needs.push('large-outputs')
   if (spec.shared !== undefined) needs.push('shared-data')
   if (admission.deepStack) needs.push('deep-stack')
   if (spec.prove === 'factors') needs.push(FACTORS_STATEMENT)
@@ -177,7 +177,7 @@ export function withProofChecker(spec: Spec, prover: Pick<Prover, 'hindrance'> |
     throw new AskeeError('proofs/unavailable', `no proof could be verified here: ${hindrance}`)
   const { resources } = spec
   const memoryBytes = Math.max(resources.memoryBytes, PROVING_MEMORY_BYTES)
-  const outputBytes = Math.max(resources.outputBytes, MAX_ANSWER_BYTES)
+  const outputBytes = Math.max(resources.outputBytes, MAX_PROOF_DOCUMENT_BYTES)
   return { ...spec, check: utf8(FACTORS_STATEMENT), resources: { ...resources, memoryBytes, outputBytes } }
 }
 
@@ -191,7 +191,7 @@ export async function assertProvableInputs(
 ): Promise<void> {
   for (const [index, input] of inputs.entries()) {
     try {
-      numberOf((await read(input)) ?? new Uint8Array())
+      parseCompositeNumber((await read(input)) ?? new Uint8Array())
     } catch (error) {
       if (!(error instanceof AskeeError)) throw error
       throw new AskeeError(error.code, `input ${index}: ${error.message}`)
@@ -208,7 +208,9 @@ export function isDisputable(
   largest: number,
 ): boolean {
   const fitsProof =
-    shared === undefined && largest <= COMMON_INPUT_BYTES && module.byteLength <= COMMON_MODULE_BYTES
+    shared === undefined &&
+    largest <= BASELINE_MAX_INPUT_BYTES &&
+    module.byteLength <= BASELINE_MAX_MODULE_BYTES
   return fitsProof && engines !== 'diverse'
 }
 

@@ -1,7 +1,7 @@
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { signerOf } from '@askee/keys'
+import { readDocumentSigner } from '@askee/keys'
 import { createRouter, type Router } from '@askee/routing'
-import { anomalyOf, provenReputation, type TrustRecords } from '@askee/trust'
+import { anomalyScore, earnedReputation, type TrustRecords } from '@askee/trust'
 import type { CampaignEvent } from '../api.ts'
 import { incidentOf } from '../coordinator/blame.ts'
 import type { RequesterComponents } from './components.ts'
@@ -20,7 +20,7 @@ export function trustComponents(trust: TrustRecords): TrustComponents {
     familiar: trust.familiar,
     stopped: trust.stopped,
     mayWork: (node) => trust.mayWork(node),
-    reputation: { of: (node) => provenReputation(trust.reputation(node)) },
+    reputation: { of: (node) => earnedReputation(trust.reputation(node)) },
   }
 }
 
@@ -29,7 +29,7 @@ export function createTrustRouting(trust: TrustRecords): Router {
   return createRouter(
     (node) => {
       const { evidence } = trust.standing(node)
-      return { trust: trust.reputation(node), anomaly: anomalyOf(evidence.accuracy) }
+      return { trust: trust.reputation(node), anomaly: anomalyScore(evidence.accuracy) }
     },
     (node) => trust.mayWork(node),
   )
@@ -42,7 +42,7 @@ export function createTrustRouting(trust: TrustRecords): Router {
 export function trustObserver(
   trust: Pick<TrustRecords, 'observe' | 'accuse'>,
   clock: Pick<Clock, 'monotonic'>,
-  signer: (document: Uint8Array) => NodeId = signerOf,
+  signer: (document: Uint8Array) => NodeId = readDocumentSigner,
 ): (event: CampaignEvent) => void {
   let failures: { since: Timestamp; nodes: Set<NodeId> } = { since: 0, nodes: new Set() }
   const isNew = (node: NodeId): boolean => {

@@ -25,9 +25,9 @@ import type { Feature } from '../protocol/features.ts'
 import { allowsUnagreedCheckpoints, requiresZkProof } from '../protocol/manifest.ts'
 import {
   type ChunkedCheckpoint,
+  type LegacyCheckpointRef,
   type ProgressReport,
   progressAnswerSchema,
-  type SavedProgress,
 } from '../protocol/messages.ts'
 import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
@@ -87,7 +87,7 @@ export class CheckpointExchange {
    */
   async download(
     permit: Permit,
-    saved: SavedProgress | ChunkedCheckpoint,
+    saved: LegacyCheckpointRef | ChunkedCheckpoint,
     { maxBytes, signal }: { readonly maxBytes: number; readonly signal: AbortSignal },
   ): Promise<TaskSnapshot | undefined> {
     const { gated, logger } = this.#components

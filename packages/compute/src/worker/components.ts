@@ -9,7 +9,7 @@ import type { BlockStore, Clock, Logger, Mesh, Random, Timers } from '@askee/cor
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
-import type { Sealing } from '@askee/store'
+import type { DatabaseEncryptionOptions } from '@askee/store'
 
 export interface WorkerComponents {
   readonly mesh: Mesh
@@ -36,5 +36,5 @@ export interface WorkerComponents {
   /** The store that the mesh serves blocks from: large outputs are pinned in it. */
   readonly blocks: BlockStore
   /** Encrypts the ledger. Without it, the file is unencrypted. */
-  readonly sealing?: Sealing
+  readonly sealing?: DatabaseEncryptionOptions
 }

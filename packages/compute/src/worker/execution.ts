@@ -40,7 +40,7 @@ export interface ExecutionComponents extends TaskRunComponents {
  * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `compute/input`, `fault/*` or `blocks/full` if this node cannot
  * produce a result
  */
-export async function execute(
+export async function executeLease(
   components: ExecutionComponents,
   lease: WorkerLease,
   data: LeaseData,

@@ -12,13 +12,13 @@ import type { z } from 'zod'
 import { type Settlement, verifySettlement } from '../protocol/documents.ts'
 import { type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import {
-  type Assign,
   type AssignAnswer,
+  type AssignMessage,
   assignSchema,
+  assignWithLegacyCheckpointSchema,
   type RevealAnswer,
   resumeAssignSchema,
   revealSchema,
-  savedAssignSchema,
   settleSchema,
   type TraceAnswer,
   type TraceQuestion,
@@ -37,7 +37,7 @@ export interface WorkerHandlers {
   holdsLeaseOf(requester: NodeId): boolean
   /** Whether this worker offered itself to the requester. Constant time. */
   offeredTo(requester: NodeId): boolean
-  assign(from: NodeId, signed: SignedManifest, message: Assign): AssignAnswer
+  assign(from: NodeId, signed: SignedManifest, message: AssignMessage): AssignAnswer
   reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealAnswer>
   trace(from: NodeId, question: TraceQuestion): Promise<TraceAnswer>
   settle(from: NodeId, settlement: Settlement, document: Uint8Array): void
@@ -56,7 +56,7 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
   const manifests = new ManifestCache()
   const registerAssign = (
     name: 'assign' | 'savedAssign' | 'resumeAssign',
-    schema: z.ZodType<Assign>,
+    schema: z.ZodType<AssignMessage>,
   ): (() => void) =>
     mesh.handle(PROTOCOLS[name], PROTOCOL_LIMITS[name], async ({ from, body, signal }) => {
       return paced(handlers, { from, body, signal }, async (cite) => {
@@ -74,7 +74,7 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
     })
   const closers = [
     registerAssign('assign', assignSchema),
-    registerAssign('savedAssign', savedAssignSchema),
+    registerAssign('savedAssign', assignWithLegacyCheckpointSchema),
     registerAssign('resumeAssign', resumeAssignSchema),
     mesh.handle(PROTOCOLS.reveal, PROTOCOL_LIMITS.reveal, async ({ from, body, signal }) => {
       let revealed: readonly LeaseId[] = []

@@ -1,5 +1,5 @@
 import { decode, encode, type LeaseId, type Mesh, type NodeId, type RequestOptions } from '@askee/core'
-import { dropSchema, type Heartbeat } from '../protocol/messages.ts'
+import { dropLeasesSchema, type Heartbeat } from '../protocol/messages.ts'
 import { MAX_BATCH, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import type { WorkerLease } from './state.ts'
@@ -38,7 +38,7 @@ export async function sendHeartbeat(
 ): Promise<readonly LeaseId[]> {
   try {
     const answer = await mesh.request(requester, PROTOCOLS[protocol], encode(buildHeartbeat(leases)), options)
-    return decode(answer, dropSchema, MAX_MESSAGE_BYTES).drop
+    return decode(answer, dropLeasesSchema, MAX_MESSAGE_BYTES).drop
   } catch (error) {
     // If this node is no longer registered, its leases are void. After any other failure the next heartbeat may get
     // through; if none does, the requester reassigns the leases.

@@ -1,9 +1,9 @@
 import type { Clock, NodeId } from '@askee/core'
 import type { AdmittedWork } from '../api.ts'
 import { isFromFuture, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
-import type { Assign, AssignAnswer } from '../protocol/messages.ts'
+import type { AssignAnswer, AssignMessage } from '../protocol/messages.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
-import { NOT_NOW } from './admitted.ts'
+import { WORKER_PAUSED_CODE } from './admitted.ts'
 import type { ConsentAdmission } from './consent-admission.ts'
 import type { ConsentStorage } from './consent-storage.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
@@ -28,7 +28,7 @@ export class LeaseAcceptor {
     this.#components = components
   }
 
-  take(from: NodeId, signed: SignedManifest, message: Assign): AssignAnswer {
+  take(from: NodeId, signed: SignedManifest, message: AssignMessage): AssignAnswer {
     const { clock, leases, leaseData, consents, storage, admitted } = this.#components
     const { manifest, id: campaign } = signed
     const now = clock.now()
@@ -48,7 +48,7 @@ export class LeaseAcceptor {
         ? 'compute/future'
         : admitted() === 'all'
           ? consents.refusal(manifest, message.consent)
-          : NOT_NOW,
+          : WORKER_PAUSED_CODE,
       disk: { room, each },
       module: manifest.module,
       wallTime: manifest.resources.wallTime,

@@ -1,7 +1,7 @@
 import type { Digest, Fuel, Milliseconds, Timestamp } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 import type { SignedManifest } from '../protocol/manifest.ts'
-import type { ChunkedCheckpoint, SavedProgress } from '../protocol/messages.ts'
+import type { ChunkedCheckpoint, LegacyCheckpointRef } from '../protocol/messages.ts'
 
 /** The data of a lease that the state machine does not need. */
 export interface LeaseData {
@@ -13,7 +13,7 @@ export interface LeaseData {
   bytes: Uint8Array | null
   readonly task: number
   /** The checkpoint to resume from, made by other nodes and named in the assignment; null if there is none. */
-  readonly saved: SavedProgress | ChunkedCheckpoint | null
+  readonly saved: LegacyCheckpointRef | ChunkedCheckpoint | null
   /** Aborts fetching and execution. */
   readonly abort: AbortController
   /** Non-null if the task may save a checkpoint when `abort` fires. Aborting this controller kills the task at once. */

@@ -1,7 +1,7 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
 import { step } from './machine.ts'
-import { initialWorker, type WorkerConfig, type WorkerLease, type WorkerState } from './state.ts'
+import { initialWorkerState, type WorkerConfig, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Owns the worker's state machine: feeds it events and executes the effects that it returns. */
 export class LeaseManager {
@@ -10,7 +10,7 @@ export class LeaseManager {
 
   constructor(config: WorkerConfig, runEffect: (effect: WorkerEffect) => void) {
     this.#runEffect = runEffect
-    this.#state = initialWorker(config)
+    this.#state = initialWorkerState(config)
   }
 
   get state(): Readonly<WorkerState> {
@@ -56,6 +56,6 @@ export class LeaseManager {
   /** Drops all leases, but keeps the credit and the counters. */
   clear(): void {
     const { config, credit, completed, failed, refused } = this.#state
-    this.#state = { ...initialWorker(config), credit, completed, failed, refused }
+    this.#state = { ...initialWorkerState(config), credit, completed, failed, refused }
   }
 }

@@ -2,7 +2,7 @@ import { errorCode, errorText, type LeaseId, type Logger } from '@askee/core'
 import { classifyFailure } from '../coordinator/failures.ts'
 import type { ActiveRuns } from './active-runs.ts'
 import type { ConsentStorage } from './consent-storage.ts'
-import { type ExecutionComponents, execute } from './execution.ts'
+import { type ExecutionComponents, executeLease } from './execution.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
@@ -66,7 +66,7 @@ export class LeaseRunner {
     const { id } = lease
     const { clock, logger, leases, leaseData, saved, storage } = this.#components
     try {
-      const result = await execute(this.#components, lease, data, () => {
+      const result = await executeLease(this.#components, lease, data, () => {
         if (lease.stage === 'fetching') leases.step({ type: 'started', now: clock.now(), lease: id })
       })
       // The lease may have ended meanwhile.

@@ -8,7 +8,7 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
-import { type Database, type Migration, openDatabase, type Sealing } from '@askee/store'
+import { type Database, type DatabaseEncryptionOptions, type Migration, openDatabase } from '@askee/store'
 
 /** Number of signed settlements to keep. Older ones remain only in the totals. */
 const KEPT_SETTLEMENTS = 10_000
@@ -103,7 +103,7 @@ export interface Ledger {
  * @param sealing encrypts the file if given
  * @throws AskeeError `store/*`
  */
-export function openLedger(path: string, sealing?: Sealing): Ledger {
+export function openLedger(path: string, sealing?: DatabaseEncryptionOptions): Ledger {
   return ledgerIn(openDatabase(path, MIGRATIONS, sealing))
 }
 

@@ -1,7 +1,7 @@
 import type { CoveringConsent } from '@askee/consent'
 import { decode, encode, errorCode, type Mesh, type NodeId, type RequestOptions } from '@askee/core'
 import { ALLOWS_REPORTS_FLAG, type Feature, knownFeatures } from '../protocol/features.ts'
-import { featuredOfferAnswerSchema, type Offer } from '../protocol/messages.ts'
+import { type Offer, offerWithFeaturesAnswerSchema } from '../protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 
 /** Sends offers in the newest format that each requester supports, and tracks the features that both sides share. */
@@ -42,7 +42,7 @@ export class OfferSender {
       const body = encode({ v: 2, ...offer, features })
       const answer = await this.#mesh.request(requester, PROTOCOLS.featuredOffer, body, options)
       const { maxResponseBytes } = PROTOCOL_LIMITS.featuredOffer
-      const known = decode(answer, featuredOfferAnswerSchema, maxResponseBytes).features
+      const known = decode(answer, offerWithFeaturesAnswerSchema, maxResponseBytes).features
       this.#known.set(requester, knownFeatures(known))
       return 'over'
     } catch (error) {

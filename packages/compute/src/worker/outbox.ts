@@ -14,7 +14,7 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { type Commitment, MAX_PROVABLE_COMMITMENTS, signCommitment } from '../protocol/documents.ts'
-import { type commitSchema, dropSchema } from '../protocol/messages.ts'
+import { type commitSchema, dropLeasesSchema } from '../protocol/messages.ts'
 import { MAX_BATCH, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
 
 export interface OutboxComponents {
@@ -196,7 +196,7 @@ export class Outbox {
         signal: this.#signal,
         timeout: this.#init.requestTimeout,
       })
-      this.#onDrop(decode(answer, dropSchema, MAX_MESSAGE_BYTES).drop)
+      this.#onDrop(decode(answer, dropLeasesSchema, MAX_MESSAGE_BYTES).drop)
       return true
     } catch (error) {
       if (errorCode(error) !== 'mesh/refused') return false

@@ -2,7 +2,7 @@ import type { CampaignId, LeaseId } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { MAX_RECEIPTS, type Receipt, signReceipts } from '../protocol/documents.ts'
 import type { RevealAnswer } from '../protocol/messages.ts'
-import { BATCH_PAYLOAD_BYTES, INLINE_OUTPUT_BYTES, REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
+import { BATCH_PAYLOAD_BYTES, INLINE_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { programDigest } from '../protocol/shared-image.ts'
 import type { GatedWork } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
@@ -38,7 +38,7 @@ export async function buildRevealResponse(
     const inline = outputBytes <= INLINE_OUTPUT_BYTES
     size += inline ? outputBytes : 0
     total += outputBytes
-    const full = size > BATCH_PAYLOAD_BYTES || total > REVEAL_OUTPUT_BYTES
+    const full = size > BATCH_PAYLOAD_BYTES || total > MAX_REVEAL_OUTPUT_BYTES
     if (receipts.length === MAX_RECEIPTS || (receipts.length > 0 && full)) break
     const { manifest } = data.signed
     if (!inline && output !== null) await gated.show({ consent: lease.consent, campaign, manifest }, output)

@@ -76,7 +76,7 @@ export interface WorkerLease {
   since: Timestamp
 }
 
-export function initialWorker(config: WorkerConfig): WorkerState {
+export function initialWorkerState(config: WorkerConfig): WorkerState {
   return {
     config,
     leases: new Map(),

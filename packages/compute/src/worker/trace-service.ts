@@ -7,7 +7,7 @@ import type { TraceAnswer, TraceQuestion } from '../protocol/messages.ts'
 import { MAX_STATE_BYTES } from '../protocol/names.ts'
 import { signTrace, type TracePoint } from '../protocol/trace.ts'
 import type { ActiveRuns } from './active-runs.ts'
-import { NOT_NOW } from './admitted.ts'
+import { WORKER_PAUSED_CODE } from './admitted.ts'
 import { type ExecutionComponents, prepareReplay } from './execution.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
@@ -54,7 +54,7 @@ export class TraceService {
   answer(lease: WorkerLease | undefined, question: TraceQuestion): Promise<TraceAnswer> {
     const data = this.#components.leaseData.get(question.lease)
     if (!lease || !data?.result) throw new AskeeError('compute/no-lease', 'no such result is held here')
-    if (this.#admitted !== 'all') throw new AskeeError(NOT_NOW, 'the owner wants no work now')
+    if (this.#admitted !== 'all') throw new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now')
     // An intermediate state would reveal as much as the result.
     if (requiresZkProof(data.signed.manifest)) throw new AskeeError('compute/secret', 'only a proof is shown')
     const key = `${question.at.join()}/${question.state}`
@@ -83,7 +83,8 @@ export class TraceService {
   /** Sets which work the owner admits. `nothing` aborts the current replay. */
   admit(work: AdmittedWork): void {
     this.#admitted = work
-    if (work === 'nothing') this.#current?.abort.abort(new AskeeError(NOT_NOW, 'the owner wants no work now'))
+    if (work === 'nothing')
+      this.#current?.abort.abort(new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now'))
   }
 
   /** Drops the cached states of an ended lease. */

@@ -5,7 +5,7 @@ import type { Feature } from '../protocol/features.ts'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '../protocol/topic.ts'
 import { Semaphore } from '../semaphore.ts'
 import { ActiveRuns } from './active-runs.ts'
-import { endedBy, NOT_NOW } from './admitted.ts'
+import { leasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
 import { CheckpointStore } from './checkpoint-store.ts'
 import { registerClaimsHandler } from './claims-handler.ts'
@@ -286,11 +286,16 @@ class VolunteerWorker implements Worker {
     this.#admitted = work
     this.#throttle.setFrozen(work === 'frozen')
     this.#traceService.admit(work)
-    const leases = endedBy(work, this.#leases.all())
+    const leases = leasesToEnd(work, this.#leases.all())
     if (leases.length === 0) return
     this.#runner.suspend(new Set(leases))
     if (work === 'nothing') this.#thawUntilStopped(() => this.#admitted === 'nothing')
-    this.#leases.step({ type: 'consent-ended', now: this.#components.clock.now(), leases, code: NOT_NOW })
+    this.#leases.step({
+      type: 'consent-ended',
+      now: this.#components.clock.now(),
+      leases,
+      code: WORKER_PAUSED_CODE,
+    })
   }
 
   limit(percent: number): void {

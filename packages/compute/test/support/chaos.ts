@@ -2,7 +2,7 @@ import type { Digest, Fuel, LeaseId, NodeId } from '@askee/core'
 import { digestOf, fromHex, toHex, utf8 } from '@askee/core'
 import type { CoordinatorEffect, CoordinatorEvent, Reveal } from '../../src/coordinator/events.ts'
 import { step } from '../../src/coordinator/machine.ts'
-import { recordsOf, restoreState, type StateRecord } from '../../src/coordinator/records.ts'
+import { restoreState, type StateRecord, serializeStateRecords } from '../../src/coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
@@ -213,7 +213,8 @@ export class ChaosSimulation {
     if (event.type === 'departed')
       this.#post(this.#offer(event.node, this.#names.indexOf(event.node)), 5 * SECOND)
     if (!result.changed) return
-    for (const record of recordsOf(this.state, result.changes)) this.#journal.set(record.key, record)
+    for (const record of serializeStateRecords(this.state, result.changes))
+      this.#journal.set(record.key, record)
     for (const effect of result.effects) {
       if (effect.type !== 'judged') continue
       const streak = effect.verdict === 'agreed' ? (this.#streaks.get(effect.node) ?? 0) + 1 : 0

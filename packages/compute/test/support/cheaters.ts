@@ -1,7 +1,7 @@
 import { type Digest, digestOf, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
-import { CoordinatorDriver, type Lease, outputOf } from './coordinator-driver.ts'
+import { CoordinatorDriver, type Lease, outputDigestOf } from './coordinator-driver.ts'
 
 /**
  * A simulated node's behavior. Nodes do not collude: each fabricates its own results.
@@ -179,7 +179,9 @@ export class CheaterSimulation {
    */
   #judge({ task, output }: { task: number; output: Digest }): void {
     const revealed = [...this.#answers.values()].filter(({ isRevealed }) => isRevealed)
-    const matching = revealed.filter((answer) => answer.task === task && outputOf(answer.text) === output)
+    const matching = revealed.filter(
+      (answer) => answer.task === task && outputDigestOf(answer.text) === output,
+    )
     const [first] = matching
     const voters = new Set(matching.map(({ node }) => node).filter((node) => !this.#proven.has(node)))
     if (first !== undefined && voters.size > this.#driver.state.config.f) {

@@ -24,7 +24,7 @@ import { createRequester } from '../../src/requester/requester.ts'
 import type { WorkerInit } from '../../src/worker/init.ts'
 import { createWorker } from '../../src/worker/worker.ts'
 import { TRUSTED_STREAK } from './crowd.ts'
-import { createFunctionExecutor, EMPTY_MODULE, honest, type TaskFunction } from './function-executor.ts'
+import { createFunctionExecutor, EMPTY_MODULE, honestTask, type TaskFunction } from './function-executor.ts'
 
 const HOUR = 3_600_000
 
@@ -156,7 +156,7 @@ export class Cluster {
 
   /** Starts a volunteer with a consent for the cluster's requester. */
   async volunteer(
-    task: TaskFunction = honest,
+    task: TaskFunction = honestTask,
     options: {
       init?: WorkerInit
       permissions?: ConsentPermissions
@@ -224,7 +224,7 @@ export class Cluster {
     this.#stops.push(() => exchange.stop())
   }
 
-  async volunteers(count: number, task: TaskFunction = honest): Promise<Volunteer[]> {
+  async volunteers(count: number, task: TaskFunction = honestTask): Promise<Volunteer[]> {
     const out: Volunteer[] = []
     for (let i = 0; i < count; i++) out.push(await this.volunteer(task))
     return out
@@ -236,7 +236,7 @@ export class Cluster {
 }
 
 /** A campaign of `count` tasks with distinct inputs. */
-export function campaignOf(count: number, spec: Partial<CampaignSpec> = {}): CampaignSpec {
+export function createCampaignSpec(count: number, spec: Partial<CampaignSpec> = {}): CampaignSpec {
   return {
     // The purpose that test consents allow.
     purpose: 'tests',

@@ -1,7 +1,7 @@
 import { type Digest, digestOf, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { step } from '../../src/coordinator/machine.ts'
-import { recordsOf, restoreState, type StateRecord } from '../../src/coordinator/records.ts'
+import { restoreState, type StateRecord, serializeStateRecords } from '../../src/coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
@@ -50,7 +50,7 @@ export class CoordinatorDriver {
   feed(event: Timeless): readonly CoordinatorEffect[] {
     const whole = { ...event, now: this.now } as CoordinatorEvent
     const { effects, changes } = step(this.state, whole)
-    for (const record of recordsOf(this.state, changes)) this.#journal.set(record.key, record)
+    for (const record of serializeStateRecords(this.state, changes)) this.#journal.set(record.key, record)
     this.watch?.(whole, effects)
     return effects
   }
@@ -121,6 +121,6 @@ export class CoordinatorDriver {
   }
 }
 
-export function outputOf(text: string): Digest {
+export function outputDigestOf(text: string): Digest {
   return digestOf(utf8(text))
 }

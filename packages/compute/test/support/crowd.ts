@@ -36,7 +36,7 @@ export const TRUSTED_STREAK = 10
  * - `dodger`: like `sneak`, but disappears when a delayed reveal request shows that a wrong result is being checked
  * - `silent`: accepts tasks and forgets them; `crasher`: does so every second time, going offline for a while
  */
-export type Conduct =
+export type CrowdNodeBehavior =
   | 'honest'
   | 'liar'
   | 'colluder'
@@ -50,7 +50,7 @@ export type Conduct =
 export interface CrowdInit {
   readonly seed: number
   readonly f: number
-  readonly nodes: readonly Conduct[]
+  readonly nodes: readonly CrowdNodeBehavior[]
   /** Number of tasks in each campaign. The campaigns run sequentially with the same nodes. */
   readonly campaigns: readonly number[]
   /** Limit on unreplicated tasks in adaptive mode. If absent, every task gets 2f+1 replicas. */
@@ -83,12 +83,12 @@ interface ScheduledEvent {
 
 const MODULE = digestOf(utf8('module'))
 const SECOND = 1000
-export const RIGHT = digestOf(utf8('right'))
+export const CORRECT_OUTPUT_DIGEST = digestOf(utf8('right'))
 const WRONG = digestOf(utf8('wrong'))
 
 /** Returns 20 nodes, of which the first behaves as given and the others are honest. */
-export function createTwentyNodePool(first: Conduct = 'honest'): Conduct[] {
-  return [first, ...Array<Conduct>(19).fill('honest')]
+export function createTwentyNodePool(first: CrowdNodeBehavior = 'honest'): CrowdNodeBehavior[] {
+  return [first, ...Array<CrowdNodeBehavior>(19).fill('honest')]
 }
 
 /** Simulates the coordinator and volunteers in virtual time, without processes or a network. Deterministic per seed. */
@@ -183,13 +183,13 @@ class Crowd {
       if (outcome?.kind !== 'accepted') this.#total.undecided++
       else {
         this.#total.results++
-        if (outcome.vote.output !== RIGHT) this.#total.wrong++
+        if (outcome.vote.output !== CORRECT_OUTPUT_DIGEST) this.#total.wrong++
       }
     }
   }
 
-  #conductOf(node: NodeId): Conduct {
-    return this.#init.nodes[this.#nodes.indexOf(node)] as Conduct
+  #conductOf(node: NodeId): CrowdNodeBehavior {
+    return this.#init.nodes[this.#nodes.indexOf(node)] as CrowdNodeBehavior
   }
 
   #offer(node: NodeId): CoordinatorEvent {
@@ -241,7 +241,10 @@ class Crowd {
         make: () => ({ type: 'settled', now: this.#now, leases: [effect.lease] }),
       })
     } else if (effect.type === 'referee') {
-      const reference = { vote: { output: RIGHT, trap: null, fuel: '7' }, engine: 'v8' } as const
+      const reference = {
+        vote: { output: CORRECT_OUTPUT_DIGEST, trap: null, fuel: '7' },
+        engine: 'v8',
+      } as const
       this.#total.replicas++
       this.#scheduled.push({
         at: this.#now + SECOND,
@@ -306,14 +309,14 @@ class Crowd {
     const isAlone = this.#conductOf(node) === 'liar'
     if (isLie && !isAlone) this.#lies.add(task)
     const wrong = isAlone ? digestOf(utf8(`wrong by ${node}`)) : WRONG
-    const output = isLie ? wrong : RIGHT
+    const output = isLie ? wrong : CORRECT_OUTPUT_DIGEST
     this.#outputs.set(lease, output)
     const hash = commitmentOf(this.#claim(task, output), fromHex(lease + lease), node, lease)
     return { type: 'committed', now: this.#now, node, document: MODULE, commits: [{ lease, hash }] }
   }
 
   #reveal(node: NodeId, lease: LeaseId): CoordinatorEvent {
-    const output = this.#outputs.get(lease) ?? RIGHT
+    const output = this.#outputs.get(lease) ?? CORRECT_OUTPUT_DIGEST
     const claim = this.#claim(this.#state.leases.get(lease)?.task ?? 0, output)
     const vote = { output, trap: null, fuel: '7' }
     const reveals = [{ lease, vote, claim, nonce: lease + lease }]

@@ -43,14 +43,14 @@ export function createFunctionExecutor(task: TaskFunction, engine: EngineName = 
 }
 
 /** The honest test task: adds one to each input byte. It uses the input's length plus one as fuel. */
-export const honest: TaskFunction = ({ input }) => ({
+export const honestTask: TaskFunction = ({ input }) => ({
   output: input.map((byte) => (byte + 1) & 0xff),
   trap: null,
   fuel: BigInt(input.byteLength + 1) as Fuel,
 })
 
 /** Returns a task function that gives a wrong result. Nodes with the same `variant` agree with each other. */
-export function wrong(variant: number): TaskFunction {
+export function createCheatingTask(variant: number): TaskFunction {
   return ({ input }) => ({
     output: input.map((byte) => (byte + 100 + variant) & 0xff),
     trap: null,

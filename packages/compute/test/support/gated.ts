@@ -5,15 +5,15 @@ import { createMemoryBlockStore } from '@askee/core/testing'
 import { ConsentBandwidth } from '../../src/worker/consent-bandwidth.ts'
 import { ConsentStorage } from '../../src/worker/consent-storage.ts'
 import { GatedWork, type GatedWorkComponents } from '../../src/worker/gated-work.ts'
-import { createFunctionExecutor, honest } from './function-executor.ts'
+import { createFunctionExecutor, honestTask } from './function-executor.ts'
 
 /** Creates a GatedWork with in-memory defaults for the components that a test does not supply. */
-export function gatedWork(
+export function createTestGatedWork(
   given: Pick<GatedWorkComponents, 'mesh' | 'consents'> & Partial<GatedWorkComponents>,
 ): GatedWork {
   const parts = {
     blocks: createMemoryBlockStore(),
-    executor: createFunctionExecutor(honest),
+    executor: createFunctionExecutor(honestTask),
     holdings: createConsentInventory(testRegistry(given.mesh.self).database),
     uses: { used: () => undefined },
     logger: silentLogger,

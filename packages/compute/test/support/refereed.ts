@@ -1,12 +1,12 @@
 /** Helpers that drive the coordinator through a campaign with a referee. */
 import type { CoordinatorConfig } from '../../src/coordinator/state.ts'
-import { CoordinatorDriver, type Lease, outputOf } from './coordinator-driver.ts'
+import { CoordinatorDriver, type Lease, outputDigestOf } from './coordinator-driver.ts'
 
 /** Simulated task duration in milliseconds. It is long enough not to trigger the audit of suspiciously fast results. */
 export const TASK_TIME = 5000
-export const CORRECT_VOTE = { output: outputOf('right'), trap: null, fuel: '5' }
+export const CORRECT_VOTE = { output: outputDigestOf('right'), trap: null, fuel: '5' }
 
-export function campaign(
+export function createRefereedCampaign(
   nodes: string,
   config: Partial<CoordinatorConfig> = {},
   share = 0.03,
@@ -31,13 +31,17 @@ export function revealAll(driver: CoordinatorDriver, answer = answerOf): void {
   }
 }
 
-export function answer(driver: CoordinatorDriver, leases: readonly Lease[], resultOf = answerOf): void {
+export function commitAndReveal(
+  driver: CoordinatorDriver,
+  leases: readonly Lease[],
+  resultOf = answerOf,
+): void {
   driver.now += TASK_TIME
   for (const lease of leases) driver.commit(lease, resultOf(lease.node))
   revealAll(driver, resultOf)
 }
 
-export function referee(driver: CoordinatorDriver, cpuTime = 60_000): void {
+export function finishRefereeRun(driver: CoordinatorDriver, cpuTime = 60_000): void {
   const { running } = driver.state.referee
   if (running === undefined) return
   const reference =
@@ -46,11 +50,11 @@ export function referee(driver: CoordinatorDriver, cpuTime = 60_000): void {
 }
 
 /** Runs the campaign to its end, restarting the coordinator in each round. */
-export function play(driver: CoordinatorDriver, resultOf = answerOf, cpuTime = 100): void {
+export function runCampaignToEnd(driver: CoordinatorDriver, resultOf = answerOf, cpuTime = 100): void {
   for (let round = 0; round < 2000 && driver.state.phase === 'running'; round++) {
-    answer(driver, driver.assign(), resultOf)
+    commitAndReveal(driver, driver.assign(), resultOf)
     driver.restart()
-    referee(driver, cpuTime)
+    finishRefereeRun(driver, cpuTime)
     driver.sweep(1000)
   }
   if (driver.state.phase !== 'finished') throw new Error('the campaign did not finish')

@@ -1,21 +1,21 @@
 import type { Clock } from '@askee/core'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import type { ConsentGate, ConsentLimits, CoveringConsent, WorkRequest } from '../gate.ts'
 import type { ConsentPermissions } from '../terms.ts'
 import { checkScope } from '../token/scope.ts'
 import { checkTime } from '../token/verify.ts'
-import { type Consent, type Consents, getTokenIds } from './consents.ts'
-import { closedBecause, isTold } from './machine.ts'
+import { type Consent, type ConsentIndex, getTokenIds } from './consents.ts'
+import { allowsReliabilityReports, workRefusalCode } from './machine.ts'
 
 const GIGABYTE = 1e9
 const MEGABIT = 1e6
 
 /** Implements `ConsentGate` with the consents that this machine's owner granted. */
 export class LocalConsentGate implements ConsentGate {
-  readonly #consents: Consents
+  readonly #consents: ConsentIndex
   readonly #clock: Clock
 
-  constructor(consents: Consents, clock: Clock) {
+  constructor(consents: ConsentIndex, clock: Clock) {
     this.#consents = consents
     this.#clock = clock
   }
@@ -26,7 +26,11 @@ export class LocalConsentGate implements ConsentGate {
       if (held === null || held.claims.audience !== question.requester) continue
       try {
         this.#check(consent, question)
-        return { claims: held.claims, token: held.token, conduct: isTold(consent.state) ? 'told' : 'kept' }
+        return {
+          claims: held.claims,
+          token: held.token,
+          conduct: allowsReliabilityReports(consent.state) ? 'told' : 'kept',
+        }
       } catch {
         // Another consent may cover the work.
       }
@@ -36,7 +40,7 @@ export class LocalConsentGate implements ConsentGate {
 
   check(consentId: string, question: WorkRequest): ConsentPermissions {
     const consent = this.#consents.ofToken(consentId)
-    if (consent === undefined) throw refuse('consent/unknown', `no consent ${consentId} is held here`)
+    if (consent === undefined) throw consentError('consent/unknown', `no consent ${consentId} is held here`)
     return this.#check(consent, question)
   }
 
@@ -62,9 +66,9 @@ export class LocalConsentGate implements ConsentGate {
   /** Checks work against the terms of the consent's newest token, even if the work cites an older token. */
   #check(consent: Consent, question: WorkRequest): ConsentPermissions {
     const { held, state } = consent
-    const closed = closedBecause(state, this.#clock.now())
-    if (closed !== null) throw refuse(closed, `the consent ${consent.id} is ${state.phase}`)
-    if (held === null) throw refuse('consent/unknown', `the token of ${consent.id} is damaged`)
+    const closed = workRefusalCode(state, this.#clock.now())
+    if (closed !== null) throw consentError(closed, `the consent ${consent.id} is ${state.phase}`)
+    if (held === null) throw consentError('consent/unknown', `the token of ${consent.id} is damaged`)
     checkTime(held.claims, this.#clock.now())
     checkScope(held.claims, question)
     return held.claims.permissions

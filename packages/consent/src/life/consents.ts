@@ -1,9 +1,9 @@
 import { errorText, type Logger, type NodeId, type Timestamp } from '@askee/core'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import { verifyTokenChain } from '../token/verify.ts'
 import type { ConsentHistory } from './history.ts'
-import { isOpen } from './machine.ts'
+import { allowsWork } from './machine.ts'
 import { type ConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { ConsentRecords } from './records.ts'
 import type { ConsentEntry } from './registry.ts'
@@ -34,7 +34,7 @@ export interface Consent {
 const MIN_PREFIX_LENGTH = 4
 
 /** Index of consents by id, token id and requester. */
-export class Consents {
+export class ConsentIndex {
   readonly #byId = new Map<string, Consent>()
   readonly #byToken = new Map<string, Consent>()
   readonly #byRequester = new Map<NodeId, Set<Consent>>()
@@ -45,8 +45,8 @@ export class Consents {
     history: ConsentHistory,
     parties: { readonly issuer: NodeId; readonly subject: NodeId },
     logger: Logger,
-  ): Consents {
-    const consents = new Consents()
+  ): ConsentIndex {
+    const consents = new ConsentIndex()
     const revoked = new Set(
       history
         .entries()
@@ -110,7 +110,7 @@ export class Consents {
         id.length < MIN_PREFIX_LENGTH
           ? `; give its id, or at least the first ${MIN_PREFIX_LENGTH} characters of it`
           : ''
-      throw refuse(
+      throw consentError(
         'consent/unknown',
         `no consent ${id} is held here${hint} (list them: askee consent list --all)`,
       )
@@ -118,7 +118,7 @@ export class Consents {
     if (matches.length > 1) {
       const named = matches.slice(0, 5).map((consent) => consent.id.slice(0, id.length + 8))
       const rest = matches.length > named.length ? ` and ${matches.length - named.length} more` : ''
-      throw refuse(
+      throw consentError(
         'consent/ambiguous',
         `${matches.length} consents begin with ${id}, give more of it: ${named.join(', ')}${rest}`,
       )
@@ -134,11 +134,11 @@ export function getTokenIds(state: ConsentState): readonly string[] {
 
 /** Whether the consent allows work now. */
 export function isLive({ held, state }: Consent, now: Timestamp): boolean {
-  return held !== null && isOpen(state, now)
+  return held !== null && allowsWork(state, now)
 }
 
 /** Returns the public, read-only view of a consent. */
-export function entryOf(consent: Consent, now: Timestamp): ConsentEntry {
+export function toConsentEntry(consent: Consent, now: Timestamp): ConsentEntry {
   const { state, held, manifest, text, id, changed } = consent
   const given = 'given' in state ? state.given : null
   const shown = state.phase === 'reviewed' ? state.shown : null
@@ -163,10 +163,10 @@ function verifyStoredToken(
 ): StoredToken {
   const [claims, ...more] = verifyTokenChain(token)
   if (claims === undefined || more.length > 0 || claims.issuer !== parties.issuer) {
-    throw refuse('consent/issuer', `expected a grant of ${parties.issuer}`)
+    throw consentError('consent/issuer', `expected a grant of ${parties.issuer}`)
   }
   if (claims.subject !== parties.subject) {
-    throw refuse('consent/subject', `expected a grant for ${parties.subject}`)
+    throw consentError('consent/subject', `expected a grant for ${parties.subject}`)
   }
   return { token, claims, certificate }
 }

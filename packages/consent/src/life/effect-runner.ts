@@ -1,11 +1,11 @@
 import { type AuditEvent, type Clock, errorText } from '@askee/core'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import type { EndedConsents } from '../gate.ts'
 import type { SignedConsent } from '../token/grant.ts'
-import { type Consent, type Consents, entryOf, getTokenIds } from './consents.ts'
+import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
 import type { ConsentHistory } from './history.ts'
 import type { Listeners } from './listeners.ts'
-import { step } from './machine.ts'
+import { transitionConsent } from './machine.ts'
 import type { ConsentRecords } from './records.ts'
 import type { ConsentEntry, OwnRevocation } from './registry.ts'
 import type { ConsentAction } from './state.ts'
@@ -16,7 +16,7 @@ export interface EffectRunnerComponents {
   readonly clock: Clock
   readonly records: ConsentRecords
   readonly history: ConsentHistory
-  readonly consents: Consents
+  readonly consents: ConsentIndex
   readonly status: StatusSigner
   readonly uses: UseCounter
   /** Listeners that are notified as soon as a consent stops allowing work, before anything is written. */
@@ -37,12 +37,14 @@ export class EffectRunner {
 
   /** Throws an AskeeError, and records the attempt in the history, if the state machine would reject the action. */
   assertPossible(consent: Consent, action: ConsentAction): void {
-    const rejected = step(consent.state, action).effects.find((effect) => effect.type === 'reject')
+    const rejected = transitionConsent(consent.state, action).effects.find(
+      (effect) => effect.type === 'reject',
+    )
     if (rejected === undefined) return
     this.#components.history.write(action.type === 'Renew' ? 'renewed' : 'granted', consent.id, 'refused', {
       code: rejected.code,
     })
-    throw refuse(rejected.code, rejected.text)
+    throw consentError(rejected.code, rejected.text)
   }
 
   /**
@@ -55,10 +57,10 @@ export class EffectRunner {
     more: { signed?: SignedConsent; content?: AuditEvent['content'] } = {},
   ): ConsentEntry {
     const { clock, records, history, consents, status, uses, ends, revocationListeners } = this.#components
-    const { state, effects } = step(consent.state, action)
+    const { state, effects } = transitionConsent(consent.state, action)
     const { signed, content = {} } = more
     for (const effect of effects) {
-      if (effect.type === 'reject') throw refuse(effect.code, effect.text)
+      if (effect.type === 'reject') throw consentError(effect.code, effect.text)
       if (effect.type === 'close') consent.state = state
       if (effect.type === 'kill') ends.emit(effect)
     }
@@ -104,11 +106,11 @@ export class EffectRunner {
         // The certificate was signed at the grant, so publishing it needs no write.
         emit()
         const text = `the consent is closed and its work is stopped, but this could not be saved (${errorText(cause)}). Free some space before you stop the agent. It retries every second`
-        throw refuse('consent/not-written', text, { consent: consent.id }, cause)
+        throw consentError('consent/not-written', text, { consent: consent.id }, cause)
       }
     }
     attempt()
-    return entryOf(consent, clock.now())
+    return toConsentEntry(consent, clock.now())
   }
 
   /**

@@ -1,13 +1,13 @@
 import { type Clock, type NodeId, type Random, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { refuse } from '../errors.ts'
-import { applyChoices, type ConsentChoices, differences, intersectTerms } from '../intersect.ts'
+import { consentError } from '../errors.ts'
+import { applyChoices, type ConsentChoices, diffTerms, intersectTerms } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
-import { type Consent, type Consents, entryOf, getTokenIds } from './consents.ts'
+import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
 import { toPreviousWording } from './earlier-text.ts'
 import type { EffectRunner } from './effect-runner.ts'
-import { isOpen, UNKNOWN } from './machine.ts'
+import { allowsWork, INITIAL_CONSENT_STATE } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { RevocationEpoch } from './own-epoch.ts'
 import type { ConsentEntry, ConsentReview } from './registry.ts'
@@ -32,7 +32,7 @@ export interface ConsentGranterComponents {
   /** This node's id. */
   readonly subject: NodeId
   readonly statusUri: string
-  readonly consents: Consents
+  readonly consents: ConsentIndex
   readonly status: StatusSigner
   readonly epoch: RevocationEpoch
   readonly runner: EffectRunner
@@ -44,7 +44,7 @@ function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
 }
 
 /** Opens invitations, and reviews, grants and renews consents. */
-export class Granting {
+export class ConsentGranter {
   readonly #components: ConsentGranterComponents
   /** The text shown at each consent's last review, needed to accept the digest of its previous wording. */
   readonly #shownTexts = new WeakMap<Consent, string>()
@@ -57,10 +57,13 @@ export class Granting {
     const { manifest, digest } = verifyConsentManifest(text)
     const { volunteer, clock, runner } = this.#components
     if (manifest.author !== manifest.requester && manifest.author !== volunteer.id) {
-      throw refuse('consent/issuer', `the terms are signed by ${manifest.author}, who is not the requester`)
+      throw consentError(
+        'consent/issuer',
+        `the terms are signed by ${manifest.author}, who is not the requester`,
+      )
     }
     const known = this.#openInvitation(digest)
-    if (known !== undefined) return entryOf(known, clock.now())
+    if (known !== undefined) return toConsentEntry(known, clock.now())
     this.#assertNotRefused(digest)
     this.#evictOldest()
     const { until, terms } = manifest
@@ -69,7 +72,7 @@ export class Granting {
       text,
       manifest,
       digest,
-      state: UNKNOWN,
+      state: INITIAL_CONSENT_STATE,
       statusIndex: null,
       changed: clock.now(),
       held: null,
@@ -91,10 +94,10 @@ export class Granting {
           (state.phase === 'invited' || state.phase === 'reviewed') &&
           manifest.author === volunteer.id &&
           manifest.requester === requester &&
-          differences(manifest.terms, terms).length === 0 &&
+          diffTerms(manifest.terms, terms).length === 0 &&
           clock.now() < manifest.until,
       )
-    if (own !== undefined) return entryOf(own, clock.now())
+    if (own !== undefined) return toConsentEntry(own, clock.now())
     const draft = { id: this.#id(), now: clock.now(), validFor: PROPOSAL_LIFETIME_MS, requester, terms }
     return this.invite(signConsentManifest(volunteer, draft))
   }
@@ -117,14 +120,14 @@ export class Granting {
       .all()
       .find(
         ({ state, manifest }) =>
-          manifest.requester === consent.manifest.requester && isOpen(state, clock.now()),
+          manifest.requester === consent.manifest.requester && allowsWork(state, clock.now()),
       )
     return {
       id: consent.id,
       text,
       textDigest: shown.textDigest,
       terms,
-      differences: live === undefined ? null : differences(entryOf(live, clock.now()).terms, terms),
+      differences: live === undefined ? null : diffTerms(toConsentEntry(live, clock.now()).terms, terms),
     }
   }
 
@@ -179,7 +182,8 @@ export class Granting {
     const token = this.#id()
     const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
     runner.assertPossible(consent, action)
-    if (held === null) throw refuse('consent/unknown', 'the token of this consent is damaged: grant it again')
+    if (held === null)
+      throw consentError('consent/unknown', 'the token of this consent is damaged: grant it again')
     const signed = renewConsent(volunteer, held.claims, getTokenIds(state), { id: token, now, terms })
     return runner.act(consent, { ...action, expires: signed.claims.expires }, { signed })
   }
@@ -198,7 +202,7 @@ export class Granting {
   #assertNotRefused(digest: string): void {
     for (const { id, state, digest: own } of this.#components.consents.all()) {
       if (own !== digest || state.phase !== 'refused' || state.crowded === true) continue
-      throw refuse(
+      throw consentError(
         'consent/refused',
         `you refused this very manifest on ${new Date(state.at).toISOString()} (consent ${id}), for good. If you have changed your mind, ask the requester to sign a new one.`,
         { consent: id },

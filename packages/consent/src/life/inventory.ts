@@ -1,6 +1,6 @@
 import { type BlockStore, type Digest, errorText } from '@askee/core'
 import type { Database } from '@askee/store'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 
 /** The blocks that were erased, and those that stay because something else on this machine needs them. */
 export interface ErasureResult {
@@ -98,7 +98,7 @@ export function createConsentInventory(database: Database): ConsentInventory {
         removeAll(over)
       } catch (cause) {
         const text = `the data is erased, but the erasure could not be recorded (${errorText(cause)})`
-        throw refuse('consent/not-written', text, { erased, shared }, cause)
+        throw consentError('consent/not-written', text, { erased, shared }, cause)
       }
       if (failures.length > 0) throw failures[0]
       return { erased, shared }

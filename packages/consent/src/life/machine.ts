@@ -16,7 +16,7 @@ export interface ConsentStep {
   readonly effects: readonly ConsentEffect[]
 }
 
-export const UNKNOWN: ConsentState = { phase: 'unknown' }
+export const INITIAL_CONSENT_STATE: ConsentState = { phase: 'unknown' }
 
 type Of<Type extends ConsentAction['type']> = ConsentAction & { type: Type }
 
@@ -29,7 +29,7 @@ type Of<Type extends ConsentAction['type']> = ConsentAction & { type: Type }
  *
  * Revoked, expired and refused are final. The function is pure; an invalid action yields only a `reject` effect.
  */
-export function step(state: ConsentState, action: ConsentAction): ConsentStep {
+export function transitionConsent(state: ConsentState, action: ConsentAction): ConsentStep {
   switch (action.type) {
     case 'Invite':
       return invite(state, action)
@@ -46,7 +46,7 @@ export function step(state: ConsentState, action: ConsentAction): ConsentStep {
     case 'Renew':
       return renew(state, action)
     case 'Suspend':
-      if (!isOpen(state, action.now)) return wrongPhase(state, action)
+      if (!allowsWork(state, action.now)) return wrongPhase(state, action)
       return ended(
         { phase: 'suspended', given: state.given, before: state.phase },
         state.given,
@@ -55,7 +55,7 @@ export function step(state: ConsentState, action: ConsentAction): ConsentStep {
     case 'Resume':
       return resume(state, action)
     case 'Revoke':
-      if (!isGiven(state)) return wrongPhase(state, action)
+      if (!isGrantedOrSuspended(state)) return wrongPhase(state, action)
       return ended({ phase: 'revoked', given: state.given, at: action.now }, state.given, 'consent/revoked')
     case 'Expire':
       return expire(state, action)
@@ -65,7 +65,7 @@ export function step(state: ConsentState, action: ConsentAction): ConsentStep {
 }
 
 /** Whether the consent allows work now. */
-export function isOpen(
+export function allowsWork(
   state: ConsentState,
   now: Timestamp,
 ): state is ConsentState & { phase: 'granted' | 'renewed' } {
@@ -73,20 +73,20 @@ export function isOpen(
 }
 
 /** Whether the user agreed that the requester may report this node's reliability to others. */
-export function isTold(state: ConsentState): boolean {
-  if (!isGiven(state)) return false
+export function allowsReliabilityReports(state: ConsentState): boolean {
+  if (!isGrantedOrSuspended(state)) return false
   const { untold, textDigest } = state.given
   return untold !== undefined && textDigest !== untold
 }
 
 /** Returns the error code that explains why this consent allows no work, or null if it allows work. */
-export function closedBecause(
+export function workRefusalCode(
   state: ConsentState,
   now: Timestamp,
 ): GateClosedErrorCode | 'consent/unknown' | null {
-  if (isOpen(state, now)) return null
+  if (allowsWork(state, now)) return null
   if (state.phase === 'revoked' || state.phase === 'suspended') return `consent/${state.phase}`
-  return isGiven(state) || state.phase === 'expired' ? 'consent/expired' : 'consent/unknown'
+  return isGrantedOrSuspended(state) || state.phase === 'expired' ? 'consent/expired' : 'consent/unknown'
 }
 
 function invite(state: ConsentState, { asked, now }: Of<'Invite'>): ConsentStep {
@@ -137,7 +137,7 @@ function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {
 }
 
 function renew(state: ConsentState, action: Of<'Renew'>): ConsentStep {
-  if (!isOpen(state, action.now)) return wrongPhase(state, action)
+  if (!allowsWork(state, action.now)) return wrongPhase(state, action)
   const { given } = state
   const left = given.terms.maxRenewals
   if (left < 1) {
@@ -171,12 +171,12 @@ function expire(state: ConsentState, { now }: Of<'Expire'>): ConsentStep {
     if (now < state.asked.until) return { state, effects: [] }
     return done({ phase: 'expired', given: null, at: now }, 'expired')
   }
-  if (!isGiven(state) || now < state.given.expires) return { state, effects: [] }
+  if (!isGrantedOrSuspended(state) || now < state.given.expires) return { state, effects: [] }
   return ended({ phase: 'expired', given: state.given, at: now }, state.given, 'consent/expired')
 }
 
 /** Whether the consent was granted and has been neither revoked nor marked as expired. It may be suspended. */
-export function isGiven(
+export function isGrantedOrSuspended(
   state: ConsentState,
 ): state is ConsentState & { phase: 'granted' | 'renewed' | 'suspended' } {
   return state.phase === 'granted' || state.phase === 'renewed' || state.phase === 'suspended'

@@ -1,7 +1,7 @@
 import { type AskeeError, type Milliseconds, type NodeId, parse, type Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import { idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS, MAX_RENEWALS } from '../terms.ts'
 import { digestOfText } from '../token/grant.ts'
@@ -90,7 +90,7 @@ export function verifyConsentManifest(text: string): { manifest: ConsentManifest
   const opened = parseJws(text, MANIFEST_TYPE, MAX_MANIFEST_BYTES)
   const version = (opened.payload as { ver?: unknown }).ver
   if (typeof version === 'number' && version !== 1) {
-    throw refuse('consent/version', `expected a manifest of version 1, received ${version}`)
+    throw consentError('consent/version', `expected a manifest of version 1, received ${version}`)
   }
   const payload = parsed(opened.payload)
   opened.verify()
@@ -114,6 +114,6 @@ function parsed(value: unknown): z.output<typeof payloadSchema> {
   try {
     return parse(value, payloadSchema)
   } catch (cause) {
-    throw refuse('consent/malformed', `not a manifest: ${(cause as AskeeError).message}`, {}, cause)
+    throw consentError('consent/malformed', `not a manifest: ${(cause as AskeeError).message}`, {}, cause)
   }
 }

@@ -1,13 +1,13 @@
 import { type Clock, errorText, type Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { refuse } from '../errors.ts'
-import { issuerOf, verifyCertificate } from '../revocation/certificate.ts'
+import { consentError } from '../errors.ts'
+import { readUnverifiedIssuer, verifyCertificate } from '../revocation/certificate.ts'
 import { MAX_LIFETIME_MS } from '../terms.ts'
-import { type Consent, type Consents, entryOf, getTokenIds } from './consents.ts'
+import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
 import type { EffectRunner } from './effect-runner.ts'
 import type { ConsentHistory } from './history.ts'
 import type { Listeners } from './listeners.ts'
-import { isGiven, step } from './machine.ts'
+import { isGrantedOrSuspended, transitionConsent } from './machine.ts'
 import type { RevocationEpoch } from './own-epoch.ts'
 import type { ConsentRecords } from './records.ts'
 import type { ConsentEntry, OwnRevocation } from './registry.ts'
@@ -18,7 +18,7 @@ export interface ConsentRevokerComponents {
   readonly volunteer: Pick<Identity, 'id'>
   readonly records: ConsentRecords
   readonly history: ConsentHistory
-  readonly consents: Consents
+  readonly consents: ConsentIndex
   readonly epoch: RevocationEpoch
   readonly uses: UseCounter
   readonly revocationListeners: Listeners<OwnRevocation>
@@ -26,7 +26,7 @@ export interface ConsentRevokerComponents {
 }
 
 /** Suspends, revokes and expires consents. */
-export class Ending {
+export class ConsentRevoker {
   readonly #components: ConsentRevokerComponents
   /** Consents suspended by a `suspendAfterRestore` call that has not succeeded yet. */
   readonly #restored = new Set<Consent>()
@@ -51,14 +51,15 @@ export class Ending {
     const { consents, clock, runner } = this.#components
     const consent = consents.find(id)
     // Retry an unwritten revocation. Any other pending write is superseded, and must not block the revocation.
-    if (consent.state.phase === 'revoked' && runner.settle(consent)) return entryOf(consent, clock.now())
+    if (consent.state.phase === 'revoked' && runner.settle(consent))
+      return toConsentEntry(consent, clock.now())
     return runner.act(consent, { type: 'Revoke', now: clock.now() }, { content: { reason } })
   }
 
   revokeAll(reason: string): readonly ConsentEntry[] {
     const { consents, clock, runner, epoch, history, revocationListeners } = this.#components
     const now = clock.now()
-    const given = consents.all().filter(({ state }) => isGiven(state))
+    const given = consents.all().filter(({ state }) => isGrantedOrSuspended(state))
     // Revoke and publish everything even if the disk fails. Running work is stopped first.
     attemptAll([
       ...given.map((consent) => () => runner.act(consent, { type: 'Revoke', now }, { content: { reason } })),
@@ -70,7 +71,7 @@ export class Ending {
       },
       () => this.#settleEpoch(),
     ])
-    return given.map((consent) => entryOf(consent, clock.now()))
+    return given.map((consent) => toConsentEntry(consent, clock.now()))
   }
 
   /** Suspends all live consents after a restore. Returns them, including those suspended by an earlier, failed call. */
@@ -90,17 +91,17 @@ export class Ending {
       epoch.jump(() => records.saveRestored())
     } catch (cause) {
       const text = `every consent is suspended, but the restore could not be recorded (${errorText(cause)}). Free some space and try again`
-      throw refuse('consent/not-written', text, {}, cause)
+      throw consentError('consent/not-written', text, {}, cause)
     }
     const suspended = [...this.#restored].filter(({ state }) => state.phase === 'suspended')
     this.#restored.clear()
-    return suspended.map((consent) => entryOf(consent, clock.now()))
+    return suspended.map((consent) => toConsentEntry(consent, clock.now()))
   }
 
   /** Applies one of the owner's revocation certificates that this database lacks because it was restored from a backup. */
   learn(text: string): void {
     const { consents, clock, runner, epoch, history, volunteer } = this.#components
-    if (issuerOf(text) !== volunteer.id) return
+    if (readUnverifiedIssuer(text) !== volunteer.id) return
     const { minEpoch, consents: revoked, until } = verifyCertificate(text)
     const now = clock.now()
     if (now >= until) return
@@ -112,7 +113,7 @@ export class Ending {
     attemptAll([
       ...consents
         .all()
-        .filter((consent) => isGiven(consent.state) && isMeant(consent))
+        .filter((consent) => isGrantedOrSuspended(consent.state) && isMeant(consent))
         .map((consent) => () => runner.act(consent, { type: 'Revoke', now }, { content })),
       () => {
         if (minEpoch === null) return
@@ -142,7 +143,7 @@ export class Ending {
     const now = clock.now()
     const ending = consents
       .all()
-      .filter(({ state }) => step(state, { type: 'Expire', now }).effects.length > 0)
+      .filter(({ state }) => transitionConsent(state, { type: 'Expire', now }).effects.length > 0)
     attemptAll([
       ...runner.unwritten(),
       ...ending.map((consent) => () => runner.act(consent, { type: 'Expire', now })),
@@ -158,7 +159,7 @@ export class Ending {
       this.#components.epoch.settle()
     } catch (cause) {
       const text = `every consent is revoked, but this could not be saved (${errorText(cause)}). Free some space before you stop the agent. It retries every second`
-      throw refuse('consent/not-written', text, {}, cause)
+      throw consentError('consent/not-written', text, {}, cause)
     }
   }
 }

@@ -1,6 +1,6 @@
 import type { Clock, Milliseconds, NodeId, Random, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import { signStatusKeyDelegation } from '../revocation/status-key.ts'
 import { signStatusList } from '../revocation/status-list.ts'
 import { STATUS_LIST_ENTRIES } from '../token/claims.ts'
@@ -43,7 +43,7 @@ export class StatusSigner {
     const free = Array.from({ length: STATUS_LIST_ENTRIES }, (_, i) => i).filter((index) => !taken.has(index))
     const index = free[this.#components.random.below(Math.max(1, free.length))]
     if (index === undefined) {
-      throw refuse('consent/full', `all ${STATUS_LIST_ENTRIES} places of the status list are taken`)
+      throw consentError('consent/full', `all ${STATUS_LIST_ENTRIES} places of the status list are taken`)
     }
     return index
   }

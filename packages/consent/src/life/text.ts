@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { type ConsentTerms, type DataCategory, limitsOf, type TaskKind } from '../terms.ts'
+import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
 import { toOriginalWording, toPreviousWording } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
@@ -98,7 +98,7 @@ function summary(
   processor: CpuEnforcement,
   priority: DomainConfirmation,
 ): string {
-  const { cpuPercentMax, ramMbMax, storageGbMax } = limitsOf(terms.permissions)
+  const { cpuPercentMax, ramMbMax, storageGbMax } = flattenLimits(terms.permissions)
   // A quotation mark in the requester's text could end the quotation.
   const quoted = (text: string): string => `"${oneLine(text).replaceAll('"', "'")}"`
   const who =

@@ -3,10 +3,10 @@ import type { Identity } from '@askee/keys'
 import type { ConsentLimits, CoveringConsent, EndedConsents, WorkRequest } from '../gate.ts'
 import type { ConsentChoices } from '../intersect.ts'
 import type { ConsentPermissions, ConsentTerms } from '../terms.ts'
-import { Consents, entryOf, isLive } from './consents.ts'
+import { ConsentIndex, isLive, toConsentEntry } from './consents.ts'
 import { LocalConsentGate } from './consents-gate.ts'
 import { EffectRunner, toOwnRevocation } from './effect-runner.ts'
-import { Granting } from './granter.ts'
+import { ConsentGranter } from './granter.ts'
 import { type ConsentHistory, openHistory } from './history.ts'
 import { Listeners } from './listeners.ts'
 import { RevocationEpoch } from './own-epoch.ts'
@@ -19,7 +19,7 @@ import type {
   OwnRevocation,
   RegistryComponents,
 } from './registry.ts'
-import { Ending } from './revoker.ts'
+import { ConsentRevoker } from './revoker.ts'
 import { StatusSigner } from './status-signer.ts'
 import type { CpuEnforcement, DomainConfirmation } from './text.ts'
 import { UseCounter } from './use-counter.ts'
@@ -29,14 +29,14 @@ class VolunteerRegistry implements ConsentRegistry {
   readonly history: ConsentHistory
   readonly statusUri: string
   readonly #clock: Clock
-  readonly #consents: Consents
+  readonly #consents: ConsentIndex
   readonly #status: StatusSigner
   readonly #uses: UseCounter
   readonly #gate: LocalConsentGate
   readonly #ends: Listeners<EndedConsents>
   readonly #revocationListeners: Listeners<OwnRevocation>
-  readonly #granting: Granting
-  readonly #ending: Ending
+  readonly #granting: ConsentGranter
+  readonly #ending: ConsentRevoker
 
   constructor(components: RegistryComponents, { subject }: ConsentRegistryInit) {
     const { database, volunteer, logger, clock } = components
@@ -44,7 +44,7 @@ class VolunteerRegistry implements ConsentRegistry {
     this.statusUri = `askee://${subject}/consent-status`
     this.history = openHistory(components)
     const records = createConsentRecords(database)
-    this.#consents = Consents.load(records, this.history, { issuer: volunteer.id, subject }, logger)
+    this.#consents = ConsentIndex.load(records, this.history, { issuer: volunteer.id, subject }, logger)
     this.#gate = new LocalConsentGate(this.#consents, clock)
     this.#ends = new Listeners(logger)
     this.#revocationListeners = new Listeners(logger)
@@ -66,8 +66,8 @@ class VolunteerRegistry implements ConsentRegistry {
       epoch: new RevocationEpoch(components, records),
     }
     const runner = new EffectRunner(shared)
-    this.#granting = new Granting({ ...shared, runner })
-    this.#ending = new Ending({ ...shared, runner })
+    this.#granting = new ConsentGranter({ ...shared, runner })
+    this.#ending = new ConsentRevoker({ ...shared, runner })
   }
 
   invite(text: string): ConsentEntry {
@@ -137,7 +137,7 @@ class VolunteerRegistry implements ConsentRegistry {
   }
 
   list(): readonly ConsentEntry[] {
-    return this.#consents.all().map((consent) => entryOf(consent, this.#clock.now()))
+    return this.#consents.all().map((consent) => toConsentEntry(consent, this.#clock.now()))
   }
 
   hasLiveConsent(requester: NodeId): boolean {
@@ -145,7 +145,7 @@ class VolunteerRegistry implements ConsentRegistry {
   }
 
   show(id: string): ConsentEntry {
-    return entryOf(this.#consents.find(id), this.#clock.now())
+    return toConsentEntry(this.#consents.find(id), this.#clock.now())
   }
 
   covering(question: WorkRequest): CoveringConsent | undefined {

@@ -1,7 +1,7 @@
 import { type AskeeError, type NodeId, parse, type Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import { idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { MAX_RENEWALS } from '../terms.ts'
 import { parseJws, signJws } from '../token/jws.ts'
@@ -73,7 +73,7 @@ export function signCertificate(
  * Returns a certificate's claimed issuer, without checking the signature.
  * @throws AskeeError with a ConsentErrorCode
  */
-export function issuerOf(text: string): string {
+export function readUnverifiedIssuer(text: string): string {
   return parseJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES).issuer
 }
 
@@ -85,13 +85,13 @@ export function verifyCertificate(text: string): RevocationCertificate {
   const opened = parseJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES)
   const version = (opened.payload as { ver?: unknown }).ver
   if (typeof version === 'number' && version !== 1) {
-    throw refuse('consent/version', `expected a certificate of version 1, received ${version}`)
+    throw consentError('consent/version', `expected a certificate of version 1, received ${version}`)
   }
   let payload: z.output<typeof payloadSchema>
   try {
     payload = parse(opened.payload, payloadSchema)
   } catch (cause) {
-    throw refuse('consent/malformed', `not a certificate: ${(cause as AskeeError).message}`, {}, cause)
+    throw consentError('consent/malformed', `not a certificate: ${(cause as AskeeError).message}`, {}, cause)
   }
   opened.verify()
   return {

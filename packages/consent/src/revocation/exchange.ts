@@ -12,7 +12,7 @@ import {
   utf8,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import type { ConsentRegistry, OwnRevocation } from '../life/registry.ts'
 import type { ConsentPhase } from '../life/state.ts'
 import type { RevocationSource } from './lookup.ts'
@@ -20,6 +20,7 @@ import { Rebroadcaster } from './rebroadcaster.ts'
 import { REVOKE_ALL_RECORD, RevocationRecords } from './records.ts'
 import type { RevocationStore } from './store.ts'
 import {
+  decodeLatin1,
   REVOCATION_LIMITS,
   REVOCATION_PROTOCOL,
   REVOCATION_TOPIC,
@@ -27,7 +28,6 @@ import {
   STATUS_KEY_PROTOCOL,
   STATUS_LIMITS,
   STATUS_PROTOCOL,
-  textOf,
 } from './topic.ts'
 import type { StatusSource } from './verifier.ts'
 
@@ -108,7 +108,7 @@ class MeshExchange implements RevocationExchange {
     this.#cleanup.push(
       mesh.subscribe(REVOCATION_TOPIC, ({ body }) => this.#take(body)),
       mesh.handle(REVOCATION_PROTOCOL, REVOCATION_LIMITS, async ({ body }) =>
-        utf8(this.#receive(textOf(body))),
+        utf8(this.#receive(decodeLatin1(body))),
       ),
       mesh.handle(STATUS_PROTOCOL, STATUS_LIMITS, async () => utf8(registry.statusList())),
       mesh.handle(STATUS_KEY_PROTOCOL, STATUS_KEY_LIMITS, async () =>
@@ -129,7 +129,7 @@ class MeshExchange implements RevocationExchange {
     for (const { cancel } of this.#publications.values()) cancel()
     this.#publications.clear()
     this.#rebroadcaster.stop()
-    this.#abort.abort(refuse('consent/phase', 'the exchange of revocations has stopped'))
+    this.#abort.abort(consentError('consent/phase', 'the exchange of revocations has stopped'))
   }
 
   async fetch(uri: string, subject: NodeId): Promise<string | undefined> {
@@ -138,7 +138,7 @@ class MeshExchange implements RevocationExchange {
     const { signal } = this.#abort
     const options = { timeout: this.#init.requestTimeout, signal }
     const ask = async (protocol: ProtocolName): Promise<string> =>
-      textOf(await mesh.request(subject, protocol, new Uint8Array(), options))
+      decodeLatin1(await mesh.request(subject, protocol, new Uint8Array(), options))
     try {
       return await ask(STATUS_KEY_PROTOCOL).catch((error: unknown) => {
         if (errorCode(error) === 'mesh/unsupported-protocol') return ask(STATUS_PROTOCOL)
@@ -200,7 +200,7 @@ class MeshExchange implements RevocationExchange {
   #take(body: Uint8Array): void {
     const { logger } = this.#components
     try {
-      if (this.#receive(textOf(body)) === 'new') logger.info({}, 'a revocation was heard')
+      if (this.#receive(decodeLatin1(body)) === 'new') logger.info({}, 'a revocation was heard')
     } catch (error) {
       logger.debug({ error: errorText(error) }, 'a revocation was not understood')
     }
@@ -274,7 +274,7 @@ class MeshExchange implements RevocationExchange {
         repeatable: true,
       })
       // A node whose clock is ahead answers `over` and stores nothing, so it needs a retry.
-      if (publication.isAcknowledged || !ACKNOWLEDGEMENTS.includes(textOf(answer))) return
+      if (publication.isAcknowledged || !ACKNOWLEDGEMENTS.includes(decodeLatin1(answer))) return
       publication.isAcknowledged = true
       registry.history.write('told', tokens.at(-1) ?? 'all', 'done', { node: to })
     } catch {

@@ -12,7 +12,7 @@ const NODES = 4096
 const TOKENS_OF_NODE = 64
 
 /** The priority of a token's lookup: `known` if the token was looked up before, otherwise `new`. */
-export type Priority = 'known' | 'new'
+export type LookupPriority = 'known' | 'new'
 
 /** A round-robin queue by node, so that a node with many requests delays only itself. */
 class Queue {
@@ -53,7 +53,7 @@ export class FairSemaphore {
   }
 
   /** Resolves when the caller has a permit, which it must `release`. Returns undefined if the queue is full. */
-  acquire(node: NodeId, priority: Priority): Promise<void> | undefined {
+  acquire(node: NodeId, priority: LookupPriority): Promise<void> | undefined {
     const queue = priority === 'known' ? this.#known : this.#new
     let begin = (): void => {}
     const permit = new Promise<void>((resolve) => {

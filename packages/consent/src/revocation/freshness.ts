@@ -1,22 +1,22 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import type { DataCategory } from '../terms.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { StatusList } from './status-list.ts'
 
-export type Risk = 'plain' | 'personal'
+export type DataSensitivity = 'plain' | 'personal'
 
 /**
  * Maximum age of the newest evidence that a consent is not revoked. Work on personal data fails closed after minutes. Other work may
  * continue for a day, because at worst it wastes electricity.
  */
-export const MAX_EVIDENCE_AGE_MS: Readonly<Record<Risk, Milliseconds>> = {
+export const MAX_EVIDENCE_AGE_MS: Readonly<Record<DataSensitivity, Milliseconds>> = {
   personal: 5 * 60_000,
   plain: 24 * 3_600_000,
 }
 
 /** Classifies a consent by whether it covers personal data. */
-export function classifyDataSensitivity(data: readonly DataCategory[]): Risk {
+export function classifyDataSensitivity(data: readonly DataCategory[]): DataSensitivity {
   return data.includes('personal') ? 'personal' : 'plain'
 }
 
@@ -38,13 +38,13 @@ export function needsRefresh(claims: ConsentClaims, list: StatusList | undefined
  */
 export function checkStatus(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): void {
   const status = list?.at(claims.status.index) ?? 'valid'
-  if (status === 'suspended') throw refuse('consent/suspended', 'the consent is suspended for now')
+  if (status === 'suspended') throw consentError('consent/suspended', 'the consent is suspended for now')
   // Treat a status from a later version of the format as revoked.
-  if (status !== 'valid') throw refuse('consent/revoked', 'the consent was revoked')
+  if (status !== 'valid') throw consentError('consent/revoked', 'the consent was revoked')
   const risk = classifyDataSensitivity(claims.data)
   const age = now - lastConfirmedValidAt(claims, list)
   if (age > MAX_EVIDENCE_AGE_MS[risk]) {
-    throw refuse(
+    throw consentError(
       'consent/stale',
       `the consent was last confirmed ${Math.round(age / 1000)} s ago; the limit for ${risk} data is ${MAX_EVIDENCE_AGE_MS[risk] / 1000} s`,
     )

@@ -9,7 +9,7 @@ import {
   utf8,
 } from '@askee/core'
 import { verifyCertificate } from './certificate.ts'
-import { REVOCATION_RECORD_NAMESPACE, STATUS_RECORD_NAMESPACE, textOf } from './topic.ts'
+import { decodeLatin1, REVOCATION_RECORD_NAMESPACE, STATUS_RECORD_NAMESPACE } from './topic.ts'
 
 /** Nodes that must store a record before it counts as published. */
 const QUORUM = 1
@@ -60,7 +60,7 @@ export class RevocationRecords {
       { namespace: REVOCATION_RECORD_NAMESPACE, owner, name },
       { signal },
     )
-    return record === undefined ? [] : [textOf(record.value)]
+    return record === undefined ? [] : [decodeLatin1(record.value)]
   }
 
   async readList(owner: NodeId, signal: AbortSignal): Promise<string | undefined> {
@@ -68,7 +68,7 @@ export class RevocationRecords {
       { namespace: STATUS_RECORD_NAMESPACE, owner, name: 'list' },
       { signal },
     )
-    return record === undefined ? undefined : textOf(record.value)
+    return record === undefined ? undefined : decodeLatin1(record.value)
   }
 
   /**
@@ -120,7 +120,7 @@ export class RevocationRecords {
 function hasHigherEpochThan(certificate: string): (stored: SignedRecord) => boolean {
   return ({ value }) => {
     try {
-      const stored = verifyCertificate(textOf(value))
+      const stored = verifyCertificate(decodeLatin1(value))
       const own = verifyCertificate(certificate)
       if (stored.minEpoch === null || own.minEpoch === null) return false
       return stored.issuer === own.issuer && stored.minEpoch > own.minEpoch

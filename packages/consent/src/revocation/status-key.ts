@@ -1,7 +1,7 @@
 import { type AskeeError, type Milliseconds, parse, type Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import { nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { parseJws, signJws } from '../token/jws.ts'
 
@@ -46,21 +46,21 @@ export function verifyStatusKeyDelegation(
   try {
     grant = parse(opened.payload, grantSchema)
   } catch (cause) {
-    throw refuse('consent/malformed', `not a status key: ${(cause as AskeeError).message}`, {}, cause)
+    throw consentError('consent/malformed', `not a status key: ${(cause as AskeeError).message}`, {}, cause)
   }
   opened.verify()
   if (grant.iss !== expected.issuer) {
-    throw refuse(
+    throw consentError(
       'consent/issuer',
       `expected a status key of ${expected.issuer}, received one of ${grant.iss}`,
     )
   }
   if (grant.sub !== expected.uri) {
-    throw refuse('consent/subject', `expected a key for ${expected.uri}, received one for ${grant.sub}`)
+    throw consentError('consent/subject', `expected a key for ${expected.uri}, received one for ${grant.sub}`)
   }
   if (grant.iat * 1000 > now + MAX_AHEAD_MS) {
-    throw refuse('consent/not-yet-valid', 'the status key is not valid yet: a clock is wrong')
+    throw consentError('consent/not-yet-valid', 'the status key is not valid yet: a clock is wrong')
   }
-  if (now >= grant.exp * 1000) throw refuse('consent/expired', 'the status key has expired')
+  if (now >= grant.exp * 1000) throw consentError('consent/expired', 'the status key has expired')
   return grant.key
 }

@@ -2,7 +2,7 @@ import { deflateSync, inflateSync } from 'node:zlib'
 import { type AskeeError, type Milliseconds, parse, type Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import { nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { parseJws, signJws } from '../token/jws.ts'
 import { MAX_DELEGATION_BYTES, verifyStatusKeyDelegation } from './status-key.ts'
@@ -13,9 +13,9 @@ import { MAX_DELEGATION_BYTES, verifyStatusKeyDelegation } from './status-key.ts
 const MAX_AHEAD_MS = 5 * 60_000
 const LIST_TYPE = 'statuslist+jwt'
 /** Maximum size of a status list, to fit in one DHT record. 4,096 entries with 1,000 revoked take about 1 KiB. */
-export const MAX_LIST_BYTES = 6144
+export const MAX_STATUS_LIST_BYTES = 6144
 /** Maximum size of a list with its key delegation. */
-export const MAX_DELEGATED_STATUS_LIST_BYTES = MAX_DELEGATION_BYTES + 1 + MAX_LIST_BYTES
+export const MAX_DELEGATED_STATUS_LIST_BYTES = MAX_DELEGATION_BYTES + 1 + MAX_STATUS_LIST_BYTES
 /** Maximum inflated size, against decompression bombs: 4 million entries of two bits. */
 const MAX_INFLATED_BYTES = 1024 * 1024
 /** Bits per entry, enough for the statuses valid, invalid and suspended. */
@@ -42,7 +42,7 @@ const payloadSchema = z.strictObject({
     bits: z.union([z.literal(1), z.literal(2), z.literal(4), z.literal(8)]),
     lst: z
       .string()
-      .max(MAX_LIST_BYTES)
+      .max(MAX_STATUS_LIST_BYTES)
       .regex(/^[A-Za-z0-9_-]+$/),
   }),
 })
@@ -85,25 +85,25 @@ export function verifyStatusList(
 ): StatusList {
   const end = text.indexOf('~')
   const signer = end < 0 ? expected.issuer : verifyStatusKeyDelegation(text.slice(0, end), expected, now)
-  const opened = parseJws(text.slice(end + 1), LIST_TYPE, MAX_LIST_BYTES)
+  const opened = parseJws(text.slice(end + 1), LIST_TYPE, MAX_STATUS_LIST_BYTES)
   let payload: z.output<typeof payloadSchema>
   try {
     payload = parse(opened.payload, payloadSchema)
   } catch (cause) {
-    throw refuse('consent/malformed', `not a status list: ${(cause as AskeeError).message}`, {}, cause)
+    throw consentError('consent/malformed', `not a status list: ${(cause as AskeeError).message}`, {}, cause)
   }
   opened.verify()
   if (payload.iss !== signer) {
-    throw refuse('consent/issuer', `expected a list of ${signer}, received one of ${payload.iss}`)
+    throw consentError('consent/issuer', `expected a list of ${signer}, received one of ${payload.iss}`)
   }
   if (payload.sub !== expected.uri) {
-    throw refuse('consent/subject', `expected the list ${expected.uri}, received ${payload.sub}`)
+    throw consentError('consent/subject', `expected the list ${expected.uri}, received ${payload.sub}`)
   }
   if (payload.iat * 1000 > now + MAX_AHEAD_MS) {
     // A future list would otherwise count as newer than every real one until that date.
-    throw refuse('consent/not-yet-valid', 'the status list is dated in the future: a clock is wrong')
+    throw consentError('consent/not-yet-valid', 'the status list is dated in the future: a clock is wrong')
   }
-  if (now >= payload.exp * 1000) throw refuse('consent/expired', 'the status list has expired')
+  if (now >= payload.exp * 1000) throw consentError('consent/expired', 'the status list has expired')
   const { bits, lst } = payload.status_list
   const bytes = inflated(lst)
   return {
@@ -113,7 +113,7 @@ export function verifyStatusList(
     at(index) {
       const byte = bytes[Math.floor((index * bits) / 8)]
       if (!Number.isSafeInteger(index) || index < 0 || byte === undefined) {
-        throw refuse('consent/malformed', `the status list has no entry ${index}`)
+        throw consentError('consent/malformed', `the status list has no entry ${index}`)
       }
       return STATUSES[(byte >> ((index * bits) % 8)) & (2 ** bits - 1)] ?? 'unknown'
     },
@@ -124,6 +124,6 @@ function inflated(lst: string): Uint8Array {
   try {
     return inflateSync(Buffer.from(lst, 'base64url'), { maxOutputLength: MAX_INFLATED_BYTES })
   } catch (cause) {
-    throw refuse('consent/malformed', 'the status list does not inflate within its limit', {}, cause)
+    throw consentError('consent/malformed', 'the status list does not inflate within its limit', {}, cause)
   }
 }

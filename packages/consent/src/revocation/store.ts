@@ -1,6 +1,6 @@
 import type { Clock, NodeId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import type { RevocationEvents } from '../gate.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 import { type RevocationCertificate, verifyCertificate } from './certificate.ts'
@@ -119,7 +119,7 @@ export function createRevocationStore(
       } catch {
         // The result does not depend on this write, which fails on a full disk.
       }
-      if (revoked) throw refuse('consent/revoked', `the consent ${consent.id} was revoked`)
+      if (revoked) throw consentError('consent/revoked', `the consent ${consent.id} was revoked`)
     },
     onRevoked(listener) {
       listeners.add(listener)

@@ -1,6 +1,6 @@
 import type { Clock, ProtocolLimits, ProtocolName, TopicName, TopicRules } from '@askee/core'
 import { MAX_CERTIFICATE_BYTES, verifyCertificate } from './certificate.ts'
-import { MAX_DELEGATED_STATUS_LIST_BYTES, MAX_LIST_BYTES } from './status-list.ts'
+import { MAX_DELEGATED_STATUS_LIST_BYTES, MAX_STATUS_LIST_BYTES } from './status-list.ts'
 
 /** Gossip topic for revocation certificates. */
 export const REVOCATION_TOPIC: TopicName = '/askee/topic/revocations/1'
@@ -30,7 +30,7 @@ export const REVOCATION_LIMITS: ProtocolLimits = {
 }
 export const STATUS_LIMITS: ProtocolLimits = {
   maxRequestBytes: 0,
-  maxResponseBytes: MAX_LIST_BYTES,
+  maxResponseBytes: MAX_STATUS_LIST_BYTES,
   ratePerSecond: 1,
   burst: 10,
   concurrency: 2,
@@ -58,7 +58,7 @@ export function consentTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> 
         authorRatePerSecond: PER_SECOND,
         authorBurst: BURST,
         validate: ({ body }) => {
-          const certificate = verifyCertificate(textOf(body))
+          const certificate = verifyCertificate(decodeLatin1(body))
           const now = clock.now()
           const isOver = now >= certificate.until || certificate.issuedAt > now + MAX_AHEAD_MS
           return isOver ? 'ignore' : 'accept'
@@ -72,6 +72,6 @@ export function consentTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> 
 const MAX_AHEAD_MS = 300_000
 
 /** Decodes a message body. A JWS is ASCII, so Latin-1 is enough. */
-export function textOf(body: Uint8Array): string {
+export function decodeLatin1(body: Uint8Array): string {
   return Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('latin1')
 }

@@ -1,6 +1,6 @@
 import { type AskeeError, type NodeId, parse, type Timestamp } from '@askee/core'
 import { z } from 'zod'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import { digestSchema, idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { type ConsentPermissions, type ConsentTerms, type DataCategory, MAX_RENEWALS } from '../terms.ts'
 import { decodePermissions, encodePermissions, permissionsShape } from './terms-payload.ts'
@@ -120,7 +120,7 @@ export function toPayload(claims: ConsentClaims): ConsentPayload {
 export function fromPayload(value: unknown): ConsentClaims {
   const version = (value as { ver?: unknown } | null)?.ver
   if (typeof version === 'number' && version !== TOKEN_VERSION) {
-    throw refuse('consent/version', `expected version ${TOKEN_VERSION}, received ${version}`)
+    throw consentError('consent/version', `expected version ${TOKEN_VERSION}, received ${version}`)
   }
   const payload = parsed(value)
   const { idx: index, uri: list } = payload.status.status_list
@@ -149,12 +149,12 @@ function parsed(value: unknown): ConsentPayload {
   try {
     return parse(value, payloadSchema)
   } catch (cause) {
-    throw refuse('consent/malformed', `not a consent: ${(cause as AskeeError).message}`, {}, cause)
+    throw consentError('consent/malformed', `not a consent: ${(cause as AskeeError).message}`, {}, cause)
   }
 }
 
 /** Extracts the consent terms from a token's claims. `lifetime` is the token's validity period. */
-export function termsOf(claims: ConsentClaims): ConsentTerms {
+export function termsFromClaims(claims: ConsentClaims): ConsentTerms {
   const { permissions, purposes, data, maxRenewals, notBefore, expires } = claims
   return { permissions, purposes, data, maxRenewals, lifetime: expires - notBefore }
 }

@@ -1,11 +1,18 @@
 import { createHash } from 'node:crypto'
 import type { NodeId, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import { assertTermsWithin, type ConsentChoices, intersectTerms } from '../intersect.ts'
 import { signCertificate } from '../revocation/certificate.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
-import { type ConsentClaims, fromPayload, MAX_TOKEN_BYTES, TOKEN_TYPE, termsOf, toPayload } from './claims.ts'
+import {
+  type ConsentClaims,
+  fromPayload,
+  MAX_TOKEN_BYTES,
+  TOKEN_TYPE,
+  termsFromClaims,
+  toPayload,
+} from './claims.ts'
 import { signJws } from './jws.ts'
 import { verifyTokenChain } from './verify.ts'
 
@@ -54,10 +61,10 @@ export function renewConsent(
   renewal: { id: string; now: Timestamp; terms: ConsentTerms },
 ): SignedConsent {
   if (previous.maxRenewals < 1) {
-    throw refuse('consent/renewals', 'it was renewed as often as was agreed: a new grant is needed')
+    throw consentError('consent/renewals', 'it was renewed as often as was agreed: a new grant is needed')
   }
   const { id, now, terms } = renewal
-  assertTermsWithin(terms, { ...termsOf(previous), maxRenewals: previous.maxRenewals - 1 })
+  assertTermsWithin(terms, { ...termsFromClaims(previous), maxRenewals: previous.maxRenewals - 1 })
   const { subject, audience, textDigest, manifest, epoch, status, holder } = previous
   const grant = { id, now, subject, audience, terms, textDigest, manifest, epoch, status, holder }
   return sign(volunteer, grant, previous.id, [id, ...line])
@@ -83,9 +90,9 @@ export function attenuateConsent(
   const chain = verifyTokenChain(parent)
   const own = chain[0] as ConsentClaims
   if (own.holder !== holder.id) {
-    throw refuse('consent/chain', `the token was given to ${own.holder}, not to ${holder.id}`)
+    throw consentError('consent/chain', `the token was given to ${own.holder}, not to ${holder.id}`)
   }
-  const { permissions, purposes, data, maxRenewals } = intersectTerms(termsOf(own), child.choices)
+  const { permissions, purposes, data, maxRenewals } = intersectTerms(termsFromClaims(own), child.choices)
   const certificate = signCertificate(holder, {
     id: child.id,
     now: child.now,
@@ -122,7 +129,10 @@ function sign(
 ): SignedConsent {
   const { id, now, terms } = grant
   if (!(terms.lifetime >= 1000 && terms.lifetime <= MAX_LIFETIME_MS)) {
-    throw refuse('consent/limits', `expected a lifetime of 1 s to 366 days, received ${terms.lifetime} ms`)
+    throw consentError(
+      'consent/limits',
+      `expected a lifetime of 1 s to 366 days, received ${terms.lifetime} ms`,
+    )
   }
   const expires = now + terms.lifetime
   const certificate = signCertificate(volunteer, { id, now, consents: line, until: expires })
@@ -158,7 +168,10 @@ function finished(issuer: Identity, claims: ConsentClaims, certificate: string):
   const checked = fromPayload(payload)
   const token = signJws(issuer, TOKEN_TYPE, payload)
   if (token.length > MAX_TOKEN_BYTES) {
-    throw refuse('consent/malformed', `the token would have ${token.length} characters of ${MAX_TOKEN_BYTES}`)
+    throw consentError(
+      'consent/malformed',
+      `the token would have ${token.length} characters of ${MAX_TOKEN_BYTES}`,
+    )
   }
   return { token, claims: checked, certificate }
 }

@@ -1,6 +1,6 @@
 import { fromUtf8, utf8 } from '@askee/core'
 import { type Identity, publicKeyFromNodeId, verifySignature } from '@askee/keys'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 
 /**
  * Compact JWS (RFC 7515) with EdDSA (RFC 8037), in one canonical form: the header is `{alg, typ, kid}`, `kid` is the issuer's id and
@@ -36,20 +36,23 @@ export function signJws(identity: Identity, type: string, payload: { readonly is
  */
 export function parseJws(text: string, type: string, maxBytes: number): UnverifiedJws {
   if (text.length > maxBytes) {
-    throw refuse('consent/malformed', `expected at most ${maxBytes} characters, received ${text.length}`)
+    throw consentError(
+      'consent/malformed',
+      `expected at most ${maxBytes} characters, received ${text.length}`,
+    )
   }
   const parts = text.split('.')
   if (parts.length !== 3) {
-    throw refuse('consent/malformed', `expected a compact JWS of three parts, received ${parts.length}`)
+    throw consentError('consent/malformed', `expected a compact JWS of three parts, received ${parts.length}`)
   }
   const [head, body, signature] = parts as [string, string, string]
   checkHeader(jsonOf('header', head), type)
   const payload = jsonOf('payload', body)
   const issuer = (payload as { iss?: unknown } | null)?.iss
-  if (typeof issuer !== 'string') throw refuse('consent/malformed', 'expected an issuer (iss)')
+  if (typeof issuer !== 'string') throw consentError('consent/malformed', 'expected an issuer (iss)')
   const { kid } = jsonOf('header', head) as { kid: unknown }
   if (kid !== issuer) {
-    throw refuse(
+    throw consentError(
       'consent/header',
       `expected the key of the issuer ${issuer}, the header names ${String(kid)}`,
     )
@@ -61,7 +64,7 @@ export function parseJws(text: string, type: string, maxBytes: number): Unverifi
       const valid =
         isSegment(signature) &&
         verifySignature(keyOf(issuer), utf8(`${head}.${body}`), Buffer.from(signature, 'base64url'))
-      if (!valid) throw refuse('consent/signature', `the signature was not made by ${issuer}`)
+      if (!valid) throw consentError('consent/signature', `the signature was not made by ${issuer}`)
     },
   }
 }
@@ -70,21 +73,21 @@ function keyOf(issuer: string): Uint8Array {
   try {
     return publicKeyFromNodeId(issuer)
   } catch (cause) {
-    throw refuse('consent/malformed', 'the issuer is not the id of an Ed25519 key', {}, cause)
+    throw consentError('consent/malformed', 'the issuer is not the id of an Ed25519 key', {}, cause)
   }
 }
 
 function checkHeader(header: unknown, type: string): void {
   const fields = header as { alg?: unknown; typ?: unknown } | null
   if (fields?.typ !== type) {
-    throw refuse('consent/type', `expected a document of type ${type}, received ${String(fields?.typ)}`)
+    throw consentError('consent/type', `expected a document of type ${type}, received ${String(fields?.typ)}`)
   }
   if (fields.alg !== 'EdDSA') {
-    throw refuse('consent/algorithm', `expected algorithm EdDSA, received ${String(fields.alg)}`)
+    throw consentError('consent/algorithm', `expected algorithm EdDSA, received ${String(fields.alg)}`)
   }
   const strange = Object.keys(fields).filter((key) => !HEADER_KEYS.includes(key))
   if (strange.length > 0) {
-    throw refuse(
+    throw consentError(
       'consent/header',
       `expected the header fields ${HEADER_KEYS.join(', ')} and no ${strange[0]}`,
     )
@@ -93,17 +96,17 @@ function checkHeader(header: unknown, type: string): void {
 
 /** Parses one segment. Non-canonical JSON (duplicate keys, spaces, escapes) is refused, because parsers differ on it. */
 function jsonOf(what: string, segment: string): unknown {
-  if (!isSegment(segment)) throw refuse('consent/malformed', `the ${what} is not canonical base64url`)
+  if (!isSegment(segment)) throw consentError('consent/malformed', `the ${what} is not canonical base64url`)
   let value: unknown
   let text: string
   try {
     text = fromUtf8(Buffer.from(segment, 'base64url'))
     value = JSON.parse(text)
   } catch (cause) {
-    throw refuse('consent/malformed', `the ${what} is not JSON`, {}, cause)
+    throw consentError('consent/malformed', `the ${what} is not JSON`, {}, cause)
   }
   if (JSON.stringify(value) !== text) {
-    throw refuse(
+    throw consentError(
       'consent/malformed',
       `the ${what} is not canonical JSON: it has a duplicate key, spaces or escapes`,
     )

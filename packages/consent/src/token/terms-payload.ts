@@ -1,19 +1,19 @@
 import { z } from 'zod'
 import {
+  buildPermissions,
   type ConsentPermissions,
   type ConsentTerms,
-  dataSchema,
-  eachMonitoring,
+  dataCategoriesSchema,
+  flattenLimits,
   kindsSchema,
   LIMIT_NAMES,
   LIMITS,
   type LimitName,
-  limitsOf,
   MAX_PURPOSES,
-  MONITORING,
+  MONITORING_FLAGS,
   MONITORING_NAMES,
   type MonitoringName,
-  permissionsWith,
+  mapMonitoringFlags,
   purposeSchema,
 } from '../terms.ts'
 
@@ -23,7 +23,7 @@ type Part = (typeof LIMITS)[LimitName]['part']
 type Claims<P extends Part, T> = {
   [Name in LimitName as (typeof LIMITS)[Name]['part'] extends P ? (typeof LIMITS)[Name]['claim'] : never]: T
 }
-type Flags<T> = { [Name in MonitoringName as (typeof MONITORING)[Name]['claim']]: T }
+type Flags<T> = { [Name in MonitoringName as (typeof MONITORING_FLAGS)[Name]['claim']]: T }
 
 const namesOf = (part: Part): readonly LimitName[] => LIMIT_NAMES.filter((name) => LIMITS[name].part === part)
 
@@ -33,7 +33,7 @@ function claims<P extends Part, T>(part: P, make: (name: LimitName) => T): Claim
 
 function flags<T>(make: (name: MonitoringName) => T): Flags<T> {
   return Object.fromEntries(
-    MONITORING_NAMES.map((name) => [MONITORING[name].claim, make(name)]),
+    MONITORING_NAMES.map((name) => [MONITORING_FLAGS[name].claim, make(name)]),
   ) as unknown as Flags<T>
 }
 
@@ -47,7 +47,7 @@ export const permissionsShape = {
   }),
   monitoring: z.strictObject(flags(() => z.boolean())),
   purpose: z.array(purposeSchema).min(1).max(MAX_PURPOSES).refine(isDistinct, 'a purpose twice'),
-  data: dataSchema.refine(isDistinct, 'a category twice'),
+  data: dataCategoriesSchema.refine(isDistinct, 'a category twice'),
 }
 
 const permissionsSchema = z.strictObject(permissionsShape)
@@ -57,7 +57,7 @@ type Agreed = Pick<ConsentTerms, 'permissions' | 'purposes' | 'data'>
 
 /** Encodes permissions, purposes and data categories as the fields of a token or manifest payload. */
 export function encodePermissions({ permissions, purposes, data }: Agreed): PermissionsPayload {
-  const limits = limitsOf(permissions)
+  const limits = flattenLimits(permissions)
   return {
     resources: claims('resources', (name) => limits[name]),
     tasks: { kinds: [...permissions.tasks.kinds], ...claims('tasks', (name) => limits[name]) },
@@ -77,11 +77,11 @@ export function decodePermissions({
 }: PermissionsPayload): Agreed {
   const claims = { ...resources, ...tasks } as Record<string, unknown>
   const limits = Object.fromEntries(LIMIT_NAMES.map((name) => [name, claims[LIMITS[name].claim]]))
-  const flagged: ConsentPermissions['monitoring'] = eachMonitoring(
-    (name) => monitoring[MONITORING[name].claim],
+  const flagged: ConsentPermissions['monitoring'] = mapMonitoringFlags(
+    (name) => monitoring[MONITORING_FLAGS[name].claim],
   )
   return {
-    permissions: permissionsWith(limits as Record<LimitName, number>, tasks.kinds, flagged),
+    permissions: buildPermissions(limits as Record<LimitName, number>, tasks.kinds, flagged),
     purposes: purpose,
     data,
   }

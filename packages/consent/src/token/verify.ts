@@ -1,5 +1,5 @@
 import type { NodeId, Timestamp } from '@askee/core'
-import { refuse } from '../errors.ts'
+import { consentError } from '../errors.ts'
 import { assertTermsWithin } from '../intersect.ts'
 import {
   type ConsentClaims,
@@ -7,7 +7,7 @@ import {
   MAX_TOKEN_BYTES,
   MAX_TOKEN_CHAIN_LENGTH,
   TOKEN_TYPE,
-  termsOf,
+  termsFromClaims,
 } from './claims.ts'
 import { parseJws } from './jws.ts'
 
@@ -63,13 +63,16 @@ export function verifyTokenChain(token: string): readonly ConsentClaims[] {
   let next: string | undefined = token
   while (next !== undefined) {
     if (chain.length === MAX_TOKEN_CHAIN_LENGTH) {
-      throw refuse('consent/depth', `expected at most ${MAX_TOKEN_CHAIN_LENGTH} tokens one inside the other`)
+      throw consentError(
+        'consent/depth',
+        `expected at most ${MAX_TOKEN_CHAIN_LENGTH} tokens one inside the other`,
+      )
     }
     const opened = parseJws(next, TOKEN_TYPE, MAX_TOKEN_BYTES)
     const claims = fromPayload(opened.payload)
     opened.verify()
     if (claims.expires <= claims.notBefore) {
-      throw refuse('consent/malformed', 'expected a token that ends after it begins')
+      throw consentError('consent/malformed', 'expected a token that ends after it begins')
     }
     const child = chain.at(-1)
     if (child !== undefined) checkAttenuation(child, claims)
@@ -85,7 +88,7 @@ export function verifyTokenChain(token: string): readonly ConsentClaims[] {
  */
 export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): void {
   if (child.issuer !== parent.holder) {
-    throw refuse(
+    throw consentError(
       'consent/chain',
       `expected a child signed by the parent's holder ${parent.holder}, received one of ${child.issuer}`,
     )
@@ -93,27 +96,27 @@ export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): v
   const same: readonly (keyof ConsentClaims)[] = ['subject', 'audience', 'textDigest', 'manifest']
   for (const field of same) {
     if (child[field] !== parent[field]) {
-      throw refuse('consent/widened', `a child token must have the same ${field} as its parent`, {
+      throw consentError('consent/widened', `a child token must have the same ${field} as its parent`, {
         fields: [field],
       })
     }
   }
   if (child.notBefore < parent.notBefore || child.expires > parent.expires) {
-    throw refuse('consent/widened', 'a child token must not be valid outside the time of its parent', {
+    throw consentError('consent/widened', 'a child token must not be valid outside the time of its parent', {
       fields: ['time'],
     })
   }
   // The absolute times were compared above, which is stricter than comparing lifetimes.
-  assertTermsWithin({ ...termsOf(child), lifetime: 0 }, { ...termsOf(parent), lifetime: 0 })
+  assertTermsWithin({ ...termsFromClaims(child), lifetime: 0 }, { ...termsFromClaims(parent), lifetime: 0 })
 }
 
 /** Asserts that the token is valid at `now`. @throws AskeeError `consent/expired` | `consent/not-yet-valid` */
 export function checkTime(claims: ConsentClaims, now: Timestamp): void {
   if (now >= claims.expires) {
-    throw refuse('consent/expired', `the consent ended at ${new Date(claims.expires).toISOString()}`)
+    throw consentError('consent/expired', `the consent ended at ${new Date(claims.expires).toISOString()}`)
   }
   if (now < claims.notBefore - CLOCK_SKEW_MS) {
-    throw refuse(
+    throw consentError(
       'consent/not-yet-valid',
       `the consent begins at ${new Date(claims.notBefore).toISOString()}; is this machine's clock right?`,
     )
@@ -123,19 +126,25 @@ export function checkTime(claims: ConsentClaims, now: Timestamp): void {
 function checkParties(consent: VerifiedConsent, expected: ExpectedConsent): void {
   const { grantor } = consent
   if (expected.issuer !== undefined && grantor !== expected.issuer) {
-    throw refuse('consent/issuer', `expected a grant of ${expected.issuer}, received one of ${grantor}`)
+    throw consentError('consent/issuer', `expected a grant of ${expected.issuer}, received one of ${grantor}`)
   }
   if (consent.subject !== expected.subject) {
-    throw refuse(
+    throw consentError(
       'consent/subject',
       `expected a grant for node ${expected.subject}, received ${consent.subject}`,
     )
   }
   if (consent.audience !== expected.audience) {
-    throw refuse('consent/audience', `expected a grant to ${expected.audience}, received ${consent.audience}`)
+    throw consentError(
+      'consent/audience',
+      `expected a grant to ${expected.audience}, received ${consent.audience}`,
+    )
   }
   const holder = expected.holder ?? expected.subject
   if (consent.holder !== holder) {
-    throw refuse('consent/holder', `expected a token given to ${holder}, received one of ${consent.holder}`)
+    throw consentError(
+      'consent/holder',
+      `expected a token given to ${holder}, received one of ${consent.holder}`,
+    )
   }
 }

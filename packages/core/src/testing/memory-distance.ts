@@ -2,7 +2,10 @@ import { createHash } from 'node:crypto'
 import { utf8 } from '../bytes.ts'
 
 /** Sorts `nodes` by the XOR distance between the SHA-256 of their id and of the key, nearest first. */
-export function byDistance<T extends { readonly self: string }>(nodes: readonly T[], key: Uint8Array): T[] {
+export function sortByXorDistance<T extends { readonly self: string }>(
+  nodes: readonly T[],
+  key: Uint8Array,
+): T[] {
   const hash = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest()
   const target = hash(key)
   return nodes

@@ -19,7 +19,7 @@ import type {
 } from '../ports/mesh.ts'
 import { MAX_RECORD_BYTES } from '../ports/mesh.ts'
 import { createMemoryBlockStore } from './memory-block-store.ts'
-import { byDistance } from './memory-distance.ts'
+import { sortByXorDistance } from './memory-distance.ts'
 import { MemoryAuthorLimiter, MemoryRequests, validateMessage } from './memory-mesh-requests.ts'
 import type { MemoryTransport } from './memory-transport.ts'
 
@@ -190,7 +190,7 @@ export class MemoryMeshNode implements Mesh {
     if (!this.#store(key, record)) {
       throw new AskeeError('mesh/stale-record', `a newer version of ${record.name} is already known here`)
     }
-    const holders = byDistance(this.#network.reachable(this.self), utf8(key)).slice(0, REPLICATION)
+    const holders = sortByXorDistance(this.#network.reachable(this.self), utf8(key)).slice(0, REPLICATION)
     let acknowledged = 0
     for (const holder of holders) {
       this.#network.send(this.self, holder.self, 'record', () => {
@@ -212,7 +212,7 @@ export class MemoryMeshNode implements Mesh {
     this.#assertStarted()
     options.signal?.throwIfAborted()
     const name = keyOf(key)
-    const holders = byDistance(this.#network.reachable(this.self), utf8(name)).slice(0, REPLICATION)
+    const holders = sortByXorDistance(this.#network.reachable(this.self), utf8(name)).slice(0, REPLICATION)
     let best = this.#stored(name)
     for (const holder of holders) {
       this.#network.send(this.self, holder.self, 'record', () => {
@@ -235,7 +235,7 @@ export class MemoryMeshNode implements Mesh {
 
   closestKnown(key: Uint8Array, count: number): NodeId[] {
     this.#assertStarted()
-    const near = byDistance(this.#network.reachable(this.self), key)
+    const near = sortByXorDistance(this.#network.reachable(this.self), key)
     return near.slice(0, count).map((node) => node.self)
   }
 

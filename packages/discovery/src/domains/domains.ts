@@ -1,5 +1,5 @@
 import { AskeeError, type Clock, type NodeId, type Timers } from '@askee/core'
-import { refuse } from './errors.ts'
+import { domainError } from './errors.ts'
 import {
   type DomainFindings,
   extractParticipationLines,
@@ -23,7 +23,7 @@ export interface DomainDiscoveryComponents {
 }
 
 /** Finds nodes by domain name. Only domains that the user named are ever queried. */
-export interface Domains {
+export interface DomainDiscovery {
   /**
    * Queries the DNS records and the website of a domain. An empty result is not an error.
    * @throws AskeeError `domain/name`, `domain/look-alike`
@@ -41,7 +41,7 @@ export interface Domains {
   isConfirmed(domain: string, node: NodeId): boolean
 }
 
-export function createDomains({ clock, timers }: DomainDiscoveryComponents): Domains {
+export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponents): DomainDiscovery {
   const confirmed = new Map<string, number>()
 
   const remember = ({ domain, participants }: DomainFindings): void => {
@@ -51,11 +51,11 @@ export function createDomains({ clock, timers }: DomainDiscoveryComponents): Dom
     for (const key of [...confirmed.keys()].slice(0, -MAX_CONFIRMED)) confirmed.delete(key)
   }
 
-  const discover: Domains['discover'] = async (name, signal) => {
+  const discover: DomainDiscovery['discover'] = async (name, signal) => {
     const domain = readDomain(name)
     const late = new AbortController()
     const text = `${domain} does not answer within ${DEADLINE_MS / 1000} seconds. Try again later.`
-    const cancel = timers.after(DEADLINE_MS, () => late.abort(refuse('domain/too-slow', text)))
+    const cancel = timers.after(DEADLINE_MS, () => late.abort(domainError('domain/too-slow', text)))
     const either = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal])
     const answer = (lines: Promise<string[]>): Promise<SourceResult> =>
       lines.catch((error: unknown) => {
@@ -97,14 +97,14 @@ function oneInvitation({ domain, participants, problems }: DomainFindings): {
   const [first, second] = inviting
   if (first === undefined) {
     const [problem] = problems
-    if (problem !== undefined && participants.length === 0) throw refuse(problem.code, problem.text)
-    throw refuse(
+    if (problem !== undefined && participants.length === 0) throw domainError(problem.code, problem.text)
+    throw domainError(
       'domain/absent',
       `${domain} publishes no invitation to Askee. Ask the person who told you about it for a link or a code.`,
     )
   }
   if (second !== undefined && second.confirmed === first.confirmed) {
-    throw refuse(
+    throw domainError(
       'domain/several',
       `${domain} publishes several invitations. See them, and open one by its link: askee discover ${domain}`,
     )

@@ -32,6 +32,10 @@ export type DomainErrorCode =
   /** DNS and the website list different nodes. */
   | 'domain/mismatch'
 
-export function refuse(code: DomainErrorCode, text: string, cause?: unknown): AskeeError<DomainErrorCode> {
+export function domainError(
+  code: DomainErrorCode,
+  text: string,
+  cause?: unknown,
+): AskeeError<DomainErrorCode> {
   return new AskeeError(code, text, {}, cause === undefined ? undefined : { cause })
 }

@@ -1,5 +1,5 @@
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
-import { type DomainErrorCode, refuse } from './errors.ts'
+import { type DomainErrorCode, domainError } from './errors.ts'
 import { isParticipationLine, type Participation, readParticipation } from './participation.ts'
 
 /** Where a domain publishes its nodes: a DNS TXT record, or a well-known file on its website. */
@@ -75,7 +75,7 @@ export function mergeSources(
     const sources = DOMAIN_SOURCES.filter((source) => lines[source].has(node))
     if (!isEverywhere(node)) {
       const text = `The ${sources[0] === 'dns' ? 'DNS record' : 'website'} of ${domain} names the computer ${node}, but the ${sources[0] === 'dns' ? 'website names' : 'DNS records name'} only other computers. The owner has to publish the same in both places.`
-      note(sources[0] as DomainSource, refuse('domain/mismatch', text))
+      note(sources[0] as DomainSource, domainError('domain/mismatch', text))
     }
     // Prefer the website's line: it can hold the full invitation, which needs no further request.
     const { domain: _, ...one } = (lines.wellknown.get(node) ?? lines.dns.get(node)) as Participation
@@ -98,7 +98,7 @@ export function extractParticipationLines(text: string): string[] {
   const lines = text.split(/\r?\n/).map((line) => line.trim())
   const own = lines.filter(isParticipationLine)
   if (own.length === 0 && lines.some((line) => line !== '')) {
-    throw refuse(
+    throw domainError(
       'domain/malformed',
       'The website returns something other than the file for Askee, perhaps a "not found" page.',
     )

@@ -1,5 +1,5 @@
 import { domainToASCII, domainToUnicode } from 'node:url'
-import { refuse } from './errors.ts'
+import { domainError } from './errors.ts'
 
 /** Matches a domain name of two or more labels with a letter in the last, so no IP address or local name. */
 const NAME = /^(?=.{4,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[^.]*[a-z])[a-z0-9-]{2,63}$/
@@ -24,11 +24,14 @@ export function isDomainLike(text: string): boolean {
 export function readDomain(text: string): string {
   const name = isDomainLike(text) ? domainToASCII(text.trim().replace(/\.$/, '')) : ''
   if (!NAME.test(name)) {
-    throw refuse('domain/name', 'This is not an internet domain name. A domain name looks like example.org.')
+    throw domainError(
+      'domain/name',
+      'This is not an internet domain name. A domain name looks like example.org.',
+    )
   }
   const mixed = domainToUnicode(name).split('.').find(isMixed)
   if (mixed !== undefined) {
-    throw refuse(
+    throw domainError(
       'domain/look-alike',
       `"${mixed}" mixes letters of several alphabets in one word, as lookalike names do. Its real name is ${name}. Type the name by hand instead of copying it.`,
     )

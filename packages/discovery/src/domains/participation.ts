@@ -1,8 +1,8 @@
 import { concat, type NodeId, type Timestamp, utf8 } from '@askee/core'
 import { type Identity, publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import { z } from 'zod'
-import { isPeerAddress, MAX_PEERS, readLink } from '../link.ts'
-import { refuse } from './errors.ts'
+import { isPeerAddress, MAX_LINK_BOOTSTRAP_PEERS, readLink } from '../link.ts'
+import { domainError } from './errors.ts'
 
 /**
  * Domain separator for the signature of a participation line, by which a node declares that it belongs to a domain.
@@ -21,8 +21,8 @@ const MAX_AGE_MS = 366 * 86_400_000
 const MAX_AHEAD_MS = 3_600_000
 
 /** A node's roles for its domain: a `volunteer` offers computing, a `requester` asks for it. */
-export const CAPABILITIES = ['volunteer', 'requester'] as const
-export type Capability = (typeof CAPABILITIES)[number]
+export const PARTICIPANT_CAPABILITIES = ['volunteer', 'requester'] as const
+export type Capability = (typeof PARTICIPANT_CAPABILITIES)[number]
 
 /** A verified participation line. */
 export interface Participation {
@@ -46,20 +46,20 @@ const fieldsSchema = z.object({
   time: z.string().regex(/^\d{1,12}$/),
   peer: z
     .array(z.string().max(512).refine(isPeerAddress, 'expected an address that ends in /p2p/ID'))
-    .max(MAX_PEERS),
+    .max(MAX_LINK_BOOTSTRAP_PEERS),
   join: z.string().optional(),
 })
 /** Splits a line into its signed text and its signature, which must come last so that nothing is unsigned. */
 const LINE = /^(.*);sig=([\w-]{86})$/
 
 /** The contents of a participation line before signing. */
-export interface Announcement extends Omit<Participation, 'node' | 'invitation'> {
+export interface UnsignedParticipation extends Omit<Participation, 'node' | 'invitation'> {
   /** A full or short invitation link. */
   readonly invitation: string | null
 }
 
 /** Serializes and signs a participation line. */
-export function signParticipation(identity: Identity, announcement: Announcement): string {
+export function signParticipation(identity: Identity, announcement: UnsignedParticipation): string {
   const text = [
     'v=1;consent=ready',
     `domain=${announcement.domain}`,
@@ -85,19 +85,22 @@ export function isParticipationLine(line: string): boolean {
  */
 export function readParticipation(line: string, domain: string, now: Timestamp): Participation {
   if (line.length > MAX_LINE_LENGTH) {
-    throw refuse(
+    throw domainError(
       'domain/too-large',
       `One line has ${line.length} characters; at most ${MAX_LINE_LENGTH} are read.`,
     )
   }
   if (!line.startsWith('v=1;')) {
-    throw refuse('domain/version', 'This was made by another version of Askee. Install the newest version.')
+    throw domainError(
+      'domain/version',
+      'This was made by another version of Askee. Install the newest version.',
+    )
   }
   const [, text = '', signature = ''] = LINE.exec(line) ?? []
   if (text === '') throw malformed('its end, the signature')
   const fields = fieldsOf(text)
   if (fields.domain !== domain) {
-    throw refuse(
+    throw domainError(
       'domain/other-domain',
       `This was signed for ${fields.domain}, but is published at ${domain}. Its owner has to sign for ${domain}: askee announce ${domain}`,
     )
@@ -105,14 +108,14 @@ export function readParticipation(line: string, domain: string, now: Timestamp):
   if (
     !verifySignature(keyOf(fields.pubkey), concat(SIGNED, utf8(text)), Buffer.from(signature, 'base64url'))
   ) {
-    throw refuse(
+    throw domainError(
       'domain/forged',
       `This is not signed with the key that it names (${fields.pubkey}). Do not use it.`,
     )
   }
   const announced = Number(fields.time) * 1000
   if (now - announced > MAX_AGE_MS || announced - now > MAX_AHEAD_MS) {
-    throw refuse(
+    throw domainError(
       'domain/stale',
       announced > now
         ? `This was signed in the future, on ${day(announced)}. One of the two clocks is wrong.`
@@ -122,7 +125,7 @@ export function readParticipation(line: string, domain: string, now: Timestamp):
   return {
     domain,
     node: fields.pubkey as NodeId,
-    capabilities: CAPABILITIES.filter((one) => fields.can.split(',').includes(one)),
+    capabilities: PARTICIPANT_CAPABILITIES.filter((one) => fields.can.split(',').includes(one)),
     announced,
     peers: fields.peer,
     invitation: fields.join === undefined ? null : invitationOf(fields.join),
@@ -156,7 +159,7 @@ function fieldsOf(text: string): z.output<typeof fieldsSchema> {
 }
 
 function malformed(what: string, cause?: unknown): Error {
-  return refuse(
+  return domainError(
     'domain/malformed',
     `A part of this is missing or was changed (${what}). It has to be published as askee announce prints it.`,
     cause,

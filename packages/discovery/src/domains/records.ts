@@ -1,5 +1,5 @@
 import { Resolver } from 'node:dns/promises'
-import { refuse } from './errors.ts'
+import { domainError } from './errors.ts'
 
 const TRY_MS = 3000
 const TRIES = 2
@@ -18,7 +18,7 @@ export async function lookUpTxtRecords(domain: string, signal: AbortSignal): Pro
   try {
     const texts = (await resolver.resolveTxt(`_askee.${domain}`)).map((parts) => parts.join(''))
     if (texts.length > MAX_RECORDS || texts.some((text) => text.length > MAX_RECORD_LENGTH)) {
-      throw refuse(
+      throw domainError(
         'domain/too-large',
         `The DNS records of ${domain} are too large: at most ${MAX_RECORDS} of ${MAX_RECORD_LENGTH} characters are read.`,
       )
@@ -28,10 +28,14 @@ export async function lookUpTxtRecords(domain: string, signal: AbortSignal): Pro
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOTFOUND' || code === 'ENODATA') return []
     if (code === 'ETIMEOUT' || code === 'ECANCELLED') {
-      throw refuse('domain/too-slow', `The DNS server does not answer for ${domain}. Try again later.`, error)
+      throw domainError(
+        'domain/too-slow',
+        `The DNS server does not answer for ${domain}. Try again later.`,
+        error,
+      )
     }
     if (code?.startsWith('domain/')) throw error
-    throw refuse(
+    throw domainError(
       'domain/unreachable',
       `The DNS server gives no answer about ${domain} (${code}). Try again later.`,
       error,

@@ -8,8 +8,8 @@ import {
   type Timestamp,
 } from '@askee/core'
 import { z } from 'zod'
-import type { Domains } from './domains.ts'
-import { refuse } from './errors.ts'
+import type { DomainDiscovery } from './domains.ts'
+import { domainError } from './errors.ts'
 import type { DomainFindings } from './findings.ts'
 import { readDomain } from './name.ts'
 
@@ -49,7 +49,7 @@ export function scheduleNextPoll(
 }
 
 export interface DomainWatchComponents {
-  readonly domains: Pick<Domains, 'discover'>
+  readonly domains: Pick<DomainDiscovery, 'discover'>
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -121,12 +121,12 @@ export function createDomainWatch(components: DomainWatchComponents): DomainWatc
     },
     async stop() {
       end()
-      abort.abort(refuse('domain/unreachable', 'the node has stopped'))
+      abort.abort(domainError('domain/unreachable', 'the node has stopped'))
     },
     async watch(name, signal) {
       const domain = readDomain(name)
       if (all.length >= MAX_WATCHED && !all.some((one) => one.domain === domain)) {
-        throw refuse(
+        throw domainError(
           'domain/too-many',
           `You already watch ${MAX_WATCHED} domains. First forget one: askee discover DOMAIN --forget`,
         )

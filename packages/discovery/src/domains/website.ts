@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import type { LookupFunction } from 'node:net'
 import { connectTls, isPrivateHost, proxyFromEnvironment } from '@askee/network'
-import { refuse } from './errors.ts'
+import { domainError } from './errors.ts'
 
 export const WELL_KNOWN_PATH = '/.well-known/askee-participation'
 /** Maximum size of the well-known file, enough for dozens of nodes. */
@@ -23,12 +23,12 @@ export async function fetchWellKnownFile(domain: string, signal: AbortSignal): P
     response.destroy()
     if (status === 404 || status === 410) return ''
     if (status >= 300 && status < 400) {
-      throw refuse(
+      throw domainError(
         'domain/redirected',
         `The website of ${domain} redirects to another address (${String(headers.location).slice(0, 200)}). Askee trusts only the domain itself: the file has to be at https://${domain}${WELL_KNOWN_PATH}`,
       )
     }
-    throw refuse(
+    throw domainError(
       'domain/unreachable',
       `The website of ${domain} answers with error ${status}. Try again later.`,
     )
@@ -69,7 +69,7 @@ const publicAddresses: LookupFunction = (host, options, done) => {
     if (error !== null) done(error, [])
     else if (first === undefined) {
       const text = `${host} leads into a private network or to this computer (${found.map(({ address }) => address).join(', ')}). Askee connects to websites on the open internet only.`
-      done(refuse('domain/private-address', text), [])
+      done(domainError('domain/private-address', text), [])
     } else if (options.all === true) done(null, open)
     else done(null, first.address, first.family)
   })
@@ -82,7 +82,7 @@ async function textOf(response: IncomingMessage, domain: string): Promise<string
     length += chunk.length
     // Leaving the loop ends the connection.
     if (length > MAX_FILE_BYTES) {
-      throw refuse(
+      throw domainError(
         'domain/too-large',
         `The file at https://${domain}${WELL_KNOWN_PATH} is too large: at most ${MAX_FILE_BYTES / 1024} KiB are read.`,
       )
@@ -99,13 +99,13 @@ function toDomainError(error: unknown, domain: string): Error {
   const { message, code = message } = error as NodeJS.ErrnoException
   if (code.startsWith('domain/')) return error as Error
   if (CERTIFICATE.test(code)) {
-    return refuse(
+    return domainError(
       'domain/certificate',
       `The website of ${domain} cannot be verified: its certificate is invalid (${code}). Its owner has to fix it.`,
       error,
     )
   }
-  return refuse(
+  return domainError(
     'domain/unreachable',
     `The website of ${domain} does not answer (${code}). Check the name, or try again later.`,
     error,

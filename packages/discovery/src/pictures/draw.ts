@@ -10,7 +10,7 @@ const SCALE = 12
  * Renders a QR code for a terminal with half-block characters, two rows per line.
  * @param style `colours` forces black on white, whatever the terminal's theme
  */
-export function codeText(link: string, style: 'colours' | 'plain'): string {
+export function renderQrText(link: string, style: 'colours' | 'plain'): string {
   const drawn = encodeQR(link, 'ascii', { border: BORDER }).trimEnd()
   if (style === 'plain') return drawn
   return drawn
@@ -20,7 +20,7 @@ export function codeText(link: string, style: 'colours' | 'plain'): string {
 }
 
 /** Renders a QR code as SVG. The link is also its title, so the file can be opened without decoding the image. */
-export function codeSvg(link: string): string {
+export function renderQrSvg(link: string): string {
   const rows = encodeQR(link, 'raw', { border: BORDER })
   const dark = rows.flatMap((row, y) => row.flatMap((isDark, x) => (isDark ? [`M${x} ${y}h1v1h-1z`] : [])))
   const size = rows.length
@@ -29,7 +29,7 @@ export function codeSvg(link: string): string {
 }
 
 /** Renders a QR code as a black-on-white PNG. */
-export function codePng(link: string): Uint8Array {
+export function renderQrPng(link: string): Uint8Array {
   const rows = encodeQR(link, 'raw', { border: BORDER })
   const size = rows.length * SCALE
   const png = new PNG({ width: size, height: size })

@@ -1,3 +1,4 @@
 /** Draws and reads QR codes. This is a separate entry point because the agent does not need it. */
-export { codePng, codeSvg, codeText } from './draw.ts'
-export { MAX_PICTURE_BYTES, readPicture } from './read.ts'
+export { renderQrPng, renderQrSvg, renderQrText } from './draw.ts'
+export { MAX_PICTURE_BYTES, readLinkFromFile } from './read.ts'
+export * from './deprecated.ts'

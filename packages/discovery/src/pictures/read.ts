@@ -3,7 +3,7 @@ import { decodeTextFile } from '@askee/keys'
 import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import decodeQR from 'qr/decode.js'
-import { refuse } from '../errors.ts'
+import { invitationError } from '../errors.ts'
 import { findLink } from '../find-link.ts'
 
 /** Maximum file size. Phone photographs reach about 20 MB. */
@@ -35,14 +35,14 @@ const UNSUPPORTED_FORMATS: readonly [beginning: RegExp, name: string][] = [
  * Returns the text of the QR code in a PNG or JPEG image, or the link in a text or SVG file.
  * @throws AskeeError `invitation/too-large`, `invitation/not-a-picture`, `invitation/no-code`
  */
-export function readPicture(bytes: Uint8Array): string {
+export function readLinkFromFile(bytes: Uint8Array): string {
   if (bytes.byteLength > MAX_PICTURE_BYTES) throw tooLarge(`${Math.ceil(bytes.byteLength / 1e6)} MB`)
   const start = Buffer.from(bytes.subarray(0, 16)).toString('latin1')
   if (start.startsWith(PNG_SIGNATURE)) return codeIn(pngPixels(bytes))
   if (start.startsWith('\u00ff\u00d8\u00ff')) return codeIn(jpegPixels(bytes))
   const other = UNSUPPORTED_FORMATS.find(([beginning]) => beginning.test(start))
   if (other !== undefined) {
-    throw refuse(
+    throw invitationError(
       'invitation/not-a-picture',
       `This file is ${other[1]}, which Askee cannot read. Save it as PNG or JPEG, or take a screenshot of the code.`,
     )
@@ -54,7 +54,7 @@ function codeIn(pixels: Pixels): string {
   try {
     return decodeQR(pixels, { effort: Number.POSITIVE_INFINITY, timeLimit: 10_000 })
   } catch (cause) {
-    throw refuse(
+    throw invitationError(
       'invitation/no-code',
       'This picture has no readable code. Take it again, closer and straight, or ask for the invitation as a link.',
       cause,
@@ -123,12 +123,12 @@ function linkIn(bytes: Uint8Array): string {
   const link = findLink(text)
   if (link !== undefined) return link
   if (text.includes('\ufffd')) {
-    throw refuse(
+    throw invitationError(
       'invitation/not-a-picture',
       'This file is not a picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.',
     )
   }
-  throw refuse(
+  throw invitationError(
     'invitation/not-a-picture',
     'This file is text, and there is no invitation in it. Choose the picture of the code, or paste the link that begins with askee://join/.',
   )
@@ -139,7 +139,7 @@ function assertSize(width: number, height: number): void {
 }
 
 function tooLarge(what: string, cause?: unknown): Error {
-  return refuse(
+  return invitationError(
     'invitation/too-large',
     `This picture is too large to read (${what}; at most ${MAX_PICTURE_BYTES / 1024 / 1024} MB and ${MAX_MEGAPIXELS} megapixels). Crop it to the code.`,
     cause,
@@ -147,7 +147,7 @@ function tooLarge(what: string, cause?: unknown): Error {
 }
 
 function broken(cause?: unknown): Error {
-  return refuse(
+  return invitationError(
     'invitation/not-a-picture',
     'This picture is damaged: a part of the file is missing or was changed. Copy it again, or take a screenshot of the code.',
     cause,

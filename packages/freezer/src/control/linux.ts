@@ -7,7 +7,7 @@ const MILLISECONDS_PER_TICK = 10
 const NOT_RUNNING = /^[TtZX]$/
 
 /** Reads process information from /proc. On a system without /proc, every value is reported as unknown. */
-export const linuxProcesses: ProcessTable = {
+export const linuxProcessTable: ProcessTable = {
   startTime: (pid) => statFields(`/proc/${pid}`)?.[19] ?? null,
   sample(pid) {
     const fields = statFields(`/proc/${pid}`)

@@ -1,17 +1,17 @@
 import { bindOnce, loadLibrary } from '@askee/profile/system'
-import { linuxProcesses } from './linux.ts'
-import { macosProcesses } from './macos.ts'
+import { linuxProcessTable } from './linux.ts'
+import { createMacosProcessTable } from './macos.ts'
 import { openPosixProcess } from './posix.ts'
 import type { ProcessControl } from './process-control.ts'
-import { windowsProcesses } from './windows.ts'
+import { createWindowsProcessOpener } from './windows.ts'
 
-const windows = bindOnce(() => windowsProcesses(loadLibrary))
-const macos = bindOnce(() => macosProcesses(loadLibrary))
+const windows = bindOnce(() => createWindowsProcessOpener(loadLibrary))
+const macos = bindOnce(() => createMacosProcessTable(loadLibrary))
 
 /** Opens a process of this user for control. Returns null on Windows if the Win32 API cannot be loaded. */
 export function openProcess(pid: number): ProcessControl | null {
   if (process.platform === 'win32') return windows()?.(pid) ?? null
-  return openPosixProcess(pid, (process.platform === 'darwin' ? macos() : null) ?? linuxProcesses)
+  return openPosixProcess(pid, (process.platform === 'darwin' ? macos() : null) ?? linuxProcessTable)
 }
 
 /** Reports whether processes can be suspended and measured on this machine, by opening the current process. */

@@ -1,22 +1,31 @@
 import type { Milliseconds } from '@askee/core'
 import { systemClock, systemTimers } from '@askee/core/system'
-import { Bus, findDesktop, gnomeInput, type InputAdapter, waylandInput } from '@askee/profile/desktop'
+import {
+  createGnomeInputAdapter,
+  createWaylandInputAdapter,
+  DBusConnection,
+  findDesktop,
+  type InputAdapter,
+} from '@askee/profile/desktop'
 import { pollIdleTime } from './idle-time.ts'
-import type { OpenInput } from './source.ts'
-import { openX11 } from './x11.ts'
+import type { InputSourceOpener } from './source.ts'
+import { openX11Input } from './x11.ts'
 
 /** Idle timeout requested from Wayland, which reports input only when it ends an idle period. */
 const WAYLAND_THRESHOLD: Milliseconds = 100
 const components = { clock: systemClock, timers: systemTimers }
 
 /** Watches the current Linux desktop: through the X server, the compositor's idle protocol or GNOME's idle monitor. */
-export const openDesktop: OpenInput = async (onInput, onLost) => {
-  const bus = new Bus('session', systemTimers)
+export const openDesktopInput: InputSourceOpener = async (onInput, onLost) => {
+  const bus = new DBusConnection('session', systemTimers)
   const desktop = await findDesktop(bus)
   bus.close()
   if (desktop === null) return { status: { source: 'x11', state: 'absent', detail: 'no local display' } }
-  if (desktop.kind === 'x11') return openX11(desktop.address, onInput, onLost)
-  for (const adapter of [waylandInput(components, desktop.address, WAYLAND_THRESHOLD), gnomeInput(bus)]) {
+  if (desktop.kind === 'x11') return openX11Input(desktop.address, onInput, onLost)
+  for (const adapter of [
+    createWaylandInputAdapter(components, desktop.address, WAYLAND_THRESHOLD),
+    createGnomeInputAdapter(bus),
+  ]) {
     const idleTime = () => idleTimeOf(adapter)
     if ((await idleTime()) === null) continue
     return {

@@ -7,7 +7,7 @@ export interface InputSource {
   listen(): void
 }
 
-export interface OpenedInput {
+export interface OpenInputResult {
   readonly status: InputSourceStatus
   readonly source?: InputSource
 }
@@ -17,4 +17,7 @@ export interface OpenedInput {
  * @param onInput called with the time of the input, once per `listen`
  * @param onLost called when the source ends, such as on logout or when a device is unplugged
  */
-export type OpenInput = (onInput: (at: Timestamp) => void, onLost: () => void) => Promise<OpenedInput>
+export type InputSourceOpener = (
+  onInput: (at: Timestamp) => void,
+  onLost: () => void,
+) => Promise<OpenInputResult>

@@ -1,10 +1,10 @@
 import { systemClock, systemTimers } from '@askee/core/system'
 import { systemSensors } from '@askee/profile/system'
 import { pollIdleTime } from './idle-time.ts'
-import type { OpenInput } from './source.ts'
+import type { InputSourceOpener } from './source.ts'
 
 /** Watches the idle time that Windows and macOS report. */
-export const openSystemInput: OpenInput = async (onInput, onLost) => {
+export const openSystemInput: InputSourceOpener = async (onInput, onLost) => {
   const idleTime = async () => systemSensors?.idleTime() ?? null
   if ((await idleTime()) === null) {
     return { status: { source: 'system', state: 'unknown', detail: 'the system reports no idle time' } }

@@ -1,18 +1,18 @@
 import type { Timestamp } from '@askee/core'
 import { systemClock } from '@askee/core/system'
 import { createClient, type Display, type XInput } from 'x11'
-import type { OpenedInput } from './source.ts'
+import type { OpenInputResult } from './source.ts'
 
 const SOURCE = 'x11'
 /** Raw input events, which are delivered regardless of focus and grabs. */
 const EVENTS = ['RawKeyPress', 'RawButtonPress', 'RawMotion', 'RawTouchBegin'] as const
 
-/** Opens an input source that receives raw events from the X input extension. See `OpenInput` for the callbacks. */
-export async function openX11(
+/** Opens an input source that receives raw events from the X input extension. See `InputSourceOpener` for the callbacks. */
+export async function openX11Input(
   name: string,
   onInput: (at: Timestamp) => void,
   onLost: () => void,
-): Promise<OpenedInput> {
+): Promise<OpenInputResult> {
   try {
     const display = await connect(name)
     const input = await inputOf(display)
@@ -41,7 +41,7 @@ export async function openX11(
   }
 }
 
-function status(state: OpenedInput['status']['state'], detail: string): OpenedInput {
+function status(state: OpenInputResult['status']['state'], detail: string): OpenInputResult {
   return { status: { source: SOURCE, state, detail } }
 }
 

@@ -3,9 +3,9 @@
  * freezing. `freezer.ts` starts it through `apps/cli/bin/freezer.js`, and it exits with the agent.
  */
 import { systemClock, systemTimers } from '@askee/core/system'
-import { openDesktop } from '../input/desktop.ts'
-import { openDevices } from '../input/devices.ts'
-import type { InputSource, OpenInput } from '../input/source.ts'
+import { openDesktopInput } from '../input/desktop.ts'
+import { openDeviceInput } from '../input/devices.ts'
+import type { InputSource, InputSourceOpener } from '../input/source.ts'
 import { openSystemInput } from '../input/system.ts'
 import {
   type InputSourceStatus,
@@ -19,10 +19,10 @@ import { monitorWakeLatency, TIMER_SLACK } from './wake-latency.ts'
 
 /** Delay before retrying a lost or missing input source, since the user may log in or plug in a device. */
 const REOPEN_MS = 10_000
-const OPENERS: readonly OpenInput[] =
+const OPENERS: readonly InputSourceOpener[] =
   process.platform === 'win32' || process.platform === 'darwin'
     ? [openSystemInput]
-    : [openDesktop, openDevices]
+    : [openDesktopInput, openDeviceInput]
 
 const tasks = new TaskProcesses(systemTimers)
 const emit = (event: WatcherEvent): void => void process.send?.(event, undefined, {}, () => undefined)
@@ -46,7 +46,7 @@ monitorWakeLatency(
 await Promise.all(OPENERS.map((_, index) => openAt(index)))
 
 async function openAt(index: number): Promise<void> {
-  const open = OPENERS[index] as OpenInput
+  const open = OPENERS[index] as InputSourceOpener
   let isLost = false
   const reopen = (): void => {
     // Each of several devices may report the loss.

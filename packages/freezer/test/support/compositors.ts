@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { systemTimers } from '@askee/core'
-import { Bus } from '@askee/profile/desktop'
+import { DBusConnection } from '@askee/profile/desktop'
 import { expect, onTestFinished, vi } from 'vitest'
 
 export interface Compositor {
@@ -38,7 +38,7 @@ export const GNOME: Compositor = {
   adapter: 'gnome',
   args: ['--headless', '--wayland', '--no-x11', '--virtual-monitor', '320x240'],
   async input() {
-    const bus = new Bus('session', systemTimers)
+    const bus = new DBusConnection('session', systemTimers)
     onTestFinished(() => bus.close())
     const destination = 'org.gnome.Mutter.RemoteDesktop'
     const manager = { destination, path: '/org/gnome/Mutter/RemoteDesktop', interface: destination }
@@ -78,7 +78,7 @@ export async function startUserManager(): Promise<string> {
 }
 
 /** Starts the compositor as a login would, without changing this process's environment variables. */
-export async function logIn(
+export async function startDesktopSession(
   { program, args, input }: Compositor,
   runtime: string,
 ): Promise<{ touch(): Promise<unknown>; logOut(): Promise<void> }> {

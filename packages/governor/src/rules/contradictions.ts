@@ -37,7 +37,7 @@ export interface MachineHistory {
 }
 
 /** Returns the warnings to show when these rules are saved. */
-export function contradictionsOf(
+export function findContradictions(
   rules: Rules,
   past: MachineHistory = { temperature: null, worked: null },
 ): readonly Contradiction[] {

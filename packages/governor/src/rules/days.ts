@@ -1,4 +1,4 @@
-import { DAY, HOUR, isTwelveHourRange, type Span, WEEK } from './hours.ts'
+import { DAY_MINUTES, HOUR_MINUTES, isTwelveHourRange, type Span, WEEK_MINUTES } from './hours.ts'
 import type { Ambiguity } from './settings.ts'
 
 /** Spellings of days in English and German, Monday first. A trailing `s` or full stop is ignored. */
@@ -90,7 +90,7 @@ const CLOCK = /^(\d{1,2})(?:[:.h](\d{2}))?\s*(?:(am|pm|a\.m\.?|p\.m\.?)|uhr|h|o'
  */
 export function parseTimes(text: string, ambiguity: Ambiguity): readonly Span[] | string {
   const plain = text.toLowerCase().trim()
-  if (WHOLE.test(plain)) return [{ from: 0, to: DAY }]
+  if (WHOLE.test(plain)) return [{ from: 0, to: DAY_MINUTES }]
   if (NEVER.test(plain)) return []
   const spans: Span[] = []
   for (const part of plain.split(LIST).filter((one) => one !== '')) {
@@ -103,11 +103,14 @@ export function parseTimes(text: string, ambiguity: Ambiguity): readonly Span[] 
       return `"${part}" can be read in two ways. Write am or pm at both times, or for instance 20:00-22:00.`
     }
     if (from === to) return `"${part}" ends when it begins. For the whole day write: all day.`
-    const span = { from, to: to > from ? to : to + DAY }
+    const span = { from, to: to > from ? to : to + DAY_MINUTES }
     const previous = spans.at(-1)
     // The second range of `9-12, 1-5` is probably the afternoon.
     const isAfterLunch =
-      previous !== undefined && previous.to <= 13 * HOUR && from >= HOUR && to <= previous.from
+      previous !== undefined &&
+      previous.to <= 13 * HOUR_MINUTES &&
+      from >= HOUR_MINUTES &&
+      to <= previous.from
     const isBare = BARE_TIME.test(first) && BARE_TIME.test(last)
     if (ambiguity === 'refuse' && isBare && (isTwelveHourRange(span) || (isAfterLunch && from < to))) {
       return `"${part}" can be read in two ways. Write am or pm at both times, or use the 24-hour clock, as in 9:00-17:00.`
@@ -122,19 +125,19 @@ function parseClock(text: string): number | undefined {
   if (match === undefined) return undefined
   const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (half.startsWith('p') ? 12 : 0)
   const isTwelve = half === undefined || (Number(hours) >= 1 && Number(hours) <= 12)
-  const minute = hour * HOUR + Number(minutes)
-  return isTwelve && Number(minutes) < 60 && minute <= DAY ? minute : undefined
+  const minute = hour * HOUR_MINUTES + Number(minutes)
+  return isTwelve && Number(minutes) < 60 && minute <= DAY_MINUTES ? minute : undefined
 }
 
 /** Repeats the daily spans on the given days, wrapping from Sunday to Monday. */
 export function repeatOnDays(days: readonly number[], times: readonly Span[]): readonly Span[] {
   return days.flatMap((day) =>
     times.flatMap(({ from, to }) => {
-      const [begin, end] = [day * DAY + from, day * DAY + to]
-      if (end <= WEEK) return [{ from: begin, to: end }]
+      const [begin, end] = [day * DAY_MINUTES + from, day * DAY_MINUTES + to]
+      if (end <= WEEK_MINUTES) return [{ from: begin, to: end }]
       return [
-        { from: begin, to: WEEK },
-        { from: 0, to: end - WEEK },
+        { from: begin, to: WEEK_MINUTES },
+        { from: 0, to: end - WEEK_MINUTES },
       ]
     }),
   )

@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 import { parseDays, parseTimes, repeatOnDays } from './days.ts'
-import { DAY, HOUR, isTwelveHourRange, mergeSpans, type Span, WEEK } from './hours.ts'
+import { DAY_MINUTES, HOUR_MINUTES, isTwelveHourRange, mergeSpans, type Span, WEEK_MINUTES } from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
 import { type Ambiguity, SETTINGS } from './settings.ts'
 
@@ -142,7 +142,7 @@ function hoursLines(hours: readonly Span[]): string[] {
   const begun = spansByStartDay(hours)
   const lines: { first: string; last: string; times: string }[] = []
   for (const [day, name] of NAMES.entries()) {
-    const own = begun.filter(({ from }) => Math.floor(from / DAY) === day)
+    const own = begun.filter(({ from }) => Math.floor(from / DAY_MINUTES) === day)
     const times = own.map(timesText).join(', ') || 'never'
     const line = lines.at(-1)
     if (line?.times === times) line.last = name
@@ -155,29 +155,35 @@ function hoursLines(hours: readonly Span[]): string[] {
 export function spansByStartDay(hours: readonly Span[]): readonly Span[] {
   const spans = mergeSpans(hours)
   const [first, last] = [spans[0], spans.at(-1)]
-  if (first !== undefined && last !== undefined && first !== last && first.from === 0 && last.to === WEEK) {
-    spans.splice(-1, 1, { from: last.from, to: WEEK + first.to })
+  if (
+    first !== undefined &&
+    last !== undefined &&
+    first !== last &&
+    first.from === 0 &&
+    last.to === WEEK_MINUTES
+  ) {
+    spans.splice(-1, 1, { from: last.from, to: WEEK_MINUTES + first.to })
     spans.shift()
   }
   return spans
-    .flatMap((span) => (span.to - span.from < DAY ? [span] : cutAtMidnight(span)))
-    .map(({ from, to }) => ({ from: from % WEEK, to: to - from + (from % WEEK) }))
+    .flatMap((span) => (span.to - span.from < DAY_MINUTES ? [span] : cutAtMidnight(span)))
+    .map(({ from, to }) => ({ from: from % WEEK_MINUTES, to: to - from + (from % WEEK_MINUTES) }))
     .sort((a, b) => a.from - b.from)
 }
 
 function cutAtMidnight({ from, to }: Span): readonly Span[] {
-  const midnight = (Math.floor(from / DAY) + 1) * DAY
+  const midnight = (Math.floor(from / DAY_MINUTES) + 1) * DAY_MINUTES
   return to <= midnight ? [{ from, to }] : [{ from, to: midnight }, ...cutAtMidnight({ from: midnight, to })]
 }
 
 function timesText({ from, to }: Span): string {
-  if (to - from === DAY) return 'all day'
+  if (to - from === DAY_MINUTES) return 'all day'
   // Without am and pm, `readRules` would refuse it as ambiguous. Both times are from 1:00 to 12:59.
   if (isTwelveHourRange({ from, to }))
-    return [from % DAY, to % DAY]
-      .map((minute) => clock(minute) + (minute < 12 * HOUR ? 'am' : 'pm'))
+    return [from % DAY_MINUTES, to % DAY_MINUTES]
+      .map((minute) => clock(minute) + (minute < 12 * HOUR_MINUTES ? 'am' : 'pm'))
       .join('-')
-  return `${clock(from % DAY)}-${clock(to % DAY || DAY)}`
+  return `${clock(from % DAY_MINUTES)}-${clock(to % DAY_MINUTES || DAY_MINUTES)}`
 }
 
 function clock(minute: number): string {

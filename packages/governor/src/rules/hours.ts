@@ -1,13 +1,13 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { z } from 'zod'
 
-export const HOUR = 60
-export const DAY = 24 * HOUR
+export const HOUR_MINUTES = 60
+export const DAY_MINUTES = 24 * HOUR_MINUTES
 /** Minutes in a week. The week begins on Monday at 0:00. */
-export const WEEK = 7 * DAY
+export const WEEK_MINUTES = 7 * DAY_MINUTES
 const MINUTE_MS: Milliseconds = 60_000
 
-const minute = z.number().int().min(0).max(WEEK)
+const minute = z.number().int().min(0).max(WEEK_MINUTES)
 const spanSchema = z
   .strictObject({ from: minute, to: minute })
   .refine(({ from, to }) => from < to, 'ends before it begins')
@@ -36,8 +36,8 @@ export function totalMinutes(spans: readonly Span[]): number {
 
 /** Whether a span runs from one morning into the next, as `9-5` does when it is read on the 24-hour clock. */
 export function isTwelveHourRange({ from, to }: Span): boolean {
-  const [start, end] = [from % DAY, to % DAY]
-  return to - from < DAY && HOUR <= end && end < start && start < 13 * HOUR
+  const [start, end] = [from % DAY_MINUTES, to % DAY_MINUTES]
+  return to - from < DAY_MINUTES && HOUR_MINUTES <= end && end < start && start < 13 * HOUR_MINUTES
 }
 
 export function isWithinHours(hours: readonly Span[], at: Timestamp): boolean {
@@ -50,18 +50,18 @@ export function nextTransition(hours: readonly Span[], at: Timestamp): Timestamp
   const isOpenNow = isWithinHours(hours, at)
   const minute = minuteOfWeek(at)
   const edges = mergeSpans(hours)
-    .filter(({ from, to }) => !(from === 0 && to === WEEK))
-    .map(({ from, to }) => (isOpenNow ? to % WEEK : from))
+    .filter(({ from, to }) => !(from === 0 && to === WEEK_MINUTES))
+    .map(({ from, to }) => (isOpenNow ? to % WEEK_MINUTES : from))
     // A span that continues on Monday does not end with the week.
     .filter((edge) => !isOpenNow || !hours.some(({ from, to }) => from <= edge && edge < to))
-    .map((edge) => (edge > minute ? edge : edge + WEEK))
+    .map((edge) => (edge > minute ? edge : edge + WEEK_MINUTES))
   return edges.length === 0 ? null : addLocalMinutes(at, Math.min(...edges) - Math.floor(minute))
 }
 
 /** Whole minutes since Monday 0:00, in local time. */
 function minuteOfWeek(at: Timestamp): number {
   const date = new Date(at)
-  return ((date.getDay() + 6) % 7) * DAY + date.getHours() * HOUR + date.getMinutes()
+  return ((date.getDay() + 6) % 7) * DAY_MINUTES + date.getHours() * HOUR_MINUTES + date.getMinutes()
 }
 
 /** Adds minutes of local time, so that a daylight saving change does not shift the result. */

@@ -1,22 +1,22 @@
 /** The user's rules, as data and as a text file. This entry point also loads in a browser. */
-export { CONTRADICTIONS, type Contradiction, contradictionsOf } from './contradictions.ts'
+export { CONTRADICTIONS, type Contradiction, findContradictions } from './contradictions.ts'
 export * from './deprecated.ts'
 export { decodeRulesFile, MAX_RULES_LENGTH, readRules, writeRules } from './file.ts'
 export {
-  DAY,
-  HOUR,
+  DAY_MINUTES,
+  HOUR_MINUTES,
   isWithinHours,
   mergeSpans,
   nextTransition,
   type Span,
   totalMinutes,
-  WEEK,
+  WEEK_MINUTES,
 } from './hours.ts'
 export {
   DEFAULT_RULES,
   PROFILES,
   type Profile,
-  profileOf,
+  profileForPercent,
   type Rules,
   rulesSchema,
   UNATTENDED_RULES,

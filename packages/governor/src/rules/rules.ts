@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { hoursSchema, WEEK } from './hours.ts'
+import { hoursSchema, WEEK_MINUTES } from './hours.ts'
 
 const percent = z.number().min(0).max(100)
 const minutes = z
@@ -43,13 +43,13 @@ export type Rules = z.output<typeof rulesSchema>
 export const PROFILES = { quiet: 25, normal: 50, full: 100 } as const
 export type Profile = keyof typeof PROFILES
 
-export function profileOf(percent: number): Profile | null {
+export function profileForPercent(percent: number): Profile | null {
   return (Object.keys(PROFILES) as Profile[]).find((name) => PROFILES[name] === percent) ?? null
 }
 
 /** Defaults for a machine with an interactive user. */
 export const DEFAULT_RULES: Rules = {
-  hours: [{ from: 0, to: WEEK }],
+  hours: [{ from: 0, to: WEEK_MINUTES }],
   away: PROFILES.normal,
   here: 0,
   awayAfter: 10,

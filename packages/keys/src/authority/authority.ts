@@ -5,12 +5,12 @@ import { signDocument, verifyDocument } from '../signed-document.ts'
 import {
   CAPABILITIES,
   type Capability,
-  LIST_LIFETIME,
-  MAX_NODE_HOURS,
-  MAX_REVOKED,
-  MIN_NODE_HOURS,
+  MAX_NODE_CERTIFICATE_HOURS,
+  MAX_REVOKED_CERTIFICATES,
+  MIN_NODE_CERTIFICATE_HOURS,
+  REVOCATION_LIST_LIFETIME,
 } from './constants.ts'
-import { type Certificate, type IssueComponents, isSerialOf, issueNodeCertificate } from './issue.ts'
+import { type Certificate, type IssueComponents, isSerialFromIssuer, issueNodeCertificate } from './issue.ts'
 import {
   type CertificateRevocationReason,
   makeRevocationList,
@@ -27,7 +27,7 @@ const HOUR = 3_600_000
 const requestSchema = z.strictObject({
   v: z.literal(1),
   capabilities: z.array(z.enum(CAPABILITIES)).max(CAPABILITIES.length),
-  hours: z.number().int().min(MIN_NODE_HOURS).max(MAX_NODE_HOURS),
+  hours: z.number().int().min(MIN_NODE_CERTIFICATE_HOURS).max(MAX_NODE_CERTIFICATE_HOURS),
   at: z.number().int(),
 })
 
@@ -92,7 +92,7 @@ export function createAuthority(
   const list = async (revoked: readonly RevokedCertificate[]): Promise<Uint8Array> => {
     const now = clock.now()
     const next = { listNumber: state.listNumber + 1, revoked }
-    const content = { number: next.listNumber, from: now, until: now + LIST_LIFETIME, revoked }
+    const content = { number: next.listNumber, from: now, until: now + REVOCATION_LIST_LIFETIME, revoked }
     const bytes = await makeRevocationList(content, certificate, signer)
     await keep(next, bytes)
     state = next
@@ -103,7 +103,7 @@ export function createAuthority(
    * empty the list.
    */
   const withFreeEntry = (entries: readonly RevokedCertificate[]): readonly RevokedCertificate[] => {
-    if (entries.length < MAX_REVOKED) return entries
+    if (entries.length < MAX_REVOKED_CERTIFICATES) return entries
     const life = components.keepRevokedFor ?? Infinity
     const over = entries.findIndex(({ at }) => at + life <= clock.now())
     if (over < 0) throw listFull(entries, life)
@@ -135,7 +135,7 @@ export function createAuthority(
         }
         const entries = state.revoked
         if (entries.some((one) => one.serial === serial)) return list(entries)
-        if (origin === 'own' && !isSerialOf(signer, serial)) throw unknownSerial(serial)
+        if (origin === 'own' && !isSerialFromIssuer(signer, serial)) throw unknownSerial(serial)
         return list([...withFreeEntry(entries), { serial, at: clock.now(), reason }])
       }),
     revocationList: () => queue.run(() => list(state.revoked)),

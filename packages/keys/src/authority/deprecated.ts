@@ -1,7 +1,19 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link LIST_LIFETIME}. */
-export { LIST_LIFETIME as LIST_LIFE } from './constants.ts'
+export { REVOCATION_LIST_LIFETIME as LIST_LIFE } from './constants.ts'
 /** @deprecated Use {@link NODE_REVOCATION_RETENTION}. */
 export { NODE_REVOCATION_RETENTION as NODE_REVOCATION_LIFE } from './constants.ts'
 /** @deprecated Use {@link TrustAnchors}. */
 export type { TrustAnchors as Trust } from './verify.ts'
+/** @deprecated Use {@link isSerialFromIssuer}. */
+export { isSerialFromIssuer as isSerialOf } from './issue.ts'
+/** @deprecated Use {@link MIN_NODE_CERTIFICATE_HOURS}. */
+export { MIN_NODE_CERTIFICATE_HOURS as MIN_NODE_HOURS } from './constants.ts'
+/** @deprecated Use {@link MAX_NODE_CERTIFICATE_HOURS}. */
+export { MAX_NODE_CERTIFICATE_HOURS as MAX_NODE_HOURS } from './constants.ts'
+/** @deprecated Use {@link MAX_REVOKED_CERTIFICATES}. */
+export { MAX_REVOKED_CERTIFICATES as MAX_REVOKED } from './constants.ts'
+/** @deprecated Use {@link revocationListToPem}. */
+export { revocationListToPem as listToPem } from './pem.ts'
+/** @deprecated Use {@link KeyOpenMode}. */
+export type { KeyOpenMode as WantedKey } from '../device-key/pkcs11/protocol.ts'

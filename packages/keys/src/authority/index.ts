@@ -12,22 +12,28 @@ export {
 export {
   CAPABILITIES,
   type Capability,
-  LIST_LIFETIME,
-  MAX_NODE_HOURS,
-  MAX_REVOKED,
-  MIN_NODE_HOURS,
+  MAX_NODE_CERTIFICATE_HOURS,
+  MAX_REVOKED_CERTIFICATES,
+  MIN_NODE_CERTIFICATE_HOURS,
   NODE_REVOCATION_RETENTION,
+  REVOCATION_LIST_LIFETIME,
 } from './constants.ts'
 export * from './deprecated.ts'
-export { type Certificate, type IssueComponents, isSerialOf, issueIntermediate, issueRoot } from './issue.ts'
-export { fromPem, identityToPem, listToPem, toPem } from './pem.ts'
+export {
+  type Certificate,
+  type IssueComponents,
+  isSerialFromIssuer,
+  issueIntermediate,
+  issueRoot,
+} from './issue.ts'
+export { fromPem, identityToPem, revocationListToPem, toPem } from './pem.ts'
 export {
   type CertificateRevocationReason,
   type RevocationList,
   type RevokedCertificate,
   readRevocationList,
 } from './revocation-list.ts'
-export { type CertificateSigner, openPkcs11Signer, openSoftwareSigner, type WantedKey } from './signer.ts'
+export { type CertificateSigner, type KeyOpenMode, openPkcs11Signer, openSoftwareSigner } from './signer.ts'
 export {
   type CertificateErrorCode,
   type TrustAnchors,

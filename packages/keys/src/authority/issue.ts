@@ -184,7 +184,7 @@ function serialCheck(start: Uint8Array, issuerSpki: Uint8Array): Uint8Array {
 }
 
 /** Whether a hexadecimal serial number has this issuer's checksum, which rules out typos and other issuers. */
-export function isSerialOf(issuer: Pick<CertificateSigner, 'publicKey'>, serial: string): boolean {
+export function isSerialFromIssuer(issuer: Pick<CertificateSigner, 'publicKey'>, serial: string): boolean {
   if (serial.length !== 2 * (SERIAL_RANDOM_BYTES + SERIAL_CHECK_BYTES) || !/^[0-9a-f]+$/.test(serial)) {
     return false
   }

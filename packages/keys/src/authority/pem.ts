@@ -9,7 +9,7 @@ export function toPem(...certificates: readonly Certificate[]): string {
   return pem('CERTIFICATE', certificates)
 }
 
-export function listToPem(list: Uint8Array): string {
+export function revocationListToPem(list: Uint8Array): string {
   return pem('X509 CRL', [list])
 }
 

@@ -1,6 +1,6 @@
 import { createHash, createPrivateKey, sign as signWith } from 'node:crypto'
 import { AskeeError, type Random } from '@askee/core'
-import type { WantedKey } from '../device-key/pkcs11/protocol.ts'
+import type { KeyOpenMode } from '../device-key/pkcs11/protocol.ts'
 import { openToken, type TokenInit } from '../device-key/pkcs11/token.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { p256FromSeed } from '../p256.ts'
@@ -14,7 +14,7 @@ export interface CertificateSigner {
   close(): Promise<void>
 }
 
-export type { WantedKey }
+export type { KeyOpenMode }
 
 const SEED_BYTES = 32
 const ID_BYTES = 16
@@ -27,7 +27,7 @@ const ID_BYTES = 16
 export async function openSoftwareSigner(
   store: KeyStore,
   name: string,
-  wanted: WantedKey = 'either',
+  wanted: KeyOpenMode = 'either',
 ): Promise<CertificateSigner> {
   const isHeld = (await store.names()).includes(name)
   if (wanted === 'held' && !isHeld) throw new AskeeError('keys/no-key', `there is no key "${name}"`)
@@ -47,7 +47,7 @@ export async function openSoftwareSigner(
  * @throws AskeeError `keys/no-key`, `keys/key-held`, and the errors of `openPkcs11DeviceKey`
  */
 export async function openPkcs11Signer(
-  init: TokenInit & { readonly keyLabel: string; readonly wanted?: WantedKey; readonly random: Random },
+  init: TokenInit & { readonly keyLabel: string; readonly wanted?: KeyOpenMode; readonly random: Random },
 ): Promise<CertificateSigner> {
   const { keyLabel: label, wanted = 'either', random } = init
   const token = await openToken(init)

@@ -9,6 +9,6 @@ import { deviceKeyFromCipher } from './wrapping.ts'
  * @param secret 32 bytes, which this call zeroes
  * @throws AskeeError `keys/device-key-file` for another length
  */
-export function wrapUnderSecret(secret: Uint8Array, random: Random): DeviceKey {
+export function deviceKeyFromSecret(secret: Uint8Array, random: Random): DeviceKey {
   return deviceKeyFromCipher('software', createInMemoryCipher(secret), random)
 }

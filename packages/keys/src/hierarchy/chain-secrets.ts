@@ -1,22 +1,22 @@
 import { identityFromSeed } from '../identity.ts'
 import type { KeyStore } from '../key-store/index.ts'
-import { sealingKeyPair } from '../sealing/suites.ts'
+import { deriveSealingKeyPair } from '../sealing/suites.ts'
 import type { ChainState } from './chain.ts'
 import { canDecryptInState } from './states.ts'
-import { type ChainUse, isSigningUse } from './uses.ts'
+import { isSigningUse, type RotatingKeyUse } from './uses.ts'
 
 export const SEED_BYTES = 32
 
 const SECRET_NAME = /^([a-z-]+)\.[0-9a-f]{32}$/
 
 /** The key store name of a key's seed. */
-export function secretName(use: ChainUse, kid: string): string {
+export function secretName(use: RotatingKeyUse, kid: string): string {
   return `${use}.${kid}`
 }
 
-export async function publicKeyFromSeed(use: ChainUse, seed: Uint8Array): Promise<Uint8Array> {
+export async function publicKeyFromSeed(use: RotatingKeyUse, seed: Uint8Array): Promise<Uint8Array> {
   if (isSigningUse(use)) return identityFromSeed(seed).publicKey
-  return (await sealingKeyPair(use, seed)).publicKey
+  return (await deriveSealingKeyPair(use, seed)).publicKey
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Timestamp } from '@askee/core'
 import type { KeyState } from './states.ts'
-import type { ChainUse, RotationPolicy } from './uses.ts'
+import type { RotatingKeyUse, RotationPolicy } from './uses.ts'
 
 export type RevocationReason = 'compromised' | 'lost' | 'paranoid' | 'ended'
 
@@ -38,7 +38,7 @@ export interface PendingKey {
 }
 
 export interface ChainState {
-  readonly use: ChainUse
+  readonly use: RotatingKeyUse
   readonly policy: RotationPolicy
   /** The keys in order of sequence number, including the last few destroyed ones as history. */
   readonly keys: readonly KeyRecord[]
@@ -71,7 +71,7 @@ export type ChainEffect =
   /** Destroy the secret, then report `secret-gone`. */
   | { readonly type: 'destroy'; readonly kid: string }
 
-export function emptyChain(use: ChainUse, policy: RotationPolicy): ChainState {
+export function emptyChain(use: RotatingKeyUse, policy: RotationPolicy): ChainState {
   return { use, policy, keys: [], revocations: [], nextSequence: 1, making: null }
 }
 

@@ -3,7 +3,7 @@ import { AskeeError, type NodeId, type Timestamp, utf8 } from '@askee/core'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
-import { CHAIN_USES, KEY_USES, type KeyUse } from './uses.ts'
+import { KEY_USES, type KeyUse, ROTATING_KEY_USES } from './uses.ts'
 
 const BUNDLE_DOMAIN = 'askee/key-bundle/1'
 const REVOCATION_DOMAIN = 'askee/key-revocation/1'
@@ -24,7 +24,7 @@ const sequence = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER)
 const bundleSchema = z.strictObject({
   v: z.literal(1),
   kid: kidSchema,
-  use: z.enum(CHAIN_USES),
+  use: z.enum(ROTATING_KEY_USES),
   publicKey: z.instanceof(Uint8Array).refine((key) => key.byteLength <= MAX_PUBLIC_KEY_BYTES),
   notBefore: timestamp,
   expires: timestamp,
@@ -51,7 +51,7 @@ export type KeyBundle = z.output<typeof bundleSchema>
 export type KeyRevocation = z.output<typeof revocationSchema>
 
 /** The key ID: 128 bits of a digest over the use and the public key. */
-export function kidOf(use: KeyUse, publicKey: Uint8Array): string {
+export function computeKeyId(use: KeyUse, publicKey: Uint8Array): string {
   const hash = createHash('sha256')
     .update(utf8(`askee/kid/1\0${use}\0`))
     .update(publicKey)
@@ -78,7 +78,7 @@ export function signKeyRevocation(identity: Identity, revocation: Omit<KeyRevoca
 export function verifyKeyBundle(bytes: Uint8Array, from?: NodeId): { node: NodeId; bundle: KeyBundle } {
   const options = { maxBytes: MAX_BUNDLE_BYTES, ...(from === undefined ? {} : { signer: from }) }
   const { signer, value } = verifyDocument(bytes, BUNDLE_DOMAIN, bundleSchema, options)
-  if (kidOf(value.use, value.publicKey) !== value.kid) {
+  if (computeKeyId(value.use, value.publicKey) !== value.kid) {
     throw new AskeeError('keys/bundle-forged', `the key id ${value.kid} does not match its key`)
   }
   if (value.expires <= value.notBefore || value.expires - value.notBefore > MAX_LIFETIME) {

@@ -16,7 +16,7 @@ import type { KeyAnnouncer, KeyRing } from './key-ring.ts'
 import type { PeerKeys } from './peer-keys.ts'
 import type { RevocationRecords } from './revocation-records.ts'
 import { decodeAnnouncement, encodeAnnouncement, KEYS_TOPIC, type KeyAnnouncement } from './topic.ts'
-import type { ChainUse } from './uses.ts'
+import type { RotatingKeyUse } from './uses.ts'
 
 /** The protocol for fetching a node's signed key bundles and revocations. */
 export const KEY_DOCUMENTS_PROTOCOL: ProtocolName = '/askee/keys/documents/1'
@@ -54,7 +54,7 @@ export interface KeyExchange extends Startable, KeyAnnouncer {
    * Returns a node's current public key for the given purpose, fetching it if none is cached.
    * @throws AskeeError as `PeerKeys.current`, or a MeshErrorCode if the node is unreachable
    */
-  current(node: NodeId, use: ChainUse, signal?: AbortSignal): Promise<KeyBundle>
+  current(node: NodeId, use: RotatingKeyUse, signal?: AbortSignal): Promise<KeyBundle>
   /** Fetches a node's signed public keys and revocations, ignoring any that are expired or signed by another node. */
   fetch(node: NodeId, signal?: AbortSignal): Promise<void>
 }

@@ -1,9 +1,9 @@
 /** Key lifecycle: rotation, distribution to peers, and revocation. */
 export type { KeyRecord, RevocationReason } from './chain.ts'
 export {
+  computeKeyId,
   type KeyBundle,
   type KeyRevocation,
-  kidOf,
   signKeyBundle,
   signKeyRevocation,
   verifyKeyBundle,
@@ -24,7 +24,7 @@ export {
   type KeyRingInit,
 } from './key-ring.ts'
 export { createPeerKeys, type PeerKeyErrorCode, type PeerKeys } from './peer-keys.ts'
-export { restartChains } from './restart.ts'
+export { revokeKeysAfterRestore } from './restart.ts'
 export {
   createRevocationRecords,
   type RevocationRecords,
@@ -33,11 +33,11 @@ export {
 export { KEY_TRANSITIONS, type KeyState } from './states.ts'
 export { KEYS_TOPIC, keyTopics } from './topic.ts'
 export {
-  CHAIN_USES,
-  type ChainUse,
   KEY_USES,
   type KeyUse,
+  ROTATING_KEY_USES,
   ROTATION_POLICIES,
+  type RotatingKeyUse,
   type RotationPolicy,
   type SealingUse,
   type SigningUse,

@@ -11,7 +11,7 @@ import {
 } from '@askee/core'
 import { type Identity, identityFromSeed } from '../identity.ts'
 import type { KeyStore } from '../key-store/index.ts'
-import { type SealingKeyPair, sealingKeyPair } from '../sealing/suites.ts'
+import { deriveSealingKeyPair, type SealingKeyPair } from '../sealing/suites.ts'
 import {
   activeKey,
   type ChainEffect,
@@ -23,15 +23,15 @@ import {
 } from './chain.ts'
 import { loadChain, saveChain } from './chain-file.ts'
 import { haveSameKeys, publicKeyFromSeed, reconcileSecrets, SEED_BYTES, secretName } from './chain-secrets.ts'
-import { kidOf, signKeyBundle, signKeyRevocation, verifyKeyRevocation } from './documents.ts'
+import { computeKeyId, signKeyBundle, signKeyRevocation, verifyKeyRevocation } from './documents.ts'
 import { stepKeyChain } from './machine.ts'
 import { canDecryptInState } from './states.ts'
 import {
-  CHAIN_USES,
-  type ChainUse,
   isSigningUse,
   type KeyUse,
+  ROTATING_KEY_USES,
   ROTATION_POLICIES,
+  type RotatingKeyUse,
   type RotationPolicy,
   type SealingUse,
   type SigningUse,
@@ -60,12 +60,12 @@ export interface KeyRingComponents {
 }
 
 export interface KeyRingInit {
-  readonly policies?: Readonly<Record<ChainUse, RotationPolicy>>
+  readonly policies?: Readonly<Record<RotatingKeyUse, RotationPolicy>>
 }
 
 export interface KeyRing extends Startable {
   /** The public data of all rotating keys, for display. */
-  keys(): readonly (KeyRecord & { readonly use: ChainUse })[]
+  keys(): readonly (KeyRecord & { readonly use: RotatingKeyUse })[]
   /** The signed revocations and signed public keys (bundles) that peers currently need. */
   documents(): { readonly revocations: Uint8Array[]; readonly bundles: Uint8Array[] }
   /**
@@ -78,12 +78,12 @@ export interface KeyRing extends Startable {
   /** Signs a message with the active key for the given purpose. */
   sign(use: SigningUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }>
   /** Activates a new key now. The old one still decrypts messages in transit during its grace period. */
-  rotate(use: ChainUse): Promise<void>
+  rotate(use: RotatingKeyUse): Promise<void>
   /**
    * Revokes and replaces all keys for the given purposes (default: all), and announces that. It resolves once the old
    * secrets are destroyed. If a step fails, it still runs the others, then rejects with the first error.
    */
-  emergency(reason: RevocationReason, uses?: readonly ChainUse[]): Promise<void>
+  emergency(reason: RevocationReason, uses?: readonly RotatingKeyUse[]): Promise<void>
   /** Revokes the node's identity permanently. The caller must create a new one. */
   revokeIdentity(reason: RevocationReason): Promise<void>
   /**
@@ -92,7 +92,7 @@ export interface KeyRing extends Startable {
    */
   onDead(listener: (use: KeyUse, kid: string) => void): () => void
   /** Subscribes to keys that this process creates, before they are published. Returns a function that unsubscribes. */
-  onMade(listener: (use: ChainUse, kid: string) => void): () => void
+  onMade(listener: (use: RotatingKeyUse, kid: string) => void): () => void
 }
 
 const TICK_PERIOD = 60_000
@@ -107,16 +107,16 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
 
 class StoredKeyRing implements KeyRing {
   readonly #components: KeyRingComponents
-  readonly #policies: Readonly<Record<ChainUse, RotationPolicy>>
-  readonly #chains = new Map<ChainUse, ChainState>()
+  readonly #policies: Readonly<Record<RotatingKeyUse, RotationPolicy>>
+  readonly #chains = new Map<RotatingKeyUse, ChainState>()
   readonly #pairs = new Map<string, Promise<SealingKeyPair>>()
   readonly #signers = new Map<string, Identity>()
   readonly #cancels: (() => void)[] = []
   readonly #queue = new SerialQueue()
   /** The key chains whose last step partly failed and must be repeated at the next tick. */
-  readonly #needsRetry = new Set<ChainUse>()
+  readonly #needsRetry = new Set<RotatingKeyUse>()
   readonly #listeners = new Set<(use: KeyUse, kid: string) => void>()
-  readonly #createdListeners = new Set<(use: ChainUse, kid: string) => void>()
+  readonly #createdListeners = new Set<(use: RotatingKeyUse, kid: string) => void>()
   #announcing: Promise<void> = Promise.resolve()
   #identityRevocation: Uint8Array | undefined
 
@@ -127,7 +127,7 @@ class StoredKeyRing implements KeyRing {
 
   async start(): Promise<void> {
     this.#identityRevocation = await this.#storedIdentityRevocation()
-    for (const use of CHAIN_USES) {
+    for (const use of ROTATING_KEY_USES) {
       const empty = emptyChain(use, this.#policies[use])
       const chain = (await loadChain(this.#components.store, empty)) ?? empty
       this.#chains.set(use, chain)
@@ -152,7 +152,7 @@ class StoredKeyRing implements KeyRing {
     this.#signers.clear()
   }
 
-  keys(): readonly (KeyRecord & { readonly use: ChainUse })[] {
+  keys(): readonly (KeyRecord & { readonly use: RotatingKeyUse })[] {
     return [...this.#chains].flatMap(([use, chain]) => chain.keys.map((key) => ({ use, ...key })))
   }
 
@@ -202,14 +202,17 @@ class StoredKeyRing implements KeyRing {
 
   async sign(use: SigningUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }> {
     const signer = await this.signer(use)
-    return { kid: kidOf(use, signer.publicKey), signature: signer.sign(message) }
+    return { kid: computeKeyId(use, signer.publicKey), signature: signer.sign(message) }
   }
 
-  async rotate(use: ChainUse): Promise<void> {
+  async rotate(use: RotatingKeyUse): Promise<void> {
     await this.#send(use, { type: 'rotate', now: this.#components.clock.now() })
   }
 
-  async emergency(reason: RevocationReason, uses: readonly ChainUse[] = CHAIN_USES): Promise<void> {
+  async emergency(
+    reason: RevocationReason,
+    uses: readonly RotatingKeyUse[] = ROTATING_KEY_USES,
+  ): Promise<void> {
     const now = this.#components.clock.now()
     const results = await Promise.allSettled(
       uses.map((use) => this.#send(use, { type: 'compromised', now, reason })),
@@ -229,7 +232,7 @@ class StoredKeyRing implements KeyRing {
       until: FOR_EVER,
       reason,
     })
-    this.#emitDead('signing', kidOf('signing', this.#components.identity.publicKey))
+    this.#emitDead('signing', computeKeyId('signing', this.#components.identity.publicKey))
     await this.#components.store.replace(IDENTITY_REVOCATION, this.#identityRevocation)
     this.#announce('revocation', this.#identityRevocation)
     await this.#announcing
@@ -240,7 +243,7 @@ class StoredKeyRing implements KeyRing {
     return () => void this.#listeners.delete(listener)
   }
 
-  onMade(listener: (use: ChainUse, kid: string) => void): () => void {
+  onMade(listener: (use: RotatingKeyUse, kid: string) => void): () => void {
     this.#createdListeners.add(listener)
     return () => void this.#createdListeners.delete(listener)
   }
@@ -257,7 +260,7 @@ class StoredKeyRing implements KeyRing {
   }
 
   /** Queues an event for a key chain's state machine. The new state is stored before anything is announced. */
-  #send(use: ChainUse, event: ChainEvent): Promise<void> {
+  #send(use: RotatingKeyUse, event: ChainEvent): Promise<void> {
     return this.#queue.run(() => this.#step(use, event))
   }
 
@@ -265,7 +268,7 @@ class StoredKeyRing implements KeyRing {
    * Applies an event to a key chain and runs all its effects, even if some fail, so that a full disk cannot stop an
    * emergency revocation halfway. Failed effects are retried at the next tick.
    */
-  async #step(use: ChainUse, event: ChainEvent): Promise<void> {
+  async #step(use: RotatingKeyUse, event: ChainEvent): Promise<void> {
     const before = this.#chains.get(use) as ChainState
     const { state, effects } = stepKeyChain(before, event)
     if (effects.length === 0 && haveSameKeys(before, state)) return
@@ -291,12 +294,12 @@ class StoredKeyRing implements KeyRing {
     if (failures.length > 0) throw failures[0]
   }
 
-  async #runEffect(use: ChainUse, effect: ChainEffect): Promise<void> {
+  async #runEffect(use: RotatingKeyUse, effect: ChainEffect): Promise<void> {
     switch (effect.type) {
       case 'make': {
         const seed = this.#components.random.bytes(SEED_BYTES)
         const publicKey = await publicKeyFromSeed(use, seed)
-        const kid = kidOf(use, publicKey)
+        const kid = computeKeyId(use, publicKey)
         // Store the secret before any peer can encrypt to the key.
         await this.#components.store.replace(secretName(use, kid), seed)
         seed.fill(0)
@@ -346,7 +349,7 @@ class StoredKeyRing implements KeyRing {
 
   async #audit(
     action: 'key.published' | 'key.revoked' | 'key.destroyed',
-    use: ChainUse,
+    use: RotatingKeyUse,
     content: Record<string, string | number>,
   ): Promise<void> {
     await this.#components.audit?.append({
@@ -358,7 +361,7 @@ class StoredKeyRing implements KeyRing {
   }
 
   async #tick(): Promise<void> {
-    for (const use of CHAIN_USES) {
+    for (const use of ROTATING_KEY_USES) {
       // The ring has stopped, and the files may already belong to its successor.
       if (this.#cancels.length === 0) return
       const type = this.#needsRetry.delete(use) ? 'loaded' : 'tick'
@@ -380,23 +383,23 @@ class StoredKeyRing implements KeyRing {
       })
   }
 
-  #signBundle(use: ChainUse, { state: _, ...bundle }: KeyRecord): Uint8Array {
+  #signBundle(use: RotatingKeyUse, { state: _, ...bundle }: KeyRecord): Uint8Array {
     return signKeyBundle(this.#components.identity, { use, ...bundle })
   }
 
-  #signRevocation(use: ChainUse, revocation: ChainState['revocations'][number]): Uint8Array {
+  #signRevocation(use: RotatingKeyUse, revocation: ChainState['revocations'][number]): Uint8Array {
     return signKeyRevocation(this.#components.identity, { use, ...revocation, kids: [...revocation.kids] })
   }
 
   async #loadPair(use: SealingUse, kid: string): Promise<SealingKeyPair> {
     const seed = await this.#components.store.read(secretName(use, kid))
     if (seed === undefined) throw this.#unusable(use, kid, undefined)
-    const { pair } = await sealingKeyPair(use, seed)
+    const { pair } = await deriveSealingKeyPair(use, seed)
     seed.fill(0)
     return pair
   }
 
-  #unusable(use: ChainUse, kid: string, key: KeyRecord | undefined): AskeeError {
+  #unusable(use: RotatingKeyUse, kid: string, key: KeyRecord | undefined): AskeeError {
     const revoked = this.#chains.get(use)?.revocations.some(({ kids }) => kids.includes(kid)) ?? false
     if (revoked || key?.state === 'compromised') {
       return new AskeeError('keys/key-revoked', `the key ${kid} was revoked; ask for the new one`)

@@ -13,7 +13,7 @@ import {
   verifyKeyBundle,
   verifyKeyRevocation,
 } from './documents.ts'
-import type { ChainUse, KeyUse } from './uses.ts'
+import type { KeyUse, RotatingKeyUse } from './uses.ts'
 
 export type PeerKeyErrorCode =
   | 'keys/bundle-forged'
@@ -56,7 +56,7 @@ export interface PeerKeys {
    * Returns a node's currently valid public key for the given purpose.
    * @throws AskeeError `keys/no-peer-key`, `keys/revoked`, `keys/identity-revoked`
    */
-  current(node: NodeId, use: ChainUse): KeyBundle
+  current(node: NodeId, use: RotatingKeyUse): KeyBundle
   /**
    * Checks that the node's identity is not revoked.
    * @throws AskeeError `keys/identity-revoked`
@@ -84,7 +84,7 @@ interface Chain {
   revokedUntil: number
 }
 
-type Peer = Map<ChainUse, Chain>
+type Peer = Map<RotatingKeyUse, Chain>
 
 /**
  * Creates the cache of peers' public keys.
@@ -108,7 +108,7 @@ export function createPeerKeys(
       `${node} or its owner declared its identity void; nothing it signs counts`,
     )
   }
-  const chainOf = (node: NodeId, use: ChainUse): Chain => {
+  const chainOf = (node: NodeId, use: RotatingKeyUse): Chain => {
     const peer: Peer = peers.get(node) ?? new Map()
     peers.delete(node)
     peers.set(node, peer)

@@ -2,15 +2,15 @@ import type { Timestamp } from '@askee/core'
 import type { KeyStore } from '../key-store/index.ts'
 import { emptyChain } from './chain.ts'
 import { saveChain } from './chain-file.ts'
-import { CHAIN_USES, ROTATION_POLICIES } from './uses.ts'
+import { ROTATING_KEY_USES, ROTATION_POLICIES } from './uses.ts'
 
 /**
  * Revokes all rotating keys created before `now`, for an identity that was restored from a backup and no longer has
  * them. This works without knowing the keys, because sequence numbers are timestamps. Call it before starting the key
  * ring; it overwrites the stored chains.
  */
-export async function restartChains(store: KeyStore, now: Timestamp): Promise<void> {
-  for (const use of CHAIN_USES) {
+export async function revokeKeysAfterRestore(store: KeyStore, now: Timestamp): Promise<void> {
+  for (const use of ROTATING_KEY_USES) {
     const policy = ROTATION_POLICIES[use]
     const until = now + policy.lead + policy.activeFor + policy.grace
     const lost = { sequence: now, kids: [], revokedAt: now, until, reason: 'lost' as const }

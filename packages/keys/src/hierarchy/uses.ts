@@ -8,12 +8,17 @@ import type { Milliseconds } from '@askee/core'
 export const KEY_USES = ['signing', 'sealing', 'sealing-inner', 'audit', 'status'] as const
 export type KeyUse = (typeof KEY_USES)[number]
 /** The purposes whose keys rotate: all but the identity key, which is the node's ID and can only be revoked. */
-export type ChainUse = Exclude<KeyUse, 'signing'>
-export const CHAIN_USES = ['sealing', 'sealing-inner', 'audit', 'status'] as const satisfies ChainUse[]
+export type RotatingKeyUse = Exclude<KeyUse, 'signing'>
+export const ROTATING_KEY_USES = [
+  'sealing',
+  'sealing-inner',
+  'audit',
+  'status',
+] as const satisfies RotatingKeyUse[]
 export type SealingUse = 'sealing' | 'sealing-inner'
-export type SigningUse = Exclude<ChainUse, SealingUse>
+export type SigningUse = Exclude<RotatingKeyUse, SealingUse>
 
-export function isSigningUse(use: ChainUse): use is SigningUse {
+export function isSigningUse(use: RotatingKeyUse): use is SigningUse {
   return use === 'audit' || use === 'status'
 }
 
@@ -30,7 +35,7 @@ const HOUR = 3_600_000
 const DAY = 24 * HOUR
 export const KEY_GRACE_PERIOD: Milliseconds = DAY
 
-export const ROTATION_POLICIES: Readonly<Record<ChainUse, RotationPolicy>> = {
+export const ROTATION_POLICIES: Readonly<Record<RotatingKeyUse, RotationPolicy>> = {
   sealing: { activeFor: DAY, lead: HOUR, grace: KEY_GRACE_PERIOD },
   'sealing-inner': { activeFor: DAY, lead: HOUR, grace: KEY_GRACE_PERIOD },
   // An audit key's last use is to name its successor, so its secret is destroyed without a grace period.

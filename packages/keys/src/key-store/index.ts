@@ -1,7 +1,7 @@
 /** Named secrets on disk, wrapped by the device key, and their passphrase-protected backup. */
 export { backUpKeys, changeBackupPassphrase, restoreKeys } from './backup.ts'
 export {
-  type FileRecord,
+  type FileChangeObserver,
   type KeyStore,
   type KeyStoreInit,
   openKeyStore,

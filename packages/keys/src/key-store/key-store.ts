@@ -42,7 +42,7 @@ export interface KeyStore {
 }
 
 /** An observer that the key store notifies before every change to one of its files, for rollback detection. */
-export interface FileRecord {
+export interface FileChangeObserver {
   /**
    * Called before a file is written with the contents `next`, or removed if `next` is null.
    * @returns a function to call afterwards with the file's actual contents
@@ -55,7 +55,7 @@ export interface KeyStoreInit {
   readonly directory: string
   readonly deviceKey: DeviceKey
   readonly random: Random
-  readonly record?: FileRecord
+  readonly record?: FileChangeObserver
 }
 
 const SEED_BYTES = 32

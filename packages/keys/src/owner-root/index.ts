@@ -12,7 +12,7 @@ export {
   verifyCertifiedNode,
   verifyIdentityRevocation,
 } from './documents.ts'
-export { keyForPaper, keyFromPaper } from './paper-key.ts'
+export { decodePaperKey, encodePaperKey } from './paper-key.ts'
 export {
   createRevocationPublisher,
   PUBLISHED_REVOCATIONS_SECRET,
@@ -26,12 +26,12 @@ export {
   type RevokedIdentityStoreComponents,
 } from './revoked-identity-store.ts'
 export {
-  type CombinedRoot,
   combineOwnerRoot,
   createOwnerRoot,
+  type OwnerRootWithShares,
+  type RecoveredRoot,
   type ShareCount,
   type ShareErrorCode,
   type ShareKind,
-  type SplitRoot,
   splitSeed,
 } from './shares.ts'

@@ -16,7 +16,7 @@ function checkOf(body: Uint8Array): Uint8Array {
 }
 
 /** Encodes a private key as about sixty letters and digits for writing on paper. The text is as secret as the key. */
-export function keyForPaper(key: Identity): string {
+export function encodePaperKey(key: Identity): string {
   const body = concat(Uint8Array.of(VERSION), key.exportSeed())
   return toBase32(concat(body, checkOf(body)))
 }
@@ -25,7 +25,7 @@ export function keyForPaper(key: Identity): string {
  * Decodes a key from paper, in either case and with or without hyphens.
  * @throws AskeeError `keys/paper-key` if it is mistyped or not a key
  */
-export function keyFromPaper(text: string): Identity {
+export function decodePaperKey(text: string): Identity {
   const bytes = text.length <= 4 * SEED_BYTES ? fromBase32(text) : undefined
   const body = bytes?.subarray(0, 1 + SEED_BYTES) ?? new Uint8Array(0)
   const isWhole = bytes?.byteLength === 1 + SEED_BYTES + CHECK_BYTES && body[0] === VERSION

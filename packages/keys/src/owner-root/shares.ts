@@ -43,7 +43,7 @@ interface Share {
 const KINDS = { 'owner-root': 'root', personality: 'personality', recovery: 'recovery key' } as const
 export type ShareKind = keyof typeof KINDS
 
-export interface SplitRoot {
+export interface OwnerRootWithShares {
   readonly root: Identity
   /** One text of about a hundred characters for each shareholder, suitable for paper. */
   readonly shares: readonly string[]
@@ -66,7 +66,7 @@ function tagOf(kind: ShareKind, root: NodeId): Uint8Array {
  * @param init.threshold 2 to `total`
  * @throws AskeeError `keys/share-count`
  */
-export async function createOwnerRoot(init: ShareCount, random: Random): Promise<SplitRoot> {
+export async function createOwnerRoot(init: ShareCount, random: Random): Promise<OwnerRootWithShares> {
   const root = createIdentity(random)
   return { root, shares: await splitSeed('owner-root', root, init, random) }
 }
@@ -144,7 +144,7 @@ function parseShare(kind: ShareKind, text: string, position: number): Share {
 }
 
 /** A key recovered from its shares, with the positions of any forged shares among them. */
-export interface CombinedRoot {
+export interface RecoveredRoot {
   readonly root: Identity
   /** The 1-based positions of forged shares. Mistyped shares are rejected earlier. */
   readonly wrong: readonly number[]
@@ -160,7 +160,7 @@ export interface CombinedRoot {
 export async function combineOwnerRoot(
   texts: readonly string[],
   kind: ShareKind = 'owner-root',
-): Promise<CombinedRoot> {
+): Promise<RecoveredRoot> {
   const shares = texts.map((text, i) => parseShare(kind, text, i + 1))
   const [first] = shares
   if (first === undefined) throw tooFew(0, undefined)

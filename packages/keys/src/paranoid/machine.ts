@@ -35,9 +35,9 @@ export type ParanoidEffect =
   /** Suspends the conversations that are not critical, until `thaw` resumes them. */
   | { readonly type: 'freeze' }
   | { readonly type: 'thaw' }
-  | { readonly type: 'refused'; readonly code: AlertRefusal }
+  | { readonly type: 'refused'; readonly code: AlertErrorCode }
 
-export type AlertRefusal =
+export type AlertErrorCode =
   | 'paranoid/alert-for-another'
   | 'paranoid/alert-signer'
   | 'paranoid/alert-replayed'
@@ -91,7 +91,7 @@ function refusal(
   state: ParanoidState,
   { signer, alert, now }: Extract<ParanoidEvent, { type: 'alert' }>,
   rules: ParanoidRules,
-): AlertRefusal | undefined {
+): AlertErrorCode | undefined {
   if (alert.node !== rules.self) return 'paranoid/alert-for-another'
   const allowed = alert.action === 'enter' ? rules.enterBy : rules.leaveBy
   if (!allowed.includes(signer)) return 'paranoid/alert-signer'

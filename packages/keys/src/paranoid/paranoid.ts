@@ -2,9 +2,9 @@ import { AskeeError, type AuditSink, type Clock, decode, encode, SerialQueue } f
 import { z } from 'zod'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
 import type { KeyStore } from '../key-store/index.ts'
-import { ERROR_TYPE } from '../sealing/error-reply.ts'
-import type { OpenedMessage, Opener, ReplayProtectionMode } from '../sealing/opener.ts'
-import type { Layers, Message, Sealer } from '../sealing/sealer.ts'
+import { ERROR_MESSAGE_TYPE } from '../sealing/error-reply.ts'
+import type { EnvelopeOpener, OpenedMessage, ReplayProtectionMode } from '../sealing/opener.ts'
+import type { EncryptionLayers, Message, Sealer } from '../sealing/sealer.ts'
 import { verifyAlert } from './alert.ts'
 import {
   INITIAL_PARANOID_STATE,
@@ -27,7 +27,7 @@ const stateSchema = z.strictObject({
 
 export interface SecureMessagingComponents {
   readonly sealer: Sealer
-  readonly opener: Opener
+  readonly opener: EnvelopeOpener
   readonly keyRing: Pick<KeyRing, 'emergency'>
   /** Persists the mode across restarts. */
   readonly store: KeyStore
@@ -50,15 +50,15 @@ export interface SecureMessaging {
    * @param atLeast the number of encryption layers that the recipient requires, whatever the local mode
    * @throws AskeeError `paranoid/frozen`, and what `Sealer.seal` throws
    */
-  seal(message: Message, atLeast?: Layers): Promise<Uint8Array>
+  seal(message: Message, atLeast?: EncryptionLayers): Promise<Uint8Array>
   /**
    * Opens an envelope if the current mode allows it.
-   * @throws AskeeError `paranoid/frozen`, `paranoid/single-layer`, and what `Opener.open` throws
+   * @throws AskeeError `paranoid/frozen`, `paranoid/single-layer`, and what `EnvelopeOpener.open` throws
    */
   open(received: Uint8Array, freshness?: ReplayProtectionMode): Promise<OpenedMessage>
   /**
    * Applies a signed alert. Entering paranoid mode revokes and replaces all rotating keys.
-   * @throws AskeeError with an AlertRefusal, `codec/*` or `signature/*`
+   * @throws AskeeError with an AlertErrorCode, `codec/*` or `signature/*`
    */
   alert(bytes: Uint8Array): Promise<void>
 }
@@ -121,7 +121,7 @@ export async function openSecureMessaging(
       try {
         assertAllowed(conv)
         // Error replies may have one layer, because the second may be what failed.
-        if (state.mode === 'paranoid' && layers === 'single' && typ !== ERROR_TYPE) {
+        if (state.mode === 'paranoid' && layers === 'single' && typ !== ERROR_MESSAGE_TYPE) {
           throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
         }
       } catch (error) {

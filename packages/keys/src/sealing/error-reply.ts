@@ -4,7 +4,7 @@ import type { AuthenticSender, OpenedMessage } from './opener.ts'
 import type { Sealer } from './sealer.ts'
 
 /** The message type of a reply that explains why a message was rejected. */
-export const ERROR_TYPE = 'error/1'
+export const ERROR_MESSAGE_TYPE = 'error/1'
 
 const MAX_ERROR_BYTES = 256
 const errorSchema = z.strictObject({
@@ -21,10 +21,10 @@ export type ErrorReply = z.output<typeof errorSchema>
 export async function sealErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {
   const sender =
     error instanceof AskeeError ? (error.details as { sender?: AuthenticSender }).sender : undefined
-  if (sender === undefined || sender.typ === ERROR_TYPE) return undefined
+  if (sender === undefined || sender.typ === ERROR_MESSAGE_TYPE) return undefined
   const code = errorCode(error) ?? 'envelope/refused'
   const body = encode({ mid: sender.mid, code })
-  return sealer.seal({ to: sender.from, conv: sender.conv, typ: ERROR_TYPE, body })
+  return sealer.seal({ to: sender.from, conv: sender.conv, typ: ERROR_MESSAGE_TYPE, body })
 }
 
 /**
@@ -32,5 +32,5 @@ export async function sealErrorReply(sealer: Sealer, error: unknown): Promise<Ui
  * @throws AskeeError `codec/*`
  */
 export function parseErrorReply({ typ, body }: OpenedMessage): ErrorReply | undefined {
-  return typ === ERROR_TYPE ? decode(body, errorSchema, MAX_ERROR_BYTES) : undefined
+  return typ === ERROR_MESSAGE_TYPE ? decode(body, errorSchema, MAX_ERROR_BYTES) : undefined
 }

@@ -5,13 +5,19 @@ export {
   MAX_CLOCK_SKEW,
   MAX_ENVELOPE_BYTES,
 } from './envelope.ts'
-export { ERROR_TYPE, type ErrorReply, parseErrorReply, sealErrorReply } from './error-reply.ts'
+export { ERROR_MESSAGE_TYPE, type ErrorReply, parseErrorReply, sealErrorReply } from './error-reply.ts'
 export {
   type AuthenticSender,
-  createOpener,
+  createEnvelopeOpener,
   type EnvelopeErrorCode,
+  type EnvelopeOpener,
+  type EnvelopeOpenerComponents,
   type OpenedMessage,
-  type Opener,
-  type OpenerComponents,
 } from './opener.ts'
-export { createSealer, type Layers, type Message, type Sealer, type SealerComponents } from './sealer.ts'
+export {
+  createSealer,
+  type EncryptionLayers,
+  type Message,
+  type Sealer,
+  type SealerComponents,
+} from './sealer.ts'

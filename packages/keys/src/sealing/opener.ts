@@ -1,5 +1,5 @@
 import { AskeeError, type Clock, type NodeId } from '@askee/core'
-import { kidOf } from '../hierarchy/documents.ts'
+import { computeKeyId } from '../hierarchy/documents.ts'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
 import type { PeerKeys } from '../hierarchy/peer-keys.ts'
 import { publicKeyFromNodeId } from '../node-id.ts'
@@ -14,7 +14,7 @@ import {
 } from './envelope.ts'
 import { DOUBLE_ENCRYPTED_MESSAGE_TYPE, decryptInnerLayer } from './layers.ts'
 import { ReplayGuard, type ReplayGuardLimits } from './replay-guard.ts'
-import type { Layers } from './sealer.ts'
+import type { EncryptionLayers } from './sealer.ts'
 import { HPKE_SUITES } from './suites.ts'
 
 export type EnvelopeErrorCode =
@@ -43,11 +43,11 @@ export interface AuthenticSender {
 
 export interface OpenedMessage extends AuthenticSender {
   readonly body: Uint8Array
-  readonly layers: Layers
+  readonly layers: EncryptionLayers
   readonly header: EnvelopeHeader
 }
 
-export interface OpenerComponents {
+export interface EnvelopeOpenerComponents {
   readonly self: NodeId
   readonly clock: Clock
   readonly keyRing: Pick<KeyRing, 'keyPair'>
@@ -60,7 +60,7 @@ export interface OpenerComponents {
  */
 export type ReplayProtectionMode = 'by-clock' | 'by-exchange'
 
-export interface Opener {
+export interface EnvelopeOpener {
   /**
    * Verifies and decrypts an envelope, rejecting replays. Nothing is decrypted before the sender is authenticated.
    * @throws AskeeError with an EnvelopeErrorCode, `codec/*`, `keys/unknown-key`, `keys/key-expired`,
@@ -70,7 +70,10 @@ export interface Opener {
   open(received: Uint8Array, freshness?: ReplayProtectionMode): Promise<OpenedMessage>
 }
 
-export function createOpener(components: OpenerComponents, limits: Partial<ReplayGuardLimits> = {}): Opener {
+export function createEnvelopeOpener(
+  components: EnvelopeOpenerComponents,
+  limits: Partial<ReplayGuardLimits> = {},
+): EnvelopeOpener {
   const { clock, keyRing } = components
   const guard = new ReplayGuard(clock.now(), limits)
   return {
@@ -97,7 +100,7 @@ export function createOpener(components: OpenerComponents, limits: Partial<Repla
   }
 }
 
-function verifySender(envelope: ParsedEnvelope, { self, peerKeys }: OpenerComponents): void {
+function verifySender(envelope: ParsedEnvelope, { self, peerKeys }: EnvelopeOpenerComponents): void {
   const { header, sig } = envelope
   if (header.to !== self) {
     throw new AskeeError('envelope/wrong-recipient', `it is for ${header.to}, this is ${self}`)
@@ -106,7 +109,7 @@ function verifySender(envelope: ParsedEnvelope, { self, peerKeys }: OpenerCompon
   if (!verifySignature(publicKey, envelopeSigningInput(envelope), sig)) {
     throw new AskeeError('envelope/signature', `the signature of ${header.from} does not cover this envelope`)
   }
-  if (header.fromKid !== kidOf('signing', publicKey)) {
+  if (header.fromKid !== computeKeyId('signing', publicKey)) {
     throw new AskeeError('envelope/sender-key', `${header.fromKid} is not the key of ${header.from}`)
   }
   peerKeys.assertIdentity(header.from)

@@ -1,5 +1,5 @@
 import { AskeeError, BoundedMap, type Clock, type NodeId, type Random } from '@askee/core'
-import { kidOf } from '../hierarchy/documents.ts'
+import { computeKeyId } from '../hierarchy/documents.ts'
 import type { SealingUse } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
 import {
@@ -34,14 +34,14 @@ export interface Message {
 }
 
 /** The number of independent encryption layers: two in paranoid mode. */
-export type Layers = 'single' | 'double'
+export type EncryptionLayers = 'single' | 'double'
 
 export interface Sealer {
   /**
    * Signs and encrypts a message. Only its recipient can open it, once and within five minutes.
    * @throws AskeeError `envelope/body-size`, `envelope/conversation`, and what `recipientKey` throws
    */
-  seal(message: Message, layers?: Layers): Promise<Uint8Array>
+  seal(message: Message, layers?: EncryptionLayers): Promise<Uint8Array>
 }
 
 /** Maximum number of conversations whose last sequence number is cached. After eviction the clock supplies the next. */
@@ -55,7 +55,7 @@ const MAX_KEYS = 256
  */
 export function createSealer(components: SealerComponents): Sealer {
   const { identity, clock, random, recipientKey } = components
-  const fromKid = kidOf('signing', identity.publicKey)
+  const fromKid = computeKeyId('signing', identity.publicKey)
   const sequences = new BoundedMap<string, number>(MAX_CONVERSATIONS)
   const keys = new BoundedMap<string, SealingPublicKey>(MAX_KEYS)
 

@@ -23,7 +23,7 @@ export type SealingKeyPair = hpke.KeyPair<NodeCryptoHpkeKey>
 export type SealingPublicKey = NodeCryptoHpkeKey
 
 /** Derives an HPKE encryption key pair from a 32-byte seed. */
-export async function sealingKeyPair(
+export async function deriveSealingKeyPair(
   use: SealingUse,
   seed: Uint8Array,
 ): Promise<{ pair: SealingKeyPair; publicKey: Uint8Array }> {

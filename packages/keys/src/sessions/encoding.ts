@@ -1,5 +1,5 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { Layers } from '../sealing/sealer.ts'
+import type { EncryptionLayers } from '../sealing/sealer.ts'
 import { encodeContent, type FrameContent, readContent } from './content.ts'
 import type { FrameKind } from './frame.ts'
 
@@ -28,7 +28,7 @@ export interface EncodingContext {
   readonly peer: NodeId
   readonly conv: string
   readonly role: 'initiator' | 'responder'
-  readonly layers: Layers
+  readonly layers: EncryptionLayers
   /** A secret derived from the session keys, known only to the two sides and used only to choose the encoding. */
   readonly secret: Uint8Array
   /** Whether the peer supports negotiated message encodings. Older agents do not. */

@@ -1,7 +1,7 @@
 import { AskeeError, bytesEqual, concat, decode, encode, type Random, utf8 } from '@askee/core'
 import { z } from 'zod'
 import type { OpenedMessage } from '../sealing/opener.ts'
-import type { Layers } from '../sealing/sealer.ts'
+import type { EncryptionLayers } from '../sealing/sealer.ts'
 import { SESSION_ID_BYTES } from './frame.ts'
 import { createEphemeralKeys, type EphemeralKeys, sha256Digest } from './schedule.ts'
 
@@ -43,7 +43,7 @@ export interface HandshakeSecrets {
   readonly secret: Uint8Array
 }
 
-export function createHandshakeSecrets(layers: Layers, random: Random): HandshakeSecrets {
+export function createHandshakeSecrets(layers: EncryptionLayers, random: Random): HandshakeSecrets {
   return { share: createEphemeralKeys(layers), secret: random.bytes(SECRET_BYTES) }
 }
 

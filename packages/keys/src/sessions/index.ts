@@ -13,7 +13,7 @@ export {
 } from './encoding.ts'
 export { FRAME_KINDS, type FrameKind } from './frame.ts'
 export { ReplayWindow } from './replay-window.ts'
-export { type SealedMeshComponents, type SealedMeshInit, sealedMesh } from './sealed-mesh.ts'
+export { createSealedMesh, type SealedMeshComponents, type SealedMeshInit } from './sealed-mesh.ts'
 export type { OpenedFrame, Session, SessionErrorCode } from './session.ts'
 export {
   type ConversationRules,

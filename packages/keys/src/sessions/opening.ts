@@ -18,7 +18,7 @@ import type { SecureMessaging } from '../paranoid/paranoid.ts'
 import { parseEnvelope } from '../sealing/envelope.ts'
 import { parseErrorReply, sealErrorReply } from '../sealing/error-reply.ts'
 import type { OpenedMessage } from '../sealing/opener.ts'
-import type { Layers, Sealer } from '../sealing/sealer.ts'
+import type { EncryptionLayers, Sealer } from '../sealing/sealer.ts'
 import { type EncodingSelector, PLAIN_ENCODING } from './encoding.ts'
 import {
   ACCEPT_MESSAGE_TYPE,
@@ -34,7 +34,7 @@ import {
   readHello,
   withEncodingMarker,
 } from './handshake.ts'
-import { deriveExporterSecret, deriveKeys, handshakeOf, type SessionContext } from './schedule.ts'
+import { deriveExporterSecret, deriveKeys, hashHandshake, type SessionContext } from './schedule.ts'
 import { Session, type SessionInit } from './session.ts'
 
 /** The protocol of the session handshake, which is one signed envelope in each direction. */
@@ -79,7 +79,7 @@ const OPEN = '/open'
 const ACCEPT = '/accept'
 
 interface Attempt {
-  readonly layers: Layers
+  readonly layers: EncryptionLayers
   readonly keys: HelloMessage['keys']
 }
 
@@ -155,7 +155,7 @@ async function tryOpening(
 ): Promise<Session> {
   const { mesh, identity, random } = components
   const messaging = components.conversations()
-  const wanted: Layers = messaging.mode() === 'paranoid' ? 'double' : layers
+  const wanted: EncryptionLayers = messaging.mode() === 'paranoid' ? 'double' : layers
   const sid = createSessionId(random)
   const own = createOwnSecrets(components, wanted, sid)
   const body = encodeHello(sid, own, keys)
@@ -187,7 +187,7 @@ async function tryOpening(
     responder: peer,
     initiatorKid: opened.header.toKid,
     responderKid: toKid,
-    handshake: handshakeOf(hello, answer),
+    handshake: hashHandshake(hello, answer),
   }
   const derived = deriveKeys(context, own.share, accept, [own.secret, accept.secret])
   return buildSession(components, context, 'initiator', derived, accept.secret)
@@ -247,7 +247,7 @@ async function answer(
     responder: identity.id,
     initiatorKid: parseEnvelope(accept).header.toKid,
     responderKid: opened.header.toKid,
-    handshake: handshakeOf(hello, accept),
+    handshake: hashHandshake(hello, accept),
   }
   const derived = deriveKeys(context, own.share, theirs, [theirs.secret, own.secret])
   store(buildSession(components, context, 'responder', derived, theirs.secret))
@@ -256,7 +256,7 @@ async function answer(
 
 function createOwnSecrets(
   { formOf, random }: HandshakeComponents,
-  layers: Layers,
+  layers: EncryptionLayers,
   sid: string,
 ): HandshakeSecrets {
   const opening = createHandshakeSecrets(layers, random)

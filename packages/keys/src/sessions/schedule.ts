@@ -9,7 +9,7 @@ import {
 } from 'node:crypto'
 import { AskeeError, concat, encode, fromHex, type NodeId } from '@askee/core'
 import { p256Jwk } from '../p256.ts'
-import type { Layers } from '../sealing/sealer.ts'
+import type { EncryptionLayers } from '../sealing/sealer.ts'
 import type { FrameDirection } from './frame.ts'
 
 /** An AEAD key and the IV that is XORed with the sequence number to form each nonce (RFC 8446, 5.3). */
@@ -27,7 +27,7 @@ export type DirectionKeys = readonly LayerKey[]
 export interface SessionContext {
   readonly sid: string
   readonly conv: string
-  readonly layers: Layers
+  readonly layers: EncryptionLayers
   readonly initiator: NodeId
   readonly responder: NodeId
   /** The ID of the initiator's public key to which the responder's handshake envelope was encrypted. */
@@ -59,7 +59,7 @@ const SECRET_DOMAIN = 'askee/session-secret/1'
 const KEY_BYTES = 32
 const IV_BYTES = 12
 
-export function createEphemeralKeys(layers: Layers): EphemeralKeys {
+export function createEphemeralKeys(layers: EncryptionLayers): EphemeralKeys {
   const outer = generateKeyPairSync('x25519')
   const spki = outer.publicKey.export({ format: 'der', type: 'spki' })
   const publicKey = Uint8Array.from(spki.subarray(X25519_SPKI.byteLength))
@@ -76,7 +76,7 @@ export function createEphemeralKeys(layers: Layers): EphemeralKeys {
   return { publicKey, innerKey, privateKey: outer.privateKey, innerPrivate: inner.privateKey }
 }
 
-export function handshakeOf(hello: Uint8Array, accept: Uint8Array): Uint8Array {
+export function hashHandshake(hello: Uint8Array, accept: Uint8Array): Uint8Array {
   return hash('sha256', concat(sha256Digest(hello), sha256Digest(accept)), 'buffer')
 }
 

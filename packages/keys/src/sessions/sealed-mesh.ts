@@ -54,7 +54,10 @@ export interface SealedMeshInit {
  * It never falls back to plaintext: without a session a request fails as `mesh/unreachable`, with the reason in
  * `details.code`. All other calls pass through.
  */
-export function sealedMesh(components: SealedMeshComponents, { conv, protocols }: SealedMeshInit): Mesh {
+export function createSealedMesh(
+  components: SealedMeshComponents,
+  { conv, protocols }: SealedMeshInit,
+): Mesh {
   const { mesh } = components
   const sealed = new Set(protocols)
   return {

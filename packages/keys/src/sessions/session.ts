@@ -9,7 +9,7 @@ import {
 } from '@askee/core'
 import type { Identity } from '../identity.ts'
 import { MAX_CLOCK_SKEW } from '../sealing/envelope.ts'
-import type { Layers } from '../sealing/sealer.ts'
+import type { EncryptionLayers } from '../sealing/sealer.ts'
 import {
   type CheckpointWithDigests,
   hashFrame,
@@ -133,7 +133,7 @@ export class Session {
     return this.role === 'initiator' ? this.context.initiatorKid : this.context.responderKid
   }
 
-  get layers(): Layers {
+  get layers(): EncryptionLayers {
     return this.context.layers
   }
 

@@ -3,7 +3,7 @@ import type { TestFunctions } from '@askee/core/testing'
 import { type DeviceKey, MAX_SECRET_BYTES } from '../device-key/device-key.ts'
 
 /** Supplies the device keys of the provider under test. */
-export interface DeviceKeyTestHome {
+export interface DeviceKeyTestFixture {
   /** Opens the named device key. The same name always gives the same key, and different names give different keys. */
   open(name: string): Promise<DeviceKey>
 }
@@ -28,11 +28,11 @@ async function codeOf(promise: Promise<unknown>): Promise<string | undefined> {
 export function deviceKeyAcceptance(
   test: TestFunctions,
   provider: DeviceKey['provider'],
-  makeHome: () => Promise<DeviceKeyTestHome>,
+  makeHome: () => Promise<DeviceKeyTestFixture>,
 ): void {
   const { it, expect, beforeAll, afterAll } = test
   test.describe(`device key: ${provider}`, () => {
-    let home: DeviceKeyTestHome
+    let home: DeviceKeyTestFixture
     let key: DeviceKey
     beforeAll(async () => {
       home = await makeHome()

@@ -1,2 +1,3 @@
 /** Contract test suites for adapters of this package's ports. */
-export { type DeviceKeyTestHome, deviceKeyAcceptance } from './device-key-acceptance.ts'
+export { type DeviceKeyTestFixture, deviceKeyAcceptance } from './device-key-acceptance.ts'
+export * from './deprecated.ts'

@@ -15,11 +15,12 @@ import {
 } from '@askee/core'
 import { afterAll, beforeAll } from 'vitest'
 import {
+  createEnvelopeOpener,
   createIdentity,
   createKeyExchange,
   createKeyRing,
-  createOpener,
   createPeerKeys,
+  createSealedMesh,
   createSealer,
   createSessions,
   type EncodingSelector,
@@ -34,13 +35,12 @@ import {
   type SecureMessaging,
   type Sessions,
   type SessionsInit,
-  sealedMesh,
 } from '../../src/index.ts'
 
 let folder = ''
 
 /** Sets up a temporary folder for the test nodes' keys. Call it at the top of each test file. */
-export function keepNodes(): void {
+export function useTemporaryKeyFolder(): void {
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'askee-sessions-'))
   })
@@ -114,7 +114,7 @@ export async function startSessionNode(
     random,
     recipientKey: (to, use) => exchange.current(to, use),
   })
-  const opener = createOpener({ self: identity.id, clock, keyRing: ring, peerKeys })
+  const opener = createEnvelopeOpener({ self: identity.id, clock, keyRing: ring, peerKeys })
   const sessions = createSessions(
     {
       mesh,
@@ -145,7 +145,7 @@ export async function startSessionNode(
     id: identity.id,
     identity,
     mesh,
-    sealed: sealedMesh({ mesh, sessions, clock, timers }, { conv: 'test', protocols: [TEST_PROTOCOL] }),
+    sealed: createSealedMesh({ mesh, sessions, clock, timers }, { conv: 'test', protocols: [TEST_PROTOCOL] }),
     ring,
     exchange,
     peerKeys,

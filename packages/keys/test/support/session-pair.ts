@@ -1,13 +1,13 @@
 import { type Clock, systemRandom as random } from '@askee/core'
-import { createIdentity, type Identity, kidOf } from '../../src/index.ts'
-import type { Layers } from '../../src/sealing/sealer.ts'
+import { computeKeyId, createIdentity, type Identity } from '../../src/index.ts'
+import type { EncryptionLayers } from '../../src/sealing/sealer.ts'
 import { type MessageEncoding, PLAIN_ENCODING } from '../../src/sessions/encoding.ts'
 import type { FrameDirection } from '../../src/sessions/frame.ts'
 import { createHandshakeSecrets, createSessionId } from '../../src/sessions/handshake.ts'
 import {
   type DirectionKeys,
   deriveKeys,
-  handshakeOf,
+  hashHandshake,
   type PeerKeyShare,
   type SessionContext,
 } from '../../src/sessions/schedule.ts'
@@ -30,7 +30,7 @@ export interface SessionPair {
 export function createSessionPair(
   clock: Clock,
   options: {
-    layers?: Layers
+    layers?: EncryptionLayers
     window?: number
     conv?: string
     alice?: Identity
@@ -47,9 +47,9 @@ export function createSessionPair(
     layers,
     initiator: alice.id,
     responder: bob.id,
-    initiatorKid: kidOf('sealing', alice.publicKey),
-    responderKid: kidOf('sealing', bob.publicKey),
-    handshake: handshakeOf(random.bytes(100), random.bytes(100)),
+    initiatorKid: computeKeyId('sealing', alice.publicKey),
+    responderKid: computeKeyId('sealing', bob.publicKey),
+    handshake: hashHandshake(random.bytes(100), random.bytes(100)),
   }
   const publicShare = ({ share, secret }: typeof own): PeerKeyShare => ({
     share: share.publicKey,

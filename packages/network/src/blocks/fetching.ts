@@ -24,7 +24,7 @@ import {
   MAX_CONCURRENT_CHUNKS,
   PENALTY_BAD_RESPONSE,
 } from '../defaults.ts'
-import type { Offences } from '../peer-penalties.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
 import { PeerSemaphore, type RunExclusively } from './peer-semaphore.ts'
 import {
   BLOCK_LIMITS,
@@ -38,7 +38,7 @@ import {
 
 export interface BlockFetcherComponents {
   readonly blocks: BlockStore
-  readonly offences: Offences
+  readonly offences: PeerPenalties
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -57,7 +57,7 @@ const NO_DATA_CODES = ['mesh/not-found', 'mesh/rate-limited', 'mesh/unreachable'
 type FetchOptions = BlockOptions & Required<Pick<BlockOptions, 'maxBytes' | 'admit'>>
 
 /** Stores blocks locally and fetches them from providers. */
-export class Blocks {
+export class BlockFetcher {
   readonly #components: BlockFetcherComponents
   readonly #semaphore = new PeerSemaphore(MAX_CONCURRENT_CHUNKS)
 

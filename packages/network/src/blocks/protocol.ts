@@ -67,7 +67,7 @@ export function decodeBlockRequest(body: Uint8Array): { digest: Digest; offset: 
   }
 }
 
-export function encodeBlockAnswer(total: number, chunk: Uint8Array): Uint8Array {
+export function encodeBlockResponse(total: number, chunk: Uint8Array): Uint8Array {
   const answer = new Uint8Array(4 + chunk.byteLength)
   new DataView(answer.buffer).setUint32(0, total)
   answer.set(chunk, 4)

@@ -8,12 +8,12 @@ import {
   PENALTY_REFUSED_REQUEST,
 } from '../defaults.ts'
 import { PeerRateLimiter } from '../limits.ts'
-import type { Offences } from '../peer-penalties.ts'
-import { compressChunk, decodeBlockRequest, encodeBlockAnswer } from './protocol.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
+import { compressChunk, decodeBlockRequest, encodeBlockResponse } from './protocol.ts'
 
 export interface BlockServerComponents {
   readonly blocks: BlockStore
-  readonly offences: Offences
+  readonly offences: PeerPenalties
   readonly clock: Clock
   readonly mayFetch: (peer: NodeId, digest: Digest) => boolean
   /** Throttles the bytes sent to a peer. */
@@ -78,7 +78,7 @@ export class BlockServer {
     await pace?.(from, digest, compressed?.byteLength ?? length, signal)
     // Access may have been revoked during the wait.
     if (!mayFetch(from, digest)) throw notHere()
-    return encodeBlockAnswer(total, compressed ?? (await read()))
+    return encodeBlockResponse(total, compressed ?? (await read()))
   }
 }
 

@@ -15,7 +15,7 @@ export const addressAnnouncementSchema = z.strictObject({
   addresses: z.array(z.string().startsWith('/').max(MAX_ADDRESS_LENGTH)).min(1).max(MAX_ANNOUNCED_ADDRESSES),
 })
 
-export const addressesRules: TopicRules = {
+export const addressTopicRules: TopicRules = {
   maxBytes: MAX_ADDRESS_ANNOUNCEMENT_BYTES,
   expectedRatePerSecond: 1,
   authorRatePerSecond: 0.2,

@@ -45,7 +45,7 @@ export function getRelayPeerId(address: Multiaddr): string | undefined {
 }
 
 /** Returns the address prefix at the size typically allocated to a provider: /16 for IPv4, /32 for IPv6. */
-export function networkOf(address: Multiaddr): string {
+export function getNetworkPrefix(address: Multiaddr): string {
   const [, kind = '', host = ''] = address.toString().split('/')
   return kind.startsWith('ip') ? host.split(/[.:]/, 2).join('.') : host
 }
@@ -64,7 +64,7 @@ export function getStunServers(addresses: readonly Multiaddr[]): string[] {
 export function toRelayCandidate(address: Multiaddr, isUsed: boolean): RelayCandidate | undefined {
   const relay = getRelayPeerId(address)
   if (relay === undefined) return undefined
-  return { node: relay as NodeId, latency: null, network: networkOf(address), isUsed }
+  return { node: relay as NodeId, latency: null, network: getNetworkPrefix(address), isUsed }
 }
 
 /**

@@ -4,7 +4,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { RELAY_RESERVATION_COUNT } from '../defaults.ts'
 import { mayBePrivate } from '../special-addresses.ts'
-import { type ChooseRelays, getRelayPeerId, isDirect, isRelayed, networkOf } from './addresses.ts'
+import { type ChooseRelays, getNetworkPrefix, getRelayPeerId, isDirect, isRelayed } from './addresses.ts'
 
 /** The circuit relay v2 protocol that relays serve. */
 const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
@@ -59,7 +59,7 @@ export class RelayReservations {
       const known = [...relays].map(([node, { remoteAddr, rtt }]) => ({
         node,
         latency: rtt ?? null,
-        network: networkOf(remoteAddr),
+        network: getNetworkPrefix(remoteAddr),
         isUsed: this.#listensAt(node),
       }))
       const chosen = choose(known, RELAY_RESERVATION_COUNT)

@@ -101,14 +101,14 @@ function verified(bytes: Uint8Array): { signer: NodeId; value: z.output<typeof b
  * Whether `a` replaces `b`. The higher sequence number wins. If a faulty owner reused one, the greater encoding wins,
  * so that all nodes converge.
  */
-export function supersedes(a: StoredRecord, b: StoredRecord): boolean {
+export function supersedesRecord(a: StoredRecord, b: StoredRecord): boolean {
   const difference = a.record.sequence - b.record.sequence
   return difference === 0 ? Buffer.compare(a.bytes, b.bytes) > 0 : difference > 0
 }
 
 /** Returns the record that supersedes all the others. */
-export function newest(records: readonly StoredRecord[]): StoredRecord | undefined {
+export function selectNewestRecord(records: readonly StoredRecord[]): StoredRecord | undefined {
   let best: StoredRecord | undefined
-  for (const record of records) if (best === undefined || supersedes(record, best)) best = record
+  for (const record of records) if (best === undefined || supersedesRecord(record, best)) best = record
   return best
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '@askee/core'
 import type { KadDHT } from '@libp2p/kad-dht'
-import { newest, type StoredRecord } from './codec.ts'
+import { type StoredRecord, selectNewestRecord } from './codec.ts'
 import { tryDecodeRecord } from './validator.ts'
 
 /**
@@ -26,5 +26,5 @@ export async function findNewestRecord(
   } catch (error) {
     if (signal.aborted && found.length === 0) throw error
   }
-  return newest(found)
+  return selectNewestRecord(found)
 }

@@ -5,8 +5,8 @@ import { BaseDatastore } from 'datastore-core'
 import { Key, type Pair } from 'interface-datastore'
 import { base32 } from 'multiformats/bases/base32'
 import { MAX_PEER_ENTRY_BYTES } from '../defaults.ts'
-import { KnownPeers, PEER_DATASTORE_PREFIX } from '../peer-eviction.ts'
-import { decodeRecord, supersedes } from './codec.ts'
+import { PEER_DATASTORE_PREFIX, PeerEvictionTracker } from '../peer-eviction.ts'
+import { decodeRecord, supersedesRecord } from './codec.ts'
 import { RecordQuota } from './record-quota.ts'
 import { tryDecodeRecord } from './validator.ts'
 
@@ -25,11 +25,11 @@ const PROVIDER_PREFIX = '/dht/provider/'
  */
 export class GuardedDatastore extends BaseDatastore {
   readonly #clock: Clock
-  readonly #known: KnownPeers
+  readonly #known: PeerEvictionTracker
   readonly #entries = new Map<string, Uint8Array>()
   readonly #quota: RecordQuota
 
-  constructor(clock: Clock, self: NodeId, known: KnownPeers = new KnownPeers(self)) {
+  constructor(clock: Clock, self: NodeId, known: PeerEvictionTracker = new PeerEvictionTracker(self)) {
     super()
     this.#known = known
     this.#clock = clock
@@ -85,7 +85,7 @@ export class GuardedDatastore extends BaseDatastore {
     if (this.has(key)) {
       const stored = DhtRecord.deserialize(this.get(key))
       const current = tryDecodeRecord(stored.key, stored.value, this.#clock)
-      if (current !== undefined && supersedes(current, next)) {
+      if (current !== undefined && supersedesRecord(current, next)) {
         throw new AskeeError(
           'mesh/stale-record',
           `expected a sequence above ${current.record.sequence}, received ${next.record.sequence}`,

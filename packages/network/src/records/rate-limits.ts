@@ -9,7 +9,7 @@ import {
   PENALTY_OVER_RATE_LIMIT,
 } from '../defaults.ts'
 import { PeerRateLimiter } from '../limits.ts'
-import type { Offences } from '../peer-penalties.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
 
 interface Handler {
   handle(peer: PeerId, message: unknown): Promise<unknown>
@@ -20,7 +20,7 @@ interface Handler {
  * limit. This patches its internal handlers, and start-up fails rather than running unprotected.
  * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
  */
-export function rateLimitDhtMessages(dht: KadDHT, offences: Offences, clock: Clock): void {
+export function rateLimitDhtMessages(dht: KadDHT, offences: PeerPenalties, clock: Clock): void {
   const internals = dht as unknown as { rpc?: { handlers?: Record<string, Handler> } }
   const handlers = internals.rpc?.handlers
   if (handlers === undefined || Object.values(handlers).some((one) => typeof one?.handle !== 'function')) {

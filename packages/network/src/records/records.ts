@@ -24,7 +24,7 @@ export interface DhtRecordServiceComponents {
 }
 
 /** Publishes and retrieves signed records in the DHT. */
-export class Records {
+export class DhtRecordService {
   readonly #components: DhtRecordServiceComponents
 
   constructor(components: DhtRecordServiceComponents) {

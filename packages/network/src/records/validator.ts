@@ -1,7 +1,7 @@
 import type { Clock } from '@askee/core'
 import type { KadDHTInit } from '@libp2p/kad-dht'
 import { DHT_NAMESPACE } from '../defaults.ts'
-import { decodeRecord, newest, type StoredRecord } from './codec.ts'
+import { decodeRecord, type StoredRecord, selectNewestRecord } from './codec.ts'
 
 /** Returns kad-dht's validator and selector for Askee's records. */
 export function createRecordValidators(clock: Clock): Required<Pick<KadDHTInit, 'validators' | 'selectors'>> {
@@ -14,7 +14,7 @@ export function createRecordValidators(clock: Clock): Required<Pick<KadDHTInit, 
     selectors: {
       [DHT_NAMESPACE]: (key, values) => {
         const valid = values.flatMap((value) => tryDecodeRecord(key, value, clock) ?? [])
-        const best = newest(valid)
+        const best = selectNewestRecord(valid)
         return best === undefined ? 0 : values.indexOf(best.bytes)
       },
     },

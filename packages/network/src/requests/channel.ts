@@ -7,18 +7,18 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '../defaults.ts'
 import { refusalToError } from '../errors.ts'
-import type { Offences } from '../peer-penalties.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
 import { FrameTimeout } from './frame-timeout.ts'
 import { FrameWriter } from './frame-writer.ts'
 import {
   decodeRefusal,
+  encodeFrameHead,
   encodeRequestHead,
   FRAME_KINDS,
   type FrameHead,
   FrameReader,
   type FrameSink,
-  frameHead,
-  malformed,
+  malformedFrameError,
 } from './frames.ts'
 
 interface Pending {
@@ -33,14 +33,14 @@ export class RequestChannel implements FrameSink {
   readonly #to: NodeId
   readonly #stream: Stream
   readonly #timers: Timers
-  readonly #offences: Offences
+  readonly #offences: PeerPenalties
   readonly #writer: FrameWriter
   readonly #pending = new Map<number, Pending>()
   #nextId = 1
   #closed: AskeeError | undefined
   #retired = false
 
-  constructor(to: NodeId, stream: Stream, offences: Offences, timers: Timers) {
+  constructor(to: NodeId, stream: Stream, offences: PeerPenalties, timers: Timers) {
     this.#to = to
     this.#stream = stream
     this.#timers = timers
@@ -54,13 +54,13 @@ export class RequestChannel implements FrameSink {
     })
     const onViolation = (error: unknown): void => {
       frameTimeout.stop()
-      const failure = error instanceof AskeeError ? error : malformed(errorText(error))
+      const failure = error instanceof AskeeError ? error : malformedFrameError(errorText(error))
       if (failure.code === 'mesh/malformed') offences.penalize(to, PENALTY_MALFORMED_FRAME, failure.message)
       this.#fail(new AskeeError('mesh/unreachable', `${to} broke the protocol`, {}, { cause: failure }))
       stream.abort(failure)
     }
     // A partial response would block all later responses on this stream.
-    const frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformed(what)))
+    const frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformedFrameError(what)))
     stream.addEventListener('message', (event) => {
       try {
         const { data } = event
@@ -104,7 +104,7 @@ export class RequestChannel implements FrameSink {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
     const giveUp = (reason: unknown): void => {
       if (!this.#pending.delete(id)) return
-      this.#writer.write(frameHead(FRAME_KINDS.cancel, id, new Uint8Array(0), 0))
+      this.#writer.write(encodeFrameHead(FRAME_KINDS.cancel, id, new Uint8Array(0), 0))
       reject(reason)
     }
     const cancelTimer = this.#timers.after(timeout, () =>
@@ -114,7 +114,7 @@ export class RequestChannel implements FrameSink {
     options.signal?.addEventListener('abort', onAbort, { once: true })
     this.#pending.set(id, { protocol, maxResponseBytes, resolve, reject })
     const head = encodeRequestHead(protocol, timeout, maxResponseBytes)
-    this.#writer.write(frameHead(FRAME_KINDS.request, id, head, body.byteLength), body)
+    this.#writer.write(encodeFrameHead(FRAME_KINDS.request, id, head, body.byteLength), body)
     try {
       return await promise
     } finally {
@@ -126,10 +126,10 @@ export class RequestChannel implements FrameSink {
 
   open(head: FrameHead): 'keep' | 'skip' {
     if (head.kind === FRAME_KINDS.refusal) {
-      if (head.payloadBytes > 1024) throw malformed(`a refusal of ${head.payloadBytes} bytes`)
+      if (head.payloadBytes > 1024) throw malformedFrameError(`a refusal of ${head.payloadBytes} bytes`)
       return 'keep'
     }
-    if (head.kind !== FRAME_KINDS.answer) throw malformed(`kind ${head.kind} from a responder`)
+    if (head.kind !== FRAME_KINDS.answer) throw malformedFrameError(`kind ${head.kind} from a responder`)
     const pending = this.#pending.get(head.id)
     // Skip a late or unsolicited response.
     if (pending === undefined) return 'skip'

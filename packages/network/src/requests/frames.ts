@@ -39,7 +39,7 @@ export interface RequestHead {
 }
 
 /** Encodes the header of a frame whose payload is `head` followed by `bodyBytes` more bytes. */
-export function frameHead(kind: number, id: number, head: Uint8Array, bodyBytes: number): Uint8Array {
+export function encodeFrameHead(kind: number, id: number, head: Uint8Array, bodyBytes: number): Uint8Array {
   const out = new Uint8Array(FRAME_HEADER_BYTES + head.byteLength)
   const view = new DataView(out.buffer)
   view.setUint32(0, 5 + head.byteLength + bodyBytes)
@@ -65,10 +65,10 @@ export function encodeRequestHead(protocol: string, timeout: number, maxResponse
  * @throws AskeeError `mesh/malformed`
  */
 export function decodeRequestHead(peek: Uint8Array): RequestHead {
-  if (peek.byteLength < REQUEST_HEADER_BYTES) throw malformed('a request shorter than its header')
+  if (peek.byteLength < REQUEST_HEADER_BYTES) throw malformedFrameError('a request shorter than its header')
   const view = new DataView(peek.buffer, peek.byteOffset, peek.byteLength)
   const bodyOffset = REQUEST_HEADER_BYTES + view.getUint8(8)
-  if (peek.byteLength < bodyOffset) throw malformed('a request shorter than its protocol name')
+  if (peek.byteLength < bodyOffset) throw malformedFrameError('a request shorter than its protocol name')
   return {
     timeout: view.getUint32(0),
     maxResponseBytes: view.getUint32(4),
@@ -92,10 +92,10 @@ export function encodeRefusal(origin: 'mesh' | 'handler', code: string): Uint8Ar
 export function decodeRefusal(payload: Uint8Array): { origin: 'mesh' | 'handler'; code: string } {
   const length = payload[1]
   if (length === undefined || length > MAX_CODE_BYTES || payload.byteLength < 2 + length) {
-    throw malformed('a refusal without a code')
+    throw malformedFrameError('a refusal without a code')
   }
   const code = codeIn(payload.subarray(2, 2 + length))
-  if (code === undefined) throw malformed('a refusal with an invalid code')
+  if (code === undefined) throw malformedFrameError('a refusal with an invalid code')
   return { origin: payload[0] === 0 ? 'mesh' : 'handler', code }
 }
 
@@ -108,7 +108,7 @@ function codeIn(bytes: Uint8Array): string | undefined {
   }
 }
 
-export function malformed(what: string): AskeeError {
+export function malformedFrameError(what: string): AskeeError {
   return new AskeeError('mesh/malformed', `expected a well-formed frame, received ${what}`)
 }
 
@@ -231,7 +231,7 @@ export class FrameReader {
 function totalBytes(bytes: Uint8Array): number | undefined {
   if (bytes.byteLength < 4) return undefined
   const length = new DataView(bytes.buffer, bytes.byteOffset, 4).getUint32(0)
-  if (length < 5 || length > MAX_FRAME_BYTES) throw malformed(`a frame of ${length} bytes`)
+  if (length < 5 || length > MAX_FRAME_BYTES) throw malformedFrameError(`a frame of ${length} bytes`)
   return 4 + length
 }
 

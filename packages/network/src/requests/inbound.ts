@@ -7,18 +7,18 @@ import {
   PENALTY_OVER_RATE_LIMIT,
   PENALTY_REFUSED_REQUEST,
 } from '../defaults.ts'
-import type { Offences } from '../peer-penalties.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
 import { FrameTimeout } from './frame-timeout.ts'
 import { FrameWriter } from './frame-writer.ts'
 import {
   decodeRequestHead,
+  encodeFrameHead,
   encodeRefusal,
   FRAME_KINDS,
   type FrameHead,
   FrameReader,
   type FrameSink,
-  frameHead,
-  malformed,
+  malformedFrameError,
 } from './frames.ts'
 import { InboundQuota } from './inbound-quota.ts'
 import { createRefusalReply, type Reply, type RequestDispatcher } from './serving.ts'
@@ -30,7 +30,7 @@ export class InboundRequests implements FrameSink {
   readonly #from: NodeId
   readonly #stream: Stream
   readonly #dispatcher: RequestDispatcher
-  readonly #offences: Offences
+  readonly #offences: PeerPenalties
   readonly #timers: Timers
   readonly #writer: FrameWriter
   readonly #quota: InboundQuota
@@ -44,7 +44,7 @@ export class InboundRequests implements FrameSink {
     from: NodeId,
     stream: Stream,
     dispatcher: RequestDispatcher,
-    offences: Offences,
+    offences: PeerPenalties,
     timers: Timers,
     quota: InboundQuota = new InboundQuota(),
   ) {
@@ -62,7 +62,7 @@ export class InboundRequests implements FrameSink {
       offences.penalize(from, PENALTY_MALFORMED_FRAME, errorText(error))
       stream.abort(error instanceof Error ? error : new Error(String(error)))
     }
-    this.#frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformed(what)))
+    this.#frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformedFrameError(what)))
     stream.addEventListener('message', (event) => {
       try {
         const { data } = event
@@ -86,11 +86,11 @@ export class InboundRequests implements FrameSink {
 
   open(head: FrameHead): 'keep' | 'skip' {
     if (head.kind === FRAME_KINDS.cancel) {
-      if (head.payloadBytes > 0) throw malformed(`a cancel with ${head.payloadBytes} bytes`)
+      if (head.payloadBytes > 0) throw malformedFrameError(`a cancel with ${head.payloadBytes} bytes`)
       return 'keep'
     }
-    if (head.kind !== FRAME_KINDS.request) throw malformed(`kind ${head.kind} from a requester`)
-    if (this.#running.has(head.id)) throw malformed(`a second request ${head.id}`)
+    if (head.kind !== FRAME_KINDS.request) throw malformedFrameError(`kind ${head.kind} from a requester`)
+    if (this.#running.has(head.id)) throw malformedFrameError(`a second request ${head.id}`)
     const request = decodeRequestHead(head.peek)
     const refusal =
       this.#running.size >= MAX_CONCURRENT_REQUESTS
@@ -145,10 +145,13 @@ export class InboundRequests implements FrameSink {
 
   #reply(id: number, answer: Reply): void {
     if ('body' in answer) {
-      this.#writer.write(frameHead(FRAME_KINDS.answer, id, NOTHING, answer.body.byteLength), answer.body)
+      this.#writer.write(
+        encodeFrameHead(FRAME_KINDS.answer, id, NOTHING, answer.body.byteLength),
+        answer.body,
+      )
     } else {
       const refusal = encodeRefusal(answer.origin, answer.code)
-      this.#writer.write(frameHead(FRAME_KINDS.refusal, id, refusal, 0))
+      this.#writer.write(encodeFrameHead(FRAME_KINDS.refusal, id, refusal, 0))
     }
     this.#yieldToWriter()
   }

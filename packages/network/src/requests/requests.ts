@@ -12,7 +12,7 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '../defaults.ts'
 import { refusalToError, toDialError } from '../errors.ts'
-import type { Offences } from '../peer-penalties.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
 import { isDirect } from '../reach/addresses.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
 import { RequestChannel } from './channel.ts'
@@ -27,12 +27,12 @@ type Kind = typeof REQUEST_PROTOCOL | typeof BULK_REQUEST_PROTOCOL
  * stream (measured on loopback). Each direction to a peer therefore keeps one stream for small bodies and one for
  * large.
  */
-export class Requests {
+export class RequestService {
   readonly #self: NodeId
   readonly #libp2p: Libp2p
   readonly #failover: RelayFailover
   readonly #dispatcher: RequestDispatcher
-  readonly #offences: Offences
+  readonly #offences: PeerPenalties
   readonly #timers: Timers
   readonly #channels = new Map<string, Promise<RequestChannel>>()
   /** The channels that are already open, so that a typical request awaits nothing. */
@@ -49,7 +49,7 @@ export class Requests {
     libp2p: Libp2p,
     failover: RelayFailover,
     dispatcher: RequestDispatcher,
-    offences: Offences,
+    offences: PeerPenalties,
     timers: Timers,
   ) {
     this.#self = self

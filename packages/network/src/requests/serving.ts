@@ -10,7 +10,7 @@ import {
 } from '@askee/core'
 import { PENALTY_OVER_RATE_LIMIT } from '../defaults.ts'
 import { ProtocolLimiter } from '../limits.ts'
-import type { Offences } from '../peer-penalties.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
 
 export type Reply =
   | { readonly body: Uint8Array }
@@ -26,10 +26,10 @@ interface Handled {
 export class RequestDispatcher {
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #offences: Offences
+  readonly #offences: PeerPenalties
   readonly #handlers = new Map<string, Handled>()
 
-  constructor(clock: Clock, logger: Logger, offences: Offences) {
+  constructor(clock: Clock, logger: Logger, offences: PeerPenalties) {
     this.#clock = clock
     this.#logger = logger
     this.#offences = offences

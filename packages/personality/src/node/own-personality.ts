@@ -1,32 +1,32 @@
 import type { PersonalityView } from '@askee/client'
 import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { PERSONALITY } from '@askee/data-directory'
+import { PERSONALITY_SECRET } from '@askee/data-directory'
 import { createFragmentPublisher, type FragmentPlacement } from '@askee/fragments'
 import { z } from 'zod'
 import {
   type Announcement,
   type BehaviorSummary,
   CONTINENTS,
+  countInteractions,
   createAnnouncer,
   createGenesis,
   decodeGenesis,
   decodeRelationshipFragment,
   deriveKey,
+  deriveQuirks,
+  deriveSigningIdentity,
+  deriveTraits,
   encodeGenesis,
   encodeRelationshipFragment,
   type Genesis,
   genesisHash,
   type Interaction,
-  interactionsOf,
   MAX_FRAGMENT_RELATIONSHIPS,
-  quirksOf,
   type Relationship,
   type Relationships,
   relationshipFragmentSchema,
-  signingIdentityOf,
   type Traits,
-  traitsOf,
 } from '../index.ts'
 
 export interface OwnPersonalityComponents
@@ -80,7 +80,7 @@ const behaviorSchema = z.strictObject({ now: z.looseObject({ node: z.string().ma
  * @throws AskeeError `codec/*`, `keys/*`
  */
 export async function openGenesis(base: Pick<NodeContext, 'secrets' | 'random' | 'clock'>): Promise<Genesis> {
-  const stored = await base.secrets.keyStore.read(PERSONALITY)
+  const stored = await base.secrets.keyStore.read(PERSONALITY_SECRET)
   if (stored !== undefined) return decodeGenesis(stored)
   const genesis = createGenesis(base.random, base.clock.now())
   await storeGenesis(base, genesis)
@@ -91,15 +91,15 @@ export async function storeGenesis(
   { secrets }: Pick<NodeContext, 'secrets'>,
   genesis: Genesis,
 ): Promise<void> {
-  await secrets.keyStore.replace(PERSONALITY, encodeGenesis(genesis))
+  await secrets.keyStore.replace(PERSONALITY_SECRET, encodeGenesis(genesis))
 }
 
 export function createOwnPersonality(components: OwnPersonalityComponents, genesis: Genesis): OwnPersonality {
   const { mesh, relationships, isActive, clock, logger } = components
   const { seed, birth, place } = genesis
-  const voice = signingIdentityOf(seed)
-  const traits = traitsOf(seed)
-  const quirks = quirksOf(seed)
+  const voice = deriveSigningIdentity(seed)
+  const traits = deriveTraits(seed)
+  const quirks = deriveQuirks(seed)
   const announcer = createAnnouncer({ mesh, clock, logger })
   let recent: { readonly since: number; readonly counts: Partial<Record<Interaction, number>> } | null = null
   const currentActivity = (): typeof recent =>
@@ -142,7 +142,7 @@ export function createOwnPersonality(components: OwnPersonalityComponents, genes
     },
     behavior() {
       return {
-        interactions: interactionsOf(currentActivity() ?? { counts: {} }),
+        interactions: countInteractions(currentActivity() ?? { counts: {} }),
         patience: Math.round(4 * traits.patience) / 4,
       }
     },

@@ -8,7 +8,7 @@ import {
   type Timestamp,
 } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import { assessRecovery, type Greeter } from '../index.ts'
 
@@ -43,7 +43,7 @@ const stateSchema = z.strictObject({
 
 export function createPersonalityRecovery(components: PersonalityRecoveryComponents): PersonalityRecovery {
   const { mesh, greeting, onBirth, clock, timers, logger } = components
-  const file = stateFile(components, 'recovery', stateSchema)
+  const file = openStateFile(components, 'recovery', stateSchema)
   let state: z.output<typeof stateSchema> | null = null
   const asked = new Set<NodeId>()
   let subscriptions: readonly (() => void)[] = []

@@ -10,7 +10,7 @@ import {
 import type { ConsentRegistry } from '@askee/consent'
 import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId, type Startable } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
 import { combineOwnerRoot, identityFromSeed, type ShareCount, splitSeed } from '@askee/keys'
 import { openDatabase } from '@askee/store'
@@ -18,6 +18,7 @@ import {
   type Continent,
   createGreeter,
   createRelationships,
+  deriveTraits,
   familiarityOf,
   type Interaction,
   PERSONALITY_MIGRATIONS,
@@ -25,7 +26,6 @@ import {
   type Relationships,
   signAnnouncement,
   type Traits,
-  traitsOf,
   trustOf,
 } from '../index.ts'
 import { createOwnPersonality, openGenesis, storeGenesis } from './own-personality.ts'
@@ -101,12 +101,12 @@ export async function openPersonality(
 ): Promise<PersonalityService> {
   const { clock, timers, random, logger, secrets, paths, opened } = base
   const begun = clock.monotonic()
-  const file = stateFile(base, 'fragments', fragmentExchangeSchema)
+  const file = openStateFile(base, 'fragments', fragmentExchangeSchema)
   const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   const first = await openGenesis(base)
   /** The current traits. They change when another personality is restored. */
-  let traits = traitsOf(first.seed)
+  let traits = deriveTraits(first.seed)
   const relationships = createRelationships({ database, temper: () => traits, clock, timers, logger })
 
   // If the settings file is damaged, store no fragments until the user allows it again.

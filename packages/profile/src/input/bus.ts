@@ -16,7 +16,7 @@ export interface DBusCall {
 const TIMEOUT: Milliseconds = 3000
 
 /** A D-Bus connection that opens on first use and reconnects after a failure. */
-export class Bus {
+export class DBusConnection {
   readonly #kind: 'system' | 'session'
   readonly #timers: Timers
   #bus: MessageBus | null = null

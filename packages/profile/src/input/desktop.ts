@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { listDirectory } from '../linux/files.ts'
-import type { Bus } from './bus.ts'
+import type { DBusConnection } from './bus.ts'
 
 /** This user's graphical session on Linux: the path of its Wayland socket, or the name of its X display. */
 export interface DesktopSession {
@@ -20,7 +20,7 @@ const X_SOCKETS = '/tmp/.X11-unix'
  * environment is not enough: a systemd unit starts before the desktop and outlives it.
  * @param bus the session bus
  */
-export async function findDesktop(bus: Bus): Promise<DesktopSession | null> {
+export async function findDesktop(bus: DBusConnection): Promise<DesktopSession | null> {
   const own = desktopIn(process.env)
   if (own !== null) return own
   // Wayland sockets are found without systemd, so servers need not ask it.
@@ -62,7 +62,7 @@ function newestWayland(): DesktopSession | null {
 }
 
 /** The variables that the desktop exported to the user's service manager. */
-async function systemdEnvironment(bus: Bus): Promise<Environment> {
+async function systemdEnvironment(bus: DBusConnection): Promise<Environment> {
   const answer = await bus.call({
     destination: 'org.freedesktop.systemd1',
     path: '/org/freedesktop/systemd1',

@@ -1,11 +1,11 @@
 import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
 import { systemSensors } from '../system/index.ts'
 import type { InputAdapter, LastInput } from './adapter.ts'
-import { Bus } from './bus.ts'
+import { DBusConnection } from './bus.ts'
 import { type DesktopSession, findDesktop } from './desktop.ts'
-import { gnomeInput } from './gnome.ts'
+import { createGnomeInputAdapter } from './gnome.ts'
 import { createLogindInputAdapter } from './logind.ts'
-import { waylandInput } from './wayland.ts'
+import { createWaylandInputAdapter } from './wayland.ts'
 import { createX11InputAdapter } from './x11.ts'
 
 export interface InputReading {
@@ -44,8 +44,8 @@ export function watchUserInput(components: InputMonitorComponents): InputMonitor
 /** Watches input on Linux. Each reading finds the desktop again, because the user may log in and out. */
 function watchLinuxInput(components: InputMonitorComponents): InputMonitor {
   const { timers } = components
-  const bus = new Bus('session', timers)
-  const logind = createLogindInputAdapter(new Bus('system', timers))
+  const bus = new DBusConnection('session', timers)
+  const logind = createLogindInputAdapter(new DBusConnection('system', timers))
   let current: DesktopSession | null = null
   let adapters: readonly InputAdapter[] = []
   let isClosed = false
@@ -54,7 +54,11 @@ function watchLinuxInput(components: InputMonitorComponents): InputMonitor {
     current = desktop
     if (desktop === null) adapters = []
     else if (desktop.kind === 'x11') adapters = [createX11InputAdapter(desktop.address, timers)]
-    else adapters = [gnomeInput(bus), waylandInput(components, desktop.address, WAYLAND_THRESHOLD)]
+    else
+      adapters = [
+        createGnomeInputAdapter(bus),
+        createWaylandInputAdapter(components, desktop.address, WAYLAND_THRESHOLD),
+      ]
   }
   return {
     async read(now) {

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
 import type { InputAdapter } from './adapter.ts'
-import type { Bus } from './bus.ts'
+import type { DBusConnection } from './bus.ts'
 
 const SERVICE = 'org.freedesktop.login1'
 /** Limit on the sessions queried in one reading. */
@@ -24,7 +24,7 @@ const sessionSchema = z.tuple([
 type Session = z.output<typeof sessionSchema>[0]
 
 /** Reads the activity of local sessions from systemd-logind. SSH sessions do not count. */
-export function createLogindInputAdapter(bus: Bus): InputAdapter {
+export function createLogindInputAdapter(bus: DBusConnection): InputAdapter {
   const properties = async (path: string): Promise<Session | null> => {
     const answer = await bus.call({
       destination: SERVICE,

@@ -28,7 +28,7 @@ interface WaylandComponents {
  * @param path the compositor's socket
  * @param threshold how long without input until the compositor reports idleness. Until then, the user counts as active
  */
-export function waylandInput(
+export function createWaylandInputAdapter(
   components: WaylandComponents,
   path: string,
   threshold: Milliseconds,

@@ -1,6 +1,6 @@
 import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
 import { z } from 'zod'
-import { Bus } from '../input/bus.ts'
+import { DBusConnection } from '../input/bus.ts'
 
 /** How long NetworkManager's answer is cached. The network rarely changes. */
 const PERIOD: Milliseconds = 60_000
@@ -13,7 +13,7 @@ export function createMeteredReader({ clock, timers }: { readonly clock: Clock; 
   read(): Promise<boolean | null>
   close(): void
 } {
-  const bus = new Bus('system', timers)
+  const bus = new DBusConnection('system', timers)
   let last: { at: Timestamp; isMetered: boolean | null } | null = null
   return {
     async read() {

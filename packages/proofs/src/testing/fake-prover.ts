@@ -2,14 +2,14 @@ import { AskeeError, utf8 } from '@askee/core'
 import type { Execution } from '@askee/sandbox'
 import { decodeProof, encodeProof } from '../document.ts'
 import type { Prover } from '../prover.ts'
-import { hashClaimBinding, numberOf, parseFactors } from '../statement.ts'
+import { hashClaimBinding, parseCompositeNumber, parseFactors } from '../statement.ts'
 
 /** An instant prover with forgeable proofs, for testing code that handles proofs. */
 export function createFakeProver(unavailableReason: string | null = null): Prover {
   return {
     hindrance: () => unavailableReason,
     async generateZKProof(claim, factor, _limits, follow) {
-      if (parseFactors(numberOf(claim.input), factor) === null) return new Uint8Array()
+      if (parseFactors(parseCompositeNumber(claim.input), factor) === null) return new Uint8Array()
       const proof = await follow(executionOf(utf8(String(hashClaimBinding(claim)))))
       return encodeProof(claim, Buffer.from(proof).toString())
     },

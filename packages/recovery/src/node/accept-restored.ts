@@ -14,11 +14,11 @@ import {
 } from '@askee/core'
 import type { DeviceKeyChoice } from '@askee/data-directory'
 import { type AgentPaths, agentPaths, openSecrets, type Secrets } from '@askee/data-directory'
-import { restartChains } from '@askee/keys'
+import { revokeKeysAfterRestore } from '@askee/keys'
 import { checkDatabase, createVault, lockDirectory, openDatabase } from '@askee/store'
 
 /** A database, generations file or keys folder whose state differs from what the data directory last recorded. */
-export interface FoundDatabase {
+export interface DatabaseFinding {
   readonly name: string
   /**
    * How it differs. `plain`: it is not encrypted. `unknown`: no generation is recorded for it. `changed`: its
@@ -27,18 +27,18 @@ export interface FoundDatabase {
   readonly finding: 'older' | 'unknown' | 'missing' | 'plain' | 'changed'
 }
 
-export interface RestoredInit {
+export interface AcceptRestoredInit {
   readonly dataDirectory: string
   readonly deviceKey: DeviceKeyChoice
   /** The user's reason, which is recorded only in this machine's audit log. */
   readonly reason: string
   /** Called with the findings before anything is accepted. Returning false leaves everything unchanged. */
-  readonly confirm: (found: readonly FoundDatabase[]) => Promise<boolean>
+  readonly confirm: (found: readonly DatabaseFinding[]) => Promise<boolean>
 }
 
 export interface AcceptedState {
   readonly node: NodeId
-  readonly databases: readonly FoundDatabase[]
+  readonly databases: readonly DatabaseFinding[]
   /** The consents that were live in the restored data. They are suspended, because they may have been revoked since. */
   readonly suspended: readonly string[]
 }
@@ -56,7 +56,7 @@ const PUBLIC_REASON = 'its owner restored older databases'
  * @throws AskeeError `store/in-use`, `agent/no-keys`, `keys/*`, `store/wrong-key` or `store/swapped` for files of
  * another store, `store/damaged` for an unreadable database, which is then not accepted
  */
-export async function acceptRestored(init: RestoredInit): Promise<AcceptedState | null> {
+export async function acceptRestored(init: AcceptRestoredInit): Promise<AcceptedState | null> {
   const paths = agentPaths(init.dataDirectory, 'control.sock')
   if (!existsSync(paths.secrets)) {
     throw new AskeeError(
@@ -84,7 +84,7 @@ export async function acceptRestored(init: RestoredInit): Promise<AcceptedState 
 async function acceptWith(
   secrets: Secrets,
   paths: AgentPaths,
-  { confirm, reason }: RestoredInit,
+  { confirm, reason }: AcceptRestoredInit,
 ): Promise<AcceptedState | null> {
   const { sealing, node } = secrets
   const records = [paths.audit, paths.consents, paths.witness]
@@ -129,7 +129,7 @@ function isRecordedLate(path: string, { journal, trust, personality }: AgentPath
 }
 
 /** Checks a database, and returns the finding that would stop an agent from opening it, if any. */
-function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): FoundDatabase[] {
+function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): DatabaseFinding[] {
   const name = basename(path)
   const seen = sealing.generations?.get(name)
   if (seen === undefined && !existsSync(path)) return []
@@ -159,7 +159,7 @@ function acceptDatabase(
   { sealing }: Secrets,
   path: string,
   paths: AgentPaths,
-  found: readonly FoundDatabase[],
+  found: readonly DatabaseFinding[],
 ): void {
   const finding = found.find(({ name }) => name === basename(path))?.finding
   if (finding === undefined) return
@@ -175,7 +175,7 @@ function acceptDatabase(
 
 /** Accepts restored keys. Some may have been destroyed since, so all rotating keys are replaced and revoked as lost. */
 async function acceptKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
-  await restartChains(keyStore, systemClock.now())
+  await revokeKeysAfterRestore(keyStore, systemClock.now())
   takeOlderKeys()
 }
 
@@ -209,7 +209,7 @@ async function openAudit(
 async function suspendAfterRestore(
   { sealing, owner, node }: Secrets,
   paths: AgentPaths,
-  found: readonly FoundDatabase[],
+  found: readonly DatabaseFinding[],
   audit: AuditSink,
 ): Promise<readonly string[]> {
   const finding = found.find(({ name }) => name === basename(paths.consents))?.finding

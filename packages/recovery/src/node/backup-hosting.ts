@@ -2,7 +2,7 @@ import type { AuditLog } from '@askee/audit'
 import type { RecoveryView } from '@askee/client'
 import { AskeeError, type Mesh, type NodeId, type Startable } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import { publicKeyFromNodeId } from '@askee/keys'
 import { z } from 'zod'
 import { createBackupHost } from '../index.ts'
@@ -29,7 +29,7 @@ export function openBackupHosting(
   { audit }: { readonly audit: AuditLog },
   mesh: Mesh,
 ): BackupHosting {
-  const file = stateFile(base, BACKUP_HOSTING_FILE, stateSchema)
+  const file = openStateFile(base, BACKUP_HOSTING_FILE, stateSchema)
   const host = createBackupHost({ mesh, folder: base.paths.kept })
   return {
     list: () => host.list().map((hosted) => ({ ...hosted })),

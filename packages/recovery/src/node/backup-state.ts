@@ -1,6 +1,6 @@
 import { AskeeError, type Random, shellQuote, type Timestamp, toHex } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { type StateFile, stateFile } from '@askee/data-directory'
+import { openStateFile, type StateFile } from '@askee/data-directory'
 import { z } from 'zod'
 
 export const MAX_TARGETS = 16
@@ -32,7 +32,7 @@ export type BackupState = z.output<typeof backupStateSchema>
 export function backupStateFile(
   base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
 ): StateFile<BackupState> {
-  return stateFile(base, 'backups', backupStateSchema)
+  return openStateFile(base, 'backups', backupStateSchema)
 }
 
 /**

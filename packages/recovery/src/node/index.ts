@@ -1,14 +1,14 @@
 /** Backup, restore and failover of a whole node. */
 export {
   type AcceptedState,
+  type AcceptRestoredInit,
   acceptRestored,
-  type FoundDatabase,
-  type RestoredInit,
+  type DatabaseFinding,
 } from './accept-restored.ts'
 export { type BackupHosting, openBackupHosting } from './backup-hosting.ts'
 export { waitingForLeaseError } from './backup-state.ts'
 export { backUpSecrets, type RestoreInit, restoreBackup } from './key-backup.ts'
 export { type LeaderLease, openLeaderLease } from './leader-lease.ts'
-export { type RestoreAllInit, type RestoredAll, restoreAll } from './restore.ts'
+export { type RestoredNode, type RestoreNodeInit, restoreNode } from './restore.ts'
 export { type BackupService, openBackupService } from './service.ts'
 export { type StandByInit, standBy } from './standby.ts'

@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { AskeeError, type NodeId, systemClock, systemRandom } from '@askee/core'
 import {
   agentPaths,
-  beginKeyFiles,
   type DeviceKeyChoice,
+  initSecretsFolderId,
   keyPaths,
-  OWNER_ROOT,
+  OWNER_ROOT_SECRET,
   openDeviceKey,
-  PERSONALITY,
-  RECOVERY_KEY,
+  PERSONALITY_SECRET,
+  RECOVERY_KEY_SECRET,
 } from '@askee/data-directory'
 import {
   backUpKeys,
@@ -19,8 +19,8 @@ import {
   openKeyStore,
   PUBLISHED_REVOCATIONS_SECRET,
   REVOKED_IDENTITY_SECRETS,
-  restartChains,
   restoreKeys,
+  revokeKeysAfterRestore,
 } from '@askee/keys'
 import { lockDirectory, openGenerations, openStoreKey, saveStoreKey } from '@askee/store'
 
@@ -34,9 +34,9 @@ const REQUIRED_SECRETS = ['node', 'owner', 'store', 'vault', 'audit-subjects', '
  * size limit, and peers rebroadcast them within an hour.
  */
 const OPTIONAL_SECRETS = [
-  OWNER_ROOT,
-  PERSONALITY,
-  RECOVERY_KEY,
+  OWNER_ROOT_SECRET,
+  PERSONALITY_SECRET,
+  RECOVERY_KEY_SECRET,
   PUBLISHED_REVOCATIONS_SECRET,
   REVOKED_IDENTITY_SECRETS.known,
 ] as const
@@ -129,8 +129,8 @@ async function restoreInto(folder: string, init: RestoreInit): Promise<NodeId> {
     }
     // Read the store key back, to detect an incomplete write.
     const key = await openStoreKey({ deviceKey, random: systemRandom }, { path: paths.storeKey })
-    await restartChains(store, systemClock.now())
-    await beginKeyFiles(store)
+    await revokeKeysAfterRestore(store, systemClock.now())
+    await initSecretsFolderId(store)
     // Keys without a generations file look like a wiped directory. Here the user starts without databases or restores them.
     if (!existsSync(paths.generations)) {
       openGenerations({ random: systemRandom }, { path: paths.generations, key }).persist()

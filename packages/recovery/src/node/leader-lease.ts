@@ -2,7 +2,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import type { RecoveryView } from '@askee/client'
 import { AskeeError, errorCode, errorText, type Mesh, type Milliseconds, type Timestamp } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { RECOVERY_KEY } from '@askee/data-directory'
+import { RECOVERY_KEY_SECRET } from '@askee/data-directory'
 import type { Identity } from '@askee/keys'
 import {
   type Appointment,
@@ -89,9 +89,9 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   const closed = new AbortController()
   let mesh: Mesh | undefined
 
-  const sealingOf = async () => backupSealing(await keyStore.identity(RECOVERY_KEY), random)
+  const sealingOf = async () => backupSealing(await keyStore.identity(RECOVERY_KEY_SECRET), random)
   const openByName = async (names: readonly string[]) =>
-    openTargets(names, await keyStore.identity(RECOVERY_KEY))
+    openTargets(names, await keyStore.identity(RECOVERY_KEY_SECRET))
   const readBackupState = () => {
     const stored = backupStateFile(base).read()
     if (stored !== undefined && stored !== 'damaged') return stored
@@ -130,7 +130,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       await writeLeaseRecord(target, sealing, record).catch(async (error: unknown) => {
         // Only the agent's own mesh can find a peer whose address has changed.
         if (mesh === undefined || nodeOfTarget(target.name) === undefined) throw error
-        const key = await keyStore.identity(RECOVERY_KEY)
+        const key = await keyStore.identity(RECOVERY_KEY_SECRET)
         await writeLeaseRecord(openTarget(target.name, key, { mesh, clock, timers }), sealing, record)
       })
       // The appointment was replaced meanwhile, possibly with another lease period.

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import type { Milliseconds } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { type StateFile, stateFile } from '@askee/data-directory'
+import { openStateFile, type StateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import { appointmentSchema } from '../index.ts'
 
@@ -22,7 +22,7 @@ export type LeaseState = z.output<typeof leaseStateSchema>
 export function leaseFile(
   base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
 ): StateFile<LeaseState> {
-  return stateFile(base, 'standby', leaseStateSchema)
+  return openStateFile(base, 'standby', leaseStateSchema)
 }
 
 /** Time since boot, which includes suspend and ignores changes of the clock. */

@@ -13,7 +13,7 @@ import {
 } from '@askee/core'
 import type { DeviceKeyChoice } from '@askee/data-directory'
 import { type AgentPaths, agentPaths, eraseData, openSecrets } from '@askee/data-directory'
-import { type Identity, keyForPaper } from '@askee/keys'
+import { encodePaperKey, type Identity } from '@askee/keys'
 import { createBlockStore, lockDirectory } from '@askee/store'
 import {
   type Appointment,
@@ -35,7 +35,7 @@ import { openTargets } from './targets.ts'
 /** The state file with the hosting quotas. It is not restored, because the user may have withdrawn them since. */
 const HOSTING_STATE_ENTRY = `remembered/${BACKUP_HOSTING_FILE}.sealed`
 
-export interface RestoreAllInit {
+export interface RestoreNodeInit {
   /** The data directory to create. It must be empty or missing. */
   readonly dataDirectory: string
   /** The provider of the new device key, which may differ from the old one. */
@@ -48,7 +48,7 @@ export interface RestoreAllInit {
   readonly appointment?: Appointment
 }
 
-export interface RestoredAll {
+export interface RestoredNode {
   readonly node: NodeId
   /** The time of the backup. Later changes are lost. */
   readonly at: Timestamp
@@ -63,7 +63,7 @@ export interface RestoredAll {
  * @throws AskeeError `agent/restore-occupied`, `recovery/alive`, `recovery/nothing`, `recovery/damaged`,
  * `store/in-use`, and what opening the device key throws
  */
-export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
+export async function restoreNode(init: RestoreNodeInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)
   const visited = await openTargets(init.places, init.key)
   try {
@@ -93,9 +93,9 @@ export async function restoreAll(init: RestoreAllInit): Promise<RestoredAll> {
  */
 export async function restoreFromBackup(
   found: FoundBackup,
-  init: RestoreAllInit,
+  init: RestoreNodeInit,
   blocks: 'write' | 'read' = 'write',
-): Promise<RestoredAll> {
+): Promise<RestoredNode> {
   const { dataDirectory, key } = init
   // No socket is opened, and a drill's longer path might exceed the limit for socket paths.
   const paths = agentPaths(dataDirectory, 'control.sock')
@@ -120,7 +120,7 @@ export async function restoreFromBackup(
     }
     const keys = found.generation.entries.find(({ name }) => name === KEYS_ENTRY_NAME)
     const backup = new Uint8Array(Buffer.concat(keys === undefined ? [] : await Array.fromAsync(read(keys))))
-    const node = await restoreBackup({ ...init, backup, passphrase: keyForPaper(key) })
+    const node = await restoreBackup({ ...init, backup, passphrase: encodePaperKey(key) })
     await writeRest(init, paths, found, read, blocks)
     const accepted = await acceptRestored({
       ...init,
@@ -196,7 +196,7 @@ async function writeFile(path: string, pieces: AsyncIterable<Uint8Array>): Promi
 
 /** Restores the inputs of running campaigns, large results and the list of backup targets. */
 async function writeRest(
-  { deviceKey, places, appointment }: RestoreAllInit,
+  { deviceKey, places, appointment }: RestoreNodeInit,
   paths: AgentPaths,
   found: FoundBackup,
   read: Read,

@@ -16,8 +16,8 @@ import {
   toHex,
 } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { RECOVERY_KEY } from '@askee/data-directory'
-import { type Identity, keyForPaper } from '@askee/keys'
+import { RECOVERY_KEY_SECRET } from '@askee/data-directory'
+import { encodePaperKey, type Identity } from '@askee/keys'
 import { assertNotSuperseded, backupSealing, nodeOfTarget, writeGeneration } from '../index.ts'
 import { backupAlarms, standbyAlarms } from './alarms.ts'
 import {
@@ -148,7 +148,7 @@ export function openBackupService(
   const checkTargets = async (targets: readonly TargetState[]): Promise<TargetState[]> => {
     const checked: TargetState[] = []
     for (const one of targets) {
-      const key = await keyStore.identity(RECOVERY_KEY)
+      const key = await keyStore.identity(RECOVERY_KEY_SECRET)
       const problem = await attempt(one.place, async () => {
         const newest = await assertNotSuperseded(targetContext(one.place, key))
         const isFolder = nodeOfTarget(one.place) === undefined
@@ -171,7 +171,7 @@ export function openBackupService(
     for (const { place, problem } of checked) if (problem !== null) await record(place, { problem })
     const usable = checked.filter(({ problem }) => problem === null)
     if (usable.length === 0) return
-    const key = await keyStore.identity(RECOVERY_KEY)
+    const key = await keyStore.identity(RECOVERY_KEY_SECRET)
     const at = Math.floor(clock.now())
     const snapshot = await takeSnapshot({
       paths,
@@ -180,7 +180,7 @@ export function openBackupService(
       blocks,
       results,
       timers,
-      backUpKeys: () => backUpSecrets(keyStore, sealing.key, keyForPaper(key)),
+      backUpKeys: () => backUpSecrets(keyStore, sealing.key, encodePaperKey(key)),
     })
     try {
       for (const { place, last: before } of usable) {
@@ -201,7 +201,7 @@ export function openBackupService(
   }
 
   const drillFrom = async ({ place, last }: TargetState): Promise<void> => {
-    const key = await keyStore.identity(RECOVERY_KEY)
+    const key = await keyStore.identity(RECOVERY_KEY_SECRET)
     const report = await runRestoreDrill({ key, place, directory: paths.drill }, stopping.signal)
     const isOld = report.backup !== null && last !== null && report.backup < last.at
     const problem = isOld ? 'it gives back an older backup than it was given' : report.problem
@@ -266,7 +266,7 @@ export function openBackupService(
     }),
     async paperKey() {
       await logEvent('recovery.key-shown', null, {})
-      return keyForPaper(await keyStore.identity(RECOVERY_KEY))
+      return encodePaperKey(await keyStore.identity(RECOVERY_KEY_SECRET))
     },
     use: (named) =>
       queue.run(async () => {
@@ -284,7 +284,7 @@ export function openBackupService(
         // Save the target before the first backup, which may take days, so that a retry resumes it.
         save({ places: [...state.places.filter((one) => one.place !== place), ...checked] })
         await logEvent('recovery.place-used', null, { place })
-        await leaderLease.clear(targetContext(place, await keyStore.identity(RECOVERY_KEY)).place)
+        await leaderLease.clear(targetContext(place, await keyStore.identity(RECOVERY_KEY_SECRET)).place)
         await backUpTo(checked)
         const used = state.places.find((one) => one.place === place)
         if (used?.last !== null) return

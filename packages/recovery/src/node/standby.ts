@@ -21,10 +21,10 @@ import {
 } from '../index.ts'
 import { backupStateFile } from './backup-state.ts'
 import { bootId, leaseFile, timeSinceBoot } from './lease-file.ts'
-import { assertEmptyFolder, type RestoreAllInit, type RestoredAll, restoreAll } from './restore.ts'
+import { assertEmptyFolder, type RestoredNode, type RestoreNodeInit, restoreNode } from './restore.ts'
 import { openTargets, type TargetConnections } from './targets.ts'
 
-export interface StandByInit extends Omit<RestoreAllInit, 'appointment'> {
+export interface StandByInit extends Omit<RestoreNodeInit, 'appointment'> {
   /** This machine's name, which is shown on the primary. */
   readonly name: string
   readonly signal: AbortSignal
@@ -40,7 +40,7 @@ const RETRY_AFTER: Milliseconds = 10_000
  * holds the lease, so the agent must start at once.
  * @throws AskeeError `agent/restore-occupied`, `recovery/place` for an invalid target, and the reason of `signal`
  */
-export async function standBy(init: StandByInit): Promise<RestoredAll> {
+export async function standBy(init: StandByInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)
   let last = ''
   const tell = (news: string): void => {
@@ -70,7 +70,7 @@ async function pollFor({ places, key }: StandByInit): Promise<Appointment | unde
   }
 }
 
-async function standByFor(appointment: Appointment, init: StandByInit): Promise<RestoredAll> {
+async function standByFor(appointment: Appointment, init: StandByInit): Promise<RestoredNode> {
   const { key, name, signal, tell } = init
   const sealing = backupSealing(key, systemRandom)
   const visited = await openTargets(appointment.places, key)
@@ -101,7 +101,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
     await awaitLeaseExpiry(contest)
     endShowing()
     tell('the node is silent: restoring its newest backup')
-    const restored = await restoreAll({ ...init, appointment })
+    const restored = await restoreNode({ ...init, appointment })
     try {
       await takeOver(init, appointment, visited)
       return restored

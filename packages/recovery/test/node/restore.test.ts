@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
-import { createIdentity, keyForPaper } from '@askee/keys'
+import { createIdentity, encodePaperKey } from '@askee/keys'
 import { afterAll, expect, it } from 'vitest'
 import { backupSealing, findNewestBackup, folderTarget, writeGeneration } from '../../src/index.ts'
 import { backUpSecrets } from '../../src/node/key-backup.ts'
-import { restoreAll, restoreFromBackup } from '../../src/node/restore.ts'
+import { restoreFromBackup, restoreNode } from '../../src/node/restore.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-restore-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -34,7 +34,7 @@ it('REC-1 restores a node without permissions that may have been revoked, and de
     node: lost.node.id,
     machine: { id: 'lost', since: 0 },
     sources: [
-      source('keys', await backUpSecrets(lost.keyStore, lost.sealing.key, keyForPaper(key))),
+      source('keys', await backUpSecrets(lost.keyStore, lost.sealing.key, encodePaperKey(key))),
       source('remembered/keeping.sealed', Uint8Array.of(1)),
       source('remembered/rules.sealed', Uint8Array.of(2)),
     ],
@@ -42,7 +42,7 @@ it('REC-1 restores a node without permissions that may have been revoked, and de
 
   // Longer than the limit for socket paths, which is fine because no socket is opened.
   const dataDirectory = join(folder, 'n'.repeat(120))
-  const restored = await restoreAll({ dataDirectory, deviceKey, key, places: [disk] })
+  const restored = await restoreNode({ dataDirectory, deviceKey, key, places: [disk] })
   expect(restored).toMatchObject({
     node: lost.node.id,
     problems: [expect.stringContaining('askee recovery keep-for NODE')],

@@ -100,7 +100,7 @@ export class CompiledCache {
   /** File name of a compiled module, as specified in PROTOCOL.md. */
   #nameOf(hello: string, module: Digest): string {
     const name = createHmac('sha256', this.#init.key).update('askee/compiled/2/name')
-    return `${name.update(compiledIdentity(hello, module)).digest('hex')}.compiled`
+    return `${name.update(compiledModuleId(hello, module)).digest('hex')}.compiled`
   }
 
   /** Resolves when pending writes have finished. */
@@ -130,7 +130,7 @@ async function isSealed(path: string): Promise<boolean> {
 }
 
 /** Returns a 32-byte identifier of the module and of the engine (`hello`) that compiled it. */
-export function compiledIdentity(hello: string, module: Digest): Buffer {
+export function compiledModuleId(hello: string, module: Digest): Buffer {
   const payload = Buffer.concat([Uint8Array.of(1, 0), utf8(hello)])
   const length = Buffer.alloc(4)
   length.writeUInt32LE(payload.byteLength)

@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 import type { ContainmentTier, ExecutionRequest } from '../executor.ts'
-import { engineAllowance, processMemoryLimit } from '../memory-limit.ts'
+import { engineMemoryAllowance, processMemoryLimit } from '../memory-limit.ts'
 
 const MIB = 1024 * 1024
 /** The warden's default memory limit for compiling (`compile-memory-bytes`). */
@@ -24,7 +24,7 @@ export interface PolicyInit {
  *
  * @throws AskeeError `sandbox/policy` if a path or name contains a line break
  */
-export function basicPolicy({ tier, engine, cgroup }: PolicyInit): string {
+export function buildBasePolicy({ tier, engine, cgroup }: PolicyInit): string {
   const lines = [`tier ${tier}`, ...engine, ...(cgroup === undefined ? [] : [`cgroup ${cgroup}`])]
   const torn = lines.find(hasLineBreak)
   if (torn !== undefined) {
@@ -42,7 +42,7 @@ function hasLineBreak(line: string): boolean {
 }
 
 /** Returns the warden's policy for one task. It omits the cache settings if the request forbids caching. */
-export function policyOf(policy: PolicyInit, request: ExecutionRequest): string {
+export function buildTaskPolicy(policy: PolicyInit, request: ExecutionRequest): string {
   const engine = policy.engine.filter(
     (line) => request.compiled !== 'not-kept' || !line.startsWith(CACHE_LINE),
   )
@@ -50,9 +50,9 @@ export function policyOf(policy: PolicyInit, request: ExecutionRequest): string 
   const { module, limits } = request
   const { cpuPercent = 100, outputBytes, processBytes = MAX_COMPILE_BYTES } = limits
   // The compiler has exited before the task begins, so it can use the task's memory too.
-  const compileBytes = Math.min(MAX_COMPILE_BYTES, processBytes + engineAllowance(module))
+  const compileBytes = Math.min(MAX_COMPILE_BYTES, processBytes + engineMemoryAllowance(module))
   return [
-    basicPolicy(init),
+    buildBasePolicy(init),
     `memory-bytes ${processMemoryLimit(init.overheadBytes, request)}`,
     `output-bytes ${outputBytes}`,
     `cpu-percent ${cpuPercent}`,

@@ -1,10 +1,10 @@
-import { CHUNK_BYTES, WINDOW_BYTES } from './warden-frames.ts'
+import { MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from './warden-frames.ts'
 
 /** Credit-based flow control for bytes sent to a runner. A control frame never waits behind more than one window. */
 export class SendWindow {
   readonly #write: (chunk: Uint8Array) => void
   readonly #waiting: Uint8Array[] = []
-  #room = WINDOW_BYTES
+  #room = SEND_WINDOW_BYTES
 
   constructor(write: (chunk: Uint8Array) => void) {
     this.#write = write
@@ -23,7 +23,7 @@ export class SendWindow {
 
   #flush(): void {
     for (let next = this.#waiting[0]; next !== undefined && this.#room > 0; next = this.#waiting[0]) {
-      const chunk = next.subarray(0, Math.min(CHUNK_BYTES, this.#room))
+      const chunk = next.subarray(0, Math.min(MAX_FRAME_CHUNK_BYTES, this.#room))
       this.#room -= chunk.byteLength
       if (chunk.byteLength === next.byteLength) this.#waiting.shift()
       else this.#waiting[0] = next.subarray(chunk.byteLength)

@@ -7,7 +7,7 @@ import { errorText } from '@askee/core'
 /** The version that a native platform package must have. A test checks that it matches the root package.json. */
 export const NATIVE_VERSION = '0.1.0'
 /** Name of the manifest that lists the binaries in a package from installers/npm. */
-export const SHIPPED_MANIFEST = 'askee-native.json'
+export const PLATFORM_PACKAGE_MANIFEST = 'askee-native.json'
 const SHA256 = /^[0-9a-f]{64}$/
 
 /** Returns the name of the optional npm package for a platform. */
@@ -48,8 +48,9 @@ function packageFolder(name: string, from: string | URL): string | null {
 }
 
 function flawOf(root: string): string | null {
-  const manifest: unknown = JSON.parse(readFileSync(join(root, SHIPPED_MANIFEST), 'utf8'))
-  if (!isRecord(manifest) || !isRecord(manifest.sha256)) return `has no digests in ${SHIPPED_MANIFEST}`
+  const manifest: unknown = JSON.parse(readFileSync(join(root, PLATFORM_PACKAGE_MANIFEST), 'utf8'))
+  if (!isRecord(manifest) || !isRecord(manifest.sha256))
+    return `has no digests in ${PLATFORM_PACKAGE_MANIFEST}`
   if (manifest.version !== NATIVE_VERSION) {
     return `has version ${String(manifest.version)}, expected ${NATIVE_VERSION}`
   }

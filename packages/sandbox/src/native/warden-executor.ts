@@ -12,7 +12,7 @@ import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
 import { registerWithFreezer } from '../task-process.ts'
 import { WarmRunners } from '../warm-runners.ts'
-import { basicPolicy, type PolicyInit, policyOf } from './policy.ts'
+import { buildBasePolicy, buildTaskPolicy, type PolicyInit } from './policy.ts'
 import { ProgramStarter, type StartProgram, startDirectly } from './program-starter.ts'
 import type { WardenReport } from './warden-frames.ts'
 import type { WardenProcess } from './warden-process.ts'
@@ -163,7 +163,7 @@ export class WardenExecutor implements Executor {
       start: startDirectly,
       warden: this.#warden,
       // Request less than one core, so that the report also covers the CPU limit.
-      policy: `${basicPolicy(this.#policyInit('process', lines))}\ncpu-percent 50`,
+      policy: `${buildBasePolicy(this.#policyInit('process', lines))}\ncpu-percent 50`,
       tier: 'process',
       startTimeout: this.#startTimeout(),
       acceptHello: (configuration) => {
@@ -196,7 +196,7 @@ export class WardenExecutor implements Executor {
     })
     return new TaskLauncher(this.#components, {
       pool,
-      kindOf: (request) => policyOf(policyInit, request),
+      kindOf: (request) => buildTaskPolicy(policyInit, request),
       next: ({ series, module, limits, resumeFrom }, policy) =>
         series === undefined ? undefined : warm.next({ series, module, limits, policy }, resumeFrom),
       serve: (warden, request, policy) => {

@@ -1,9 +1,9 @@
 import { AskeeError } from '@askee/core'
 import type { ContainmentTier, FaultCode, LayerReport } from '../executor.ts'
-import type { FrameCaps, FrameTypes } from '../frames.ts'
+import type { FrameSizeLimits, FrameTypes } from '../frames.ts'
 
 /** Type numbers of the frames exchanged with a warden (native-sandbox/PROTOCOL.md). */
-export const WARDEN_TYPES = {
+export const WARDEN_FRAME_TYPE_CODES = {
   policy: 64,
   task: 65,
   freeze: 66,
@@ -20,21 +20,24 @@ export const WARDEN_TYPES = {
   refused: 87,
 } as const satisfies FrameTypes<string>
 
-export type WardenFrameName = keyof typeof WARDEN_TYPES
+export type WardenFrameName = keyof typeof WARDEN_FRAME_TYPE_CODES
 
-export const CHUNK_BYTES = 64 * 1024
+export const MAX_FRAME_CHUNK_BYTES = 64 * 1024
 /** Initial flow-control window: the bytes of TASK frames that may be sent before the warden grants credit. */
-export const WINDOW_BYTES = 1024 * 1024
+export const SEND_WINDOW_BYTES = 1024 * 1024
 const REFUSED_BYTES = 4096
 const USED_BYTES = 32
 const EXIT_BYTES = 6
 
 /** The frames that a warden may send first. */
-export const OPENING_CAPS: FrameCaps<WardenFrameName> = { report: 64 * 1024, refused: REFUSED_BYTES }
+export const STARTUP_FRAME_LIMITS: FrameSizeLimits<WardenFrameName> = {
+  report: 64 * 1024,
+  refused: REFUSED_BYTES,
+}
 
 /** The frames that a warden may send after REPORT. */
-export const RUNNING_CAPS: FrameCaps<WardenFrameName> = {
-  runner: CHUNK_BYTES,
+export const RUNNING_FRAME_LIMITS: FrameSizeLimits<WardenFrameName> = {
+  runner: MAX_FRAME_CHUNK_BYTES,
   credit: 4,
   frozen: 4,
   thawed: 0,
@@ -87,13 +90,13 @@ export function decodeCredit(payload: Uint8Array): number {
   return viewOf(payload, 4).getUint32(0, true)
 }
 
-export interface UsedReport {
+export interface WardenUsageReport {
   readonly cpuTime: number
   readonly peakMemoryBytes: number
 }
 
 /** Decodes a USED frame. Times are in milliseconds and sizes in bytes. */
-export function decodeUsed(payload: Uint8Array): UsedReport {
+export function decodeUsageReport(payload: Uint8Array): WardenUsageReport {
   const view = viewOf(payload, USED_BYTES)
   return {
     cpuTime: Number(view.getBigUint64(0, true)) / 1000,
@@ -123,7 +126,7 @@ export function decodeExit(payload: Uint8Array): { code: FaultCode; message: str
 }
 
 /** Converts a REFUSED frame to an error: `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
-export function refusal(payload: Uint8Array): AskeeError {
+export function decodeRefusedFrame(payload: Uint8Array): AskeeError {
   const text = new TextDecoder().decode(payload)
   const what = /^(policy|tier): /.exec(text)?.[1] ?? 'start'
   return new AskeeError(`sandbox/${what}`, `the warden refused: ${text}`)

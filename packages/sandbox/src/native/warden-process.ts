@@ -1,8 +1,15 @@
 import type { Socket } from 'node:net'
 import { AskeeError, errorText, type Timers } from '@askee/core'
 import type { FaultCode } from '../executor.ts'
-import { type Frame, type FrameCaps, type FrameName, FrameReader, frameHeader, headerOf } from '../frames.ts'
-import { HELLO_CAPS } from '../messages.ts'
+import {
+  encodeNumericFrameHeader,
+  type Frame,
+  type FrameName,
+  FrameReader,
+  type FrameSizeLimits,
+  frameHeader,
+} from '../frames.ts'
+import { HELLO_FRAME_LIMITS } from '../messages.ts'
 import {
   NOOP_LISTENER,
   type ProcessUsage,
@@ -14,15 +21,15 @@ import { SendWindow } from './send-window.ts'
 import {
   decodeCredit,
   decodeExit,
+  decodeRefusedFrame,
   decodeReport,
-  decodeUsed,
-  OPENING_CAPS,
-  RUNNING_CAPS,
-  refusal,
-  type UsedReport,
-  WARDEN_TYPES,
+  decodeUsageReport,
+  RUNNING_FRAME_LIMITS,
+  STARTUP_FRAME_LIMITS,
+  WARDEN_FRAME_TYPE_CODES,
   type WardenFrameName,
   type WardenReport,
+  type WardenUsageReport,
 } from './warden-frames.ts'
 
 /** Grace period after KILL before the warden itself is killed. The kernel then kills the task too. */
@@ -44,13 +51,13 @@ export class WardenProcess implements ReusableProcess {
   #pid: number | undefined
   #stdin: Socket | null = null
   #stdout: Socket | null = null
-  readonly #outer = new FrameReader<WardenFrameName>(OPENING_CAPS, WARDEN_TYPES)
-  readonly #inner = new FrameReader(HELLO_CAPS)
+  readonly #outer = new FrameReader<WardenFrameName>(STARTUP_FRAME_LIMITS, WARDEN_FRAME_TYPE_CODES)
+  readonly #inner = new FrameReader(HELLO_FRAME_LIMITS)
   readonly #window = new SendWindow((chunk) => this.#sendOuter('task', chunk))
   readonly #waiting: Record<Answer, (() => void)[]> = { frozen: [], thawed: [], used: [] }
   #listener: RunnerListener = NOOP_LISTENER
   #settle: { resolve(report: WardenReport): void; reject(error: AskeeError): void }
-  #used: UsedReport | null = null
+  #used: WardenUsageReport | null = null
   #end: { code: FaultCode; message: string } = { code: 'fault/child-died', message: 'the warden ended' }
   /** Resolves when the task's process or the warden has exited. The warden may still be cleaning up. */
   readonly #ended = Promise.withResolvers<void>()
@@ -95,7 +102,7 @@ export class WardenProcess implements ReusableProcess {
     this.#listener = listener
   }
 
-  allow(caps: FrameCaps): void {
+  allow(caps: FrameSizeLimits): void {
     this.#inner.allow(caps)
   }
 
@@ -195,7 +202,7 @@ export class WardenProcess implements ReusableProcess {
   #onFrame({ name, payload }: Frame<WardenFrameName>): void {
     switch (name) {
       case 'report': {
-        this.#outer.allow(RUNNING_CAPS)
+        this.#outer.allow(RUNNING_FRAME_LIMITS)
         const report = decodeReport(payload)
         this.#isReusable = report.again
         this.#settle.resolve(report)
@@ -208,7 +215,7 @@ export class WardenProcess implements ReusableProcess {
         this.#window.grant(decodeCredit(payload))
         break
       case 'used':
-        this.#used = decodeUsed(payload)
+        this.#used = decodeUsageReport(payload)
         this.#waiting.used.shift()?.()
         break
       case 'frozen':
@@ -220,7 +227,7 @@ export class WardenProcess implements ReusableProcess {
         this.#ended.resolve()
         break
       case 'refused': {
-        const error = refusal(payload)
+        const error = decodeRefusedFrame(payload)
         this.#end = { code: 'fault/start', message: error.message }
         this.#settle.reject(error)
         break
@@ -236,7 +243,7 @@ export class WardenProcess implements ReusableProcess {
 
   #sendOuter(name: WardenFrameName, payload: Uint8Array = new Uint8Array(0)): void {
     if (this.#isGone) return
-    const header = headerOf(WARDEN_TYPES[name], payload.byteLength)
+    const header = encodeNumericFrameHeader(WARDEN_FRAME_TYPE_CODES[name], payload.byteLength)
     const parts = payload.byteLength <= SMALL_BYTES ? [Buffer.concat([header, payload])] : [header, payload]
     const stdin = this.#stdin
     if (stdin === null) {

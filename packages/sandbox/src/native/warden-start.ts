@@ -1,7 +1,7 @@
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
 import type { ContainmentTier } from '../executor.ts'
 import { awaitHello } from '../hello.ts'
-import type { Starting } from '../spare-pool.ts'
+import type { StartingProcess } from '../spare-pool.ts'
 import type { StartProgram } from './program-starter.ts'
 import type { WardenReport } from './warden-frames.ts'
 import { WardenProcess } from './warden-process.ts'
@@ -19,7 +19,7 @@ export interface WardenStartInit {
 }
 
 /** Starts a warden and its runner. They are ready once REPORT meets the required tier and HELLO has arrived. */
-export function startWarden(timers: Timers, init: WardenStartInit): Starting<WardenProcess> {
+export function startWarden(timers: Timers, init: WardenStartInit): StartingProcess<WardenProcess> {
   const process = new WardenProcess(timers, init.start, init.warden, init.policy)
   const hello = awaitHello(timers, process, init.startTimeout, init.acceptHello)
   const report = process.report.then((reported) => expectTier(reported, init.tier))

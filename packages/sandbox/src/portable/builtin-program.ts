@@ -2,7 +2,7 @@ import { type Fuel, utf8 } from '@askee/core'
 import type { Execution, ExecutionLimits } from '../executor.ts'
 import { START_TIMEOUT } from '../hello.ts'
 import { TaskExecution, type TaskExecutionComponents } from '../task-execution.ts'
-import { CHILD, runnerConfiguration } from '../v8/flags.ts'
+import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration } from '../v8/flags.ts'
 import { PortableProcess } from './portable-process.ts'
 import { startRunner } from './runner-start.ts'
 
@@ -41,10 +41,10 @@ export async function runBuiltinProgram(
     '--permission',
     '--allow-worker',
     '--allow-addons',
-    ...[CHILD, ...reads].map((folder) => `--allow-fs-read=${folder}*`),
+    ...[RUNNER_SCRIPT_DIRECTORY, ...reads].map((folder) => `--allow-fs-read=${folder}*`),
     ...writes.flatMap((folder) => [`--allow-fs-read=${folder}*`, `--allow-fs-write=${folder}*`]),
   ]
-  const args = [...flags, `${CHILD}program.cjs`, 'watch']
+  const args = [...flags, `${RUNNER_SCRIPT_DIRECTORY}program.cjs`, 'watch']
   const started = startRunner(timers, {
     command: { file: process.execPath, args, niceness: NICENESS },
     configuration: runnerConfiguration(flags),

@@ -7,12 +7,12 @@ import { processMemoryLimit } from '../memory-limit.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
-import { CHILD, runnerConfiguration, runnerFlags } from '../v8/flags.ts'
+import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration, runnerFlags } from '../v8/flags.ts'
 import { type TaskKind, WarmRunners } from '../warm-runners.ts'
 import { type PortableLimits, PortableProcess } from './portable-process.ts'
 import type { RunnerProcess } from './runner-process.ts'
 import { startRunner } from './runner-start.ts'
-import { probeWrapper, type Wrapper } from './wrapper.ts'
+import { type CommandWrapper, probeWrapper } from './wrapper.ts'
 
 export type PortableExecutorComponents = TaskExecutionComponents
 
@@ -36,7 +36,7 @@ export interface PortableExecutorInit {
 /** Stack space for non-V8 code, in addition to V8's own stack limit. */
 const STACK_MARGIN_KIB = 1024
 const DEFAULT_THREAD_STACK_KIB = 8192
-const NO_WRAPPER: Wrapper = { command: [], layers: [], diesWithParent: false }
+const NO_WRAPPER: CommandWrapper = { command: [], layers: [], diesWithParent: false }
 /** Reports the isolation layer as missing, because only a warden provides it. */
 const ISOLATION: LayerReport = {
   name: 'kernel isolation',
@@ -76,7 +76,7 @@ export function createPortableExecutor(
 interface Started {
   readonly warm: WarmRunners
   readonly launcher: TaskLauncher<RunnerProcess>
-  readonly wrapper: Wrapper
+  readonly wrapper: CommandWrapper
 }
 
 class PortableExecutor implements Executor {
@@ -139,11 +139,13 @@ class PortableExecutor implements Executor {
     this.#started?.warm.end(series)
   }
 
-  #launcher(wrapper: Wrapper, warm: WarmRunners): TaskLauncher<RunnerProcess> {
+  #launcher(wrapper: CommandWrapper, warm: WarmRunners): TaskLauncher<RunnerProcess> {
     const { timers } = this.#components
     const worker = wrapper.diesWithParent ? [] : ['--allow-worker']
-    const flags = runnerFlags(CHILD, [...worker, ...(this.#init.v8Flags ?? [])])
-    const script = wrapper.diesWithParent ? [`${CHILD}main.cjs`] : [`${CHILD}main.cjs`, 'watch']
+    const flags = runnerFlags(RUNNER_SCRIPT_DIRECTORY, [...worker, ...(this.#init.v8Flags ?? [])])
+    const script = wrapper.diesWithParent
+      ? [`${RUNNER_SCRIPT_DIRECTORY}main.cjs`]
+      : [`${RUNNER_SCRIPT_DIRECTORY}main.cjs`, 'watch']
     const [file, ...args] = [...wrapper.command, process.execPath, ...flags, ...script]
     const command = { file: file!, args, niceness: this.#init.niceness ?? 19 }
     const configuration = runnerConfiguration(flags)

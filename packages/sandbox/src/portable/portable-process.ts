@@ -6,7 +6,7 @@ import {
   type ProcessSample,
   type TaskHandle,
 } from '@askee/freezer'
-import type { FrameCaps, FrameName } from '../frames.ts'
+import type { FrameName, FrameSizeLimits } from '../frames.ts'
 import {
   type ProcessUsage,
   type ReusableProcess,
@@ -80,7 +80,7 @@ export class PortableProcess implements ReusableProcess {
     this.#cancelWatch = this.#timers.every(WATCH_PERIOD, () => this.#watch(listener))
   }
 
-  allow(caps: FrameCaps): void {
+  allow(caps: FrameSizeLimits): void {
     this.#runner.allow(caps)
   }
 

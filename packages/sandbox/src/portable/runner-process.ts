@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { errorText, type Timers } from '@askee/core'
 import { restorePriority } from '@askee/freezer'
-import { encodeFrame, type FrameCaps, type FrameName, FrameReader, frameHeader } from '../frames.ts'
-import { HELLO_CAPS } from '../messages.ts'
+import { encodeFrame, type FrameName, FrameReader, type FrameSizeLimits, frameHeader } from '../frames.ts'
+import { HELLO_FRAME_LIMITS } from '../messages.ts'
 import { NOOP_LISTENER, type RunnerListener } from '../task-process.ts'
 import { lowerPriority } from './priority.ts'
 
@@ -18,7 +18,7 @@ export class RunnerProcess {
   /** Resolves when the process is gone. */
   readonly exited: Promise<void>
   readonly #child: ChildProcess
-  readonly #reader = new FrameReader(HELLO_CAPS)
+  readonly #reader = new FrameReader(HELLO_FRAME_LIMITS)
   #listener: RunnerListener = NOOP_LISTENER
   #isGone = false
   #how = 'it could not be started'
@@ -67,7 +67,7 @@ export class RunnerProcess {
   }
 
   /** Sets the frames that are allowed from now on. */
-  allow(caps: FrameCaps): void {
+  allow(caps: FrameSizeLimits): void {
     this.#reader.allow(caps)
   }
 

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timers } from '@askee/core'
 import { awaitHello, expectConfiguration } from '../hello.ts'
-import type { Starting } from '../spare-pool.ts'
+import type { StartingProcess } from '../spare-pool.ts'
 import { type RunnerCommand, RunnerProcess } from './runner-process.ts'
 
 export interface RunnerStartInit {
@@ -11,7 +11,7 @@ export interface RunnerStartInit {
 }
 
 /** Starts a runner. It is ready once it has sent HELLO. */
-export function startRunner(timers: Timers, init: RunnerStartInit): Starting<RunnerProcess> {
+export function startRunner(timers: Timers, init: RunnerStartInit): StartingProcess<RunnerProcess> {
   const runner = new RunnerProcess(timers, init.command)
   return {
     process: runner,

@@ -4,21 +4,21 @@ import { existsSync } from 'node:fs'
 /**
  * A command prefix that applies Linux restrictions to the runner, with the layers (docs/security/containment.md) that it adds.
  */
-export interface Wrapper {
+export interface CommandWrapper {
   readonly command: readonly string[]
   readonly layers: readonly string[]
   /** Whether the kernel kills the runner when the agent dies; if not, a thread of the runner watches its stdin. */
   readonly diesWithParent: boolean
 }
 
-const NONE: Wrapper = { command: [], layers: [], diesWithParent: false }
+const NONE: CommandWrapper = { command: [], layers: [], diesWithParent: false }
 const SETPRIV = ['/usr/bin/setpriv', '/bin/setpriv']
 const PRLIMIT = ['/usr/bin/prlimit', '/bin/prlimit']
 /** File descriptor limit of a runner. Only Node itself needs descriptors, because tasks cannot open files. */
 const MAX_OPEN_FILES = 64
 
 /** Finds the strictest wrapper that works on this machine for a stack of `stackKiB`, by running it once. */
-export async function probeWrapper(stackKiB: number): Promise<Wrapper> {
+export async function probeWrapper(stackKiB: number): Promise<CommandWrapper> {
   if (process.platform === 'win32') {
     // libuv puts every child into a job object that ends with its parent.
     return { command: [], layers: ['killed with the agent (job object)'], diesWithParent: true }
@@ -27,13 +27,13 @@ export async function probeWrapper(stackKiB: number): Promise<Wrapper> {
   const setpriv = SETPRIV.find((path) => existsSync(path))
   const prlimit = PRLIMIT.find((path) => existsSync(path))
   if (setpriv === undefined) return NONE
-  const basic: Wrapper = {
+  const basic: CommandWrapper = {
     command: [setpriv, '--pdeathsig', 'KILL', '--no-new-privs', '--'],
     layers: ['killed with the agent (parent death signal)', 'no new privileges'],
     diesWithParent: true,
   }
   const limits = ['--core=0', '--fsize=0', `--nofile=${MAX_OPEN_FILES}`, `--stack=${stackKiB * 1024}:`]
-  const limited: Wrapper = {
+  const limited: CommandWrapper = {
     command: [...basic.command, prlimit ?? '', ...limits, '--'],
     layers: [...basic.layers, 'no core dumps, no file growth, few descriptors (rlimits)'],
     diesWithParent: true,
@@ -42,7 +42,7 @@ export async function probeWrapper(stackKiB: number): Promise<Wrapper> {
   return (await runs(basic)) ? basic : NONE
 }
 
-function runs(wrapper: Wrapper): Promise<boolean> {
+function runs(wrapper: CommandWrapper): Promise<boolean> {
   const [command, ...args] = [...wrapper.command, '/bin/true']
   return new Promise((resolve) => {
     const child = spawn(command!, args, { env: {}, cwd: '/', stdio: 'ignore' })

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import type { Execution, Executor } from '../executor.ts'
-import { countdown } from './acceptance-stepwise.ts'
-import { formatOutcome, outcomeOf, requestOf } from './run.ts'
-import { countedTask, runTask } from './wat.ts'
+import { buildCountdownTask } from './acceptance-stepwise.ts'
+import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts'
+import { buildManuallyMeteredTask, buildTaskFromInstructions } from './wat.ts'
 
 export type MakeExecutor = () => Executor
 
@@ -16,9 +16,9 @@ async function untilBusyFor(execution: Execution, span: number): Promise<void> {
 }
 
 /** Tests freezing, thawing, killing, usage, progress and stopping the executor. */
-export function describeControl(executor: Executor, makeExecutor: MakeExecutor): void {
+export function describeTaskControl(executor: Executor, makeExecutor: MakeExecutor): void {
   it('SBX-5 a frozen task uses no CPU time and its running time does not advance', async () => {
-    const execution = await executor.execute(requestOf(await countedTask(FOREVER)))
+    const execution = await executor.execute(buildExecutionRequest(await buildManuallyMeteredTask(FOREVER)))
     await untilBusyFor(execution, 60)
     await execution.freeze()
     const before = await execution.usage()
@@ -34,10 +34,10 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
   })
 
   it('SBX-5 a task gives the same result after many freezes and thaws', async () => {
-    const module = await countdown(1_000_000)
+    const module = await buildCountdownTask(1_000_000)
     const input = Uint8Array.of(40)
-    const whole = formatOutcome(await outcomeOf(executor, module, { input }))
-    const execution = await executor.execute(requestOf(module, { input }))
+    const whole = formatOutcome(await executeToOutcome(executor, module, { input }))
+    const execution = await executor.execute(buildExecutionRequest(module, { input }))
     for (let round = 0; round < 50; round++) {
       await Promise.all([execution.freeze(), execution.freeze()])
       await execution.thaw()
@@ -48,9 +48,9 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
   })
 
   it('SBX-5 kills running and frozen tasks, and reports the first reason given', async () => {
-    const module = await countedTask(FOREVER)
+    const module = await buildManuallyMeteredTask(FOREVER)
     for (const freezeFirst of ['frozen', 'running']) {
-      const execution = await executor.execute(requestOf(module))
+      const execution = await executor.execute(buildExecutionRequest(module))
       if (freezeFirst === 'frozen') await execution.freeze()
       await execution.kill('the person came back')
       await execution.kill('again')
@@ -59,14 +59,14 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
   })
 
   it('SBX-5 killing a task that has ended changes nothing', async () => {
-    const execution = await executor.execute(requestOf(await runTask('')))
+    const execution = await executor.execute(buildExecutionRequest(await buildTaskFromInstructions('')))
     const outcome = await execution.outcome
     await execution.kill('late')
     expect(await execution.outcome).toEqual(outcome)
   })
 
   it('GOV-7 reports processor time and peak memory of the task', async () => {
-    const execution = await executor.execute(requestOf(await countedTask(FOREVER)))
+    const execution = await executor.execute(buildExecutionRequest(await buildManuallyMeteredTask(FOREVER)))
     // Engine start-up counts as CPU time but not as running time, so compare differences.
     const before = await execution.usage()
     await untilBusyFor(execution, 60)
@@ -82,7 +82,7 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
   it('WSM-4 reports progress as fuel used, at most ten times a second', async () => {
     const reported: bigint[] = []
     const start = performance.now()
-    const request = requestOf(await countdown(4_000_000), {
+    const request = buildExecutionRequest(await buildCountdownTask(4_000_000), {
       input: Uint8Array.of(200),
       limits: { outputBytes: 10_000 },
       onProgress: ({ fuel }) => reported.push(fuel),
@@ -94,24 +94,28 @@ export function describeControl(executor: Executor, makeExecutor: MakeExecutor):
   })
 
   it('SBX-5 a listener that throws harms neither the task nor the agent', async () => {
-    const module = await countedTask('(call $log (i32.const 0) (i32.const 4))')
+    const module = await buildManuallyMeteredTask('(call $log (i32.const 0) (i32.const 4))')
     const onLog = () => {
       throw new Error('listener')
     }
-    expect(formatOutcome(await outcomeOf(executor, module, { onLog }))).toBe(' null 0')
+    expect(formatOutcome(await executeToOutcome(executor, module, { onLog }))).toBe(' null 0')
   })
 
   it('SBX-5 stopping the executor kills running tasks and rejects new ones', async () => {
     const own = makeExecutor()
-    const module = await countedTask(FOREVER)
-    await expect(own.execute(requestOf(module))).rejects.toMatchObject({ code: 'sandbox/stopped' })
+    const module = await buildManuallyMeteredTask(FOREVER)
+    await expect(own.execute(buildExecutionRequest(module))).rejects.toMatchObject({
+      code: 'sandbox/stopped',
+    })
     await own.start()
-    const execution = await own.execute(requestOf(module))
+    const execution = await own.execute(buildExecutionRequest(module))
     await execution.freeze()
     await own.stop()
     await own.stop()
     expect(['killed', 'fault/child-died']).toContain(formatOutcome(await execution.outcome))
-    await expect(own.execute(requestOf(module))).rejects.toMatchObject({ code: 'sandbox/stopped' })
+    await expect(own.execute(buildExecutionRequest(module))).rejects.toMatchObject({
+      code: 'sandbox/stopped',
+    })
   })
 
   it('SBX-3 describes its containment layers', () => {

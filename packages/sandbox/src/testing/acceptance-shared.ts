@@ -2,8 +2,8 @@ import type { Fuel } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { expect, it } from 'vitest'
 import type { Executor, SharedData } from '../executor.ts'
-import { formatOutcome, outcomeOf, requestOf } from './run.ts'
-import { wat } from './wat.ts'
+import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts'
+import { compileWatText } from './wat.ts'
 
 const MIB = 1024 * 1024
 const LIMITS = { memoryBytes: 4 * MIB, outputBytes: 4 * MIB }
@@ -24,7 +24,7 @@ function patterned(size: number, salt = 0): SharedData & { reads: number } {
 
 /** Builds a task that outputs one range of shared data (u64 offset, u32 length in its input) per step, then runs `wait`. */
 async function reader(wait = '(i32.const 0)'): Promise<Uint8Array> {
-  const plain = await wat(`(module
+  const plain = await compileWatText(`(module
     (import "askee" "input_read" (func $input_read (param i32 i32 i32) (result i32)))
     (import "askee" "output_write" (func $output_write (param i32 i32)))
     (import "askee" "shared_read" (func $shared_read (param i32 i64 i32) (result i32)))
@@ -57,8 +57,8 @@ async function expected(shared: SharedData, ranges: readonly Range[]): Promise<s
 
 /** The part of the executor acceptance suite that covers `shared_read`. */
 export function describeSharedData(executor: Executor): void {
-  const outputOf = async (module: Uint8Array, changes: Parameters<typeof outcomeOf>[2]) =>
-    formatOutcome(await outcomeOf(executor, module, { ...changes, limits: LIMITS })).split(' ')[0]
+  const outputOf = async (module: Uint8Array, changes: Parameters<typeof executeToOutcome>[2]) =>
+    formatOutcome(await executeToOutcome(executor, module, { ...changes, limits: LIMITS })).split(' ')[0]
 
   it('CMP-11 reads any range of shared data beyond 4 GiB, and nothing past its end', async () => {
     const size = 5 * 1024 * MIB + 1000
@@ -95,7 +95,7 @@ export function describeSharedData(executor: Executor): void {
       [900_000, 5],
     ]
     const task = { shared, input: inputOf(ranges), limits: LIMITS }
-    const first = await outcomeOf(executor, module, { ...task, stopAt: 1n as Fuel })
+    const first = await executeToOutcome(executor, module, { ...task, stopAt: 1n as Fuel })
     if (first.kind !== 'checkpointed') throw new Error(`expected a checkpoint, received ${first.kind}`)
     expect(await outputOf(module, { ...task, resumeFrom: first.checkpoint })).toBe(
       await expected(shared, ranges),
@@ -109,7 +109,7 @@ export function describeSharedData(executor: Executor): void {
       return answer.promise
     }
     const changes = { shared: { size: 1, read }, input: inputOf([[0, 1]]), limits: LIMITS }
-    const execution = await executor.execute(requestOf(await reader('(i32.const 1)'), changes))
+    const execution = await executor.execute(buildExecutionRequest(await reader('(i32.const 1)'), changes))
     await asked.promise
     await execution.checkpoint()
     answer.resolve(Uint8Array.of(1))

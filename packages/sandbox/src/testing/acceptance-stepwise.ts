@@ -2,18 +2,18 @@ import type { Fuel } from '@askee/core'
 import { withPauseAtFuel } from '@askee/wasm'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { sealCheckpoint, stateOf } from '../checkpoint.ts'
+import { extractCheckpointState, sealCheckpoint } from '../checkpoint.ts'
 import type { Checkpoint, ExecutionOutcome, Executor } from '../executor.ts'
-import { formatOutcome, LIMITS, outcomeOf, requestOf } from './run.ts'
-import { runTask, task } from './wat.ts'
+import { buildExecutionRequest, DEFAULT_TEST_LIMITS, executeToOutcome, formatOutcome } from './run.ts'
+import { buildInstrumentedTask, buildTaskFromInstructions } from './wat.ts'
 
 /**
  * A stepwise task that counts down from its first input byte. Each step mixes the counter into memory and private
  * globals of every type (one holds a NaN with a payload) and writes output; the first also grows the memory. The start
  * function counts its calls. Each step loops `pause` times, so that a checkpoint request has time to arrive.
  */
-export function countdown(pause: number): Promise<Uint8Array> {
-  return task({
+export function buildCountdownTask(pause: number): Promise<Uint8Array> {
+  return buildInstrumentedTask({
     body: `
       (global $started (mut i32) (i32.const 0))
       (global $starts (mut i32) (i32.const 0))
@@ -52,7 +52,7 @@ async function runInPieces(
   let resumeFrom: Checkpoint | undefined
   for (const delay of [...delays, null]) {
     const changes = resumeFrom === undefined ? { input } : { input, resumeFrom }
-    const execution = await executor.execute(requestOf(module, changes))
+    const execution = await executor.execute(buildExecutionRequest(module, changes))
     if (delay !== null) {
       // With no delay the request is sent with the task; on a busy machine it could otherwise arrive too late.
       if (delay > 0) await new Promise((resolve) => setTimeout(resolve, delay))
@@ -82,16 +82,16 @@ const INPUT = Uint8Array.of(100)
 /** Tests the checkpoints of stepwise tasks. */
 export function describeStepwise(executor: Executor): void {
   it('WSM-5 calls step until it returns 0', async () => {
-    const outcome = await outcomeOf(executor, await countdown(1), { input: Uint8Array.of(3) })
+    const outcome = await executeToOutcome(executor, await buildCountdownTask(1), { input: Uint8Array.of(3) })
     expect(outcome).toMatchObject({ kind: 'completed', result: { trap: null } })
     expect(outcome.kind === 'completed' && outcome.result.output.byteLength).toBe(3 * 12)
   })
 
   it('WSM-7 stops a new or resumed task after the first step whose fuel reaches stopAt', async () => {
-    const module = await countdown(10)
+    const module = await buildCountdownTask(10)
     const stopAt = async (fuel: bigint, resumeFrom?: Checkpoint) => {
       const changes = { input: INPUT, stopAt: fuel as Fuel, ...(resumeFrom && { resumeFrom }) }
-      const outcome = await outcomeOf(executor, module, changes)
+      const outcome = await executeToOutcome(executor, module, changes)
       if (outcome.kind !== 'checkpointed')
         throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
       return outcome
@@ -103,13 +103,13 @@ export function describeStepwise(executor: Executor): void {
   })
 
   it('GOV-7 ends a task whose memory grows beyond processBytes as a fault of this node', async () => {
-    const module = await task({
+    const module = await buildInstrumentedTask({
       pages: [1, 2048],
       body: '(func (export "run") (drop (memory.grow (i32.const 1200))))',
     })
     const within = async (mebibytes: number) => {
       const limits = { memoryBytes: 2048 * 65_536, processBytes: mebibytes * 2 ** 20 }
-      return formatOutcome(await outcomeOf(executor, module, { limits }))
+      return formatOutcome(await executeToOutcome(executor, module, { limits }))
     }
     expect(await within(64)).toBe('fault/host-memory')
     expect(await within(80)).toMatch(/^ null/)
@@ -118,8 +118,8 @@ export function describeStepwise(executor: Executor): void {
   it(
     'WSM-5 a task interrupted anywhere ends with the same result',
     async () => {
-      const module = await countdown(PAUSE)
-      const whole = formatOutcome(await outcomeOf(executor, module, { input: INPUT }))
+      const module = await buildCountdownTask(PAUSE)
+      const whole = formatOutcome(await executeToOutcome(executor, module, { input: INPUT }))
       let interruptions = 0
       const delays = fc.array(fc.integer({ min: 0, max: 60 }), { maxLength: 3 })
       await fc.assert(
@@ -138,11 +138,18 @@ export function describeStepwise(executor: Executor): void {
   it(
     'WSM-5 a resumed task traps exactly like an uninterrupted one',
     async () => {
-      const module = await countdown(PAUSE)
+      const module = await buildCountdownTask(PAUSE)
       const limits = { outputBytes: 12 * 99 }
       const checkpoint = await interrupted(executor, module, INPUT)
-      const resumed = await outcomeOf(executor, module, { input: INPUT, limits, resumeFrom: checkpoint })
-      const whole = await outcomeOf(executor, await countdown(PAUSE), { input: INPUT, limits })
+      const resumed = await executeToOutcome(executor, module, {
+        input: INPUT,
+        limits,
+        resumeFrom: checkpoint,
+      })
+      const whole = await executeToOutcome(executor, await buildCountdownTask(PAUSE), {
+        input: INPUT,
+        limits,
+      })
       expect(whole).toMatchObject({ result: { trap: 'output-too-large' } })
       expect(formatOutcome(resumed)).toBe(formatOutcome(whole))
     },
@@ -152,14 +159,14 @@ export function describeStepwise(executor: Executor): void {
   it(
     'WSM-5 CMP-8 pausing at a given fuel gives the same state, wherever the task was resumed from',
     async () => {
-      const module = await countdown(1)
+      const module = await buildCountdownTask(1)
       const input = Uint8Array.of(12)
-      const whole = await outcomeOf(executor, module, { input })
+      const whole = await executeToOutcome(executor, module, { input })
       const used = whole.kind === 'completed' ? whole.result.fuel : 0n
       const pausedAt = async (fuel: bigint, state?: Uint8Array): Promise<ExecutionOutcome> => {
-        const pausing = withPauseAtFuel(module, LIMITS.fuel - fuel)
+        const pausing = withPauseAtFuel(module, DEFAULT_TEST_LIMITS.fuel - fuel)
         const resumeFrom = state && { resumeFrom: sealCheckpoint(pausing, input, state) }
-        const execution = await executor.execute(requestOf(pausing, { input, ...resumeFrom }))
+        const execution = await executor.execute(buildExecutionRequest(pausing, { input, ...resumeFrom }))
         await execution.checkpoint()
         return execution.outcome
       }
@@ -168,7 +175,7 @@ export function describeStepwise(executor: Executor): void {
         if (outcome.kind !== 'checkpointed')
           throw new Error(`expected a checkpoint, received ${outcome.kind}`)
         expect(outcome.fuel).toBeGreaterThanOrEqual(fuel)
-        return { reached: outcome.fuel, state: Buffer.from(stateOf(outcome.checkpoint)) }
+        return { reached: outcome.fuel, state: Buffer.from(extractCheckpointState(outcome.checkpoint)) }
       }
       const first = await stateAt(1n)
       const half = (first.reached + used) / 2n
@@ -181,7 +188,7 @@ export function describeStepwise(executor: Executor): void {
   )
 
   it('WSM-5 refuses a checkpoint that is corrupt at any offset', async () => {
-    const module = await countdown(PAUSE)
+    const module = await buildCountdownTask(PAUSE)
     const checkpoint = await interrupted(executor, module, INPUT)
     await fc.assert(
       fc.asyncProperty(
@@ -190,33 +197,49 @@ export function describeStepwise(executor: Executor): void {
         async (at, change) => {
           const damaged = checkpoint.slice()
           damaged[at]! ^= change
-          const outcome = await outcomeOf(executor, module, { input: INPUT, resumeFrom: damaged })
+          const outcome = await executeToOutcome(executor, module, { input: INPUT, resumeFrom: damaged })
           expect(formatOutcome(outcome)).toBe('fault/bad-checkpoint')
         },
       ),
       { numRuns: 20 },
     )
     for (const part of [new Uint8Array(0), checkpoint.subarray(0, 100), checkpoint.subarray(1)]) {
-      const outcome = await outcomeOf(executor, module, { input: INPUT, resumeFrom: part })
+      const outcome = await executeToOutcome(executor, module, { input: INPUT, resumeFrom: part })
       expect(formatOutcome(outcome)).toBe('fault/bad-checkpoint')
     }
   })
 
   it('WSM-5 refuses a checkpoint that does not match the module, input or limits', async () => {
-    const module = await countdown(PAUSE)
+    const module = await buildCountdownTask(PAUSE)
     const checkpoint = await interrupted(executor, module, INPUT)
     const outcomes = await Promise.all([
-      outcomeOf(executor, await countdown(PAUSE + 1), { input: INPUT, resumeFrom: checkpoint }),
-      outcomeOf(executor, module, { input: Uint8Array.of(101), resumeFrom: checkpoint }),
-      outcomeOf(executor, module, { input: INPUT, resumeFrom: checkpoint, limits: { fuel: 1n as never } }),
-      outcomeOf(executor, module, { input: INPUT, resumeFrom: checkpoint, limits: { outputBytes: 1 } }),
-      outcomeOf(executor, await runTask(''), { input: INPUT, resumeFrom: checkpoint }),
+      executeToOutcome(executor, await buildCountdownTask(PAUSE + 1), {
+        input: INPUT,
+        resumeFrom: checkpoint,
+      }),
+      executeToOutcome(executor, module, { input: Uint8Array.of(101), resumeFrom: checkpoint }),
+      executeToOutcome(executor, module, {
+        input: INPUT,
+        resumeFrom: checkpoint,
+        limits: { fuel: 1n as never },
+      }),
+      executeToOutcome(executor, module, {
+        input: INPUT,
+        resumeFrom: checkpoint,
+        limits: { outputBytes: 1 },
+      }),
+      executeToOutcome(executor, await buildTaskFromInstructions(''), {
+        input: INPUT,
+        resumeFrom: checkpoint,
+      }),
     ])
     expect(outcomes.map(formatOutcome)).toEqual(Array(5).fill('fault/bad-checkpoint'))
   })
 
   it('WSM-5 refuses to checkpoint a task that is not stepwise', async () => {
-    const execution = await executor.execute(requestOf(await runTask('(loop (br 0))')))
+    const execution = await executor.execute(
+      buildExecutionRequest(await buildTaskFromInstructions('(loop (br 0))')),
+    )
     await expect(execution.checkpoint()).rejects.toMatchObject({ code: 'sandbox/not-stepwise' })
     await execution.kill('test over')
   })

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Executor } from '../executor.ts'
-import { describeControl, type MakeExecutor } from './acceptance-control.ts'
+import { describeTaskControl, type MakeExecutor } from './acceptance-control.ts'
 import { describeLimits } from './acceptance-limits.ts'
 import { describeSharedData } from './acceptance-shared.ts'
 import { describeStepwise } from './acceptance-stepwise.ts'
-import { formatOutcome, outcomeOf, requestOf } from './run.ts'
+import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts'
 import { TRAP_CASES } from './trap-cases.ts'
-import { countedTask } from './wat.ts'
+import { buildManuallyMeteredTask } from './wat.ts'
 
 /**
  * Registers the acceptance suite that every Executor must pass. `makeExecutor` returns an unstarted executor, which the
@@ -30,14 +30,14 @@ export function executorAcceptance(
     }
     describeSharedData(executor)
     describeLimits(executor)
-    describeControl(executor, makeExecutor)
+    describeTaskControl(executor, makeExecutor)
   })
 }
 
 function describeResults(executor: Executor): void {
   for (const { name, trap, module, fuel } of TRAP_CASES) {
     it(`WSM-1 gives the trap ${trap} for ${name}`, async () => {
-      const outcome = await outcomeOf(
+      const outcome = await executeToOutcome(
         executor,
         await module(),
         fuel === undefined ? {} : { limits: { fuel } },
@@ -47,106 +47,107 @@ function describeResults(executor: Executor): void {
   }
 
   it('WSM-1 passes the input to the task and returns its output', async () => {
-    const module = await countedTask(`
+    const module = await buildManuallyMeteredTask(`
       (drop (call $input_read (i32.const 0) (i32.const 1) (call $input_size)))
       (call $output_write (i32.const 0) (call $input_size))
       (call $output_write (i32.const 0) (i32.const 0))`)
-    const outcome = await outcomeOf(executor, module, { input: Uint8Array.of(9, 8, 7) })
+    const outcome = await executeToOutcome(executor, module, { input: Uint8Array.of(9, 8, 7) })
     expect(formatOutcome(outcome)).toBe('080700 null 0')
   })
 
   it('WSM-1 input_read returns the number of bytes copied, even past the end of the input', async () => {
     const read = (at: number, from: number, length: number) =>
       `(i32.store8 (i32.const ${at}) (call $input_read (i32.const 100) (i32.const ${from}) (i32.const ${length})))`
-    const module = await countedTask(`
+    const module = await buildManuallyMeteredTask(`
       ${read(0, 0, 2)} ${read(1, 2, 5)} ${read(2, 3, 5)} ${read(3, -1, 5)}
       (call $output_write (i32.const 0) (i32.const 4))`)
-    const outcome = await outcomeOf(executor, module, { input: Uint8Array.of(1, 2, 3) })
+    const outcome = await executeToOutcome(executor, module, { input: Uint8Array.of(1, 2, 3) })
     expect(formatOutcome(outcome)).toBe('02010000 null 0')
   })
 
   it('WSM-1 keeps the output from before a trap', async () => {
-    const module = await countedTask(`
+    const module = await buildManuallyMeteredTask(`
       (i32.store (i32.const 0) (i32.const 0x04030201))
       (call $output_write (i32.const 0) (i32.const 4)) (call $burn (i64.const 5)) unreachable`)
-    expect(formatOutcome(await outcomeOf(executor, module))).toBe('01020304 unreachable 5')
+    expect(formatOutcome(await executeToOutcome(executor, module))).toBe('01020304 unreachable 5')
   })
 
   it('WSM-1 discards a write that exceeds the output limit and keeps earlier output', async () => {
-    const module = await countedTask(`
+    const module = await buildManuallyMeteredTask(`
       (i32.store (i32.const 0) (i32.const 0x04030201))
       (call $output_write (i32.const 0) (i32.const 3)) (call $output_write (i32.const 0) (i32.const 3))`)
-    const outcome = await outcomeOf(executor, module, { limits: { outputBytes: 5 } })
+    const outcome = await executeToOutcome(executor, module, { limits: { outputBytes: 5 } })
     expect(formatOutcome(outcome)).toBe('010203 output-too-large 0')
   })
 
   it('WSM-4 reports the fuel used, which equals the limit when it runs out', async () => {
-    const burn = await countedTask('(call $burn (i64.const 1234))')
-    expect(formatOutcome(await outcomeOf(executor, burn))).toBe(' null 1234')
-    expect(formatOutcome(await outcomeOf(executor, burn, { limits: { fuel: 1234n as never } }))).toBe(
+    const burn = await buildManuallyMeteredTask('(call $burn (i64.const 1234))')
+    expect(formatOutcome(await executeToOutcome(executor, burn))).toBe(' null 1234')
+    expect(formatOutcome(await executeToOutcome(executor, burn, { limits: { fuel: 1234n as never } }))).toBe(
       ' null 1234',
     )
-    expect(formatOutcome(await outcomeOf(executor, burn, { limits: { fuel: 1233n as never } }))).toBe(
+    expect(formatOutcome(await executeToOutcome(executor, burn, { limits: { fuel: 1233n as never } }))).toBe(
       ' out-of-fuel 1233',
     )
   })
 
   it('WSM-4 never reports fuel outside the limit, whatever a module does to its counter', async () => {
-    const gains = await countedTask('(call $burn (i64.const -50))')
-    expect(formatOutcome(await outcomeOf(executor, gains))).toBe(' null 0')
-    const quiet = await countedTask('(global.set $fuel (i64.const -1))')
-    expect(formatOutcome(await outcomeOf(executor, quiet))).toBe(' out-of-fuel 1000000000000')
+    const gains = await buildManuallyMeteredTask('(call $burn (i64.const -50))')
+    expect(formatOutcome(await executeToOutcome(executor, gains))).toBe(' null 0')
+    const quiet = await buildManuallyMeteredTask('(global.set $fuel (i64.const -1))')
+    expect(formatOutcome(await executeToOutcome(executor, quiet))).toBe(' out-of-fuel 1000000000000')
   })
 
   it('WSM-1 running out of host memory in memory.grow is a fault, not a result', async () => {
-    const module = await countedTask('(global.set $stack (i32.const 0x80000000)) unreachable')
-    expect(formatOutcome(await outcomeOf(executor, module))).toBe('fault/host-memory')
+    const module = await buildManuallyMeteredTask('(global.set $stack (i32.const 0x80000000)) unreachable')
+    expect(formatOutcome(await executeToOutcome(executor, module))).toBe('fault/host-memory')
   })
 
   it('WSM-1 a native stack overflow is a fault, not a result', async () => {
-    const module = await countedTask('(call $deep)', '(func $deep (call $deep) (call $deep))')
-    const outcome = await outcomeOf(executor, module)
+    const module = await buildManuallyMeteredTask('(call $deep)', '(func $deep (call $deep) (call $deep))')
+    const outcome = await executeToOutcome(executor, module)
     expect(['fault/engine', 'fault/child-died']).toContain(formatOutcome(outcome))
   })
 
   it('WSM-1 concurrent tasks are isolated from each other', async () => {
-    const module = await countedTask(`
+    const module = await buildManuallyMeteredTask(`
       (drop (call $input_read (i32.const 0) (i32.const 0) (i32.const 4)))
       (call $burn (i64.load32_u (i32.const 0))) (call $output_write (i32.const 0) (i32.const 4))`)
     const numbers = [1, 2, 3, 4, 5]
     const outcomes = await Promise.all(
-      numbers.map((number) => outcomeOf(executor, module, { input: Uint8Array.of(number, 0, 0, 0) })),
+      numbers.map((number) => executeToOutcome(executor, module, { input: Uint8Array.of(number, 0, 0, 0) })),
     )
     expect(outcomes.map(formatOutcome)).toEqual(numbers.map((number) => `0${number}000000 null ${number}`))
   })
 
   it('WSM-2 reports a fault for a module that is not instrumented', async () => {
-    const good = await countedTask('')
+    const good = await buildManuallyMeteredTask('')
     const bad = [
       new Uint8Array(0),
       Uint8Array.of(0, 0x61, 0x73, 0x6d),
       good.subarray(0, -3),
       good.map((byte) => byte ^ 1),
     ]
-    for (const module of bad) expect(formatOutcome(await outcomeOf(executor, module))).toBe('fault/module')
+    for (const module of bad)
+      expect(formatOutcome(await executeToOutcome(executor, module))).toBe('fault/module')
   })
 
   it('WSM-2 refuses a module with a function body that fails validation', async () => {
-    const module = await countedTask('(drop (i32.const 5))')
+    const module = await buildManuallyMeteredTask('(drop (i32.const 5))')
     // `i32.const 5; drop; end` becomes `i32.const 5; end; end`.
     const at = Buffer.from(module).lastIndexOf(Buffer.from([0x41, 5, 0x1a, 0x0b]))
     const broken = module.slice()
     broken[at + 2] = 0x0b
-    expect(formatOutcome(await outcomeOf(executor, broken))).toBe('fault/module')
+    expect(formatOutcome(await executeToOutcome(executor, broken))).toBe('fault/module')
   })
 
   it('WSM-1 delivers log lines escaped and truncated, without affecting the result', async () => {
-    const module = await countedTask(
+    const module = await buildManuallyMeteredTask(
       '(call $log (i32.const 0) (i32.const 9)) (call $log (i32.const 0) (i32.const 60000)) (call $log (i32.const 0) (i32.const 60000))',
       '(data (i32.const 0) "a\\1b[2J\\0a\\c2\\9bz")',
     )
     const lines: string[] = []
-    const outcome = await outcomeOf(executor, module, { onLog: (line) => lines.push(line) })
+    const outcome = await executeToOutcome(executor, module, { onLog: (line) => lines.push(line) })
     expect(formatOutcome(outcome)).toBe(' null 0')
     expect(lines[0]).toBe('a\\u{1b}[2J\\u{a}\\u{9b}z')
     expect(lines.length).toBe(3)
@@ -154,11 +155,11 @@ function describeResults(executor: Executor): void {
   })
 
   it('GOV-7 truncates a flood of log lines without stopping the task', async () => {
-    const module = await countedTask(`(local i32)
+    const module = await buildManuallyMeteredTask(`(local i32)
       (loop $again (call $log (i32.const 0) (i32.const 0))
         (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 100000))))`)
     let lines = 0
-    const request = requestOf(module, { onLog: () => (lines += 1) })
+    const request = buildExecutionRequest(module, { onLog: () => (lines += 1) })
     const outcome = await (await executor.execute(request)).outcome
     expect(formatOutcome(outcome)).toBe(' null 0')
     expect(lines).toBe(4096)

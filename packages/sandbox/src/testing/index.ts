@@ -1,7 +1,7 @@
 /** The acceptance suite that every Executor must pass, and helpers that build small test tasks. */
 
 export type { MakeExecutor } from './acceptance-control.ts'
-export { countdown } from './acceptance-stepwise.ts'
+export { buildCountdownTask } from './acceptance-stepwise.ts'
 export * from './deprecated.ts'
 export { executorAcceptance } from './executor-acceptance.ts'
 export * from './run.ts'

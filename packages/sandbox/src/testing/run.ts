@@ -1,28 +1,33 @@
 import type { Fuel } from '@askee/core'
 import type { ExecutionLimits, ExecutionOutcome, ExecutionRequest, Executor } from '../executor.ts'
 
-export const LIMITS: ExecutionLimits = {
+export const DEFAULT_TEST_LIMITS: ExecutionLimits = {
   fuel: 1_000_000_000_000n as Fuel,
   memoryBytes: 4 * 65_536,
   outputBytes: 2048,
   wallTime: 60_000,
 }
 
-export interface RequestChanges extends Partial<Omit<ExecutionRequest, 'module' | 'limits'>> {
+export interface RequestOverrides extends Partial<Omit<ExecutionRequest, 'module' | 'limits'>> {
   readonly limits?: Partial<ExecutionLimits>
 }
 
 /** Builds a request for `module` with small limits and no input, overridden by `changes`. */
-export function requestOf(module: Uint8Array, changes: RequestChanges = {}): ExecutionRequest {
-  return { input: new Uint8Array(0), ...changes, module, limits: { ...LIMITS, ...changes.limits } }
+export function buildExecutionRequest(module: Uint8Array, changes: RequestOverrides = {}): ExecutionRequest {
+  return {
+    input: new Uint8Array(0),
+    ...changes,
+    module,
+    limits: { ...DEFAULT_TEST_LIMITS, ...changes.limits },
+  }
 }
 
-export async function outcomeOf(
+export async function executeToOutcome(
   executor: Executor,
   module: Uint8Array,
-  changes: RequestChanges = {},
+  changes: RequestOverrides = {},
 ): Promise<ExecutionOutcome> {
-  const execution = await executor.execute(requestOf(module, changes))
+  const execution = await executor.execute(buildExecutionRequest(module, changes))
   return execution.outcome
 }
 

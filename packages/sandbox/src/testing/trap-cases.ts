@@ -1,6 +1,6 @@
 import type { Fuel } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
-import { countedTask, runTask } from './wat.ts'
+import { buildManuallyMeteredTask, buildTaskFromInstructions } from './wat.ts'
 
 export interface TrapCase {
   readonly name: string
@@ -18,14 +18,14 @@ const TABLE = `
 const instructions = (name: string, trap: TrapCode, text: string, rest = ''): TrapCase => ({
   name,
   trap,
-  module: () => runTask(text, rest),
+  module: () => buildTaskFromInstructions(text, rest),
 })
 
 /** Builds a case that traps at instantiation. Admission rejects such modules, but executors must handle them too. */
 const atStart = (name: string, trap: TrapCode, text: string, rest: string): TrapCase => ({
   name,
   trap,
-  module: () => countedTask(text, rest),
+  module: () => buildManuallyMeteredTask(text, rest),
 })
 
 /** Every trap that the admitted features can cause, with the code that all engines must report. */

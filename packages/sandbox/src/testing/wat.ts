@@ -6,7 +6,7 @@ const FEATURES = { bulk_memory: true, simd: true, mutable_globals: true, multi_v
 let wabt: ReturnType<typeof wabtModule> | undefined
 
 /** Assembles a module from the WebAssembly text format. */
-export async function wat(text: string): Promise<Uint8Array> {
+export async function compileWatText(text: string): Promise<Uint8Array> {
   wabt ??= wabtModule()
   const parsed = (await wabt).parseWat('task.wat', text, FEATURES)
   try {
@@ -16,7 +16,7 @@ export async function wat(text: string): Promise<Uint8Array> {
   }
 }
 
-export interface TaskText {
+export interface TaskModuleSource {
   /** Minimum and maximum memory size in pages. */
   readonly pages?: readonly [number, number]
   /** Types, functions, tables and other fields, in the WebAssembly text format. */
@@ -30,8 +30,10 @@ const IMPORTS = `
     (import "askee" "log" (func $log (param i32 i32)))`
 
 /** Builds and instruments a module that implements the task interface. */
-export async function task({ pages = [1, 4], body }: TaskText): Promise<Uint8Array> {
-  const plain = await wat(`(module ${IMPORTS} (memory (export "memory") ${pages[0]} ${pages[1]}) ${body})`)
+export async function buildInstrumentedTask({ pages = [1, 4], body }: TaskModuleSource): Promise<Uint8Array> {
+  const plain = await compileWatText(
+    `(module ${IMPORTS} (memory (export "memory") ${pages[0]} ${pages[1]}) ${body})`,
+  )
   return instrument(plain).bytes
 }
 
@@ -39,8 +41,8 @@ export async function task({ pages = [1, 4], body }: TaskText): Promise<Uint8Arr
  * Builds a module that looks instrumented but updates its counters manually: `$burn` (i64) consumes fuel, and `$fuel`
  * and `$stack` can be set freely. It is for behavior that instrumented code never shows, or would charge extra for.
  */
-export function countedTask(instructions: string, rest = ''): Promise<Uint8Array> {
-  return wat(`(module ${IMPORTS} (memory (export "memory") 1 4)
+export function buildManuallyMeteredTask(instructions: string, rest = ''): Promise<Uint8Array> {
+  return compileWatText(`(module ${IMPORTS} (memory (export "memory") 1 4)
     (global $fuel (export "askee_fuel") (mut i64) (i64.const 0))
     (global $stack (export "askee_stack") (mut i32) (i32.const 1000))
     (func $burn (param i64)
@@ -50,6 +52,6 @@ export function countedTask(instructions: string, rest = ''): Promise<Uint8Array
 }
 
 /** Builds a task module whose `run` function consists of `instructions`. */
-export function runTask(instructions: string, rest = ''): Promise<Uint8Array> {
-  return task({ body: `${rest} (func (export "run") ${instructions})` })
+export function buildTaskFromInstructions(instructions: string, rest = ''): Promise<Uint8Array> {
+  return buildInstrumentedTask({ body: `${rest} (func (export "run") ${instructions})` })
 }

@@ -4,7 +4,7 @@ import { AskeeError } from '@askee/core'
 import type { Executor } from '../executor.ts'
 import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from '../native/warden-executor.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
-import { CHILD, runnerConfiguration, sandboxedFlags } from './flags.ts'
+import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration, sandboxedFlags } from './flags.ts'
 import { v8PolicyLines } from './policy.ts'
 
 /** Options of the sandboxed V8 executor. Each spare runner uses about 45 MB, and `overheadBytes` defaults to 256 MiB. */
@@ -53,7 +53,7 @@ class HeldV8 implements SandboxedEngine {
       )
     })
     const program = await realpath(process.execPath)
-    return v8PolicyLines({ program, child: CHILD, seal, flags: this.#flags })
+    return v8PolicyLines({ program, child: RUNNER_SCRIPT_DIRECTORY, seal, flags: this.#flags })
   }
 
   versionOf(hello: string): string {

@@ -4,7 +4,7 @@ import { AskeeError } from '@askee/core'
 import { readElf } from './elf.ts'
 
 /** A host file and its path inside the warden's sandbox root. */
-export interface ListedFile {
+export interface SandboxFileMapping {
   readonly inside: string
   readonly outside: string
 }
@@ -12,8 +12,8 @@ export interface ListedFile {
 /** The files that Node needs to start the runner. */
 export interface V8Files {
   /** The dynamic loader; null for a Node that was linked statically. */
-  readonly interpreter: ListedFile | null
-  readonly files: readonly ListedFile[]
+  readonly interpreter: SandboxFileMapping | null
+  readonly files: readonly SandboxFileMapping[]
 }
 
 export interface V8FilesInit {
@@ -48,7 +48,7 @@ export async function listV8Files(init: V8FilesInit): Promise<V8Files> {
 }
 
 /** Lists a program's transitive libraries, all mapped into one directory on the loader's search path. */
-async function librariesOf(program: string, interpreter: string | null): Promise<ListedFile[]> {
+async function librariesOf(program: string, interpreter: string | null): Promise<SandboxFileMapping[]> {
   const mapped = await mappedLibraries()
   const found = new Map<string, string>()
   const queue = [program]

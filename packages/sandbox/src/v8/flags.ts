@@ -3,7 +3,7 @@ import { V8_STACK_KB } from '@askee/wasm'
 import { RUNNER_FOLDER } from './files.ts'
 
 /** Folder of the runner's script, with a slash at its end. */
-export const CHILD = fileURLToPath(new URL('../../child/', import.meta.url))
+export const RUNNER_SCRIPT_DIRECTORY = fileURLToPath(new URL('../../child/', import.meta.url))
 
 /** Raises V8's inlining limits, because instrumentation makes functions several times longer, mostly with cold code. */
 const COMPILER_FLAGS = [
@@ -30,7 +30,12 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
 /** Node flags for a runner under a warden. Extra V8 threads would only compete for the task's CPU share. */
 export function sandboxedFlags(more: readonly string[]): string[] {
   // The script stays in its own folder where the warden cannot build a root.
-  const own = [`--allow-fs-read=${CHILD}*`, '--allow-addons', '--v8-pool-size=1', '--disable-sigusr1']
+  const own = [
+    `--allow-fs-read=${RUNNER_SCRIPT_DIRECTORY}*`,
+    '--allow-addons',
+    '--v8-pool-size=1',
+    '--disable-sigusr1',
+  ]
   return runnerFlags(RUNNER_FOLDER, [...own, ...more])
 }
 

@@ -13,11 +13,11 @@ const MAX_THREADS = 8
  * @throws AskeeError `sandbox/elf` when a library is missing or damaged
  */
 export async function v8PolicyLines(init: V8PolicyInit): Promise<string[]> {
-  return policyLines(init.program, init.flags, await listV8Files(init))
+  return formatV8PolicyLines(init.program, init.flags, await listV8Files(init))
 }
 
 /** Returns the POLICY lines for files that have already been listed. */
-export function policyLines(
+export function formatV8PolicyLines(
   program: string,
   flags: readonly string[],
   { interpreter, files }: V8Files,

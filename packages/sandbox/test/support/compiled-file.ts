@@ -19,13 +19,13 @@ export function compiledFileName(key: Uint8Array, identity: Uint8Array): string 
   return `${keyed(key, 'name', identity).toString('hex')}.compiled`
 }
 
-export function sealCompiled(key: Uint8Array, identity: Uint8Array, compiled: Uint8Array): Buffer {
+export function encryptCacheFile(key: Uint8Array, identity: Uint8Array, compiled: Uint8Array): Buffer {
   const tag = keyed(key, 'tag', identity, compiled)
   return Buffer.concat([MAGIC, tag, stream(key, tag, compiled)])
 }
 
 /** Returns the compiled code, or undefined if authentication fails. */
-export function openCompiled(key: Uint8Array, identity: Uint8Array, file: Buffer): Buffer | undefined {
+export function decryptCacheFile(key: Uint8Array, identity: Uint8Array, file: Buffer): Buffer | undefined {
   const tag = file.subarray(MAGIC.byteLength, HEADER_BYTES)
   const compiled = stream(key, tag, file.subarray(HEADER_BYTES))
   const isAuthentic = file.subarray(0, 8).equals(MAGIC) && keyed(key, 'tag', identity, compiled).equals(tag)

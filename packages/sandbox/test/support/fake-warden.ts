@@ -1,8 +1,8 @@
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { headerOf } from '../../src/frames.ts'
-import { WARDEN_TYPES, type WardenFrameName } from '../../src/native/warden-frames.ts'
+import { encodeNumericFrameHeader } from '../../src/frames.ts'
+import { WARDEN_FRAME_TYPE_CODES, type WardenFrameName } from '../../src/native/warden-frames.ts'
 
 const FOLDERS: string[] = []
 
@@ -14,7 +14,10 @@ export async function removeFakeWardens(): Promise<void> {
 /** Encodes a warden frame (PROTOCOL.md) as a hexadecimal string. */
 export function hexFrame(name: WardenFrameName, payload: Uint8Array | string = ''): string {
   const bytes = Buffer.from(payload)
-  return Buffer.concat([headerOf(WARDEN_TYPES[name], bytes.byteLength), bytes]).toString('hex')
+  return Buffer.concat([
+    encodeNumericFrameHeader(WARDEN_FRAME_TYPE_CODES[name], bytes.byteLength),
+    bytes,
+  ]).toString('hex')
 }
 
 /**

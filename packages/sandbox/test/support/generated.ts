@@ -36,12 +36,12 @@ export function generatedRequest(seed: number): ExecutionRequest {
  * Prefixes an answer with the module's digest, so that a source change during a run is not mistaken for an engine
  * difference.
  */
-export function answerOf(module: Uint8Array, answer: string): string {
+export function prefixWithModuleDigest(module: Uint8Array, answer: string): string {
   return `${createHash('sha256').update(module).digest('hex').slice(0, 12)} ${answer}`
 }
 
 /** Runs each seed on `executor`, `width` at a time, and returns the answers. */
-export async function answersOf(
+export async function runGeneratedTasks(
   executor: Executor,
   seeds: readonly number[],
   width: number,
@@ -53,7 +53,7 @@ export async function answersOf(
       const request = generatedRequest(seed)
       const outcome = await (await executor.execute(request)).outcome
       const answer = outcome.kind === 'fault' ? `${outcome.code}: ${outcome.message}` : formatOutcome(outcome)
-      answers.set(seed, answerOf(request.module, answer))
+      answers.set(seed, prefixWithModuleDigest(request.module, answer))
     }
   }
   await Promise.all(Array.from({ length: width }, work))
@@ -61,7 +61,9 @@ export async function answersOf(
 }
 
 /** Lists the seeds on which the engines disagree, with each answer. */
-export function disagreements(named: Readonly<Record<string, ReadonlyMap<number, string>>>): string[] {
+export function findEngineDisagreements(
+  named: Readonly<Record<string, ReadonlyMap<number, string>>>,
+): string[] {
   const [first, ...others] = Object.entries(named)
   if (first === undefined) return []
   const differing = [...first[1].keys()].filter((seed) =>

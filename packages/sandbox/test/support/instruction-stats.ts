@@ -34,8 +34,8 @@ export class InstructionStats {
     const vectors = [...this.#holders.keys()].filter((name) => /^(v128|[if]\d+x\d+)\./.test(name))
     return [
       ['disassembled', `${total} modules, by wabt`],
-      ['bytes before the pass', spread(this.#modules.map(({ bytes }) => bytes))],
-      ['instructions', spread(this.#modules.map(({ instructions }) => instructions))],
+      ['bytes before the pass', formatMinMedianMax(this.#modules.map(({ bytes }) => bytes))],
+      ['instructions', formatMinMedianMax(this.#modules.map(({ instructions }) => instructions))],
       ['kinds of instruction seen', `${this.kinds}, ${vectors.length} of them SIMD`],
       ['modules with loop', least('loop')],
       ['with call; call_indirect', `${least('call')}; ${least('call_indirect')}`],
@@ -47,7 +47,7 @@ export class InstructionStats {
 }
 
 /** Formats the minimum, median and maximum. */
-export function spread(values: readonly number[]): string {
+export function formatMinMedianMax(values: readonly number[]): string {
   const sorted = [...values].sort((a, b) => a - b)
   const at = (share: number) => (sorted[Math.floor((sorted.length - 1) * share)] ?? 0).toLocaleString('en')
   return `${at(0)} least, ${at(0.5)} median, ${at(0.99)} p99, ${at(1)} most`

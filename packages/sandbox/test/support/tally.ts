@@ -1,7 +1,7 @@
-import { spread } from './instruction-stats.ts'
+import { formatMinMedianMax } from './instruction-stats.ts'
 
 /** Counts the outcomes of generated tasks. */
-export class Tally {
+export class OutcomeTally {
   readonly #traps = new Map<string, number>()
   readonly #outputs = new Set<string>()
   readonly #fuel: number[] = []
@@ -29,13 +29,13 @@ export class Tally {
         String(count),
       ]),
       ['different outputs', String(this.#outputs.size)],
-      ['fuel used', spread(this.#fuel)],
+      ['fuel used', formatMinMedianMax(this.#fuel)],
     ]
   }
 }
 
 /** Formats rows as two columns. */
-export function listing(rows: readonly (readonly [string, string])[]): string {
+export function formatTwoColumns(rows: readonly (readonly [string, string])[]): string {
   const width = Math.max(...rows.map(([name]) => name.length))
   return rows.map(([name, value]) => `  ${name.padEnd(width)}  ${value}`).join('\n')
 }

@@ -10,8 +10,8 @@ import {
   locateNative,
 } from '../../src/index.ts'
 import { formatOutcome } from '../../src/testing/index.ts'
-import { components } from '../quiet-logger.ts'
-import { raiseSandboxPriority } from './hurry.ts'
+import { testComponents } from '../quiet-logger.ts'
+import { raiseSandboxPriority } from './sandbox-priority.ts'
 
 /** Number of interruptions per run. The task switches engine after each. */
 const HOPS = 4
@@ -19,10 +19,10 @@ const HOPS = 4
 const LATEST = 25
 
 /** Starts V8 and wasmtime executors for the enclosing suite. Without the native binaries both are V8. */
-export function twoEngines(): { readonly portable: Executor; readonly native: Executor } {
+export function useBothEngines(): { readonly portable: Executor; readonly native: Executor } {
   const binaries = locateNative()
-  const portable = createPortableExecutor(components, { niceness: 0 })
-  const native = 'missing' in binaries ? portable : createNativeExecutor(components, { binaries })
+  const portable = createPortableExecutor(testComponents, { niceness: 0 })
+  const native = 'missing' in binaries ? portable : createNativeExecutor(testComponents, { binaries })
   let stopRaising = (): void => {}
   beforeAll(async () => {
     stopRaising = raiseSandboxPriority()
@@ -64,7 +64,7 @@ async function hop(
 }
 
 /** Checks migration in both directions, at times derived from `seed`. The first interruption is immediate. */
-export async function expectSameEverywhere(
+export async function expectSameResultAfterMigration(
   { portable, native }: { readonly portable: Executor; readonly native: Executor },
   request: ExecutionRequest,
   seed: number,

@@ -4,7 +4,7 @@
  */
 import { runInV8 } from '@askee/wasm/testing'
 import { readModuleShape } from '../../src/module-shape.ts'
-import { answerOf, generatedModule, generatedRequest } from './generated.ts'
+import { generatedModule, generatedRequest, prefixWithModuleDigest } from './generated.ts'
 
 const first = Number(process.argv[2])
 const count = Number(process.argv[3])
@@ -17,9 +17,12 @@ function answerTo(seed: number): string {
   const { entry } = isRaw ? { entry: seed % 2 === 0 ? 'run' : 'step' } : readModuleShape(module)
   try {
     const result = runInV8(ran, { entry, input, fuel, outputBytes })
-    return answerOf(ran, `${Buffer.from(result.output).toString('hex')} ${result.trap} ${result.fuel}`)
+    return prefixWithModuleDigest(
+      ran,
+      `${Buffer.from(result.output).toString('hex')} ${result.trap} ${result.fuel}`,
+    )
   } catch (error) {
-    return answerOf(ran, `engine: ${error instanceof Error ? error.message : String(error)}`)
+    return prefixWithModuleDigest(ran, `engine: ${error instanceof Error ? error.message : String(error)}`)
   }
 }
 

@@ -13,7 +13,7 @@ export const V8_COMPILERS = {
 } as const
 
 /** Runs `count` seeds from `first` in one V8 process with these flags. `--raw` skips instrumentation. */
-export async function answersOfV8(
+export async function runGeneratedTasksInV8(
   flags: readonly string[],
   first: number,
   count: number,

@@ -1,5 +1,11 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { createGovernor, evaluateRules, type ObservedSignals, observe, type Verdict } from '@askee/governor'
+import {
+  createGovernor,
+  evaluateRules,
+  type ObservedSignals,
+  observeSignals,
+  type Verdict,
+} from '@askee/governor'
 import type { Rules } from '@askee/governor/rules'
 import { allowedWorkTime } from './expected.ts'
 import { DAY, type DayScript, generateDay, HOUR, OWNER_RULES, signalsAt } from './script.ts'
@@ -54,7 +60,7 @@ function runGovernor(day: DayScript, rules: Rules): readonly DayInterval[] {
     },
   })
   for (; now < day.midnight + DAY; now += SAMPLE_PERIOD) {
-    observed = observe(observed, signalsAt(day, now), rules)
+    observed = observeSignals(observed, signalsAt(day, now), rules)
     const judged = evaluateRules(observed, rules, now)
     governor.report('safety', judged.safety)
     governor.report('rules', judged.rules)

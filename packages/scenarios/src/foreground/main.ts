@@ -4,13 +4,13 @@
  * stopped agents and exits too.
  */
 import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
-import { type Foreground, openForegroundWorkloads } from './workloads.ts'
+import { type ForegroundWorkload, openForegroundWorkloads } from './workloads.ts'
 
 /** The duration of each iteration of each foreground workload, in milliseconds. */
-export type WorkloadTimings = Readonly<Record<Foreground, readonly number[]>>
+export type WorkloadTimings = Readonly<Record<ForegroundWorkload, readonly number[]>>
 
 export interface MeasureRequest {
-  readonly foregrounds: readonly Foreground[]
+  readonly foregrounds: readonly ForegroundWorkload[]
   /** How long to run each workload, in milliseconds. */
   readonly span: number
   /** The pid of an input watcher to signal when timing starts, to simulate a returning user. */
@@ -46,7 +46,7 @@ process.once('disconnect', () => {
 process.send?.('ready')
 
 async function measure({ foregrounds, span, watcherPid }: MeasureRequest): Promise<Partial<WorkloadTimings>> {
-  const times: Partial<Record<Foreground, number[]>> = {}
+  const times: Partial<Record<ForegroundWorkload, number[]>> = {}
   for (const name of foregrounds) {
     const iterate = iterations[name]
     const warm = performance.now() + WARM_UP

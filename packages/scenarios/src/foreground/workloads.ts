@@ -8,8 +8,15 @@ import { Worker } from 'node:worker_threads'
 /** Runs one fixed unit of a foreground workload and returns its duration in milliseconds. */
 export type Iteration = () => number | Promise<number>
 
-export const FOREGROUNDS = ['frames', 'one-thread', 'two-threads', 'memory', 'disk', 'network'] as const
-export type Foreground = (typeof FOREGROUNDS)[number]
+export const FOREGROUND_WORKLOADS = [
+  'frames',
+  'one-thread',
+  'two-threads',
+  'memory',
+  'disk',
+  'network',
+] as const
+export type ForegroundWorkload = (typeof FOREGROUND_WORKLOADS)[number]
 
 const FRAME_MS = 16
 /** Enough rounds of `spin` to fill about half a frame. */
@@ -136,7 +143,7 @@ async function network(): Promise<Iteration> {
   }
 }
 
-export async function openForegroundWorkloads(): Promise<Record<Foreground, Iteration>> {
+export async function openForegroundWorkloads(): Promise<Record<ForegroundWorkload, Iteration>> {
   return {
     frames: frames(),
     'one-thread': () => timed(() => spin(WORK_ROUNDS)),

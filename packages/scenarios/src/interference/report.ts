@@ -1,14 +1,14 @@
 import type { Milliseconds, Random } from '@askee/core'
-import { FOREGROUNDS, type Foreground } from '../foreground/workloads.ts'
+import { FOREGROUND_WORKLOADS, type ForegroundWorkload } from '../foreground/workloads.ts'
 import { CONDITIONS, type Condition, DEFAULT_RULE_CONDITIONS } from './conditions.ts'
 import {
   combineVerdicts,
+  estimateSlowdown,
+  judgeSlowdown,
   p99Slowdown,
   quantile,
   type Slowdown,
-  slowdown,
   type Verdict,
-  verdictOf,
 } from './statistics.ts'
 import type { ConditionSample } from './testbed.ts'
 
@@ -28,7 +28,7 @@ export type Round = Readonly<Record<Condition, ConditionSample>>
 const STATISTICS = ['median', 'p99'] as const
 
 export interface SlowdownRow extends Slowdown {
-  readonly foreground: Foreground
+  readonly foreground: ForegroundWorkload
   readonly statistic: (typeof STATISTICS)[number]
   readonly verdict: Verdict
 }
@@ -97,16 +97,16 @@ function compareWithBaseline(
   condition: Condition,
   random: Random,
 ): readonly Comparison[] {
-  const samples = (name: Condition, foreground: Foreground) =>
+  const samples = (name: Condition, foreground: ForegroundWorkload) =>
     rounds.map((round) => round[name].times[foreground])
-  return FOREGROUNDS.flatMap((foreground) => {
+  return FOREGROUND_WORKLOADS.flatMap((foreground) => {
     const [alone, beside] = [samples('alone', foreground), samples(condition, foreground)]
     return STATISTICS.map((statistic) => ({
       foreground,
       statistic,
       ...(statistic === 'p99'
         ? p99Slowdown(alone, beside, random)
-        : slowdown(alone.map(median), beside.map(median), random)),
+        : estimateSlowdown(alone.map(median), beside.map(median), random)),
     }))
   })
 }
@@ -128,7 +128,7 @@ function conditionReport(
       0.99,
     )
     const limit = row.statistic === 'p99' ? Math.max(LIMIT, P99_ALLOWANCE / slowest) : LIMIT
-    return { ...row, verdict: verdictOf(row, noise[index] as Comparison, limit) }
+    return { ...row, verdict: judgeSlowdown(row, noise[index] as Comparison, limit) }
   })
   const average = (key: 'own' | 'others'): number | null => {
     const shares = rounds.map((round) => round[condition][key]).filter((share) => share !== null)

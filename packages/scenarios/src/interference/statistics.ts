@@ -27,7 +27,11 @@ export function quantile(values: readonly number[], share: number): number {
  * @param baseline one value for each round, without load
  * @param loaded the values under load, for the same rounds
  */
-export function slowdown(baseline: readonly number[], loaded: readonly number[], random: Random): Slowdown {
+export function estimateSlowdown(
+  baseline: readonly number[],
+  loaded: readonly number[],
+  random: Random,
+): Slowdown {
   const logs = baseline.map((value, round) => Math.log((loaded[round] ?? Number.NaN) / value))
   const means = Array.from({ length: RESAMPLES }, () =>
     mean(logs.map(() => logs[random.below(logs.length)] ?? Number.NaN)),
@@ -47,7 +51,7 @@ function slowdownFrom(middle: number, resampled: readonly number[]): Slowdown {
 }
 
 /**
- * Like {@link slowdown}, for the 99th percentile. Samples are pooled, because a single round has too few.
+ * Like {@link estimateSlowdown}, for the 99th percentile. Samples are pooled, because a single round has too few.
  * @param baseline the samples of each round, without load
  * @param loaded the samples under load, for the same rounds
  */
@@ -90,7 +94,7 @@ function weightedP99(rounds: readonly (readonly number[])[]): (weights: readonly
  * @param noise the apparent slowdown of a second baseline measurement. Nothing passes if its confidence interval is
  * wider than half the limit
  */
-export function verdictOf({ least, high }: Slowdown, noise: Slowdown, limit: number): Verdict {
+export function judgeSlowdown({ least, high }: Slowdown, noise: Slowdown, limit: number): Verdict {
   if (least > Math.max(limit, noise.high)) return 'fail'
   return high < limit && noise.high - noise.low <= limit / 2 ? 'pass' : 'inconclusive'
 }

@@ -7,7 +7,7 @@ import { type CpuTicks, readCpuTicks } from '@askee/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { loadModule } from '@askee/workloads'
 import type { WorkloadTimings } from '../foreground/main.ts'
-import { FOREGROUNDS } from '../foreground/workloads.ts'
+import { FOREGROUND_WORKLOADS } from '../foreground/workloads.ts'
 import type { Fleet, FleetAgent, Launcher } from '../launcher.ts'
 import type { Condition } from './conditions.ts'
 import { SimulatedUser } from './simulated-user.ts'
@@ -126,11 +126,11 @@ export class Testbed {
       const readTicks = (): readonly CpuTicks[] =>
         [this.#volunteer.pid, this.#user.pid].map(readCpuTicks).filter((ticks) => ticks !== null)
       const before = readTicks()
-      const each = span / FOREGROUNDS.length
+      const each = span / FOREGROUND_WORKLOADS.length
       const times =
         condition === 'returning'
           ? await this.#measureReturn(each, signal)
-          : await this.#user.work({ foregrounds: FOREGROUNDS, span: each })
+          : await this.#user.work({ foregrounds: FOREGROUND_WORKLOADS, span: each })
       return { times: times as WorkloadTimings, ...cpuPercentages(before, readTicks()) }
     } finally {
       await end()
@@ -193,7 +193,7 @@ export class Testbed {
   async #measureReturn(span: Milliseconds, signal: AbortSignal): Promise<Partial<WorkloadTimings>> {
     const away = Math.ceil(span + AWAY_MARGIN)
     const times: Partial<WorkloadTimings>[] = []
-    for (const foreground of FOREGROUNDS) {
+    for (const foreground of FOREGROUND_WORKLOADS) {
       await sleep(Math.max(0, this.#user.lastInput + away - performance.now()), undefined, { signal })
       await this.#compute(whenAwayRules(away), signal)
       await sleep(SETTLE, undefined, { signal })

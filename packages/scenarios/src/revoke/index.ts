@@ -1,2 +1,2 @@
-export { failuresOf, type Quantiles, type RevocationReport } from './report.ts'
+export { listFailures, type Quantiles, type RevocationReport } from './report.ts'
 export { simulateRevocations } from './scenario.ts'

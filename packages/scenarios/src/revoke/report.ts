@@ -92,11 +92,11 @@ export function judgeRevocations(
     limits: LIMITS,
     wallSeconds: round1(setting.wallSeconds),
   }
-  return { ...report, passed: failuresOf(report).length === 0 }
+  return { ...report, passed: listFailures(report).length === 0 }
 }
 
 /** Each condition that the revocations did not meet, as a sentence. */
-export function failuresOf(report: Omit<RevocationReport, 'passed'>): string[] {
+export function listFailures(report: Omit<RevocationReport, 'passed'>): string[] {
   const { control, killMs, meshMs, limits, nodes } = report
   const conditions: readonly (readonly [isMet: boolean, failure: string])[] = [
     [
@@ -117,7 +117,7 @@ export function failuresOf(report: Omit<RevocationReport, 'passed'>): string[] {
 }
 
 /** Creates the error for an interrupted simulation. It summarizes the finished rounds, but gives no verdict. */
-export function interruptedAfter(rounds: readonly RevocationRound[], asked: number): AskeeError {
+export function interruptedError(rounds: readonly RevocationRound[], asked: number): AskeeError {
   const kill = quantiles(rounds.map(({ killMs }) => killMs))
   const mesh = quantiles(rounds.map(({ meshMs }) => meshMs))
   const seen =

@@ -10,7 +10,7 @@ import {
   findFilesContaining,
   listDataFiles,
 } from './probes.ts'
-import { interruptedAfter, judgeRevocations, type RevocationReport, type RevocationRound } from './report.ts'
+import { interruptedError, judgeRevocations, type RevocationReport, type RevocationRound } from './report.ts'
 
 export interface RevocationOptions {
   readonly nodes: number
@@ -97,7 +97,7 @@ export async function simulateRevocations(
     }
     return judgeRevocations(setting, rounds, { lostLeases, accused: accused.length })
   } catch (error) {
-    throw (await isInterrupted(signal)) ? interruptedAfter(rounds, options.rounds) : error
+    throw (await isInterrupted(signal)) ? interruptedError(rounds, options.rounds) : error
   } finally {
     await fleet.stop()
   }

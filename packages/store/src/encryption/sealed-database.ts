@@ -13,7 +13,7 @@ import {
   readFingerprint,
   recordedWriteCount,
 } from '../generations/fingerprint.ts'
-import type { Generations, RecordedGeneration } from '../generations/generations.ts'
+import type { GenerationsFile, RecordedGeneration } from '../generations/generations.ts'
 import { type DatabaseKey, deriveDatabaseKey, setConnectionKey } from './cipher.ts'
 import { discardPartialEncryptedCopy, encryptPlaintextDatabase } from './encrypt-plain.ts'
 import { digestOfFile, type FileDigest } from './file-digest.ts'
@@ -21,13 +21,13 @@ import { checkHeader, detectFileKind } from './file-header.ts'
 import { asStoreError, checkIntegrity, damagedFileError } from './integrity.ts'
 import { committedFrames, hasJournal } from './wal.ts'
 
-export interface Sealing {
+export interface DatabaseEncryptionOptions {
   /** The 32-byte store key. The database's key is derived from it and from `name`. */
   readonly key: Uint8Array
   /** The name from which the database's key is derived. It must be unique in the store. Default: the file name. */
   readonly name?: string
   /** The record of the newest generations. Without it, a rollback to an older copy goes undetected. */
-  readonly generations?: Generations
+  readonly generations?: GenerationsFile
   /**
    * What to do on finding a plaintext database that was never encrypted. Anyone could have written it, so choose
    * `encrypt` only if the user confirms that it is theirs. Default: `refuse`.
@@ -44,9 +44,9 @@ export interface Sealing {
 export class SealedDatabase extends SQLite {
   readonly #path: string
   readonly #name: string
-  readonly #generations: Generations | undefined
+  readonly #generations: GenerationsFile | undefined
 
-  private constructor(path: string, name: string, generations: Generations | undefined) {
+  private constructor(path: string, name: string, generations: GenerationsFile | undefined) {
     super(path)
     this.#path = path
     this.#name = name
@@ -58,7 +58,7 @@ export class SealedDatabase extends SQLite {
    * @throws AskeeError `store/wrong-key`, `store/swapped`, `store/damaged`, `store/rolled-back`,
    * `store/not-encrypted`
    */
-  static openFile(path: string, sealing: Sealing): SealedDatabase {
+  static openFile(path: string, sealing: DatabaseEncryptionOptions): SealedDatabase {
     const { generations, name = basename(path) } = sealing
     const key = deriveDatabaseKey(sealing.key, name)
     const recorded = generations?.get(name)
@@ -201,7 +201,7 @@ interface FileInspection {
 function inspectFile(
   path: string,
   key: DatabaseKey,
-  { key: storeKey, plain = 'refuse', late = false }: Sealing,
+  { key: storeKey, plain = 'refuse', late = false }: DatabaseEncryptionOptions,
   recorded: RecordedGeneration | undefined,
 ): FileInspection {
   discardPartialEncryptedCopy(path)

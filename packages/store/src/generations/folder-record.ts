@@ -21,7 +21,7 @@ export type FolderFileDigests = z.output<typeof folderStatesSchema>
  * Rollback detection for a folder. It records each file's digest and detects files that were rolled back, removed, or
  * put back after their deletion. The caller announces every change before making it.
  */
-export interface FolderRecord {
+export interface FolderRollbackRecord {
   /**
    * Whether the record is for this folder, is missing, or is for an earlier folder at the same path. In the last case
    * the caller must verify that the folder was really recreated.
@@ -64,7 +64,7 @@ export function createFolderRollbackRecord(
     set(states: FolderFileDigests | undefined): void
     persist(): void
   },
-): FolderRecord {
+): FolderRollbackRecord {
   const known = (): FileStates | undefined =>
     storage.get()?.epoch === epoch ? storage.get()?.files : undefined
 

@@ -3,10 +3,10 @@ import { dirname, join } from 'node:path'
 import { AskeeError, decode, encode, errorCode, type Random } from '@askee/core'
 import { z } from 'zod'
 import { writeDurably } from '../durable-file.ts'
-import { type FileSealing, fileSealing } from '../file-sealing.ts'
-import { createFolderRollbackRecord, type FolderRecord, folderStatesSchema } from './folder-record.ts'
+import { createFileCipher, type FileCipher } from '../file-sealing.ts'
+import { createFolderRollbackRecord, type FolderRollbackRecord, folderStatesSchema } from './folder-record.ts'
 
-/** The `fileSealing` kind with which the generations file is encrypted. */
+/** The `createFileCipher` kind with which the generations file is encrypted. */
 const KIND = 'generations'
 const NAME = ''
 const MAX_BYTES = 1024 * 1024
@@ -41,7 +41,7 @@ export type RecordedGeneration = z.output<typeof ENTRY>
  * The minimum generation of each database in a store, for rollback detection. Only one process may write it
  * (`lockDirectory`).
  */
-export interface Generations {
+export interface GenerationsFile {
   get(name: string): RecordedGeneration | undefined
   /** Durably records the state of a database. */
   record(name: string, seen: RecordedGeneration): void
@@ -57,7 +57,7 @@ export interface Generations {
    * Returns the rollback record of a folder. Call it once per folder while the store is open.
    * @param epoch the folder's random ID, which changes if the folder is recreated
    */
-  folder(name: string, epoch: string): FolderRecord
+  folder(name: string, epoch: string): FolderRollbackRecord
   /** The names of all recorded databases, sorted. */
   names(): readonly string[]
   /** Durably writes the generations file even if empty, so that its later absence shows that the store was wiped. */
@@ -67,15 +67,15 @@ export interface Generations {
 /**
  * Opens or creates the encrypted file that records the newest generation of each database. It detects the rollback
  * of single databases. Detecting a rollback of the whole store needs a fingerprint that is kept elsewhere
- * (`checkNotOlder`).
+ * (`assertNotRolledBack`).
  * @throws AskeeError `store/wrong-key`, `store/damaged`
  */
 export function openGenerations(
   components: { random: Random },
   init: { path: string; key: Uint8Array },
-): Generations {
+): GenerationsFile {
   const { path } = init
-  const sealing = fileSealing(components.random, init.key, KIND)
+  const sealing = createFileCipher(components.random, init.key, KIND)
   const content = existsSync(path) ? read(path, sealing) : undefined
   const entries = new Map(Object.entries(content?.databases ?? {}))
   const folders = new Map(Object.entries(content?.folders ?? {}))
@@ -116,7 +116,7 @@ export function openGenerations(
   }
 }
 
-function read(path: string, sealing: FileSealing): z.output<typeof CONTENT> {
+function read(path: string, sealing: FileCipher): z.output<typeof CONTENT> {
   const bytes = new Uint8Array(readFileSync(path))
   try {
     return decode(sealing.open(NAME, bytes.subarray(0, MAX_BYTES)), SCHEMA, MAX_BYTES)

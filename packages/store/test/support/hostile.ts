@@ -2,11 +2,11 @@ import { cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from
 import { join, normalize } from 'node:path'
 import { AskeeError, type Digest } from '@askee/core'
 import {
-  contentsOf,
   copyStoreFiles,
   fillWithSampleData,
   listFilesRecursively,
-  openWholeStore,
+  openTestStore,
+  readStoreContents,
 } from './whole-store.ts'
 
 /** A snapshot of a store on disk, with its expected contents. */
@@ -27,15 +27,15 @@ export async function makeSnapshots(
   const at = (name: string) => join(folder, name)
   mkdirSync(live)
 
-  let store = await openWholeStore(live, device)
+  let store = await openTestStore(live, device)
   const digests = await fillWithSampleData(store, rows)
-  const old = await contentsOf(store, digests)
+  const old = await readStoreContents(store, digests)
   store.close()
   copyStoreFiles(live, at('older'))
 
-  store = await openWholeStore(live, device)
+  store = await openTestStore(live, device)
   for (let x = rows; x < rows + 8; x++) store.rows.prepare('INSERT INTO n VALUES (?, ?)').run(x, `row ${x}`)
-  const contents = await contentsOf(store, digests)
+  const contents = await readStoreContents(store, digests)
   copyStoreFiles(live, at('crashed'))
   store.close()
   copyStoreFiles(live, at('closed'))
@@ -76,9 +76,9 @@ export async function classifyCorruption(
 
 async function read(stored: StoreSnapshot, directory: string): Promise<CorruptionOutcome> {
   try {
-    const store = await openWholeStore(directory, stored.device)
+    const store = await openTestStore(directory, stored.device)
     try {
-      return compare(stored.contents, await contentsOf(store, stored.digests), store.reports)
+      return compare(stored.contents, await readStoreContents(store, stored.digests), store.reports)
     } finally {
       store.close()
     }

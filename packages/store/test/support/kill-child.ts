@@ -5,7 +5,7 @@
 import { writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { advanceGeneration, openDatabase } from '../../src/index.ts'
-import { addField, addRow, openWholeStore, ROWS_TABLE_MIGRATIONS } from './whole-store.ts'
+import { addField, addRow, openTestStore, ROWS_TABLE_MIGRATIONS } from './whole-store.ts'
 
 const [directory, device, first, mode] = process.argv.slice(2) as [string, string, string, string]
 const print = (text: string): void => void writeSync(1, `${text}\n`)
@@ -18,7 +18,7 @@ if (mode === 'encrypt') {
   })
   print('done')
 } else {
-  const store = await openWholeStore(directory, device)
+  const store = await openTestStore(directory, device)
   print('open')
   for (let i = Number(first); ; i++) {
     addRow(store, i)

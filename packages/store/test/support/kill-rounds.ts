@@ -3,13 +3,13 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bundlePrograms } from '../../../../scripts/bundling.ts'
 import { openDatabase } from '../../src/index.ts'
-import { contentsOf, openWholeStore, ROWS_TABLE_MIGRATIONS } from './whole-store.ts'
+import { openTestStore, ROWS_TABLE_MIGRATIONS, readStoreContents } from './whole-store.ts'
 
 /** The path of the program that the crash tests run and kill. */
 export const KILL_CHILD_PATH = 'packages/store/test/support/kill-child.ts'
 
 /** Bundles a program into `folder`. The bundle starts three times faster, which matters for hundreds of starts. */
-export async function programIn(folder: string, source: string): Promise<string> {
+export async function bundleProgramInto(folder: string, source: string): Promise<string> {
   const directory = join(folder, 'program')
   mkdirSync(directory, { recursive: true })
   for (const file of await bundlePrograms({ program: source })) {
@@ -22,7 +22,7 @@ export async function programIn(folder: string, source: string): Promise<string>
  * Runs a program and kills it `delay` milliseconds after it has printed `lines` lines.
  * @returns the complete lines that it printed
  */
-export function killedAfter(
+export function runAndKillAfterLines(
   program: string,
   args: readonly string[],
   lines: number,
@@ -72,11 +72,11 @@ export async function runWriterKillRounds(
     // Every fourth child is killed while it opens the store.
     const lines = round % 4 === 3 ? 1 : 2 + Math.floor(random() * 40)
     const args = [directory, device, `${next}`, 'write']
-    for (const line of await killedAfter(program, args, lines, random() * 15)) {
+    for (const line of await runAndKillAfterLines(program, args, lines, random() * 15)) {
       if (/^(row|field)/.test(line)) acknowledged.add(line)
     }
-    const store = await openWholeStore(directory, device)
-    const { rows, fields } = (await contentsOf(store, [])) as {
+    const store = await openTestStore(directory, device)
+    const { rows, fields } = (await readStoreContents(store, [])) as {
       rows: { x: number }[]
       fields: [string, string][]
     }
@@ -116,7 +116,7 @@ export async function runEncryptionKillRounds(
       for (let i = 0; i < ROWS; i++) insert.run(i, `a row in clear ${i} `.repeat(10))
     })()
     plain.close()
-    const lines = await killedAfter(program, [directory, '', '', 'encrypt'], 1, random() * 120)
+    const lines = await runAndKillAfterLines(program, [directory, '', '', 'encrypt'], 1, random() * 120)
     if (!lines.includes('done')) count.interrupted++
     const database = openDatabase(path, ROWS_TABLE_MIGRATIONS, {
       key: new Uint8Array(32).fill(7),

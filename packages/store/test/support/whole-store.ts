@@ -6,10 +6,10 @@ import {
   createBlockStore,
   createVault,
   type Database,
+  type DatabaseEncryptionOptions,
   openDatabase,
   openGenerations,
   openStoreKey,
-  type Sealing,
   VAULT_MIGRATIONS,
   type Vault,
 } from '../../src/index.ts'
@@ -32,7 +32,7 @@ export interface TestStore {
   readonly blocks: Awaited<ReturnType<typeof createBlockStore>>
   readonly reports: AskeeError[]
   /** The key and rollback record with which further databases can be opened in this store. */
-  readonly sealing: Sealing
+  readonly sealing: DatabaseEncryptionOptions
   readonly deviceKey: Awaited<ReturnType<typeof openSoftwareDeviceKey>>
   close(): void
 }
@@ -41,7 +41,7 @@ export interface TestStore {
  * Opens all parts of a store.
  * @param device the device key's file, which is outside the store
  */
-export async function openWholeStore(directory: string, device: string): Promise<TestStore> {
+export async function openTestStore(directory: string, device: string): Promise<TestStore> {
   const random = systemRandom
   const deviceKey = await openSoftwareDeviceKey({ path: device, random })
   const key = await openStoreKey({ deviceKey, random }, { path: join(directory, 'store-key') })
@@ -99,7 +99,7 @@ export async function fillWithSampleData(store: TestStore, count: number): Promi
 }
 
 /** Reads everything in the store. Missing blocks are null. */
-export async function contentsOf(store: TestStore, digests: readonly Digest[]): Promise<unknown> {
+export async function readStoreContents(store: TestStore, digests: readonly Digest[]): Promise<unknown> {
   const rows = store.rows.prepare('SELECT x, text FROM n ORDER BY x').all()
   const texts = store.rows.prepare('SELECT text FROM n INDEXED BY t ORDER BY text').pluck().all()
   const sealed = store.fields.prepare('SELECT subject, name FROM fields ORDER BY subject').all() as {

@@ -1,6 +1,6 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { medianOf } from '../committees.ts'
-import { CRITERIA, decayed, type Evidence, noEvidence, type Tally } from '../evidence.ts'
+import { CRITERIA, decayEvidence, type Evidence, noEvidence, type Tally } from '../evidence.ts'
 import type { Report } from './report.ts'
 
 /** Minimum number of observers for reports to count. With fewer, a single liar would be half of them. */
@@ -21,7 +21,7 @@ export function reportedEvidence(node: NodeId, reports: readonly Report[], now: 
   if (observers.length < MIN_OBSERVERS || 2 * saw <= observers.length) return none
   const seen = observers.map(({ nodes }) => {
     const evidence = nodes.get(node)
-    return evidence === undefined ? none : decayed(evidence, now)
+    return evidence === undefined ? none : decayEvidence(evidence, now)
   })
   const values = new Float64Array(seen.length)
   const median = (of: (evidence: Evidence) => number): number => {

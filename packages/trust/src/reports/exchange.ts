@@ -13,7 +13,7 @@ import {
 import type { Identity } from '@askee/keys'
 import type { ProofExchange } from '../proofs/exchange.ts'
 import type { TrustStore } from '../trust-store.ts'
-import { MAX_REPORT_BYTES, openReport, signReport } from './report.ts'
+import { MAX_REPORT_BYTES, signReport, verifyReport } from './report.ts'
 
 /** Gossip topic on which requesters report on volunteers that consented to it. */
 export const REPORTS_TOPIC: TopicName = '/askee/topic/reports/1'
@@ -36,7 +36,7 @@ export function reportTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
     authorBurst: 3,
     validate: ({ from, body }) => {
       try {
-        const { at } = openReport(body, from)
+        const { at } = verifyReport(body, from)
         return Math.abs(clock.now() - at) <= MAX_CLOCK_SKEW ? 'accept' : 'ignore'
       } catch (error) {
         if (error instanceof AskeeError) return 'reject'

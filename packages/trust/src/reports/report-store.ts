@@ -2,7 +2,7 @@ import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { Evidence } from '../evidence.ts'
 import { reportedEvidence } from './aggregate.ts'
-import { openReport, type Report } from './report.ts'
+import { type Report, verifyReport } from './report.ts'
 
 /** How long a report stays valid. */
 const REPORT_LIFETIME: Milliseconds = 2 * 24 * 3_600_000
@@ -55,12 +55,12 @@ export function openReportStore(database: Database, clock: Clock, trusted: Reado
   const latest = new Map<NodeId, { readonly report: Report; readonly bytes: Uint8Array }>()
   for (const row of selectAll.all() as Uint8Array[]) {
     const bytes = Uint8Array.from(row)
-    const report = openReport(bytes)
+    const report = verifyReport(bytes)
     latest.set(report.observer, { report, bytes })
   }
   return {
     take(bytes) {
-      const report = openReport(bytes)
+      const report = verifyReport(bytes)
       const { observer, at } = report
       const before = latest.get(observer)
       if (!trusted.has(observer)) return undefined

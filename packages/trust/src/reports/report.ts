@@ -1,6 +1,6 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { AskeeError } from '@askee/core'
-import { type Identity, signDocument, signerOf, verifyDocument } from '@askee/keys'
+import { type Identity, readDocumentSigner, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { CRITERIA, type Evidence, type Tally } from '../evidence.ts'
 import type { Conviction } from '../proofs/proof.ts'
@@ -47,7 +47,7 @@ export function signReport(
 }
 
 /** @throws AskeeError `codec/*`, `signature/*` */
-export function openReport(bytes: Uint8Array, observer?: NodeId): Report {
+export function verifyReport(bytes: Uint8Array, observer?: NodeId): Report {
   const options = { maxBytes: MAX_REPORT_BYTES, ...(observer === undefined ? {} : { signer: observer }) }
   const { signer, value } = verifyDocument(bytes, DOMAIN, reportSchema, options)
   const nodes = new Map<NodeId, Evidence>()
@@ -73,14 +73,14 @@ export function openReport(bytes: Uint8Array, observer?: NodeId): Report {
  * Verifies that an observer equivocated: it signed two different reports with the same timestamp.
  * @throws AskeeError `trust/no-proof`, `codec/*`, `signature/*`
  */
-export function verifyTwoReports(documents: readonly Uint8Array[]): Conviction {
+export function verifyConflictingReports(documents: readonly Uint8Array[]): Conviction {
   const [first, second] = documents
   if (first === undefined || second === undefined || documents.length !== 2) {
     throw new AskeeError('trust/no-proof', `expected two reports, received ${documents.length} documents`)
   }
-  const node = signerOf(first)
-  const { at } = openReport(first, node)
-  if (openReport(second, node).at !== at || Buffer.compare(first, second) === 0) {
+  const node = readDocumentSigner(first)
+  const { at } = verifyReport(first, node)
+  if (verifyReport(second, node).at !== at || Buffer.compare(first, second) === 0) {
     throw new AskeeError('trust/no-proof', 'the two reports do not contradict each other')
   }
   return { node, at }

@@ -6,7 +6,7 @@ import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
 import { assertSigned, parseMetadata, type RoleName, type SignedByRole } from '../metadata.ts'
 import { isFileName, REPOSITORY_LOCATION_FIELD, releaseSchema } from '../releases.ts'
-import { type RoleKey, signWith, toTufKey } from './role-key.ts'
+import { type RoleKey, signMetadata, toTufKey } from './role-key.ts'
 
 const DAY_MS = 86_400_000
 /** Validity of each role's metadata in days. The shortest period bounds how long a freeze attack goes undetected. */
@@ -101,7 +101,7 @@ export function proposeRelease(
  * Signs the proposals with the available keys, and publishes those that reach their threshold.
  * @returns the roles that still need signatures
  */
-export function sign({ folder, keys, now }: PublishContext): RoleName[] {
+export function signAndPublish({ folder, keys, now }: PublishContext): RoleName[] {
   const waiting = (['root', 'targets'] as const).filter((role) => !signProposal({ folder, keys, now }, role))
   const root = latest(folder, 'root')
   if (root === undefined) return waiting
@@ -114,7 +114,7 @@ export function sign({ folder, keys, now }: PublishContext): RoleName[] {
       meta: { 'targets.json': metaOf(folder, 'targets', targets.signed.version) },
     }),
   )
-  signWith(keys, root, 'snapshot', snapshot)
+  signMetadata(keys, root, 'snapshot', snapshot)
   const stamped = readMetadata(folder, 'timestamp', 'timestamp.json')?.signed.version ?? 0
   if (!isSigned(root, 'snapshot', snapshot)) return [...waiting, 'snapshot']
   write(folder, `${version}.snapshot.json`, snapshot)
@@ -124,7 +124,7 @@ export function sign({ folder, keys, now }: PublishContext): RoleName[] {
       meta: { 'snapshot.json': metaOf(folder, 'snapshot', version) },
     }),
   )
-  signWith(keys, root, 'timestamp', timestamp)
+  signMetadata(keys, root, 'timestamp', timestamp)
   if (!isSigned(root, 'timestamp', timestamp)) return [...waiting, 'timestamp']
   // Write the timestamp last, so that clients see the complete previous release until then.
   write(folder, 'timestamp.json', timestamp)
@@ -143,7 +143,7 @@ function signProposal({ folder, keys, now }: PublishContext, role: 'root' | 'tar
   const roots = [before, role === 'root' ? (proposal as Metadata<Root>) : undefined].filter(
     (one) => one !== undefined,
   )
-  for (const root of roots) signWith(keys, root, role, proposal)
+  for (const root of roots) signMetadata(keys, root, role, proposal)
   if (roots.length === 0 || !roots.every((root) => isSigned(root, role, proposal))) {
     propose(folder, role, proposal)
     return false

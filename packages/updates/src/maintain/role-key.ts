@@ -18,7 +18,7 @@ export function toTufKey(publicKey: Uint8Array): Key {
 }
 
 /** Signs the metadata with each of `keys` that `root` authorizes for the role. */
-export function signWith(
+export function signMetadata(
   keys: readonly RoleKey[],
   root: Metadata<Root>,
   role: RoleName,

@@ -38,7 +38,7 @@ const GO: Compiler = {
 const COMPILERS: Readonly<Record<string, Compiler>> = { c: C, cpp: CPP, rs: rust(), go: GO }
 
 function rust(): Compiler {
-  const found = rustForWasi()
+  const found = findWasiRustc()
   if (found === undefined) return { native: ['rustc-for-wasi'], wasi: ['rustc-for-wasi'] }
   const { rustc, target } = found
   const options = ['-O', '-o', 'OUT', 'SOURCE']
@@ -46,7 +46,7 @@ function rust(): Compiler {
 }
 
 /** Finds the first rustc on the PATH that has the WASI target, which one from rustup may lack. */
-export function rustForWasi(): { readonly rustc: string; readonly target: string } | undefined {
+export function findWasiRustc(): { readonly rustc: string; readonly target: string } | undefined {
   for (const rustc of ['rustc', '/usr/bin/rustc']) {
     // Older versions call the target wasm32-wasi.
     for (const target of ['wasm32-wasip1', 'wasm32-wasi']) {
@@ -77,7 +77,7 @@ export function compileForWasi(source: string): Uint8Array | undefined {
 }
 
 /** Compiles a program in this directory natively and for WASI. Returns undefined if its compiler is missing. */
-export function compileBoth(source: string): NativeAndWasiBuilds | undefined {
+export function compileNativeAndWasi(source: string): NativeAndWasiBuilds | undefined {
   const wasi = compileForWasi(source)
   if (wasi === undefined) return undefined
   const folder = mkdtempSync(join(tmpdir(), 'askee-program-'))

@@ -3,7 +3,7 @@ import { instrument } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { expect } from 'vitest'
 import { encodeProgramInput, type ProgramOutput, prepareTask, readOutput } from '../../src/index.ts'
-import { compileBoth, runNative } from '../programs/compile.ts'
+import { compileNativeAndWasi, runNative } from '../programs/compile.ts'
 
 const MEMORY = 256 * 1_048_576
 const FILES = [
@@ -21,7 +21,7 @@ function asText({ stdout, stderr, files, exitCode }: ProgramOutput): unknown {
 
 /** Runs a program natively and as a task and compares the output. Skips with a message if its compiler is missing. */
 export async function expectSameAsNative(source: string, args: readonly string[]): Promise<void> {
-  const programs = compileBoth(source)
+  const programs = compileNativeAndWasi(source)
   if (programs === undefined) return console.warn(`${source}: no compiler here`)
   const stdin = utf8('To be, or not to be:\nthat is the question\r\n'.repeat(50))
   const { module } = await prepareTask(programs.wasi, { memoryBytes: MEMORY, input: 'described' })

@@ -1,4 +1,4 @@
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 
 const TEXT = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
@@ -23,7 +23,7 @@ export class ByteReader {
   }
 
   u8(): number {
-    if (this.pos >= this.end) refuse('wasm/malformed', this.pos, 'unexpected end of section or body')
+    if (this.pos >= this.end) refuseModule('wasm/malformed', this.pos, 'unexpected end of section or body')
     return this.bytes[this.pos++] as number
   }
 
@@ -38,7 +38,7 @@ export class ByteReader {
       if (byte < 0x80) return value >>> 0
     }
     const last = this.u8()
-    if (last > 0x0f) refuse('wasm/malformed', start, 'LEB128 number does not fit u32')
+    if (last > 0x0f) refuseModule('wasm/malformed', start, 'LEB128 number does not fit u32')
     return (value | (last << 28)) >>> 0
   }
 
@@ -52,7 +52,7 @@ export class ByteReader {
     }
     const last = this.u8()
     const high = last & 0xf8
-    if (high !== 0 && high !== 0x78) refuse('wasm/malformed', start, 'LEB128 number does not fit s32')
+    if (high !== 0 && high !== 0x78) refuseModule('wasm/malformed', start, 'LEB128 number does not fit s32')
     return value | (last << 28)
   }
 
@@ -61,7 +61,7 @@ export class ByteReader {
     const start = this.pos
     for (let index = 0; index < 9; index++) if (this.u8() < 0x80) return
     const last = this.u8()
-    if (last !== 0 && last !== 0x7f) refuse('wasm/malformed', start, 'LEB128 number does not fit s64')
+    if (last !== 0 && last !== 0x7f) refuseModule('wasm/malformed', start, 'LEB128 number does not fit s64')
   }
 
   /** Reads the type index of a block, which is encoded as a signed 33-bit number and must not be negative. */
@@ -72,17 +72,18 @@ export class ByteReader {
       const byte = this.u8()
       value |= (byte & 0x7f) << shift
       if (byte < 0x80) {
-        if ((byte & 0x40) !== 0) refuse('wasm/malformed', start, 'negative block type')
+        if ((byte & 0x40) !== 0) refuseModule('wasm/malformed', start, 'negative block type')
         return value
       }
     }
     const last = this.u8()
-    if (last > 0x0f) refuse('wasm/malformed', start, 'block type does not fit s33 or is negative')
+    if (last > 0x0f) refuseModule('wasm/malformed', start, 'block type does not fit s33 or is negative')
     return (value | (last << 28)) >>> 0
   }
 
   skip(length: number): void {
-    if (length > this.end - this.pos) refuse('wasm/malformed', this.pos, 'unexpected end of section or body')
+    if (length > this.end - this.pos)
+      refuseModule('wasm/malformed', this.pos, 'unexpected end of section or body')
     this.pos += length
   }
 
@@ -90,22 +91,23 @@ export class ByteReader {
   count(limit: number, what: string): number {
     const start = this.pos
     const count = this.u32()
-    if (count > limit) refuse('wasm/too-large', start, `${count} ${what}, at most ${limit} allowed`)
-    if (count > this.end - this.pos) refuse('wasm/malformed', start, `more ${what} than bytes`)
+    if (count > limit) refuseModule('wasm/too-large', start, `${count} ${what}, at most ${limit} allowed`)
+    if (count > this.end - this.pos) refuseModule('wasm/malformed', start, `more ${what} than bytes`)
     return count
   }
 
   name(limit: number): string {
     const start = this.pos
     const length = this.u32()
-    if (length > this.end - this.pos) refuse('wasm/malformed', start, 'name longer than its section')
-    if (length > limit) refuse('wasm/too-large', start, `name of ${length} bytes, at most ${limit} allowed`)
+    if (length > this.end - this.pos) refuseModule('wasm/malformed', start, 'name longer than its section')
+    if (length > limit)
+      refuseModule('wasm/too-large', start, `name of ${length} bytes, at most ${limit} allowed`)
     const bytes = this.bytes.subarray(this.pos, this.pos + length)
     this.pos += length
     try {
       return TEXT.decode(bytes)
     } catch {
-      return refuse('wasm/malformed', start, 'name that is not UTF-8')
+      return refuseModule('wasm/malformed', start, 'name that is not UTF-8')
     }
   }
 }

@@ -14,7 +14,7 @@ export interface SectionRange {
  *
  * @throws AskeeError `wasm/malformed` if their lengths do not add up to the module's
  */
-export function* sectionsOf(bytes: Uint8Array): Generator<SectionRange> {
+export function* iterateSections(bytes: Uint8Array): Generator<SectionRange> {
   const reader = new ByteReader(bytes, 8)
   while (!reader.atEnd) {
     const offset = reader.pos
@@ -38,7 +38,7 @@ export function withSections(
   bytes: Uint8Array,
   contents: ReadonlyMap<number, Uint8Array | null>,
 ): Uint8Array {
-  const kept = [...sectionsOf(bytes)].filter(({ id }) => id !== 0 && !contents.has(id))
+  const kept = [...iterateSections(bytes)].filter(({ id }) => id !== 0 && !contents.has(id))
   const sections = [
     ...kept.map(({ id, start, end }) => ({ id, content: bytes.subarray(start, end) })),
     ...[...contents].flatMap(([id, content]) => (content === null ? [] : [{ id, content }])),

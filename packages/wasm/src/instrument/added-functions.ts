@@ -3,11 +3,11 @@ import { HOST_SHORTAGE } from '../constants.ts'
 import type { Module } from '../module/model.ts'
 import { COSTS_V1 } from '../opcodes/costs.ts'
 import { V128 } from '../opcodes/types.ts'
-import { frameWordAccess } from '../resumable/runtime.ts'
-import { LENGTH } from './edits.ts'
-import type { AddedFunction, Plan } from './plan.ts'
-import { charge, chargeLength, checkFuel, EMPTY, OP } from './sequences.ts'
-import { fromWord, toWord } from './words.ts'
+import { emitFrameWordAccess } from '../resumable/runtime.ts'
+import { LENGTH_UNIT } from './edits.ts'
+import type { AddedFunction, InstrumentationPlan } from './plan.ts'
+import { EMPTY_BLOCK_TYPE, emitFuelCharge, emitFuelCheck, emitLengthCharge, OP } from './sequences.ts'
+import { emitValueToWord, emitWordToValue } from './words.ts'
 
 const I32_TYPE = 0x7f
 const I64_TYPE = 0x7e
@@ -20,7 +20,11 @@ const LENGTH_PARAMETER: ReadonlyMap<string, number> = new Map([
 ])
 
 /** Encodes the body of a function that the pass appends, without the length prefix. */
-export function addedBody(added: AddedFunction, plan: Plan, module: Module): Uint8Array {
+export function encodeAddedFunction(
+  added: AddedFunction,
+  plan: InstrumentationPlan,
+  module: Module,
+): Uint8Array {
   const out = new ByteWriter(128)
   switch (added.kind) {
     case 'import':
@@ -42,49 +46,57 @@ export function addedBody(added: AddedFunction, plan: Plan, module: Module): Uin
  * Wraps the exported `run` or `step`: it charges and checks fuel before the call, and checks it again afterwards. A
  * step without calls or loops has no check of its own, and a task can request any number of steps.
  */
-function entryWrapper(out: ByteWriter, added: AddedFunction & { kind: 'entry' }, plan: Plan): void {
+function entryWrapper(
+  out: ByteWriter,
+  added: AddedFunction & { kind: 'entry' },
+  plan: InstrumentationPlan,
+): void {
   const globals = plan.counters
   const place = { local: 0, kept: 'global' } as const
   out.u8(1).u8(1).u8(I64_TYPE)
-  charge(out, globals, COSTS_V1.taskEntry, place)
-  checkFuel(out, globals, place)
+  emitFuelCharge(out, globals, COSTS_V1.taskEntry, place)
+  emitFuelCheck(out, globals, place)
   if (added.start !== null && plan.startedGlobal !== null) {
-    out.u8(OP.globalGet).u32(plan.startedGlobal).u8(OP.i32Eqz).u8(OP.if).u8(EMPTY)
+    out.u8(OP.globalGet).u32(plan.startedGlobal).u8(OP.i32Eqz).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
     out.u8(OP.i32Const).u8(1).u8(OP.globalSet).u32(plan.startedGlobal)
     out.u8(OP.call).u32(added.start).u8(OP.end)
   }
   out.u8(OP.call).u32(added.target)
   out.u8(OP.globalGet).u32(globals.fuel).u8(OP.localSet).u32(place.local)
-  checkFuel(out, globals, place)
+  emitFuelCheck(out, globals, place)
 }
 
 /** Wraps a host function: charges for the call, and for its length argument if it has one. */
-function importWrapper(out: ByteWriter, added: AddedFunction & { kind: 'import' }, plan: Plan): void {
+function importWrapper(
+  out: ByteWriter,
+  added: AddedFunction & { kind: 'import' },
+  plan: InstrumentationPlan,
+): void {
   const params = plan.types[added.type]?.params.length ?? 0
   const globals = plan.counters
   const local = params
   out.u8(1).u8(1).u8(I64_TYPE)
   const place = { local, kept: 'global' } as const
-  charge(out, globals, COSTS_V1.hostCall, place)
+  emitFuelCharge(out, globals, COSTS_V1.hostCall, place)
   const length = LENGTH_PARAMETER.get(added.name)
-  if (length === undefined) checkFuel(out, globals, place)
-  else chargeLength(out, globals, LENGTH.memoryBytes, length, place)
+  if (length === undefined) emitFuelCheck(out, globals, place)
+  else emitLengthCharge(out, globals, LENGTH_UNIT.memoryBytes, length, place)
   for (let index = 0; index < params; index++) out.u8(OP.localGet).u32(index)
   out.u8(OP.call).u32(added.target)
 }
 
 /** Wraps memory.grow so that a task never sees the host run out of memory: it traps and flags a node fault instead. */
-function growWrapper(out: ByteWriter, plan: Plan, maximum: number): void {
+function growWrapper(out: ByteWriter, plan: InstrumentationPlan, maximum: number): void {
   const globals = plan.counters
   const [delta, before, fuel] = [0, 1, 2]
   out.u8(2).u8(1).u8(I32_TYPE).u8(1).u8(I64_TYPE)
   const place = { local: fuel, kept: 'global' } as const
-  charge(out, globals, COSTS_V1.memoryGrow, place)
-  chargeLength(out, globals, LENGTH.pages, delta, place)
+  emitFuelCharge(out, globals, COSTS_V1.memoryGrow, place)
+  emitLengthCharge(out, globals, LENGTH_UNIT.pages, delta, place)
   out.u8(OP.localGet).u32(delta).u8(0x40).u8(0).u8(OP.localTee).u32(before)
-  out.u8(OP.i32Const).s32(-1).u8(OP.i32Eq).u8(OP.if).u8(EMPTY)
+  out.u8(OP.i32Const).s32(-1).u8(OP.i32Eq).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
   out.u8(0x3f).u8(0).u8(OP.i64ExtendU).u8(OP.localGet).u32(delta).u8(OP.i64ExtendU).u8(OP.i64Add)
-  out.u8(OP.i64Const).s32(maximum).u8(OP.i64LeU).u8(OP.if).u8(EMPTY)
+  out.u8(OP.i64Const).s32(maximum).u8(OP.i64LeU).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
   out.u8(OP.i32Const).s32(HOST_SHORTAGE).u8(OP.globalSet).u32(globals.stack)
   out.u8(OP.unreachable).u8(OP.end).u8(OP.end).u8(OP.localGet).u32(before)
 }
@@ -92,20 +104,20 @@ function growWrapper(out: ByteWriter, plan: Plan, maximum: number): void {
 /**
  * Reads or writes one state word by index. A chain of comparisons suffices, since it runs once per word and checkpoint.
  */
-function stateAccess(out: ByteWriter, kind: 'state-get' | 'state-set', plan: Plan): void {
+function stateAccess(out: ByteWriter, kind: 'state-get' | 'state-set', plan: InstrumentationPlan): void {
   const hasFrames = plan.savedBytesGlobal !== null
   out.u8(0)
   plan.state.forEach(({ global, type, lane }, word) => {
-    out.u8(OP.localGet).u8(0).u8(OP.i32Const).s32(word).u8(OP.i32Eq).u8(OP.if).u8(EMPTY)
-    if (kind === 'state-get') toWord(out.u8(OP.globalGet).u32(global), type, lane)
+    out.u8(OP.localGet).u8(0).u8(OP.i32Const).s32(word).u8(OP.i32Eq).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
+    if (kind === 'state-get') emitValueToWord(out.u8(OP.globalGet).u32(global), type, lane)
     else {
       if (type === V128 && lane === 1) out.u8(OP.globalGet).u32(global)
-      fromWord(out.u8(OP.localGet).u8(1), type, lane)
+      emitWordToValue(out.u8(OP.localGet).u8(1), type, lane)
       out.u8(OP.globalSet).u32(global)
     }
     if (kind === 'state-get' || hasFrames) out.u8(OP.return)
     out.u8(OP.end)
   })
-  if (hasFrames) frameWordAccess(out, kind, plan.state.length)
+  if (hasFrames) emitFrameWordAccess(out, kind, plan.state.length)
   else if (kind === 'state-get') out.u8(OP.unreachable)
 }

@@ -1,5 +1,5 @@
 /** The kinds of edit that the pass makes in a function body. Each kind documents its operands `a`, `b` and `c`. */
-export const EDIT = {
+export const EDIT_KIND = {
   /** Subtracts `a` units of fuel. `b` is the innermost enclosing loop, or −1. */
   charge: 0,
   /** Subtracts `a` units of fuel at the header of loop `b`, and checks that fuel remains. */
@@ -27,13 +27,13 @@ export const EDIT = {
 } as const
 
 /** The units of a length operand. Each has its own fuel cost. */
-export const LENGTH = { memoryBytes: 0, elements: 1, pages: 2 } as const
+export const LENGTH_UNIT = { memoryBytes: 0, elements: 1, pages: 2 } as const
 
 /**
  * The edits of one function body in offset order, stored in parallel arrays because a module can have millions. Costs
  * and NaN edits are updated later, once the following code is known.
  */
-export class EditTape {
+export class EditList {
   #at = new Int32Array(1024)
   #kind = new Uint8Array(1024)
   #a = new Int32Array(1024)
@@ -106,7 +106,7 @@ export class EditTape {
     const home = new Map<number, number>()
     for (let index = 1; index < this.length; index++) {
       const cost = this.#a[index] as number
-      if (this.#kind[index] !== EDIT.charge) continue
+      if (this.#kind[index] !== EDIT_KIND.charge) continue
       const before = this.#c[index] as number
       const root = home.get(before) ?? before
       const sum = (taken.get(root) ?? 0) + cost

@@ -2,7 +2,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import type { Module } from '../module/model.ts'
 
 /** Encodes the element section with each function index mapped through `indexOf`. */
-export function elementsSection(module: Module, indexOf: (index: number) => number): Uint8Array {
+export function encodeElementSection(module: Module, indexOf: (index: number) => number): Uint8Array {
   const content = new ByteWriter().u32(module.elements.length)
   for (const { flags, at, items } of module.elements) {
     content.u32(flags)

@@ -1,20 +1,26 @@
 import type { ByteWriter } from '../binary/writer.ts'
-import type { Body } from '../validate/body.ts'
-import { EDIT } from './edits.ts'
-import { frameBytes, keepsFuelLocal, type PassGlobals, planScratch, type Scratch } from './layout.ts'
+import type { BodyValidator } from '../validate/body.ts'
+import { EDIT_KIND } from './edits.ts'
 import {
-  canonicalize,
-  canonicalizeIfNaN,
-  charge,
-  chargeLength,
-  checkFuel,
-  EMPTY,
+  cachesFuelInLocal,
+  chargedFrameBytes,
+  type PassGlobals,
+  planScratchLocals,
+  type ScratchLocals,
+} from './layout.ts'
+import {
+  EMPTY_BLOCK_TYPE,
+  emitCanonicalNaN,
+  emitCanonicalNaNBranch,
+  emitFuelCharge,
+  emitFuelCheck,
+  emitFuelStore,
+  emitLengthCharge,
+  emitTrapIf,
+  emitYieldPoint,
   type FuelLocation,
   OP,
-  storeFuel,
-  trapIf,
   UNLIKELY_IF,
-  yieldPoint,
 } from './sequences.ts'
 
 const I32 = 0x7f
@@ -28,11 +34,16 @@ const V128 = 0x7b
  * @param resultType block type of the function's results, signed LEB128
  * @returns the local that caches the fuel counter, or −1
  */
-export function emitFunction(out: ByteWriter, body: Body, globals: PassGlobals, resultType: number): number {
+export function emitFunction(
+  out: ByteWriter,
+  body: BodyValidator,
+  globals: PassGlobals,
+  resultType: number,
+): number {
   const { tape } = body
   const { bytes } = body.context
-  const stackBytes = frameBytes(body)
-  const scratch = planScratch(body, stackBytes)
+  const stackBytes = chargedFrameBytes(body)
+  const scratch = planScratchLocals(body, stackBytes)
   emitLocals(out, body, scratch)
   emitEntry(out, body, globals, scratch, stackBytes)
   if (stackBytes > 0) {
@@ -44,10 +55,10 @@ export function emitFunction(out: ByteWriter, body: Body, globals: PassGlobals, 
   for (let index = 1; index < tape.length; index++) {
     const kind = tape.kind(index)
     const a = tape.a(index)
-    if (kind === EDIT.charge && a === 0) continue
-    if (kind === EDIT.canonical && tape.b(index) === 1) continue
-    if (kind === EDIT.return && stackBytes === 0) continue
-    if (kind === EDIT.exchangeArms && tape.b(index) === 0) continue
+    if (kind === EDIT_KIND.charge && a === 0) continue
+    if (kind === EDIT_KIND.canonical && tape.b(index) === 1) continue
+    if (kind === EDIT_KIND.return && stackBytes === 0) continue
+    if (kind === EDIT_KIND.exchangeArms && tape.b(index) === 0) continue
     const at = tape.at(index)
     if (at > copied) {
       out.range(bytes, copied, at)
@@ -63,7 +74,7 @@ export function emitFunction(out: ByteWriter, body: Body, globals: PassGlobals, 
   return scratch.fuel
 }
 
-function emitLocals(out: ByteWriter, body: Body, scratch: Scratch): void {
+function emitLocals(out: ByteWriter, body: BodyValidator, scratch: ScratchLocals): void {
   out.u32(body.localGroups + scratch.count)
   out.range(body.context.bytes, body.localGroupsStart, body.codeStart)
   if (scratch.fuel >= 0) out.u8(1).u8(I64)
@@ -80,17 +91,17 @@ function emitLocals(out: ByteWriter, body: Body, scratch: Scratch): void {
  */
 function emitEntry(
   out: ByteWriter,
-  body: Body,
+  body: BodyValidator,
   globals: PassGlobals,
-  scratch: Scratch,
+  scratch: ScratchLocals,
   stackBytes: number,
 ): void {
   const place = { local: scratch.fuel, kept: 'global' } as const
   const cost = body.tape.a(0)
   const { slices } = globals
-  charge(out, globals, cost, place)
+  emitFuelCharge(out, globals, cost, place)
   if (stackBytes === 0) {
-    if (scratch.checksEntry) checkFuel(out, globals, place)
+    if (scratch.checksEntry) emitFuelCheck(out, globals, place)
     return
   }
   out.u8(OP.globalGet).u32(globals.stack).u8(OP.i32Const).s32(stackBytes).u8(OP.i32Sub)
@@ -103,13 +114,13 @@ function emitEntry(
     out.u8(OP.i32Const).u8(0).u8(OP.i32LtS)
   }
   if (slices === null || !scratch.checksEntry) {
-    trapIf(out)
+    emitTrapIf(out)
     return
   }
   out.bytes(UNLIKELY_IF).u8(OP.localGet).u32(scratch.stack).u8(OP.i32Const).u8(0).u8(OP.i32LtS)
-  trapIf(out)
+  emitTrapIf(out)
   releaseFrame(out, globals, stackBytes)
-  yieldPoint(out, globals, slices, cost, place)
+  emitYieldPoint(out, globals, slices, cost, place)
   out.u8(OP.end)
 }
 
@@ -119,75 +130,81 @@ function releaseFrame(out: ByteWriter, globals: PassGlobals, stackBytes: number)
 }
 
 function emitLoopHeader(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelLocation): void {
-  charge(out, globals, cost, place)
+  emitFuelCharge(out, globals, cost, place)
   if (globals.slices === null) {
-    checkFuel(out, globals, place)
+    emitFuelCheck(out, globals, place)
     return
   }
   out.u8(OP.localGet).u32(place.local).u8(OP.i64Const).u8(0).u8(OP.i64LtS).bytes(UNLIKELY_IF)
-  yieldPoint(out, globals, globals.slices, cost, place)
+  emitYieldPoint(out, globals, globals.slices, cost, place)
   out.u8(OP.end)
 }
 
 /** Writes one edit and returns the number of original bytes that it replaces. */
 function emitEdit(
   out: ByteWriter,
-  body: Body,
+  body: BodyValidator,
   globals: PassGlobals,
-  scratch: Scratch,
+  scratch: ScratchLocals,
   index: number,
 ): number {
   const { tape } = body
   const a = tape.a(index)
   const b = tape.b(index)
-  const keeps = (loop: number): boolean => keepsFuelLocal(body, loop)
+  const keeps = (loop: number): boolean => cachesFuelInLocal(body, loop)
   const kept: FuelLocation = { local: scratch.fuel, kept: 'local' }
   switch (tape.kind(index)) {
-    case EDIT.charge:
-      charge(out, globals, a, keeps(b) ? kept : { local: -1, kept: 'global' })
+    case EDIT_KIND.charge:
+      emitFuelCharge(out, globals, a, keeps(b) ? kept : { local: -1, kept: 'global' })
       return 0
-    case EDIT.loopCharge:
+    case EDIT_KIND.loopCharge:
       emitLoopHeader(out, globals, a, keeps(b) ? kept : { local: scratch.fuel, kept: 'global' })
       return 0
-    case EDIT.beforeLoop:
+    case EDIT_KIND.beforeLoop:
       if (keeps(b) && !keeps(tape.loopParent[b] as number)) {
         out.u8(OP.globalGet).u32(globals.fuel).u8(OP.localSet).u32(scratch.fuel)
       }
       return 0
-    case EDIT.afterLoop:
-    case EDIT.leave:
-      if (keeps(b) && !keeps(tape.c(index))) storeFuel(out, globals, scratch.fuel)
+    case EDIT_KIND.afterLoop:
+    case EDIT_KIND.leave:
+      if (keeps(b) && !keeps(tape.c(index))) emitFuelStore(out, globals, scratch.fuel)
       return 0
-    case EDIT.leaveIf:
+    case EDIT_KIND.leaveIf:
       if (!keeps(b) || keeps(tape.c(index))) return 0
-      out.u8(OP.if).u8(EMPTY)
-      storeFuel(out, globals, scratch.fuel)
+      out.u8(OP.if).u8(EMPTY_BLOCK_TYPE)
+      emitFuelStore(out, globals, scratch.fuel)
       out
         .u8(OP.br)
         .u32(a + 1)
         .u8(OP.end)
       return instructionLength(body.context.bytes, tape.at(index))
-    case EDIT.canonical:
+    case EDIT_KIND.canonical:
       // Only resumable tasks have branch hints.
-      if (globals.slices === null) canonicalize(out, a, scratch)
-      else canonicalizeIfNaN(out, a, scratch)
+      if (globals.slices === null) emitCanonicalNaN(out, a, scratch)
+      else emitCanonicalNaNBranch(out, a, scratch)
       return 0
-    case EDIT.call:
+    case EDIT_KIND.call:
       out.u8(OP.call).u32(b)
       return a
-    case EDIT.memoryIndex:
+    case EDIT_KIND.memoryIndex:
       out.u8(b).u8(0)
       return a
-    case EDIT.exchangeArms: {
+    case EDIT_KIND.exchangeArms: {
       const at = tape.at(index)
       out.u8(OP.i32Eqz)
       out.range(body.context.bytes, at, at + a)
       out.u8(OP.else)
       return a
     }
-    case EDIT.length: {
+    case EDIT_KIND.length: {
       out.u8(OP.localTee).u32(scratch.length)
-      chargeLength(out, globals, a, scratch.length, keeps(b) ? kept : { local: scratch.fuel, kept: 'global' })
+      emitLengthCharge(
+        out,
+        globals,
+        a,
+        scratch.length,
+        keeps(b) ? kept : { local: scratch.fuel, kept: 'global' },
+      )
       return 0
     }
     default:

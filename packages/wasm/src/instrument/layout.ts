@@ -1,19 +1,19 @@
 import { STACK_FRAME_BYTES, STACK_LEAF_BYTES } from '../constants.ts'
 import { COSTS_V1 } from '../opcodes/costs.ts'
 import { NAN_F32, NAN_F32X4, NAN_F64, NAN_F64X2 } from '../opcodes/types.ts'
-import type { Body } from '../validate/body.ts'
-import { EDIT } from './edits.ts'
+import type { BodyValidator } from '../validate/body.ts'
+import { EDIT_KIND } from './edits.ts'
 
 /** Indices of the globals that the pass adds. */
 export interface PassGlobals {
   readonly fuel: number
   readonly stack: number
   /** Null unless the task is resumable. In a resumable task, `fuel` holds only the current step's fuel. */
-  readonly slices: Slices | null
+  readonly slices: ResumableFuelGlobals | null
 }
 
 /** Indices of the globals that the fuel checks of a resumable task use. resumable/runtime.ts describes them. */
-export interface Slices {
+export interface ResumableFuelGlobals {
   readonly reserve: number
   readonly globalCredit: number
   readonly loopCredit: number
@@ -22,7 +22,7 @@ export interface Slices {
 }
 
 /** Indices of the temporary locals that the pass adds to a function; −1 for an unused one. */
-export interface Scratch {
+export interface ScratchLocals {
   readonly fuel: number
   readonly stack: number
   readonly length: number
@@ -35,18 +35,18 @@ export interface Scratch {
 }
 
 /** The stack budget that one call of this function is charged, in bytes; 0 if it is exempt. */
-export function frameBytes(body: Body): number {
+export function chargedFrameBytes(body: BodyValidator): number {
   const bytes =
     STACK_FRAME_BYTES + body.signatureBytes + body.localBytes + body.operands.peakBytes + body.computedBytes
   return body.calls || bytes > STACK_LEAF_BYTES ? bytes : 0
 }
 
 /** Whether the loop (−1 for none) can cache fuel in a local, because it makes no calls. */
-export function keepsFuelLocal(body: Body, loop: number): boolean {
+export function cachesFuelInLocal(body: BodyValidator, loop: number): boolean {
   return loop >= 0 && body.tape.loopCalls[loop] === false
 }
 
-export function planScratch(body: Body, stackBytes: number): Scratch {
+export function planScratchLocals(body: BodyValidator, stackBytes: number): ScratchLocals {
   const { tape } = body
   let units = 0
   let fuel = false
@@ -54,10 +54,10 @@ export function planScratch(body: Body, stackBytes: number): Scratch {
   let shapes = 0
   for (let index = 0; index < tape.length; index++) {
     const kind = tape.kind(index)
-    if (kind === EDIT.charge || kind === EDIT.loopCharge) units += tape.a(index)
-    if (kind === EDIT.loopCharge) fuel = true
-    else if (kind === EDIT.length) fuel = length = true
-    else if (kind === EDIT.canonical && tape.b(index) === 0) shapes |= 1 << tape.a(index)
+    if (kind === EDIT_KIND.charge || kind === EDIT_KIND.loopCharge) units += tape.a(index)
+    if (kind === EDIT_KIND.loopCharge) fuel = true
+    else if (kind === EDIT_KIND.length) fuel = length = true
+    else if (kind === EDIT_KIND.canonical && tape.b(index) === 0) shapes |= 1 << tape.a(index)
   }
   // Large leaf functions need a check too: thousands of consecutive calls could otherwise do unbounded work unchecked.
   const checksEntry = body.calls || units > COSTS_V1.unchecked

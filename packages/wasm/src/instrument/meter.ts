@@ -1,14 +1,14 @@
 import { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { LIMITS } from '../limits.ts'
 import type { Module } from '../module/model.ts'
-import { Body } from '../validate/body.ts'
+import { BodyValidator } from '../validate/body.ts'
 import type { BodyContext } from '../validate/body-context.ts'
 import { validateBody } from '../validate/function.ts'
-import { addedBody } from './added-functions.ts'
+import { encodeAddedFunction } from './added-functions.ts'
 import { emitFunction } from './function.ts'
-import { frameBytes } from './layout.ts'
-import { type Plan, resultBlockType } from './plan.ts'
+import { chargedFrameBytes } from './layout.ts'
+import { createBlockTypeLookup, type InstrumentationPlan } from './plan.ts'
 
 /** An instrumented function. `start` and `end` delimit its body in the output, without the length prefix. */
 export interface MeteredFunction {
@@ -25,10 +25,14 @@ export interface MeteredFunction {
  * @param code receives the bodies, each with its length prefix
  * @throws AskeeError `wasm/*`
  */
-export function meterFunctions(module: Module, plan: Plan, code: ByteWriter): MeteredFunction[] {
-  const body = new Body(bodyContext(module, plan))
-  const blockType = resultBlockType(plan)
-  const limit = sizeLimit(module, plan)
+export function meterFunctions(
+  module: Module,
+  plan: InstrumentationPlan,
+  code: ByteWriter,
+): MeteredFunction[] {
+  const body = new BodyValidator(createBodyContext(module, plan))
+  const blockType = createBlockTypeLookup(plan)
+  const limit = maxInstrumentedBytes(module, plan)
   const one = new ByteWriter(4096)
   const own = module.bodies.map(({ start, end }, index) => {
     const type = module.types[module.functions[module.importedFunctions + index] as number]!
@@ -36,18 +40,18 @@ export function meterFunctions(module: Module, plan: Plan, code: ByteWriter): Me
     one.clear()
     const fuelLocal = emitFunction(one, body, plan.counters, blockType(type))
     // A function whose frame is accounted, because it calls or is large, has a yield point at its entry.
-    const mayUnwind = frameBytes(body) > 0 || body.tape.loopParent.length > 0
+    const mayUnwind = chargedFrameBytes(body) > 0 || body.tape.loopParent.length > 0
     return { ...appendBody(code, one.view(), start, limit), mayUnwind, fuelLocal }
   })
   const added = plan.functions.map((one) => ({
-    ...appendBody(code, addedBody(one, plan, module), module.bytes.byteLength, limit),
+    ...appendBody(code, encodeAddedFunction(one, plan, module), module.bytes.byteLength, limit),
     mayUnwind: one.kind === 'entry',
     fuelLocal: -1,
   }))
   return [...own, ...added]
 }
 
-export function bodyContext(module: Module, plan: Plan): BodyContext {
+export function createBodyContext(module: Module, plan: InstrumentationPlan): BodyContext {
   return {
     bytes: module.bytes,
     types: module.types,
@@ -78,19 +82,19 @@ export function appendBody(
   limit: number,
 ): { start: number; end: number } {
   if (body.byteLength > LIMITS.instrumentedBodyBytes) {
-    refuse('wasm/too-large', offset, `function body that grows to ${body.byteLength} bytes`)
+    refuseModule('wasm/too-large', offset, `function body that grows to ${body.byteLength} bytes`)
   }
   code.u32(body.byteLength).bytes(body)
-  checkGrowth(code.length, limit, offset)
+  checkInstrumentedSize(code.length, limit, offset)
   return { start: code.length - body.byteLength, end: code.length }
 }
 
 /** Maximum size of the instrumented module. */
-export function sizeLimit(module: Module, plan: Plan): number {
+export function maxInstrumentedBytes(module: Module, plan: InstrumentationPlan): number {
   const metered = Math.max(LIMITS.instrumentedBytes, LIMITS.growth * module.bytes.byteLength)
   return plan.counters.slices === null ? metered : metered + LIMITS.instrumentedBytes
 }
 
-export function checkGrowth(bytes: number, limit: number, offset: number): void {
-  if (bytes > limit) refuse('wasm/too-large', offset, `module that grows to more than ${limit} bytes`)
+export function checkInstrumentedSize(bytes: number, limit: number, offset: number): void {
+  if (bytes > limit) refuseModule('wasm/too-large', offset, `module that grows to more than ${limit} bytes`)
 }

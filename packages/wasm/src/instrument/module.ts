@@ -7,18 +7,18 @@ import {
   STATE_SET,
   STATE_WORDS_GLOBAL,
 } from '../constants.ts'
-import { type Module, SECTION } from '../module/model.ts'
+import { type Module, SECTION_ID } from '../module/model.ts'
 import { I64 } from '../opcodes/types.ts'
-import { branchHints } from '../resumable/branch-hints.ts'
-import { elementsSection } from './elements.ts'
-import { checkGrowth, sizeLimit } from './meter.ts'
-import type { AddedGlobal, Plan } from './plan.ts'
+import { encodeBranchHints } from '../resumable/branch-hints.ts'
+import { encodeElementSection } from './elements.ts'
+import { checkInstrumentedSize, maxInstrumentedBytes } from './meter.ts'
+import type { AddedGlobal, InstrumentationPlan } from './plan.ts'
 import { OP } from './sequences.ts'
 
 const HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
 
 /** What the conversion to a resumable task appends, after the functions and globals of the plan. */
-export interface ResumableParts {
+export interface ResumableAdditions {
   readonly functionTypes: readonly number[]
   readonly globals: readonly AddedGlobal[]
   /** The function that is exported as `step`, instead of `run`. */
@@ -33,43 +33,43 @@ export interface ResumableParts {
  */
 export function writeModule(
   module: Module,
-  plan: Plan,
+  plan: InstrumentationPlan,
   code: Uint8Array,
-  resumable: ResumableParts | null,
+  resumable: ResumableAdditions | null,
 ): Uint8Array {
   const out = new ByteWriter(module.bytes.byteLength + code.byteLength + 1024)
   const addedTypes = plan.types.slice(module.types.length)
   const addedFunctions = [...plan.functions.map(({ type }) => type), ...(resumable?.functionTypes ?? [])]
   out.bytes(HEADER)
-  section(out, module, SECTION.type, addedTypes.length, (add) => {
+  section(out, module, SECTION_ID.type, addedTypes.length, (add) => {
     for (const { params, results } of addedTypes) {
       add.u8(0x60).u32(params.length).bytes(params).u32(results.length).bytes(results)
     }
   })
-  section(out, module, SECTION.import, 0)
-  section(out, module, SECTION.function, addedFunctions.length, (add) => {
+  section(out, module, SECTION_ID.import, 0)
+  section(out, module, SECTION_ID.function, addedFunctions.length, (add) => {
     for (const type of addedFunctions) add.u32(type)
   })
-  section(out, module, SECTION.table, 0)
+  section(out, module, SECTION_ID.table, 0)
   writeMemory(out, module, resumable?.framePages)
   writeGlobals(out, module, [...plan.globals, ...(resumable?.globals ?? [])])
   writeExports(out, module, plan, resumable?.step)
   // A task's start function runs in its first call, where it is charged.
   if (module.start !== null && plan.startedGlobal === null) {
-    out.section(SECTION.start, new ByteWriter(8).u32(module.start.index).view())
+    out.section(SECTION_ID.start, new ByteWriter(8).u32(module.start.index).view())
   }
   writeElements(out, module, plan)
   if (module.dataCount !== null)
-    out.section(SECTION.dataCount, new ByteWriter(8).u32(module.dataCount).view())
-  if (resumable !== null) out.section(SECTION.custom, branchHints(code, module.importedFunctions))
+    out.section(SECTION_ID.dataCount, new ByteWriter(8).u32(module.dataCount).view())
+  if (resumable !== null) out.section(SECTION_ID.custom, encodeBranchHints(code, module.importedFunctions))
   const bodies = module.bodies.length + addedFunctions.length
   if (bodies > 0) {
     const count = new ByteWriter(8).u32(bodies).view()
-    out.u8(SECTION.code).u32(count.byteLength + code.byteLength)
+    out.u8(SECTION_ID.code).u32(count.byteLength + code.byteLength)
     out.bytes(count).bytes(code)
   }
-  section(out, module, SECTION.data, 0)
-  checkGrowth(out.length, sizeLimit(module, plan), module.bytes.byteLength)
+  section(out, module, SECTION_ID.data, 0)
+  checkInstrumentedSize(out.length, maxInstrumentedBytes(module, plan), module.bytes.byteLength)
   return out.view().slice()
 }
 
@@ -94,16 +94,16 @@ function section(
 /** Re-encodes the memory section, because the pass may have lowered the maximum. An imported memory is not in it. */
 function writeMemory(out: ByteWriter, module: Module, framePages: number | undefined): void {
   const { memory } = module
-  if (memory === null || !module.raw.has(SECTION.memory)) return
+  if (memory === null || !module.raw.has(SECTION_ID.memory)) return
   const content = new ByteWriter(16).u32(framePages === undefined ? 1 : 2)
   if (memory.max === null) content.u8(0).u32(memory.min)
   else content.u8(1).u32(memory.min).u32(memory.max)
   if (framePages !== undefined) content.u8(1).u32(framePages).u32(framePages)
-  out.section(SECTION.memory, content.view())
+  out.section(SECTION_ID.memory, content.view())
 }
 
 function writeGlobals(out: ByteWriter, module: Module, globals: readonly AddedGlobal[]): void {
-  section(out, module, SECTION.global, globals.length, (add) => {
+  section(out, module, SECTION_ID.global, globals.length, (add) => {
     for (const { type, mutable, initial } of globals) {
       add.u8(type).u8(mutable ? 1 : 0)
       add.u8(type === I64 ? OP.i64Const : OP.i32Const)
@@ -112,7 +112,12 @@ function writeGlobals(out: ByteWriter, module: Module, globals: readonly AddedGl
   })
 }
 
-function writeExports(out: ByteWriter, module: Module, plan: Plan, step: number | undefined): void {
+function writeExports(
+  out: ByteWriter,
+  module: Module,
+  plan: InstrumentationPlan,
+  step: number | undefined,
+): void {
   const content = new ByteWriter()
   let count = 0
   const write = (name: string, kind: number, index: number): void => {
@@ -134,16 +139,16 @@ function writeExports(out: ByteWriter, module: Module, plan: Plan, step: number 
     if (kind === 'state-get') write(STATE_GET, 0, plan.firstFunction + index)
     if (kind === 'state-set') write(STATE_SET, 0, plan.firstFunction + index)
   })
-  out.section(SECTION.export, new ByteWriter(content.length + 8).u32(count).bytes(content.view()).view())
+  out.section(SECTION_ID.export, new ByteWriter(content.length + 8).u32(count).bytes(content.view()).view())
 }
 
 /** Re-encodes the element section if functions were wrapped, so that the table refers to the metered wrappers. */
-function writeElements(out: ByteWriter, module: Module, plan: Plan): void {
+function writeElements(out: ByteWriter, module: Module, plan: InstrumentationPlan): void {
   if (plan.wrappers.size === 0) {
-    section(out, module, SECTION.element, 0)
+    section(out, module, SECTION_ID.element, 0)
     return
   }
   if (module.elements.length === 0) return
   const indexOf = (index: number): number => plan.wrappers.get(index) ?? index
-  out.section(SECTION.element, elementsSection(module, indexOf))
+  out.section(SECTION_ID.element, encodeElementSection(module, indexOf))
 }

@@ -30,7 +30,7 @@ export interface StateWord {
 const MAX_FUEL = 0x7fff_ffff_ffff_ffffn
 
 /** Everything that the pass adds to a module, decided before any function body is read. */
-export interface Plan {
+export interface InstrumentationPlan {
   readonly types: readonly FunctionType[]
   readonly functions: readonly AddedFunction[]
   /** Index of the first added function. */
@@ -56,7 +56,7 @@ export interface Plan {
  * Decides which types, functions and globals the pass adds.
  * @param resumable whether a task with `run` is going to be converted to one with `step`
  */
-export function planModule(module: Module, admission: Admission, resumable: boolean): Plan {
+export function planModule(module: Module, admission: Admission, resumable: boolean): InstrumentationPlan {
   const types = [...module.types]
   const typeOf = (params: number[], results: number[]): number => internType(types, params, results)
   const task = admission.abi === 'askee'
@@ -156,7 +156,7 @@ function internResultTypes(module: Module, types: FunctionType[]): void {
 }
 
 /** Returns a function that encodes a function type's results as a block type: a type index or a negative type byte. */
-export function resultBlockType(plan: Plan): (type: FunctionType) => number {
+export function createBlockTypeLookup(plan: InstrumentationPlan): (type: FunctionType) => number {
   const byResults = new Map<string, number>()
   plan.types.forEach((type, index) => {
     if (type.params.length === 0 && type.results.length > 1) byResults.set(type.results.join(), index)

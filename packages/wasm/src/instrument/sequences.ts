@@ -1,8 +1,8 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { COSTS_V1 } from '../opcodes/costs.ts'
 import { NAN_F32, NAN_F32X4, NAN_F64 } from '../opcodes/types.ts'
-import { LENGTH } from './edits.ts'
-import type { PassGlobals, Scratch, Slices } from './layout.ts'
+import { LENGTH_UNIT } from './edits.ts'
+import type { PassGlobals, ResumableFuelGlobals, ScratchLocals } from './layout.ts'
 
 /** Opcodes that the pass itself writes. */
 export const OP = {
@@ -65,9 +65,9 @@ export const OP = {
   f64ReinterpretI64: 0xbf,
 } as const
 
-export const EMPTY = 0x40
+export const EMPTY_BLOCK_TYPE = 0x40
 /** Opens an `if` that resumable/branch-hints.ts marks as unlikely to be taken. */
-export const UNLIKELY_IF = [OP.if, EMPTY, OP.nop]
+export const UNLIKELY_IF = [OP.if, EMPTY_BLOCK_TYPE, OP.nop]
 
 const F32_NAN = [0x43, 0x00, 0x00, 0xc0, 0x7f]
 const F64_NAN = [0x44, 0, 0, 0, 0, 0, 0, 0xf8, 0x7f]
@@ -85,7 +85,7 @@ const ANY_TRUE = [0xfd, 0x53]
  * Replaces a NaN on the stack with the canonical NaN. Scalars are tested with x ≥ x: like x = x it is false only for
  * NaN, but on x86 it takes one branch instead of two.
  */
-export function canonicalize(out: ByteWriter, shape: number, scratch: Scratch): void {
+export function emitCanonicalNaN(out: ByteWriter, shape: number, scratch: ScratchLocals): void {
   const scalar = shape === NAN_F32 || shape === NAN_F64
   const local = shape === NAN_F32 ? scratch.f32 : shape === NAN_F64 ? scratch.f64 : scratch.v128
   out.u8(OP.localTee).u32(local)
@@ -96,8 +96,8 @@ export function canonicalize(out: ByteWriter, shape: number, scratch: Scratch): 
   else out.bytes(shape === NAN_F32X4 ? F32X4_EQ : F64X2_EQ).bytes(BITSELECT)
 }
 
-/** Like {@link canonicalize}, but with a branch hinted as unlikely, which keeps the replacement off the hot path. */
-export function canonicalizeIfNaN(out: ByteWriter, shape: number, scratch: Scratch): void {
+/** Like {@link emitCanonicalNaN}, but with a branch hinted as unlikely, which keeps the replacement off the hot path. */
+export function emitCanonicalNaNBranch(out: ByteWriter, shape: number, scratch: ScratchLocals): void {
   const scalar = shape === NAN_F32 || shape === NAN_F64
   const local = shape === NAN_F32 ? scratch.f32 : shape === NAN_F64 ? scratch.f64 : scratch.v128
   out.u8(OP.localTee).u32(local).u8(OP.localGet).u32(local)
@@ -105,7 +105,7 @@ export function canonicalizeIfNaN(out: ByteWriter, shape: number, scratch: Scrat
   else out.bytes(shape === NAN_F32X4 ? F32X4_NE : F64X2_NE).bytes(ANY_TRUE)
   out.bytes(UNLIKELY_IF)
   if (scalar) out.bytes(shape === NAN_F32 ? F32_NAN : F64_NAN)
-  else canonicalize(out.u8(OP.localGet).u32(local), shape, scratch)
+  else emitCanonicalNaN(out.u8(OP.localGet).u32(local), shape, scratch)
   out.u8(OP.localSet).u32(local).u8(OP.end).u8(OP.localGet).u32(local)
 }
 
@@ -119,7 +119,12 @@ export interface FuelLocation {
 }
 
 /** Writes code that subtracts `cost` from the fuel counter. */
-export function charge(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelLocation): void {
+export function emitFuelCharge(
+  out: ByteWriter,
+  globals: PassGlobals,
+  cost: number,
+  place: FuelLocation,
+): void {
   readFuel(out, globals, place)
   out.u8(OP.i64Const).s32(cost).u8(OP.i64Sub)
   writeFuel(out, globals, place)
@@ -140,16 +145,16 @@ function writeFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): 
 }
 
 /** Writes fuel back to the global. */
-export function storeFuel(out: ByteWriter, globals: PassGlobals, local: number): void {
+export function emitFuelStore(out: ByteWriter, globals: PassGlobals, local: number): void {
   out.u8(OP.localGet).u32(local).u8(OP.globalSet).u32(globals.fuel)
 }
 
 /** Writes code that traps, leaving the fuel global negative, when the task's total fuel is used up. */
-export function checkFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
+export function emitFuelCheck(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
   out.u8(OP.localGet).u32(place.local)
   if (globals.slices !== null) out.u8(OP.globalGet).u32(globals.slices.reserve).u8(OP.i64Add)
-  out.u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY)
-  if (place.kept === 'local') storeFuel(out, globals, place.local)
+  out.u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
+  if (place.kept === 'local') emitFuelStore(out, globals, place.local)
   out.u8(OP.unreachable).u8(OP.end)
 }
 
@@ -157,10 +162,10 @@ export function checkFuel(out: ByteWriter, globals: PassGlobals, place: FuelLoca
  * Writes code that suspends the task when the step's fuel is used up. Resuming repeats the charge, so `cost` is
  * refunded. If a loop caches fuel in a local, the global's older value is preserved too, because a trap reports it.
  */
-export function yieldPoint(
+export function emitYieldPoint(
   out: ByteWriter,
   globals: PassGlobals,
-  slices: Slices,
+  slices: ResumableFuelGlobals,
   cost: number,
   place: FuelLocation,
 ): void {
@@ -168,17 +173,17 @@ export function yieldPoint(
   if (place.kept === 'local') {
     out.u8(OP.globalSet).u32(slices.loopCredit)
     out.u8(OP.globalGet).u32(globals.fuel).u8(OP.localGet).u32(place.local).u8(OP.i64Sub)
-    storeFuel(out, globals, place.local)
+    emitFuelStore(out, globals, place.local)
   }
   out.u8(OP.globalSet).u32(slices.globalCredit).u8(OP.call).u32(slices.yieldMarker)
 }
 
-export function trapIf(out: ByteWriter): void {
-  out.u8(OP.if).u8(EMPTY).u8(OP.unreachable).u8(OP.end)
+export function emitTrapIf(out: ByteWriter): void {
+  out.u8(OP.if).u8(EMPTY_BLOCK_TYPE).u8(OP.unreachable).u8(OP.end)
 }
 
 /** Writes code that charges fuel for the length in the local `length`, and traps if the fuel is used up. */
-export function chargeLength(
+export function emitLengthCharge(
   out: ByteWriter,
   globals: PassGlobals,
   how: number,
@@ -187,15 +192,15 @@ export function chargeLength(
 ): void {
   readFuel(out, globals, place)
   out.u8(OP.localGet).u32(length)
-  if (how === LENGTH.pages) {
+  if (how === LENGTH_UNIT.pages) {
     const most = COSTS_V1.memoryGrowPages
     out.u8(OP.i32Const).s32(most).u8(OP.localGet).u32(length).u8(OP.i32Const).s32(most)
     out.u8(OP.i32LtU).u8(OP.select)
   }
   out.u8(OP.i64ExtendU)
-  if (how === LENGTH.memoryBytes) out.u8(OP.i64Const).s32(COSTS_V1.bulkBytesShift).u8(OP.i64ShrU)
-  else if (how === LENGTH.pages) out.u8(OP.i64Const).s32(COSTS_V1.memoryGrowPage).u8(OP.i64Mul)
+  if (how === LENGTH_UNIT.memoryBytes) out.u8(OP.i64Const).s32(COSTS_V1.bulkBytesShift).u8(OP.i64ShrU)
+  else if (how === LENGTH_UNIT.pages) out.u8(OP.i64Const).s32(COSTS_V1.memoryGrowPage).u8(OP.i64Mul)
   out.u8(OP.i64Sub)
   writeFuel(out, globals, place)
-  checkFuel(out, globals, place)
+  emitFuelCheck(out, globals, place)
 }

@@ -12,15 +12,15 @@ export function wordCount(type: number): number {
 }
 
 /** Writes code that converts the value on the stack to an i64, bit for bit. `lane` selects the half of a vector. */
-export function toWord(out: ByteWriter, type: number, lane: number): void {
+export function emitValueToWord(out: ByteWriter, type: number, lane: number): void {
   if (type === V128) out.bytes(I64X2_EXTRACT_LANE).u8(lane)
   if (type === F32) out.u8(OP.i32ReinterpretF32)
   if (type === F64) out.u8(OP.i64ReinterpretF64)
   if (type === F32 || type === I32) out.u8(OP.i64ExtendU)
 }
 
-/** The inverse of {@link toWord}. For lane 1, the vector built from lane 0 must be next on the stack. */
-export function fromWord(out: ByteWriter, type: number, lane: number): void {
+/** The inverse of {@link emitValueToWord}. For lane 1, the vector built from lane 0 must be next on the stack. */
+export function emitWordToValue(out: ByteWriter, type: number, lane: number): void {
   if (type === V128 && lane === 0) out.bytes(I64X2_SPLAT)
   if (type === V128 && lane === 1) out.bytes(I64X2_REPLACE_LANE).u8(1)
   if (type === F32 || type === I32) out.u8(OP.i32WrapI64)

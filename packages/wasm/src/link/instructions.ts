@@ -1,5 +1,5 @@
 import type { ByteReader } from '../binary/reader.ts'
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { refuseInstruction } from '../opcodes/refused.ts'
 
 /** Instructions that contain a module-level index, which linking must remap. */
@@ -13,14 +13,14 @@ export const INDEX_OPCODES = {
 } as const
 
 /** Called for each instruction, before its immediates are read. Returns true if it has read them itself. */
-export type Visit = (opcode: number, offset: number) => boolean
+export type InstructionVisitor = (opcode: number, offset: number) => boolean
 
 /**
  * Iterates over the instructions of a function body, which starts with its local declarations, without validating them.
  *
  * @throws AskeeError `wasm/*` for instructions that no task may contain
  */
-export function walkBody(reader: ByteReader, visit: Visit): void {
+export function walkBody(reader: ByteReader, visit: InstructionVisitor): void {
   const groups = reader.u32()
   for (let group = 0; group < groups; group++) {
     reader.u32()
@@ -30,7 +30,7 @@ export function walkBody(reader: ByteReader, visit: Visit): void {
 }
 
 /** Like {@link walkBody}, for a reader that is already past the local declarations. */
-export function walkInstructions(reader: ByteReader, visit: Visit): void {
+export function walkInstructions(reader: ByteReader, visit: InstructionVisitor): void {
   while (!reader.atEnd) {
     const offset = reader.pos
     const opcode = reader.u8()
@@ -106,7 +106,7 @@ export function skipImmediates(reader: ByteReader, opcode: number, offset: numbe
 function skipBulk(reader: ByteReader, offset: number): void {
   const opcode = reader.u32()
   if (opcode <= 7) return
-  if (opcode > 17) refuse('wasm/malformed', offset, `unknown instruction 0xfc ${opcode}`)
+  if (opcode > 17) refuseModule('wasm/malformed', offset, `unknown instruction 0xfc ${opcode}`)
   reader.u32()
   // memory.init, memory.copy, table.init and table.copy have two index immediates.
   if ([8, 10, 12, 14].includes(opcode)) reader.u32()

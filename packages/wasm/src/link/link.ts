@@ -1,7 +1,7 @@
 import { ByteWriter } from '../binary/writer.ts'
 import { DEEP_STACK_EXPORT } from '../constants.ts'
-import { quoted, refuse } from '../errors.ts'
-import { elementsSection } from '../instrument/elements.ts'
+import { quoteName, refuseModule } from '../errors.ts'
+import { encodeElementSection } from '../instrument/elements.ts'
 import { lowerCode } from '../lower/module.ts'
 import { lowerSections } from '../lower/sections.ts'
 import { decodeModule } from '../module/decode.ts'
@@ -12,10 +12,10 @@ import {
   type FunctionType,
   type Module,
   type ModuleImport,
-  SECTION,
+  SECTION_ID,
 } from '../module/model.ts'
 import { remapBodies } from './bodies.ts'
-import { asCommand } from './reactor.ts'
+import { reactorToCommand } from './reactor.ts'
 
 /** How a library is linked into a program. Names refer to functions unless stated otherwise. */
 export interface LinkPlan {
@@ -63,10 +63,10 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   const names = indices(own, linked, kept, added, plan)
 
   const out = new ByteWriter(own.bytes.byteLength + library.byteLength + 1024).bytes(HEADER)
-  joined(out, SECTION.type, own, linked)
+  joined(out, SECTION_ID.type, own, linked)
   const imports = new ByteWriter().u32(kept.length + added.length)
   own.imports.forEach((one, index) => {
-    const end = own.imports[index + 1]?.offset ?? own.raw.get(SECTION.import)?.end
+    const end = own.imports[index + 1]?.offset ?? own.raw.get(SECTION_ID.import)?.end
     if (kept.includes(one)) imports.range(own.bytes, one.offset, end as number)
   })
   for (const { module, name, typeIndex } of added)
@@ -75,24 +75,27 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
       .name(name)
       .u8(EXTERNAL_FUNCTION)
       .u32(typeIndex + own.types.length)
-  out.section(SECTION.import, imports.view())
+  out.section(SECTION_ID.import, imports.view())
   const functions = new ByteWriter().u32(own.bodies.length + linked.bodies.length)
   for (const type of own.functions.slice(own.importedFunctions)) functions.u32(type)
   for (const type of linked.functions.slice(linked.importedFunctions)) functions.u32(type + own.types.length)
-  out.section(SECTION.function, functions.view())
-  copied(out, SECTION.table, own)
+  out.section(SECTION_ID.function, functions.view())
+  copied(out, SECTION_ID.table, own)
   if (own.memory !== null && !own.memory.imported)
-    out.section(SECTION.memory, new ByteWriter().u32(1).u8(1).u32(own.memory.min).u32(plan.maxPages).view())
+    out.section(
+      SECTION_ID.memory,
+      new ByteWriter().u32(1).u8(1).u32(own.memory.min).u32(plan.maxPages).view(),
+    )
   // Append an i32 constant global that replaces `plan.guard`.
   const limit = new ByteWriter().u8(0x7f).u8(0).u8(0x41).s64(BigInt(plan.maxPages)).u8(0x0b).view()
-  joined(out, SECTION.global, own, linked, plan.guard === undefined ? [] : [limit])
+  joined(out, SECTION_ID.global, own, linked, plan.guard === undefined ? [] : [limit])
   writeExports(out, own, names.library(exported(linked, plan.run, EXTERNAL_FUNCTION)), plan)
   if (own.start !== null)
-    out.section(SECTION.start, new ByteWriter().u32(names.program(own.start.index)).view())
-  if (own.elements.length > 0) out.section(SECTION.element, elementsSection(own, names.program))
-  if (own.dataCount !== null) out.section(SECTION.dataCount, new ByteWriter().u32(own.dataCount).view())
+    out.section(SECTION_ID.start, new ByteWriter().u32(names.program(own.start.index)).view())
+  if (own.elements.length > 0) out.section(SECTION_ID.element, encodeElementSection(own, names.program))
+  if (own.dataCount !== null) out.section(SECTION_ID.dataCount, new ByteWriter().u32(own.dataCount).view())
   writeCode(out, own, linked, names, plan, flag)
-  copied(out, SECTION.data, own)
+  copied(out, SECTION_ID.data, own)
   return out.view().slice()
 }
 
@@ -102,7 +105,7 @@ function lowerProgram(program: Uint8Array, plan: LinkPlan): { own: Module; flag:
   const exits = module.imports
     .filter(({ kind }) => kind === EXTERNAL_FUNCTION)
     .flatMap((one, index) => (one.module === plan.provides && one.name === plan.exit ? [index] : []))
-  const command = asCommand(module, plan.start, exits[0])
+  const command = reactorToCommand(module, plan.start, exits[0])
   return { own: decodeModule(lowerCode({ module: command, tags }, exits)), flag: module.globals.length }
 }
 
@@ -162,7 +165,7 @@ function provided(own: Module, linked: Module, { module, name, offset, typeIndex
   const found = linked.exports.find((one) => one.name === name && one.kind === EXTERNAL_FUNCTION)
   const type = linked.types[linked.functions[found?.index ?? -1] ?? -1]
   if (found === undefined || !sameType(type, own.types[typeIndex])) {
-    return refuse('wasm/unknown-import', offset, `import ${quoted(`${module}.${name}`)}`)
+    return refuseModule('wasm/unknown-import', offset, `import ${quoteName(`${module}.${name}`)}`)
   }
   return found.index
 }
@@ -173,7 +176,10 @@ function sameType(a: FunctionType | undefined, b: FunctionType | undefined): boo
 
 function exported(module: Module, name: string, kind: number): number {
   const found = module.exports.find((one) => one.name === name && one.kind === kind)
-  return found?.index ?? refuse('wasm/missing-export', module.bytes.byteLength, `no export ${quoted(name)}`)
+  return (
+    found?.index ??
+    refuseModule('wasm/missing-export', module.bytes.byteLength, `no export ${quoteName(name)}`)
+  )
 }
 
 /**
@@ -189,7 +195,7 @@ function writeExports(out: ByteWriter, own: Module, run: number, plan: LinkPlan)
   const content = new ByteWriter().u32(names.length + (memory ? 1 : 0))
   if (memory) content.name('memory').u8(2).u32(0)
   for (const name of names) content.name(name).u8(EXTERNAL_FUNCTION).u32(run)
-  out.section(SECTION.export, content.view())
+  out.section(SECTION_ID.export, content.view())
 }
 
 function writeCode(
@@ -219,7 +225,7 @@ function writeCode(
     .u32(own.bodies.length + linked.bodies.length)
     .bytes(program.view())
     .bytes(library.view())
-  out.section(SECTION.code, code.view())
+  out.section(SECTION_ID.code, code.view())
 }
 
 /** Concatenates the entries of a section from both modules. */

@@ -1,10 +1,10 @@
 import { ByteReader } from '../binary/reader.ts'
-import { sectionsOf, withSections } from '../binary/sections.ts'
+import { iterateSections, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
-import { fromWord } from '../instrument/words.ts'
+import { emitWordToValue } from '../instrument/words.ts'
 import { lowerSections } from '../lower/sections.ts'
-import { type FunctionType, SECTION } from '../module/model.ts'
+import { type FunctionType, SECTION_ID } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 
 /** Name prefix of the trapping stubs to which wasm-ld redirects calls with a wrong signature. */
@@ -38,7 +38,10 @@ export function repairSignatures(bytes: Uint8Array): { module: Uint8Array; unrep
     const body = bodies.get(module.importedFunctions + at) ?? module.bytes.subarray(start, end)
     code.u32(body.byteLength).bytes(body)
   })
-  return { module: withSections(bytes, new Map([[SECTION.code, code.view()]])), unrepaired: [...unrepaired] }
+  return {
+    module: withSections(bytes, new Map([[SECTION_ID.code, code.view()]])),
+    unrepaired: [...unrepaired],
+  }
 }
 
 /** Encodes a function of type `declared` that calls `target`. Undefined if it would need a float conversion. */
@@ -48,7 +51,7 @@ function forward(declared: FunctionType, real: FunctionType, target: number): Ui
   const convert = (from: number | undefined, to: number | undefined): boolean => {
     if (from === to) return true
     if (to === undefined) out.u8(OP.drop)
-    else if (from === undefined) fromWord(out.u8(OP.i64Const).u8(0), to, 0)
+    else if (from === undefined) emitWordToValue(out.u8(OP.i64Const).u8(0), to, 0)
     else if (from === I32 && to === I64) out.u8(OP.i64ExtendS)
     else if (from === I64 && to === I32) out.u8(OP.i32WrapI64)
     else return false
@@ -64,9 +67,9 @@ function forward(declared: FunctionType, real: FunctionType, target: number): Ui
 
 /** Reads the name section. */
 function* functionNames(bytes: Uint8Array): Generator<[index: number, name: string]> {
-  for (const { id, start, end } of sectionsOf(bytes)) {
+  for (const { id, start, end } of iterateSections(bytes)) {
     const reader = new ByteReader(bytes, start, end)
-    if (id !== SECTION.custom || reader.name(MAX_NAME_BYTES) !== 'name') continue
+    if (id !== SECTION_ID.custom || reader.name(MAX_NAME_BYTES) !== 'name') continue
     while (!reader.atEnd) {
       const [kind, length] = [reader.u8(), reader.u32()]
       if (kind !== FUNCTION_NAMES) reader.skip(length)

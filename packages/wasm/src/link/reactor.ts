@@ -10,7 +10,7 @@ import { I32 } from '../opcodes/types.ts'
  * export `start` calls `_initialize` if present, then `run`, and passes the result to the import `exit`. Other modules
  * are returned unchanged.
  */
-export function asCommand(module: Module, start: string, exit: number | undefined): Module {
+export function reactorToCommand(module: Module, start: string, exit: number | undefined): Module {
   const find = (name: string): number | undefined =>
     module.exports.find((one) => one.name === name && one.kind === EXTERNAL_FUNCTION)?.index
   const run = find('run')

@@ -1,18 +1,18 @@
 import type { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
 import { skipImmediates } from '../link/instructions.ts'
 import { readLoweredType } from './types.ts'
 
 /** An evaluated constant expression: a single instruction, and its value if it is an integer. */
-export interface Constant {
+export interface FoldedConstant {
   readonly code: Uint8Array
   readonly value?: bigint
 }
 
 const REF_NULL = 0xd0
-const ARITHMETIC: ReadonlyMap<number, (a: bigint, b: bigint) => Constant> = new Map([
+const ARITHMETIC: ReadonlyMap<number, (a: bigint, b: bigint) => FoldedConstant> = new Map([
   [0x6a, (a, b) => integer(OP.i32Const, a + b)],
   [0x6b, (a, b) => integer(OP.i32Const, a - b)],
   [0x6c, (a, b) => integer(OP.i32Const, a * b)],
@@ -26,14 +26,14 @@ const ARITHMETIC: ReadonlyMap<number, (a: bigint, b: bigint) => Constant> = new 
  * @param globals the initial values of the globals that the module has defined so far
  * @throws AskeeError `wasm/*`
  */
-export function foldConstant(reader: ByteReader, globals: readonly Constant[]): Constant {
-  const stack: Constant[] = []
+export function foldConstant(reader: ByteReader, globals: readonly FoldedConstant[]): FoldedConstant {
+  const stack: FoldedConstant[] = []
   for (;;) {
     const offset = reader.pos
     const opcode = reader.u8()
     const apply = ARITHMETIC.get(opcode)
-    const invalid = (): never => refuse('wasm/invalid', offset, 'invalid constant expression')
-    if (opcode === OP.end) return stack.length === 1 ? (stack[0] as Constant) : invalid()
+    const invalid = (): never => refuseModule('wasm/invalid', offset, 'invalid constant expression')
+    if (opcode === OP.end) return stack.length === 1 ? (stack[0] as FoldedConstant) : invalid()
     if (apply !== undefined) {
       const [b, a] = [stack.pop()?.value ?? invalid(), stack.pop()?.value ?? invalid()]
       stack.push(apply(a, b))
@@ -50,7 +50,7 @@ export function foldConstant(reader: ByteReader, globals: readonly Constant[]): 
   }
 }
 
-function integer(opcode: number, exact: bigint): Constant {
+function integer(opcode: number, exact: bigint): FoldedConstant {
   const value = BigInt.asIntN(opcode === OP.i32Const ? 32 : 64, exact)
   return { code: new ByteWriter(16).u8(opcode).s64(value).view(), value }
 }

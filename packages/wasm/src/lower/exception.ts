@@ -1,7 +1,7 @@
 import type { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
-import { OP, trapIf } from '../instrument/sequences.ts'
-import { fromWord, toWord } from '../instrument/words.ts'
+import { refuseModule } from '../errors.ts'
+import { emitTrapIf, OP } from '../instrument/sequences.ts'
+import { emitValueToWord, emitWordToValue } from '../instrument/words.ts'
 import { F32, I32, V128 } from '../opcodes/types.ts'
 
 /** Value of the exception flag after the program has exited. 0 means no exception, and tags start at 2. */
@@ -24,7 +24,7 @@ export class PendingException {
     this.#tags = tags
     this.words = Math.max(1, ...tags.map(({ length }) => length))
     if (this.words > MAX_WORDS || tags.some((types) => types.includes(V128))) {
-      refuse('wasm/exceptions', 0, `tag with a vector or more than ${MAX_WORDS} values`)
+      refuseModule('wasm/exceptions', 0, `tag with a vector or more than ${MAX_WORDS} values`)
     }
     this.#fitsReference = this.words === 1 && tags.every(([type = I32]) => type === I32 || type === F32)
   }
@@ -32,7 +32,7 @@ export class PendingException {
   /** Writes code that pops an exception's values and makes it the pending exception. */
   raise(out: ByteWriter, tag: number): void {
     for (const [index, type] of [...this.#typesOf(tag).entries()].reverse()) {
-      toWord(out, type, 0)
+      emitValueToWord(out, type, 0)
       out.u8(OP.globalSet).u32(this.flag + 1 + index)
     }
     this.#setFlag(out, tag + FIRST_TAG)
@@ -49,7 +49,7 @@ export class PendingException {
   receive(out: ByteWriter, tag: number | null, withReference: boolean): void {
     const types = tag === null ? [] : this.#typesOf(tag)
     for (const [index, type] of types.entries())
-      fromWord(out.u8(OP.globalGet).u32(this.flag + 1 + index), type, 0)
+      emitWordToValue(out.u8(OP.globalGet).u32(this.flag + 1 + index), type, 0)
     if (withReference) {
       this.#expectReferences()
       out.u8(OP.globalGet).u32(this.flag).u8(OP.i64ExtendU).u8(OP.i64Const).s32(32).u8(OP.i64Shl)
@@ -72,7 +72,7 @@ export class PendingException {
       .u8(OP.globalGet)
       .u32(this.flag + 1)
     out.u8(OP.i64Const).s32(32).u8(OP.i64ShrU).u8(OP.i32WrapI64).u8(OP.globalSet).u32(this.flag)
-    trapIf(out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Eqz))
+    emitTrapIf(out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Eqz))
   }
 
   /** Copies the exception to `words + 1` consecutive i64 locals, from which a legacy handler can rethrow it. */
@@ -97,10 +97,11 @@ export class PendingException {
   }
 
   #typesOf(tag: number): Uint8Array {
-    return this.#tags[tag] ?? refuse('wasm/invalid', 0, `tag ${tag}, which does not exist,`)
+    return this.#tags[tag] ?? refuseModule('wasm/invalid', 0, `tag ${tag}, which does not exist,`)
   }
 
   #expectReferences(): void {
-    if (!this.#fitsReference) refuse('wasm/exceptions', 0, 'reference to an exception of more than 32 bits')
+    if (!this.#fitsReference)
+      refuseModule('wasm/exceptions', 0, 'reference to an exception of more than 32 bits')
   }
 }

@@ -1,20 +1,20 @@
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
-import { EMPTY, OP } from '../instrument/sequences.ts'
-import { fromWord } from '../instrument/words.ts'
+import { refuseModule } from '../errors.ts'
+import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
+import { emitWordToValue } from '../instrument/words.ts'
 import { LIMITS } from '../limits.ts'
 import { walkInstructions } from '../link/instructions.ts'
 import type { FunctionType, Module } from '../module/model.ts'
 import { I64 } from '../opcodes/types.ts'
 import type { PendingException } from './exception.ts'
 import {
-  type Catch,
-  EXTENDED,
+  type CatchClause,
+  EXTENSION_OPCODES,
   readBlockType,
-  readCatches,
+  readCatchClauses,
   readLocalGroups,
-  skipExtended,
+  skipExtensionImmediates,
 } from './instructions.ts'
 import type { ThrowingCalls } from './throwing.ts'
 
@@ -33,7 +33,7 @@ interface Scope {
   handler: number
   /** `try` is the body of a `try` or `try_table`; `catch` is a handler of a legacy `try`. */
   kind: 'plain' | 'try' | 'catch'
-  readonly catches: readonly Catch[]
+  readonly catches: readonly CatchClause[]
   /** In a legacy handler, the first of the locals that hold its exception. */
   saved: number
 }
@@ -89,10 +89,10 @@ export class FunctionLowering {
       saved: 0,
     })
     walkInstructions(reader, this.#visit)
-    if (this.#scopes.length > 0) refuse('wasm/malformed', end, 'function without its end')
+    if (this.#scopes.length > 0) refuseModule('wasm/malformed', end, 'function without its end')
     if (mayThrow) {
       code.u8(OP.return).u8(OP.end)
-      for (const type of results) fromWord(code.u8(OP.i64Const).u8(0), type, 0)
+      for (const type of results) emitWordToValue(code.u8(OP.i64Const).u8(0), type, 0)
       code.u8(OP.end)
     }
     if (this.#locals > declared) groups.push({ count: this.#locals - declared, type: I64 })
@@ -102,15 +102,20 @@ export class FunctionLowering {
       .u32(header.length + code.length)
       .bytes(header.view())
       .bytes(code.view())
-    if (out.length > LIMITS.moduleBytes) refuse('wasm/too-large', start, 'module whose code grows too much')
+    if (out.length > LIMITS.moduleBytes)
+      refuseModule('wasm/too-large', start, 'module whose code grows too much')
   }
 
   readonly #visit = (opcode: number, offset: number): boolean => {
-    if (opcode > EXTENDED.tryTable && opcode !== EXTENDED.refNull && opcode !== EXTENDED.refIsNull)
+    if (
+      opcode > EXTENSION_OPCODES.tryTable &&
+      opcode !== EXTENSION_OPCODES.refNull &&
+      opcode !== EXTENSION_OPCODES.refIsNull
+    )
       return false
     this.#code.range(this.#reader.bytes, this.#copied, offset)
     if (this.#code.length > LIMITS.bodyBytes)
-      refuse('wasm/too-large', offset, 'function body that grows too much')
+      refuseModule('wasm/too-large', offset, 'function body that grows too much')
     const isReplaced = this.#control(opcode) || this.#exception(opcode) || this.#reference(opcode)
     this.#copied = isReplaced ? this.#reader.pos : offset
     return isReplaced
@@ -160,26 +165,26 @@ export class FunctionLowering {
     const [reader, code] = [this.#reader, this.#code]
     const { pending } = this.#context
     switch (opcode) {
-      case EXTENDED.try:
-      case EXTENDED.tryTable:
-        this.#try(readBlockType(reader), opcode === EXTENDED.try ? [] : readCatches(reader))
+      case EXTENSION_OPCODES.try:
+      case EXTENSION_OPCODES.tryTable:
+        this.#try(readBlockType(reader), opcode === EXTENSION_OPCODES.try ? [] : readCatchClauses(reader))
         return true
-      case EXTENDED.catch:
-      case EXTENDED.catchAll:
-        this.#catch(opcode === EXTENDED.catch ? reader.u32() : null)
+      case EXTENSION_OPCODES.catch:
+      case EXTENSION_OPCODES.catchAll:
+        this.#catch(opcode === EXTENSION_OPCODES.catch ? reader.u32() : null)
         return true
-      case EXTENDED.delegate:
+      case EXTENSION_OPCODES.delegate:
         this.#end(reader.u32())
         return true
-      case EXTENDED.throw:
+      case EXTENSION_OPCODES.throw:
         pending.raise(code, reader.u32())
         break
-      case EXTENDED.throwRef:
+      case EXTENSION_OPCODES.throwRef:
         pending.raiseReference(code)
         break
-      case EXTENDED.rethrow: {
+      case EXTENSION_OPCODES.rethrow: {
         const { kind, saved } = this.#scope(reader.u32())
-        if (kind !== 'catch') refuse('wasm/invalid', reader.pos, 'rethrow outside a handler')
+        if (kind !== 'catch') refuseModule('wasm/invalid', reader.pos, 'rethrow outside a handler')
         pending.raiseSaved(code, saved)
         break
       }
@@ -191,14 +196,14 @@ export class FunctionLowering {
   }
 
   #reference(opcode: number): boolean {
-    if (opcode === EXTENDED.typedSelect) this.#code.u8(OP.select)
-    else if (opcode === EXTENDED.refNull) this.#code.u8(OP.i64Const).u8(0)
-    else if (opcode === EXTENDED.refIsNull) this.#code.u8(OP.i64Eqz)
-    return skipExtended(this.#reader, opcode)
+    if (opcode === EXTENSION_OPCODES.typedSelect) this.#code.u8(OP.select)
+    else if (opcode === EXTENSION_OPCODES.refNull) this.#code.u8(OP.i64Const).u8(0)
+    else if (opcode === EXTENSION_OPCODES.refIsNull) this.#code.u8(OP.i64Eqz)
+    return skipExtensionImmediates(this.#reader, opcode)
   }
 
   /** Opens a `try` as two nested blocks: the outer one is its branch target, and the handlers follow the inner one. */
-  #try(blockType: number, catches: readonly Catch[]): void {
+  #try(blockType: number, catches: readonly CatchClause[]): void {
     const params = this.#context.module.types[blockType]?.params ?? NONE
     this.#open(OP.block, blockType)
     this.#open(OP.block, this.#context.blockType(params, NONE))
@@ -208,7 +213,7 @@ export class FunctionLowering {
   #catch(tag: number | null): void {
     const { pending } = this.#context
     const scope = this.#scope(0)
-    if (scope.kind === 'plain') refuse('wasm/invalid', this.#reader.pos, 'catch without try')
+    if (scope.kind === 'plain') refuseModule('wasm/invalid', this.#reader.pos, 'catch without try')
     this.#leave(scope)
     if (scope.kind === 'try') {
       Object.assign(scope, { kind: 'catch', handler: this.#scope(1).handler, saved: this.#freeLocal })
@@ -254,13 +259,13 @@ export class FunctionLowering {
 
   #scope(label: number): Scope {
     const scope = this.#scopes[this.#scopes.length - 1 - label]
-    return scope ?? refuse('wasm/invalid', this.#reader.pos, `label ${label}, which does not exist,`)
+    return scope ?? refuseModule('wasm/invalid', this.#reader.pos, `label ${label}, which does not exist,`)
   }
 
-  #open(opcode: number, blockType = EMPTY - 0x80): void {
+  #open(opcode: number, blockType = EMPTY_BLOCK_TYPE - 0x80): void {
     this.#code.u8(opcode).s32(blockType)
     if (++this.#depth > LIMITS.nesting) {
-      refuse('wasm/too-large', this.#reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)
+      refuseModule('wasm/too-large', this.#reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)
     }
   }
 

@@ -1,11 +1,11 @@
 import type { ByteReader } from '../binary/reader.ts'
-import { refuse } from '../errors.ts'
-import { EMPTY, OP } from '../instrument/sequences.ts'
+import { refuseModule } from '../errors.ts'
+import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
 import { LIMITS } from '../limits.ts'
 import { readLoweredType } from './types.ts'
 
 /** Instructions of the exception handling and reference types proposals. The first six are the legacy encoding. */
-export const EXTENDED = {
+export const EXTENSION_OPCODES = {
   try: 0x06,
   catch: 0x07,
   throw: 0x08,
@@ -20,7 +20,7 @@ export const EXTENDED = {
 } as const
 
 /** A clause of `try_table`. */
-export interface Catch {
+export interface CatchClause {
   /** Null for `catch_all`. */
   readonly tag: number | null
   /** Whether the label also receives a reference to the exception. */
@@ -37,44 +37,48 @@ export function readLocalGroups(reader: ByteReader): { count: number; type: numb
 export function readBlockType(reader: ByteReader): number {
   const byte = reader.bytes[reader.pos] as number
   if (byte < 0x40 || byte >= 0x80) return reader.blockTypeIndex()
-  return (byte === EMPTY ? reader.u8() : readLoweredType(reader)) - 0x80
+  return (byte === EMPTY_BLOCK_TYPE ? reader.u8() : readLoweredType(reader)) - 0x80
 }
 
-export function readCatches(reader: ByteReader): Catch[] {
+export function readCatchClauses(reader: ByteReader): CatchClause[] {
   return Array.from({ length: reader.count(LIMITS.branchTargets, 'catch clauses') }, () => {
     const kind = reader.u8()
-    if (kind > 3) refuse('wasm/malformed', reader.pos - 1, 'unknown catch clause')
+    if (kind > 3) refuseModule('wasm/malformed', reader.pos - 1, 'unknown catch clause')
     return { tag: kind < 2 ? reader.u32() : null, withReference: (kind & 1) === 1, label: reader.u32() }
   })
 }
 
 /** Skips the immediates of an exception or reference instruction. Returns false for any other instruction. */
-export function skipExtended(reader: ByteReader, opcode: number): boolean {
+export function skipExtensionImmediates(reader: ByteReader, opcode: number): boolean {
   switch (opcode) {
     case OP.block:
     case OP.loop:
     case OP.if:
-    case EXTENDED.try:
+    case EXTENSION_OPCODES.try:
       readBlockType(reader)
       return true
-    case EXTENDED.tryTable:
+    case EXTENSION_OPCODES.tryTable:
       readBlockType(reader)
-      readCatches(reader)
+      readCatchClauses(reader)
       return true
-    case EXTENDED.catch:
-    case EXTENDED.throw:
-    case EXTENDED.rethrow:
-    case EXTENDED.delegate:
+    case EXTENSION_OPCODES.catch:
+    case EXTENSION_OPCODES.throw:
+    case EXTENSION_OPCODES.rethrow:
+    case EXTENSION_OPCODES.delegate:
       reader.u32()
       return true
-    case EXTENDED.typedSelect:
-      if (reader.u32() !== 1) refuse('wasm/invalid', reader.pos - 1, 'select of several values')
+    case EXTENSION_OPCODES.typedSelect:
+      if (reader.u32() !== 1) refuseModule('wasm/invalid', reader.pos - 1, 'select of several values')
       readLoweredType(reader)
       return true
-    case EXTENDED.refNull:
+    case EXTENSION_OPCODES.refNull:
       readLoweredType(reader)
       return true
     default:
-      return opcode === EXTENDED.catchAll || opcode === EXTENDED.throwRef || opcode === EXTENDED.refIsNull
+      return (
+        opcode === EXTENSION_OPCODES.catchAll ||
+        opcode === EXTENSION_OPCODES.throwRef ||
+        opcode === EXTENSION_OPCODES.refIsNull
+      )
   }
 }

@@ -1,11 +1,11 @@
 import { ByteWriter } from '../binary/writer.ts'
-import { EMPTY, OP, trapIf } from '../instrument/sequences.ts'
+import { EMPTY_BLOCK_TYPE, emitTrapIf, OP } from '../instrument/sequences.ts'
 import { extendModule } from '../module/extend.ts'
 import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { PendingException } from './exception.ts'
 import { FunctionLowering } from './function.ts'
-import { lowerSections, type PartlyLowered } from './sections.ts'
+import { lowerSections, type PartlyLoweredModule } from './sections.ts'
 import { findThrowingCalls } from './throwing.ts'
 
 /**
@@ -23,13 +23,13 @@ export function lowerModule(bytes: Uint8Array): Uint8Array {
  * Rewrites the function bodies without exceptions. The first appended global is the flag of {@link PendingException}.
  * @param exits imported functions that set the flag to 1, after which every function on the stack returns
  */
-export function lowerCode({ module, tags }: PartlyLowered, exits: readonly number[]): Uint8Array {
+export function lowerCode({ module, tags }: PartlyLoweredModule, exits: readonly number[]): Uint8Array {
   const pending = new PendingException(module.globals.length, tags)
   const throwing = findThrowingCalls(module, exits)
   const types: FunctionType[] = []
   const typeIndices = new Map<string, number>()
   const blockType = (params: Uint8Array, results: Uint8Array): number => {
-    if (params.length === 0 && results.length <= 1) return (results[0] ?? EMPTY) - 0x80
+    if (params.length === 0 && results.length <= 1) return (results[0] ?? EMPTY_BLOCK_TYPE) - 0x80
     const key = `${params}>${results}`
     if (!typeIndices.has(key)) typeIndices.set(key, module.types.length + types.push({ params, results }) - 1)
     return typeIndices.get(key) as number
@@ -63,6 +63,6 @@ function entryBody(module: Module, index: number, pending: PendingException): Ui
   const out = new ByteWriter(32).u8(0)
   for (const local of params.keys()) out.u8(OP.localGet).u32(local)
   pending.matches(out.u8(OP.call).u32(index), null)
-  trapIf(out)
+  emitTrapIf(out)
   return out.u8(OP.end).view()
 }

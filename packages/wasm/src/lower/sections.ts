@@ -1,16 +1,16 @@
 import { ByteReader } from '../binary/reader.ts'
-import { sectionsOf, withSections } from '../binary/sections.ts'
+import { iterateSections, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
 import { LIMITS } from '../limits.ts'
 import { decodeModule, readHeader, refuseOversized } from '../module/decode.ts'
-import { type Module, SECTION } from '../module/model.ts'
-import { type Constant, foldConstant } from './constants.ts'
+import { type Module, SECTION_ID } from '../module/model.ts'
+import { type FoldedConstant, foldConstant } from './constants.ts'
 import { readLoweredType } from './types.ts'
 
 /** A module in which only the function bodies may still use exceptions and references. */
-export interface PartlyLowered {
+export interface PartlyLoweredModule {
   readonly module: Module
   /** For each tag, the types of the values that its exceptions carry. */
   readonly tags: readonly Uint8Array[]
@@ -27,37 +27,38 @@ type Rewrite = (reader: ByteReader, out: ByteWriter) => unknown
  * Removes tags, replaces reference types and evaluates extended constants, in everything but the code.
  * @throws AskeeError `wasm/*`
  */
-export function lowerSections(bytes: Uint8Array): PartlyLowered {
+export function lowerSections(bytes: Uint8Array): PartlyLoweredModule {
   refuseOversized(bytes)
   readHeader(new ByteReader(bytes))
-  const globals: Constant[] = []
+  const globals: FoldedConstant[] = []
   const tagTypes: number[] = []
-  const constant = (reader: ByteReader, out: ByteWriter): Constant => {
+  const constant = (reader: ByteReader, out: ByteWriter): FoldedConstant => {
     const folded = foldConstant(reader, globals)
     out.bytes(folded.code).u8(OP.end)
     return folded
   }
   const rewrites: Readonly<Record<number, readonly [limit: number, rewrite: Rewrite]>> = {
-    [SECTION.type]: [LIMITS.types, lowerType],
+    [SECTION_ID.type]: [LIMITS.types, lowerType],
     [TAG_SECTION]: [LIMITS.types, (reader) => tagTypes.push(reader.u8() === 0 ? reader.u32() : -1)],
-    [SECTION.global]: [
+    [SECTION_ID.global]: [
       LIMITS.globals,
       (reader, out) => globals.push(constant(reader, out.u8(readLoweredType(reader)).u8(reader.u8()))),
     ],
-    [SECTION.export]: [LIMITS.exports, keepExport],
-    [SECTION.element]: [LIMITS.elementSegments, (reader, out) => lowerElements(reader, out, constant)],
-    [SECTION.data]: [LIMITS.dataSegments, (reader, out) => lowerData(reader, out, constant)],
+    [SECTION_ID.export]: [LIMITS.exports, keepExport],
+    [SECTION_ID.element]: [LIMITS.elementSegments, (reader, out) => lowerElements(reader, out, constant)],
+    [SECTION_ID.data]: [LIMITS.dataSegments, (reader, out) => lowerData(reader, out, constant)],
   }
   const contents = new Map<number, Uint8Array | null>()
-  for (const { id, offset, start, end } of sectionsOf(bytes)) {
+  for (const { id, offset, start, end } of iterateSections(bytes)) {
     const [limit = 0, rewrite] = rewrites[id] ?? []
     if (rewrite === undefined) continue
-    if (contents.has(id)) refuse('wasm/malformed', offset, `section ${id} twice`)
+    if (contents.has(id)) refuseModule('wasm/malformed', offset, `section ${id} twice`)
     contents.set(id, rewriteEntries(new ByteReader(bytes, start, end), limit, rewrite))
   }
   const module = decodeModule(withSections(bytes, contents.set(TAG_SECTION, null)))
   const tags = tagTypes.map(
-    (type) => module.types[type]?.params ?? refuse('wasm/invalid', 0, `tag of the unknown type ${type}`),
+    (type) =>
+      module.types[type]?.params ?? refuseModule('wasm/invalid', 0, `tag of the unknown type ${type}`),
   )
   return { module, tags }
 }
@@ -68,12 +69,12 @@ function rewriteEntries(reader: ByteReader, limit: number, rewrite: Rewrite): Ui
   for (let left = reader.count(limit, 'entries of a section'); left > 0; left--) {
     if (rewrite(reader, entries) !== false) count++
   }
-  if (!reader.atEnd) refuse('wasm/malformed', reader.pos, 'bytes after the end of a section')
+  if (!reader.atEnd) refuseModule('wasm/malformed', reader.pos, 'bytes after the end of a section')
   return new ByteWriter(entries.length + 8).u32(count).bytes(entries.view()).view()
 }
 
 function lowerType(reader: ByteReader, out: ByteWriter): void {
-  if (reader.u8() !== FUNCTION_TYPE) refuse('wasm/gc', reader.pos - 1, 'type that is not a function')
+  if (reader.u8() !== FUNCTION_TYPE) refuseModule('wasm/gc', reader.pos - 1, 'type that is not a function')
   out.u8(FUNCTION_TYPE)
   for (const what of ['parameters', 'results']) {
     const count = reader.count(LIMITS.params, what)

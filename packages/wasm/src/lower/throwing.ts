@@ -2,7 +2,7 @@ import { ByteReader } from '../binary/reader.ts'
 import { OP } from '../instrument/sequences.ts'
 import { walkInstructions } from '../link/instructions.ts'
 import type { Module } from '../module/model.ts'
-import { EXTENDED, readLocalGroups, skipExtended } from './instructions.ts'
+import { EXTENSION_OPCODES, readLocalGroups, skipExtensionImmediates } from './instructions.ts'
 
 /** The calls after which an exception or an exit can be pending. */
 export interface ThrowingCalls {
@@ -38,7 +38,7 @@ export function findThrowingCalls(module: Module, exits: readonly number[]): Thr
     const reader = new ByteReader(module.bytes, start, end)
     readLocalGroups(reader)
     walkInstructions(reader, (opcode) => {
-      if (opcode === EXTENDED.throw || opcode === EXTENDED.throwRef) {
+      if (opcode === EXTENSION_OPCODES.throw || opcode === EXTENSION_OPCODES.throwRef) {
         if (open.at(-1) !== own) open.push(own)
       } else if (opcode === OP.call) {
         addCall(own, reader.u32())
@@ -48,7 +48,7 @@ export function findThrowingCalls(module: Module, exits: readonly number[]): Thr
         reader.u32()
         return true
       }
-      return skipExtended(reader, opcode)
+      return skipExtensionImmediates(reader, opcode)
     })
   })
   const throws = new Uint8Array(callers.length)

@@ -1,5 +1,5 @@
 import { DEEP_STACK_EXPORT } from '../constants.ts'
-import { quoted, refuse } from '../errors.ts'
+import { quoteName, refuseModule } from '../errors.ts'
 import { I32, I64, V128 } from '../opcodes/types.ts'
 import {
   EXTERNAL_FUNCTION,
@@ -46,10 +46,14 @@ export const ABI_IMPORTS: ReadonlyMap<string, Signature> = new Map([
 ])
 
 /** Checks a decoded module against the interface `abi`. @throws AskeeError `wasm/*` */
-export function admit(module: Module, abi: Abi): Admission {
+export function admitModule(module: Module, abi: Abi): Admission {
   for (const { name, offset } of module.exports) {
     if (name.startsWith(RESERVED_PREFIX) && name !== DEEP_STACK_EXPORT) {
-      refuse('wasm/reserved-export', offset, `export ${quoted(name)}, a name reserved for instrumentation,`)
+      refuseModule(
+        'wasm/reserved-export',
+        offset,
+        `export ${quoteName(name)}, a name reserved for instrumentation,`,
+      )
     }
   }
   const { memory } = module
@@ -62,10 +66,10 @@ export function admit(module: Module, abi: Abi): Admission {
   if (abi === 'none') return { ...shape, entry: null, imports: [] }
   const imports = admitImports(module)
   if (memory !== null && memory.max === null) {
-    refuse('wasm/memory-unbounded', memory.offset, 'memory without a maximum')
+    refuseModule('wasm/memory-unbounded', memory.offset, 'memory without a maximum')
   }
   if (!module.exports.some(({ name, kind }) => name === 'memory' && kind === EXTERNAL_MEMORY)) {
-    refuse('wasm/missing-export', module.bytes.byteLength, 'no memory exported as "memory"')
+    refuseModule('wasm/missing-export', module.bytes.byteLength, 'no memory exported as "memory"')
   }
   const entry = admitEntry(module)
   admitSegments(module)
@@ -80,7 +84,7 @@ function admitImports(module: Module): string[] {
     const type = module.types[typeIndex]
     const known = expected !== undefined && kind === EXTERNAL_FUNCTION && type !== undefined
     if (!known || !hasSignature(type, expected)) {
-      refuse('wasm/unknown-import', offset, `import ${quoted(`${from}.${name}`)}`)
+      refuseModule('wasm/unknown-import', offset, `import ${quoteName(`${from}.${name}`)}`)
     }
     names.add(name)
   }
@@ -95,11 +99,11 @@ function admitEntry(module: Module): 'run' | 'step' {
   const run = module.exports.find(({ name }) => name === 'run')
   const step = module.exports.find(({ name }) => name === 'step')
   if (run !== undefined && step !== undefined) {
-    refuse('wasm/ambiguous-entry', step.offset, 'both run and step exported, one is allowed,')
+    refuseModule('wasm/ambiguous-entry', step.offset, 'both run and step exported, one is allowed,')
   }
   const found = run ?? step
   if (found === undefined)
-    return refuse('wasm/missing-export', module.bytes.byteLength, 'neither run nor step')
+    return refuseModule('wasm/missing-export', module.bytes.byteLength, 'neither run nor step')
   admitEntryType(module, found, found === step ? [I32] : [])
   return found === step ? 'step' : 'run'
 }
@@ -111,7 +115,7 @@ function admitEntryType(module: Module, found: ModuleExport, results: readonly n
     type === undefined ||
     !hasSignature(type, { params: [], results })
   ) {
-    refuse('wasm/missing-export', found.offset, `export ${found.name} of the wrong type`)
+    refuseModule('wasm/missing-export', found.offset, `export ${found.name} of the wrong type`)
   }
 }
 
@@ -120,13 +124,13 @@ function admitSegments(module: Module): void {
   for (const { at, items, offset } of module.elements) {
     if (at === null) continue
     if (((at.i32 ?? 0) >>> 0) + items.length > (module.table?.min ?? 0)) {
-      refuse('wasm/segment-out-of-bounds', offset, 'element segment outside of the table')
+      refuseModule('wasm/segment-out-of-bounds', offset, 'element segment outside of the table')
     }
   }
   for (const { at, length, offset } of module.data) {
     if (at === null) continue
     if (((at.i32 ?? 0) >>> 0) + length > (module.memory?.min ?? 0) * PAGE_BYTES) {
-      refuse('wasm/segment-out-of-bounds', offset, 'data segment outside of the initial memory')
+      refuseModule('wasm/segment-out-of-bounds', offset, 'data segment outside of the initial memory')
     }
   }
 }
@@ -135,6 +139,10 @@ function admitSegments(module: Module): void {
 function admitCheckpoint(module: Module): void {
   const vector = module.globals.findIndex(({ mutable, type }) => mutable && type === V128)
   if (vector >= 0) {
-    refuse('wasm/not-checkpointable', module.raw.get(6)?.start ?? 0, `mutable vector in global ${vector}`)
+    refuseModule(
+      'wasm/not-checkpointable',
+      module.raw.get(6)?.start ?? 0,
+      `mutable vector in global ${vector}`,
+    )
   }
 }

@@ -1,10 +1,10 @@
 import type { ByteReader } from '../binary/reader.ts'
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { F32, F64, I32, I64, typeName, V128 } from '../opcodes/types.ts'
 import type { ConstantExpression, GlobalType } from './model.ts'
 
 /** Reads a constant expression: one constant or `global.get` of an imported constant, followed by `end`. */
-export function constantExpression(
+export function readConstantExpression(
   reader: ByteReader,
   expected: number,
   globals: readonly GlobalType[],
@@ -12,15 +12,15 @@ export function constantExpression(
   const start = reader.pos
   const { type, i32 } = readOperand(reader, globals)
   if (type !== expected) {
-    refuse('wasm/invalid', start, `constant of ${typeName(type)} where ${typeName(expected)} is needed`)
+    refuseModule('wasm/invalid', start, `constant of ${typeName(type)} where ${typeName(expected)} is needed`)
   }
   const offset = reader.pos
   const last = reader.u8()
   if (last !== 0x0b) {
     if (!isConstantInstruction(last)) {
-      refuse('wasm/invalid', offset, 'non-constant instruction')
+      refuseModule('wasm/invalid', offset, 'non-constant instruction')
     }
-    refuse('wasm/extended-const', offset, 'constant expression of more than one instruction')
+    refuseModule('wasm/extended-const', offset, 'constant expression of more than one instruction')
   }
   return { start, end: reader.pos, i32 }
 }
@@ -44,26 +44,26 @@ function readOperand(
       reader.skip(8)
       return { type: F64, i32: null }
     case 0xfd:
-      if (reader.u32() !== 12) refuse('wasm/invalid', offset, 'non-constant instruction')
+      if (reader.u32() !== 12) refuseModule('wasm/invalid', offset, 'non-constant instruction')
       reader.skip(16)
       return { type: V128, i32: null }
     case 0x23: {
       const index = reader.u32()
       const global = globals[index]
       if (global === undefined || global.mutable) {
-        refuse('wasm/invalid', offset, `constant from global ${index}`)
+        refuseModule('wasm/invalid', offset, `constant from global ${index}`)
       }
       if (!global.imported)
-        refuse('wasm/extended-const', offset, 'constant from a global that is not imported')
+        refuseModule('wasm/extended-const', offset, 'constant from a global that is not imported')
       return { type: global.type, i32: null }
     }
     case 0xd0:
     case 0xd2:
-      return refuse('wasm/reference-types', offset, 'reference as a constant')
+      return refuseModule('wasm/reference-types', offset, 'reference as a constant')
     case 0xfb:
-      return refuse('wasm/gc', offset, 'garbage-collection instruction')
+      return refuseModule('wasm/gc', offset, 'garbage-collection instruction')
     default:
-      return refuse('wasm/invalid', offset, 'non-constant instruction')
+      return refuseModule('wasm/invalid', offset, 'non-constant instruction')
   }
 }
 

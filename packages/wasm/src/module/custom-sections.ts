@@ -1,12 +1,12 @@
 import { ByteReader } from '../binary/reader.ts'
-import { sectionsOf } from '../binary/sections.ts'
+import { iterateSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { SECTION } from './model.ts'
+import { SECTION_ID } from './model.ts'
 
 /** Appends a custom section with one length-prefixed record. A linker concatenates the records of its object files. */
 export function withCustomRecord(module: Uint8Array, name: string, record: Uint8Array): Uint8Array {
   const content = new ByteWriter().name(name).u32(record.byteLength).bytes(record)
-  return new ByteWriter().bytes(module).section(SECTION.custom, content.view()).view()
+  return new ByteWriter().bytes(module).section(SECTION_ID.custom, content.view()).view()
 }
 
 /**
@@ -20,8 +20,8 @@ export function extractCustomRecords(
   const prefix = new ByteWriter().name(name).view()
   const records: Uint8Array[] = []
   const rest = new ByteWriter().range(module, 0, 8)
-  for (const { id, offset, start, end } of sectionsOf(module)) {
-    if (id !== SECTION.custom || !prefix.every((byte, index) => module[start + index] === byte)) {
+  for (const { id, offset, start, end } of iterateSections(module)) {
+    if (id !== SECTION_ID.custom || !prefix.every((byte, index) => module[start + index] === byte)) {
       rest.range(module, offset, end)
       continue
     }

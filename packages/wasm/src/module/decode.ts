@@ -1,11 +1,11 @@
 import { ByteReader } from '../binary/reader.ts'
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { LIMITS } from '../limits.ts'
-import { constantExpression } from './constant-expression.ts'
+import { readConstantExpression } from './constant-expression.ts'
 import { readDataSection, readElementSection } from './decode-segments.ts'
 import { readLimits, readTable, readValueType } from './decode-shared.ts'
 import { ModuleDraft, readTypesAndImports } from './decode-types.ts'
-import { EXTERNAL_GLOBAL, type Module, SECTION } from './model.ts'
+import { EXTERNAL_GLOBAL, type Module, SECTION_ID } from './model.ts'
 
 /** The required position of each section id. The data count section precedes the code section. */
 const ORDER: ReadonlyMap<number, number> = new Map(
@@ -28,26 +28,27 @@ export function decodeModule(bytes: Uint8Array): Module {
     const offset = reader.pos
     const id = reader.u8()
     const size = reader.u32()
-    if (size > reader.end - reader.pos) refuse('wasm/malformed', offset, 'section longer than the module')
+    if (size > reader.end - reader.pos)
+      refuseModule('wasm/malformed', offset, 'section longer than the module')
     const section = new ByteReader(bytes, reader.pos, reader.pos + size)
     reader.skip(size)
-    if (id === SECTION.custom) {
+    if (id === SECTION_ID.custom) {
       section.name(LIMITS.moduleBytes)
       continue
     }
     const place = ORDER.get(id)
     if (place === undefined) return refuseSection(id, offset)
-    if (place <= last) refuse('wasm/malformed', offset, `section ${id} twice or out of order`)
+    if (place <= last) refuseModule('wasm/malformed', offset, `section ${id} twice or out of order`)
     last = place
     readSection(id, section, draft)
-    if (!section.atEnd) refuse('wasm/malformed', section.pos, `bytes after the end of section ${id}`)
+    if (!section.atEnd) refuseModule('wasm/malformed', section.pos, `bytes after the end of section ${id}`)
   }
   return finish(draft, reader.pos)
 }
 
 export function refuseOversized(bytes: Uint8Array): void {
   if (bytes.byteLength > LIMITS.moduleBytes) {
-    refuse('wasm/too-large', LIMITS.moduleBytes, `module of ${bytes.byteLength} bytes`)
+    refuseModule('wasm/too-large', LIMITS.moduleBytes, `module of ${bytes.byteLength} bytes`)
   }
 }
 
@@ -55,47 +56,47 @@ export function readHeader(reader: ByteReader): void {
   const magic = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
   for (const expected of magic) {
     const offset = reader.pos
-    if (reader.u8() !== expected) refuse('wasm/malformed', offset, 'not a WebAssembly 1 module')
+    if (reader.u8() !== expected) refuseModule('wasm/malformed', offset, 'not a WebAssembly 1 module')
   }
 }
 
 function refuseSection(id: number, offset: number): never {
-  if (id === 13) refuse('wasm/exceptions', offset, 'tag section')
-  if (id === 14) refuse('wasm/gc', offset, 'string section')
-  return refuse('wasm/malformed', offset, `unknown section ${id}`)
+  if (id === 13) refuseModule('wasm/exceptions', offset, 'tag section')
+  if (id === 14) refuseModule('wasm/gc', offset, 'string section')
+  return refuseModule('wasm/malformed', offset, `unknown section ${id}`)
 }
 
 function readSection(id: number, reader: ByteReader, draft: ModuleDraft): void {
   switch (id) {
-    case SECTION.type:
-    case SECTION.import:
+    case SECTION_ID.type:
+    case SECTION_ID.import:
       readTypesAndImports(id, reader, draft)
       return
-    case SECTION.function:
+    case SECTION_ID.function:
       readFunctions(reader, draft)
       return
-    case SECTION.table:
+    case SECTION_ID.table:
       readTables(reader, draft)
       return
-    case SECTION.memory:
+    case SECTION_ID.memory:
       readMemories(reader, draft)
       return
-    case SECTION.global:
+    case SECTION_ID.global:
       readGlobals(reader, draft)
       return
-    case SECTION.export:
+    case SECTION_ID.export:
       readExports(reader, draft)
       return
-    case SECTION.start:
+    case SECTION_ID.start:
       readStart(reader, draft)
       return
-    case SECTION.element:
+    case SECTION_ID.element:
       readElementSection(reader, draft)
       return
-    case SECTION.dataCount:
+    case SECTION_ID.dataCount:
       draft.dataCount = reader.u32()
       return
-    case SECTION.code:
+    case SECTION_ID.code:
       readBodies(reader, draft)
       return
     default:
@@ -106,51 +107,51 @@ function readSection(id: number, reader: ByteReader, draft: ModuleDraft): void {
 
 function readFunctions(reader: ByteReader, draft: ModuleDraft): void {
   const count = reader.count(LIMITS.functions - draft.functions.length, 'functions')
-  draft.keepRaw(SECTION.function, count, reader)
+  draft.keepRaw(SECTION_ID.function, count, reader)
   for (let index = 0; index < count; index++) draft.functions.push(draft.typeIndex(reader))
 }
 
 function readTables(reader: ByteReader, draft: ModuleDraft): void {
   const count = reader.count(LIMITS.functions, 'tables')
-  draft.keepRaw(SECTION.table, count, reader)
+  draft.keepRaw(SECTION_ID.table, count, reader)
   for (let index = 0; index < count; index++) draft.addTable(readTable(reader, 'defined'))
 }
 
 function readMemories(reader: ByteReader, draft: ModuleDraft): void {
   const count = reader.count(LIMITS.functions, 'memories')
-  draft.keepRaw(SECTION.memory, count, reader)
+  draft.keepRaw(SECTION_ID.memory, count, reader)
   for (let index = 0; index < count; index++) draft.addMemory(readLimits(reader, 'memory', 'defined'))
 }
 
 function readGlobals(reader: ByteReader, draft: ModuleDraft): void {
   const count = reader.count(LIMITS.globals - draft.globals.length, 'globals')
-  draft.keepRaw(SECTION.global, count, reader)
+  draft.keepRaw(SECTION_ID.global, count, reader)
   for (let index = 0; index < count; index++) {
     const type = readValueType(reader)
     const mutable = draft.mutability(reader)
-    constantExpression(reader, type, draft.globals)
+    readConstantExpression(reader, type, draft.globals)
     draft.globals.push({ type, mutable, imported: false })
   }
 }
 
 function readExports(reader: ByteReader, draft: ModuleDraft): void {
   const count = reader.count(LIMITS.exports, 'exports')
-  draft.keepRaw(SECTION.export, count, reader)
+  draft.keepRaw(SECTION_ID.export, count, reader)
   const names = new Set<string>()
   for (let position = 0; position < count; position++) {
     const offset = reader.pos
     const name = reader.name(LIMITS.nameBytes)
-    if (names.has(name)) refuse('wasm/invalid', offset, 'two exports with the same name')
+    if (names.has(name)) refuseModule('wasm/invalid', offset, 'two exports with the same name')
     names.add(name)
     const at = reader.pos
     const kind = reader.u8()
     const index = reader.u32()
-    if (kind === 4) refuse('wasm/exceptions', at, 'export of a tag')
-    if (kind > EXTERNAL_GLOBAL) refuse('wasm/malformed', at, 'export of an unknown kind')
+    if (kind === 4) refuseModule('wasm/exceptions', at, 'export of a tag')
+    if (kind > EXTERNAL_GLOBAL) refuseModule('wasm/malformed', at, 'export of an unknown kind')
     const table = draft.table === null ? 0 : 1
     const memory = draft.memory === null ? 0 : 1
     const space = [draft.functions.length, table, memory, draft.globals.length][kind] as number
-    if (index >= space) refuse('wasm/invalid', at, `export of index ${index}, which does not exist,`)
+    if (index >= space) refuseModule('wasm/invalid', at, `export of index ${index}, which does not exist,`)
     draft.exports.push({ name, kind, index, offset })
   }
 }
@@ -159,9 +160,9 @@ function readStart(reader: ByteReader, draft: ModuleDraft): void {
   const offset = reader.pos
   const index = reader.u32()
   const type = draft.types[draft.functions[index] ?? -1]
-  if (type === undefined) refuse('wasm/invalid', offset, 'start function that does not exist')
+  if (type === undefined) refuseModule('wasm/invalid', offset, 'start function that does not exist')
   if (type.params.length + type.results.length > 0) {
-    refuse('wasm/invalid', offset, 'start function with parameters or results')
+    refuseModule('wasm/invalid', offset, 'start function with parameters or results')
   }
   draft.start = { index, offset }
 }
@@ -169,13 +170,13 @@ function readStart(reader: ByteReader, draft: ModuleDraft): void {
 function readBodies(reader: ByteReader, draft: ModuleDraft): void {
   const offset = reader.pos
   const count = reader.count(LIMITS.functions, 'function bodies')
-  draft.keepRaw(SECTION.code, count, reader)
+  draft.keepRaw(SECTION_ID.code, count, reader)
   const defined = draft.functions.length - draft.importedFunctions
-  if (count !== defined) refuse('wasm/malformed', offset, `${count} bodies for ${defined} functions`)
+  if (count !== defined) refuseModule('wasm/malformed', offset, `${count} bodies for ${defined} functions`)
   for (let index = 0; index < count; index++) {
     const at = reader.pos
     const size = reader.u32()
-    if (size > LIMITS.bodyBytes) refuse('wasm/too-large', at, `function body of ${size} bytes`)
+    if (size > LIMITS.bodyBytes) refuseModule('wasm/too-large', at, `function body of ${size} bytes`)
     const start = reader.pos
     reader.skip(size)
     draft.bodies.push({ start, end: reader.pos })
@@ -185,10 +186,10 @@ function readBodies(reader: ByteReader, draft: ModuleDraft): void {
 function finish(draft: ModuleDraft, offset: number): Module {
   const defined = draft.functions.length - draft.importedFunctions
   if (draft.bodies.length !== defined) {
-    refuse('wasm/malformed', offset, `${draft.bodies.length} bodies for ${defined} functions`)
+    refuseModule('wasm/malformed', offset, `${draft.bodies.length} bodies for ${defined} functions`)
   }
   if (draft.dataCount !== null && draft.dataCount !== draft.data.length) {
-    refuse('wasm/malformed', offset, `data count ${draft.dataCount} for ${draft.data.length} segments`)
+    refuseModule('wasm/malformed', offset, `data count ${draft.dataCount} for ${draft.data.length} segments`)
   }
   return draft
 }

@@ -2,10 +2,10 @@ import { withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { I64 } from '../opcodes/types.ts'
-import { type FunctionType, type Module, type ModuleExport, SECTION } from './model.ts'
+import { type FunctionType, type Module, type ModuleExport, SECTION_ID } from './model.ts'
 
 /** Additions and replacements that {@link extendModule} applies to a module. */
-export interface Extension {
+export interface ModuleExtension {
   readonly types: readonly FunctionType[]
   /** Types of mutable integer globals that start as 0. */
   readonly globals: readonly number[]
@@ -18,7 +18,7 @@ export interface Extension {
   readonly code?: Uint8Array
 }
 
-export function extendModule(module: Module, extension: Extension): Uint8Array {
+export function extendModule(module: Module, extension: ModuleExtension): Uint8Array {
   const { types, globals, functions, exports, start, code } = extension
   const contents = new Map<number, Uint8Array>()
   /** Writes a section with the module's existing entries, followed by the new ones. */
@@ -32,26 +32,26 @@ export function extendModule(module: Module, extension: Extension): Uint8Array {
     for (const entry of entries) write(out, entry)
     contents.set(id, out.view())
   }
-  append(SECTION.type, types, (out, { params, results }) =>
+  append(SECTION_ID.type, types, (out, { params, results }) =>
     out.u8(0x60).u32(params.length).bytes(params).u32(results.length).bytes(results),
   )
-  append(SECTION.global, globals, (out, type) =>
+  append(SECTION_ID.global, globals, (out, type) =>
     out.bytes([type, 1, type === I64 ? OP.i64Const : OP.i32Const, 0, OP.end]),
   )
-  append(SECTION.function, functions, (out, { type }) => out.u32(type))
+  append(SECTION_ID.function, functions, (out, { type }) => out.u32(type))
   append(
-    SECTION.export,
+    SECTION_ID.export,
     exports,
     (out, { name, kind, index }) => out.name(name).u8(kind).u32(index),
     NO_ENTRIES,
   )
   append(
-    SECTION.code,
+    SECTION_ID.code,
     functions,
     (out, { body }) => out.u32(body.byteLength).bytes(body),
     code && { count: module.bodies.length, bytes: code },
   )
-  if (start !== undefined) contents.set(SECTION.start, new ByteWriter(8).u32(start).view())
+  if (start !== undefined) contents.set(SECTION_ID.start, new ByteWriter(8).u32(start).view())
   return withSections(module.bytes, contents)
 }
 

@@ -1,8 +1,8 @@
 import { ByteReader } from '../binary/reader.ts'
-import { type SectionRange, sectionsOf } from '../binary/sections.ts'
+import { iterateSections, type SectionRange } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { LIMITS } from '../limits.ts'
-import { SECTION } from './model.ts'
+import { SECTION_ID } from './model.ts'
 
 /** The maximum number of data segments that engines accept, and hence that compilers emit. */
 const MAX_SEGMENTS = 100_000
@@ -24,9 +24,9 @@ interface Segment {
  * @throws AskeeError `wasm/malformed`
  */
 export function withMergedDataSegments(module: Uint8Array): Uint8Array {
-  const sections = [...sectionsOf(module)]
-  const data = sections.find(({ id }) => id === SECTION.data)
-  if (data === undefined || sections.some(({ id }) => id === SECTION.dataCount)) return module
+  const sections = [...iterateSections(module)]
+  const data = sections.find(({ id }) => id === SECTION_ID.data)
+  if (data === undefined || sections.some(({ id }) => id === SECTION_ID.dataCount)) return module
   const segments = readDisjointSegments(module, data)
   const excess = segments.length - LIMITS.dataSegments
   if (excess <= 0) return module
@@ -44,7 +44,11 @@ export function withMergedDataSegments(module: Uint8Array): Uint8Array {
   const content = new ByteWriter(data.end - data.start + zeros).u32(groups.length)
   for (const group of groups) writeJoined(content, module, group)
   const out = new ByteWriter(module.byteLength + zeros).range(module, 0, data.offset)
-  return out.section(SECTION.data, content.view()).range(module, data.end, module.byteLength).view().slice()
+  return out
+    .section(SECTION_ID.data, content.view())
+    .range(module, data.end, module.byteLength)
+    .view()
+    .slice()
 }
 
 /** Returns the data segments sorted by address, or none if they overlap or an address is not constant. */

@@ -27,7 +27,7 @@ export interface ModuleExport {
   readonly offset: number
 }
 
-export interface Limits {
+export interface SizeLimits {
   readonly min: number
   readonly max: number | null
   readonly imported: boolean
@@ -78,8 +78,8 @@ export interface Module {
   /** Type index of every function, imported ones first. */
   readonly functions: readonly number[]
   readonly importedFunctions: number
-  readonly table: Limits | null
-  readonly memory: Limits | null
+  readonly table: SizeLimits | null
+  readonly memory: SizeLimits | null
   readonly globals: readonly GlobalType[]
   readonly exports: readonly ModuleExport[]
   readonly start: { readonly index: number; readonly offset: number } | null
@@ -89,7 +89,7 @@ export interface Module {
   readonly data: readonly DataSegment[]
 }
 
-export const SECTION = {
+export const SECTION_ID = {
   custom: 0,
   type: 1,
   import: 2,

@@ -1,9 +1,9 @@
 import { ByteReader } from '../binary/reader.ts'
-import { sectionsOf } from '../binary/sections.ts'
+import { iterateSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { FUEL_GLOBAL } from '../constants.ts'
-import { refuse } from '../errors.ts'
-import { SECTION } from './model.ts'
+import { refuseModule } from '../errors.ts'
+import { SECTION_ID } from './model.ts'
 
 const EMPTY = 0x40
 
@@ -19,13 +19,13 @@ const EMPTY = 0x40
  * @throws AskeeError `wasm/*`
  */
 export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
-  const sections = [...sectionsOf(task)]
+  const sections = [...iterateSections(task)]
   const readerOf = (wanted: number): ByteReader => {
     const found = sections.find(({ id }) => id === wanted)
     return new ByteReader(task, found?.start ?? 0, found?.end ?? 0)
   }
   const exported = new Map<string, number>()
-  const exports = readerOf(SECTION.export)
+  const exports = readerOf(SECTION_ID.export)
   for (let count = exports.u32(); count > 0; count--) {
     const name = exports.name(task.byteLength)
     exports.u8()
@@ -33,22 +33,22 @@ export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
   }
   const [step, fuel] = [exported.get('step'), exported.get(FUEL_GLOBAL)]
   if (step === undefined || fuel === undefined)
-    return refuse('wasm/missing-export', task.byteLength, 'no export step')
+    return refuseModule('wasm/missing-export', task.byteLength, 'no export step')
   // A task imports only functions.
-  const imported = sections.some(({ id }) => id === SECTION.import) ? readerOf(SECTION.import).u32() : 0
-  const functions = readerOf(SECTION.function)
+  const imported = sections.some(({ id }) => id === SECTION_ID.import) ? readerOf(SECTION_ID.import).u32() : 0
+  const functions = readerOf(SECTION_ID.function)
   const types = Array.from({ length: functions.u32() }, () => functions.u32())
 
   const out = new ByteWriter(task.byteLength + 128).range(task, 0, 8)
   for (const { id, offset, start, end } of sections) {
     const reader = new ByteReader(task, start, end)
     const content = new ByteWriter(end - start + 128)
-    if (id === SECTION.function) {
+    if (id === SECTION_ID.function) {
       content
         .u32(reader.u32() + 1)
         .range(task, reader.pos, end)
         .u32(types[step - imported] ?? 0)
-    } else if (id === SECTION.export) {
+    } else if (id === SECTION_ID.export) {
       const count = reader.u32()
       content.u32(count)
       for (let index = 0; index < count; index++) {
@@ -57,7 +57,7 @@ export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
         const own = reader.u32()
         content.u32(name === 'step' ? imported + types.length : own)
       }
-    } else if (id === SECTION.code) {
+    } else if (id === SECTION_ID.code) {
       const body = pausingBody(step, fuel, left)
       content
         .u32(reader.u32() + 1)

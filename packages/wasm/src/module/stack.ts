@@ -1,8 +1,8 @@
 import { ByteReader } from '../binary/reader.ts'
-import { type SectionRange, sectionsOf } from '../binary/sections.ts'
+import { iterateSections, type SectionRange } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { readDisjointSegments } from './join-data.ts'
-import { SECTION } from './model.ts'
+import { SECTION_ID } from './model.ts'
 
 const PAGE_BYTES = 65_536
 /**
@@ -49,14 +49,14 @@ export function withStackAbove(program: Uint8Array, pages: number): Uint8Array |
   const variables = new ByteWriter(globals.end - globals.start + 16).u32(globalCount).bytes(VARIABLE)
   variables.s32(end * PAGE_BYTES).range(program, otherGlobals, globals.end)
   const out = new ByteWriter(program.byteLength + 32).range(program, 0, memory.offset)
-  out.section(SECTION.memory, new ByteWriter().u32(1).u8(0).u32(end).view())
-  out.range(program, memory.end, globals.offset).section(SECTION.global, variables.view())
+  out.section(SECTION_ID.memory, new ByteWriter().u32(1).u8(0).u32(end).view())
+  out.range(program, memory.end, globals.offset).section(SECTION_ID.global, variables.view())
   return out.range(program, globals.end, program.byteLength).view().slice()
 }
 
 function exposedStackOf(program: Uint8Array): ExposedStack | undefined {
-  const sections = [...sectionsOf(program)]
-  const places = [SECTION.memory, SECTION.global, SECTION.code, SECTION.data].map((wanted) =>
+  const sections = [...iterateSections(program)]
+  const places = [SECTION_ID.memory, SECTION_ID.global, SECTION_ID.code, SECTION_ID.data].map((wanted) =>
     sections.find(({ id }) => id === wanted),
   )
   if (!places.every((place) => place !== undefined)) return undefined

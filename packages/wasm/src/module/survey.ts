@@ -1,8 +1,8 @@
 import { ByteReader } from '../binary/reader.ts'
-import { sectionsOf } from '../binary/sections.ts'
-import { isRefusal } from '../errors.ts'
+import { iterateSections } from '../binary/sections.ts'
+import { isAdmissionError } from '../errors.ts'
 import { LIMITS } from '../limits.ts'
-import { SECTION } from './model.ts'
+import { SECTION_ID } from './model.ts'
 
 /** A best-effort summary of a module's format and imports. It is not validated, and includes what admission rejects. */
 export interface ModuleSurvey {
@@ -34,7 +34,7 @@ export function surveyModule(bytes: Uint8Array): ModuleSurvey {
     return (flags & SHARED) !== 0
   }
   const read: Readonly<Record<number, (reader: ByteReader) => void>> = {
-    [SECTION.import]: (reader) => {
+    [SECTION_ID.import]: (reader) => {
       for (let left = reader.count(LIMITS.imports, 'imports'); left > 0; left--) {
         imports.push({ module: reader.name(LIMITS.nameBytes), name: reader.name(LIMITS.nameBytes) })
         const kind = reader.u8()
@@ -46,10 +46,10 @@ export function surveyModule(bytes: Uint8Array): ModuleSurvey {
         else reader.skip(2)
       }
     },
-    [SECTION.memory]: (reader) => {
+    [SECTION_ID.memory]: (reader) => {
       for (let left = reader.u32(); left > 0; left--) sharedMemory = limits(reader) || sharedMemory
     },
-    [SECTION.export]: (reader) => {
+    [SECTION_ID.export]: (reader) => {
       for (let left = reader.count(LIMITS.exports, 'exports'); left > 0; left--) {
         exports.push(reader.name(LIMITS.nameBytes))
         reader.u8()
@@ -58,10 +58,10 @@ export function surveyModule(bytes: Uint8Array): ModuleSurvey {
     },
   }
   try {
-    for (const { id, start, end } of sectionsOf(bytes)) read[id]?.(new ByteReader(bytes, start, end))
+    for (const { id, start, end } of iterateSections(bytes)) read[id]?.(new ByteReader(bytes, start, end))
   } catch (error) {
     // The module is malformed: return what has been read so far.
-    if (!isRefusal(error)) throw error
+    if (!isAdmissionError(error)) throw error
   }
   return { form: 'module', imports, exports, sharedMemory }
 }

@@ -1,12 +1,18 @@
 import { COSTS_V1 } from './costs.ts'
-import type { Signature, SignatureTable } from './signature.ts'
+import type { InstructionSignature, SignatureTable } from './signature.ts'
 import { F32, F64, I32, I64, NAN_F32, NAN_F64 } from './types.ts'
 
 const C = COSTS_V1
 
 function build(): SignatureTable {
   const table: SignatureTable = new Array(256).fill(undefined)
-  const put = (from: number, to: number, params: number[], result: number, rest: Partial<Signature> = {}) => {
+  const put = (
+    from: number,
+    to: number,
+    params: number[],
+    result: number,
+    rest: Partial<InstructionSignature> = {},
+  ) => {
     for (let code = from; code <= to; code++) {
       table[code] = { params, result, canonical: 0, ignores: 0, cost: C.simple, ...rest }
     }
@@ -46,7 +52,13 @@ function build(): SignatureTable {
   return table
 }
 
-type Put = (from: number, to: number, params: number[], result: number, rest?: Partial<Signature>) => void
+type Put = (
+  from: number,
+  to: number,
+  params: number[],
+  result: number,
+  rest?: Partial<InstructionSignature>,
+) => void
 
 /** Adds the signatures of one float type's 14 arithmetic instructions, from `abs` at opcode `base` to `copysign`. */
 function floats(put: Put, base: number, type: number, nan: number): void {
@@ -60,17 +72,19 @@ function floats(put: Put, base: number, type: number, nan: number): void {
 }
 
 /** Signatures of the numeric instructions, by opcode (0x45 to 0xc4). */
-export const NUMERIC: SignatureTable = build()
+export const NUMERIC_SIGNATURES: SignatureTable = build()
 
 /** Signatures of the saturating float-to-integer conversions (0xfc 0x00 to 0x07). */
-export const SATURATING: SignatureTable = [I32, I32, I64, I64].flatMap((result, index): Signature[] => {
-  const wide = index % 2 === 1
-  const one: Signature = {
-    params: [wide ? F64 : F32],
-    result,
-    canonical: 0,
-    ignores: wide ? NAN_F64 : NAN_F32,
-    cost: C.simple,
-  }
-  return [one, one]
-})
+export const SATURATING_SIGNATURES: SignatureTable = [I32, I32, I64, I64].flatMap(
+  (result, index): InstructionSignature[] => {
+    const wide = index % 2 === 1
+    const one: InstructionSignature = {
+      params: [wide ? F64 : F32],
+      result,
+      canonical: 0,
+      ignores: wide ? NAN_F64 : NAN_F32,
+      cost: C.simple,
+    }
+    return [one, one]
+  },
+)

@@ -1,6 +1,6 @@
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 
-const ONE_BYTE: ReadonlyMap<number, readonly [Parameters<typeof refuse>[0], string]> = new Map([
+const ONE_BYTE: ReadonlyMap<number, readonly [Parameters<typeof refuseModule>[0], string]> = new Map([
   [0x06, ['wasm/exceptions', 'try']],
   [0x07, ['wasm/exceptions', 'catch']],
   [0x08, ['wasm/exceptions', 'throw']],
@@ -30,18 +30,18 @@ const ONE_BYTE: ReadonlyMap<number, readonly [Parameters<typeof refuse>[0], stri
 /** Throws the admission error for an unsupported instruction. The error code names its WebAssembly proposal. */
 export function refuseInstruction(opcode: number, offset: number): never {
   const known = ONE_BYTE.get(opcode)
-  if (known !== undefined) refuse(known[0], offset, `instruction ${known[1]}`)
-  return refuse('wasm/malformed', offset, `unknown instruction 0x${opcode.toString(16)}`)
+  if (known !== undefined) refuseModule(known[0], offset, `instruction ${known[1]}`)
+  return refuseModule('wasm/malformed', offset, `unknown instruction 0x${opcode.toString(16)}`)
 }
 
 /** Throws the admission error for an unsupported type. The error code names its WebAssembly proposal. */
 export function refuseType(byte: number, offset: number): never {
   if (byte === 0x70 || byte === 0x6f) {
-    refuse('wasm/reference-types', offset, `${byte === 0x70 ? 'funcref' : 'externref'} as a value type`)
+    refuseModule('wasm/reference-types', offset, `${byte === 0x70 ? 'funcref' : 'externref'} as a value type`)
   }
-  if (byte === 0x69 || byte === 0x74) refuse('wasm/exceptions', offset, 'exception reference type')
+  if (byte === 0x69 || byte === 0x74) refuseModule('wasm/exceptions', offset, 'exception reference type')
   if ((byte >= 0x63 && byte <= 0x73) || byte === 0x77 || byte === 0x78) {
-    refuse('wasm/gc', offset, `reference type 0x${byte.toString(16)}`)
+    refuseModule('wasm/gc', offset, `reference type 0x${byte.toString(16)}`)
   }
-  return refuse('wasm/malformed', offset, `unknown type 0x${byte.toString(16)}`)
+  return refuseModule('wasm/malformed', offset, `unknown type 0x${byte.toString(16)}`)
 }

@@ -1,5 +1,5 @@
 /** Operand types, result type, NaN behavior and fuel cost of a numeric or vector instruction. */
-export interface Signature {
+export interface InstructionSignature {
   readonly params: readonly number[]
   /** The result's value type, or 0 if there is no result. */
   readonly result: number
@@ -10,4 +10,4 @@ export interface Signature {
   readonly cost: number
 }
 
-export type SignatureTable = (Signature | undefined)[]
+export type SignatureTable = (InstructionSignature | undefined)[]

@@ -1,5 +1,5 @@
 import { COSTS_V1 } from './costs.ts'
-import type { Signature, SignatureTable } from './signature.ts'
+import type { InstructionSignature, SignatureTable } from './signature.ts'
 import { F32, F64, I32, I64, NAN_F32X4, NAN_F64X2, V128 } from './types.ts'
 
 const C = COSTS_V1
@@ -9,12 +9,19 @@ const RESERVED = [
 
 function build(): SignatureTable {
   const table: SignatureTable = new Array(256).fill(undefined)
-  const put = (codes: readonly number[], params: number[], result: number, rest: Partial<Signature> = {}) => {
+  const put = (
+    codes: readonly number[],
+    params: number[],
+    result: number,
+    rest: Partial<InstructionSignature> = {},
+  ) => {
     for (const code of codes)
       table[code] = { params, result, canonical: 0, ignores: 0, cost: C.simd, ...rest }
   }
-  const unary = (codes: readonly number[], rest?: Partial<Signature>) => put(codes, [V128], V128, rest)
-  const binary = (codes: readonly number[], rest?: Partial<Signature>) => put(codes, [V128, V128], V128, rest)
+  const unary = (codes: readonly number[], rest?: Partial<InstructionSignature>) =>
+    put(codes, [V128], V128, rest)
+  const binary = (codes: readonly number[], rest?: Partial<InstructionSignature>) =>
+    put(codes, [V128, V128], V128, rest)
   const narrow = { canonical: NAN_F32X4, ignores: NAN_F32X4 }
   const wide = { canonical: NAN_F64X2, ignores: NAN_F64X2 }
 
@@ -57,30 +64,31 @@ function range(from: number, to: number): number[] {
 }
 
 /** Signatures of the vector instructions that have no immediates, by the opcode after the 0xfd prefix. */
-export const SIMD: SignatureTable = build()
+export const SIMD_SIGNATURES: SignatureTable = build()
 
 /** Lane count and lane type of the extract_lane and replace_lane instructions, by opcode. */
-export const LANES: ReadonlyMap<number, { lanes: number; type: number; replaces: boolean }> = new Map(
-  [
-    [21, 16, I32],
-    [22, 16, I32],
-    [23, 16, I32],
-    [24, 8, I32],
-    [25, 8, I32],
-    [26, 8, I32],
-    [27, 4, I32],
-    [28, 4, I32],
-    [29, 2, I64],
-    [30, 2, I64],
-    [31, 4, F32],
-    [32, 4, F32],
-    [33, 2, F64],
-    [34, 2, F64],
-  ].map(([code = 0, lanes = 0, type = 0]) => [
-    code,
-    { lanes, type, replaces: [23, 26, 28, 30, 32, 34].includes(code) },
-  ]),
-)
+export const LANE_INSTRUCTIONS: ReadonlyMap<number, { lanes: number; type: number; replaces: boolean }> =
+  new Map(
+    [
+      [21, 16, I32],
+      [22, 16, I32],
+      [23, 16, I32],
+      [24, 8, I32],
+      [25, 8, I32],
+      [26, 8, I32],
+      [27, 4, I32],
+      [28, 4, I32],
+      [29, 2, I64],
+      [30, 2, I64],
+      [31, 4, F32],
+      [32, 4, F32],
+      [33, 2, F64],
+      [34, 2, F64],
+    ].map(([code = 0, lanes = 0, type = 0]) => [
+      code,
+      { lanes, type, replaces: [23, 26, 28, 30, 32, 34].includes(code) },
+    ]),
+  )
 
 /** Maximum alignment exponent of each vector load and store, by opcode. */
 export const VECTOR_ALIGNMENT: ReadonlyMap<number, number> = new Map([

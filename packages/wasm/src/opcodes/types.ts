@@ -1,10 +1,10 @@
-/** Binary encodings of the value types. `ANY` is the unknown type of an operand in unreachable code. */
+/** Binary encodings of the value types. `ANY_TYPE` is the unknown type of an operand in unreachable code. */
 export const I32 = 0x7f
 export const I64 = 0x7e
 export const F32 = 0x7d
 export const F64 = 0x7c
 export const V128 = 0x7b
-export const ANY = 0
+export const ANY_TYPE = 0
 
 const NAMES: ReadonlyMap<number, string> = new Map([
   [I32, 'i32'],
@@ -12,7 +12,7 @@ const NAMES: ReadonlyMap<number, string> = new Map([
   [F32, 'f32'],
   [F64, 'f64'],
   [V128, 'v128'],
-  [ANY, 'any'],
+  [ANY_TYPE, 'any'],
 ])
 
 export function typeName(type: number): string {

@@ -8,7 +8,7 @@ import { walkBody } from '../link/instructions.ts'
  * moves that arm out of the hot path. Hints change no result, and wasmtime ignores them.
  * @param code function bodies, each with its length
  */
-export function branchHints(code: Uint8Array, firstFunction: number): Uint8Array {
+export function encodeBranchHints(code: Uint8Array, firstFunction: number): Uint8Array {
   const functions = new ByteWriter()
   const bodies = new ByteReader(code)
   let count = 0

@@ -1,13 +1,26 @@
 import type { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
-import { EMPTY, OP, UNLIKELY_IF } from '../instrument/sequences.ts'
-import { fromWord } from '../instrument/words.ts'
+import { refuseModule } from '../errors.ts'
+import { EMPTY_BLOCK_TYPE, OP, UNLIKELY_IF } from '../instrument/sequences.ts'
+import { emitWordToValue } from '../instrument/words.ts'
 import { LIMITS } from '../limits.ts'
 import { I32 } from '../opcodes/types.ts'
-import { frameOf, fromGlobals, type SharedFrame, sharedFrameOf, toGlobals } from './frames.ts'
+import {
+  emitGlobalsToLocals,
+  emitLocalsToGlobals,
+  localsToSave,
+  planSharedFrame,
+  type SharedFrame,
+} from './frames.ts'
 import { isLive } from './liveness.ts'
-import { type Action, type Label, type Level, type LoweredFunction, newLabel, type Site } from './model.ts'
-import { MAX_FRAME_WORDS, type Runtime } from './runtime.ts'
+import {
+  type ControlAction,
+  type Label,
+  type LoopLevel,
+  type LoweredFunction,
+  newLabel,
+  type SuspensionPoint,
+} from './model.ts'
+import { MAX_FRAME_WORDS, type RuntimeIndices } from './runtime.ts'
 
 /**
  * The variants in which a resumable function is written:
@@ -16,10 +29,10 @@ import { MAX_FRAME_WORDS, type Runtime } from './runtime.ts'
  * - `resume` restores a saved frame and continues. It has no parameters, and returns its results in globals.
  * - `compact` does both jobs with less code, and runs slower. Its calls share one frame layout.
  */
-export type Copy = 'normal' | 'resume' | 'compact'
+export type FunctionVariant = 'normal' | 'resume' | 'compact'
 
 export interface EmitContext {
-  readonly runtime: Runtime
+  readonly runtime: RuntimeIndices
   /** Index of the function among the resumable ones. Saved frames identify their function by it. */
   readonly ordinal: number
   /**
@@ -33,10 +46,10 @@ export interface EmitContext {
  * @returns the size of its largest saved frame, in 64-bit words
  * @throws AskeeError `wasm/not-checkpointable` when it exceeds a limit
  */
-export function emitCopy(
+export function emitFunctionVariant(
   out: ByteWriter,
   lowered: LoweredFunction,
-  copy: Copy,
+  copy: FunctionVariant,
   context: EmitContext,
 ): number {
   return new Emitter(out, lowered, copy, context).run()
@@ -47,7 +60,7 @@ export function emitResumeCall(
   out: ByteWriter,
   { type }: LoweredFunction,
   index: number,
-  runtime: Runtime,
+  runtime: RuntimeIndices,
 ): void {
   const results = [...type.results.keys()]
   out.u32(results.length)
@@ -55,12 +68,12 @@ export function emitResumeCall(
   pushZeros(out, type.params)
   out.u8(OP.call).u32(index)
   for (const local of results.toReversed()) out.u8(OP.localSet).u32(local)
-  toGlobals(out, type.results, results, runtime.firstResult)
+  emitLocalsToGlobals(out, type.results, results, runtime.firstResult)
   out.u8(OP.end)
 }
 
 function pushZeros(out: ByteWriter, types: Uint8Array): void {
-  for (const type of types) fromWord(out.u8(OP.i64Const).u8(0), type, 0)
+  for (const type of types) emitWordToValue(out.u8(OP.i64Const).u8(0), type, 0)
 }
 
 const NOTHING_SHARED: SharedFrame = { sites: new Set(), others: [], locals: [], results: [] }
@@ -80,12 +93,12 @@ class Emitter {
   #depth = 0
   #largestFrame = 0
 
-  constructor(out: ByteWriter, lowered: LoweredFunction, copy: Copy, context: EmitContext) {
+  constructor(out: ByteWriter, lowered: LoweredFunction, copy: FunctionVariant, context: EmitContext) {
     this.#out = out
     this.#function = lowered
     this.#canResume = copy !== 'normal'
     this.#isCallable = copy !== 'resume'
-    this.#shared = copy === 'compact' ? sharedFrameOf(lowered, context.fuelLocal) : NOTHING_SHARED
+    this.#shared = copy === 'compact' ? planSharedFrame(lowered, context.fuelLocal) : NOTHING_SHARED
     this.#context = context
   }
 
@@ -107,7 +120,7 @@ class Emitter {
       this.#control(action)
     }
     if (this.#isCallable) for (const local of results) out.u8(OP.localGet).u32(local)
-    else toGlobals(out, locals, results, runtime.firstResult)
+    else emitLocalsToGlobals(out, locals, results, runtime.firstResult)
     out.u8(OP.return).u8(OP.end)
     if (isSharing) {
       const header = this.#saveFrame(this.#shared.locals)
@@ -131,7 +144,7 @@ class Emitter {
     for (const group of groups) this.#out.u32(group.count).u8(group.type)
   }
 
-  #control(action: Action): void {
+  #control(action: ControlAction): void {
     const out = this.#out
     switch (action.kind) {
       case 'block':
@@ -177,7 +190,7 @@ class Emitter {
     }
   }
 
-  #afterCall(site: Site): void {
+  #afterCall(site: SuspensionPoint): void {
     const out = this.#out
     const { unwinding } = this.#context.runtime
     if (this.#shared.sites.has(site)) {
@@ -193,7 +206,7 @@ class Emitter {
   }
 
   /** At the start of a function or loop body, writes the dispatch that jumps to the point being resumed, if any. */
-  #enter(level: Level): void {
+  #enter(level: LoopLevel): void {
     if (!this.#canResume) return
     const out = this.#out
     for (const label of level.targets.toSorted((a, b) => b.position - a.position)) this.#open(OP.block, label)
@@ -201,7 +214,7 @@ class Emitter {
     this.#getSite()
     this.#openUnlikely()
     if (level === this.#function.top) this.#restoreShared()
-    const sharing: Level['entries'] = []
+    const sharing: LoopLevel['entries'] = []
     let first = 0
     for (const entry of level.entries) {
       const { label, lastSite, site } = entry
@@ -231,7 +244,7 @@ class Emitter {
   }
 
   /** Writes a `br_table` on the id of the point being resumed. Ids missing from `entries` were handled earlier. */
-  #branchBySite(entries: Level['entries']): void {
+  #branchBySite(entries: LoopLevel['entries']): void {
     const out = this.#out
     let id = entries[0]!.lastSite
     this.#getSite()
@@ -245,15 +258,15 @@ class Emitter {
     const { sites, others, locals, results } = this.#shared
     if (sites.size === 0) return
     const [out, types, { runtime }] = [this.#out, this.#function.locals, this.#context]
-    out.u8(OP.block).u8(EMPTY)
+    out.u8(OP.block).u8(EMPTY_BLOCK_TYPE)
     for (const { id } of others) this.#getSite().u8(OP.i32Const).s32(id).u8(OP.i32Eq).u8(OP.brIf).u8(0)
-    fromGlobals(out, types, locals, runtime.firstSlot)
-    for (const local of results) fromGlobals(out, types, [local], runtime.firstResult)
+    emitGlobalsToLocals(out, types, locals, runtime.firstSlot)
+    for (const local of results) emitGlobalsToLocals(out, types, [local], runtime.firstResult)
     out.u8(OP.end)
   }
 
-  #save(site: Site): void {
-    const header = this.#saveFrame(frameOf(site, this.#context.fuelLocal))
+  #save(site: SuspensionPoint): void {
+    const header = this.#saveFrame(localsToSave(site, this.#context.fuelLocal))
     this.#branch(
       this.#out
         .u8(OP.i32Const)
@@ -268,18 +281,23 @@ class Emitter {
    * @returns the frame's header, without the suspension point's id
    */
   #saveFrame(locals: readonly number[]): number {
-    const words = toGlobals(this.#out, this.#function.locals, locals, this.#context.runtime.firstSlot)
+    const words = emitLocalsToGlobals(
+      this.#out,
+      this.#function.locals,
+      locals,
+      this.#context.runtime.firstSlot,
+    )
     this.#largestFrame = Math.max(this.#largestFrame, words)
     this.#checkSize()
     return words << 16
   }
 
-  #restore(site: Site): void {
+  #restore(site: SuspensionPoint): void {
     const { runtime, fuelLocal } = this.#context
     const { locals } = this.#function
     this.#checkSize()
-    fromGlobals(this.#out, locals, frameOf(site, fuelLocal), runtime.firstSlot)
-    fromGlobals(this.#out, locals, site.results, runtime.firstResult)
+    emitGlobalsToLocals(this.#out, locals, localsToSave(site, fuelLocal), runtime.firstSlot)
+    emitGlobalsToLocals(this.#out, locals, site.results, runtime.firstResult)
     if (isLive(site.state, fuelLocal)) {
       this.#out.u8(OP.globalGet).u32(runtime.loopFuel).u8(OP.localSet).u32(fuelLocal)
     }
@@ -287,7 +305,7 @@ class Emitter {
 
   #checkSize(): void {
     if (this.#largestFrame > MAX_FRAME_WORDS || this.#out.length > LIMITS.instrumentedBodyBytes) {
-      refuse('wasm/not-checkpointable', 0, 'function with too many live locals')
+      refuseModule('wasm/not-checkpointable', 0, 'function with too many live locals')
     }
   }
 
@@ -303,7 +321,7 @@ class Emitter {
     return this.#canResume && label.isHoisted
   }
 
-  #open(opcode: number, label?: Label, blockType = EMPTY): void {
+  #open(opcode: number, label?: Label, blockType = EMPTY_BLOCK_TYPE): void {
     this.#out.u8(opcode).u8(blockType)
     this.#depth++
     if (label !== undefined) label.depth = this.#depth

@@ -1,8 +1,8 @@
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { internType } from '../instrument/plan.ts'
-import { EMPTY, OP } from '../instrument/sequences.ts'
+import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
 import { wordCount } from '../instrument/words.ts'
 import { walkBody } from '../link/instructions.ts'
 import { lowerCode } from '../lower/module.ts'
@@ -11,11 +11,11 @@ import { decodeModule } from '../module/decode.ts'
 import { extendModule } from '../module/extend.ts'
 import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
-import { Body } from '../validate/body.ts'
-import { emitCopy } from './emit.ts'
+import { BodyValidator } from '../validate/body.ts'
+import { emitFunctionVariant } from './emit.ts'
 import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
-import { DISPATCH_BITS, dispatchBody, type Runtime } from './runtime.ts'
+import { DISPATCH_BITS, encodeDispatcher, type RuntimeIndices } from './runtime.ts'
 
 /** Names of the exported functions that implement fibers. {@link withFibers} removes these exports. */
 export interface FiberPlan {
@@ -50,7 +50,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
       .map(({ name, index }) => [name, index]),
   )
   const indexOf = (name: string): number =>
-    exported.get(name) ?? refuse('wasm/missing-export', 0, `no export ${name}`)
+    exported.get(name) ?? refuseModule('wasm/missing-export', 0, `no export ${name}`)
   const boundaries = [plan.saveWord, plan.loadWord, ...plan.boundaries]
   const suspend = indexOf(plan.suspend)
   const suspending = findSuspending(module, suspend, new Set(boundaries.map((name) => exported.get(name))))
@@ -76,7 +76,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
     firstResult: firstGlobal + 2,
     firstSlot: firstGlobal + 2 + resultWords,
     pushFrame,
-  } as Runtime
+  } as RuntimeIndices
 
   const { bodies, copies, slots } = convertFunctions(module, suspending, suspend, runtime)
   bodies.set(suspend, new ByteWriter().u8(0).bytes(setUnwinding(runtime, 1)).u8(OP.end).view())
@@ -92,7 +92,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
   const types = [...module.types]
   const group = 1 << DISPATCH_BITS
   const leaves = Array.from({ length: Math.ceil(copies.length / group) }, (_, leaf) =>
-    dispatchBody('leaf', firstCopy + leaf * group, Math.min(group, copies.length - leaf * group)),
+    encodeDispatcher('leaf', firstCopy + leaf * group, Math.min(group, copies.length - leaf * group)),
   )
   const typed = (params: number[], ...list: Uint8Array[]) => {
     const type = internType(types, params, [])
@@ -100,7 +100,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
   }
   const functions = [
     ...typed([I32, I32], pushFrameBody(runtime, slots, indexOf(plan.saveWord))),
-    ...typed([I32], dispatchBody('root', firstCopy + copies.length, leaves.length)),
+    ...typed([I32], encodeDispatcher('root', firstCopy + copies.length, leaves.length)),
     ...typed([], ...copies),
     ...typed([I32], ...leaves),
   ]
@@ -152,9 +152,9 @@ function convertFunctions(
   module: Module,
   suspending: ReadonlySet<number>,
   suspend: number,
-  runtime: Runtime,
+  runtime: RuntimeIndices,
 ) {
-  const body = new Body({
+  const body = new BodyValidator({
     ...module,
     hasTable: module.table !== null,
     hasMemory: module.memory !== null,
@@ -183,8 +183,8 @@ function convertFunctions(
     const emitContext = { runtime, ordinal: copies.length, fuelLocal: -1 }
     slots = Math.max(
       slots,
-      emitCopy(normal, lowered, 'normal', emitContext),
-      emitCopy(resume, lowered, 'resume', emitContext),
+      emitFunctionVariant(normal, lowered, 'normal', emitContext),
+      emitFunctionVariant(resume, lowered, 'resume', emitContext),
     )
     bodies.set(index, normal.view())
     copies.push(resume.view())
@@ -192,12 +192,12 @@ function convertFunctions(
   return { bodies, copies, slots }
 }
 
-function setUnwinding({ unwinding }: Runtime, value: 0 | 1): Uint8Array {
+function setUnwinding({ unwinding }: RuntimeIndices, value: 0 | 1): Uint8Array {
   return new ByteWriter().u8(OP.i32Const).u8(value).u8(OP.globalSet).u32(unwinding).view()
 }
 
 /** Encodes the function that saves a frame through `saveWord`: its header and function number, then its values. */
-function pushFrameBody(runtime: Runtime, slots: number, saveWord: number): Uint8Array {
+function pushFrameBody(runtime: RuntimeIndices, slots: number, saveWord: number): Uint8Array {
   // The flag is off meanwhile, in case `saveWord` calls a converted function.
   const out = new ByteWriter().u8(0).bytes(setUnwinding(runtime, 0))
   for (const local of [0, 1]) out.u8(OP.localGet).u8(local).u8(OP.i64ExtendU).u8(OP.call).u32(saveWord)
@@ -211,7 +211,12 @@ function pushFrameBody(runtime: Runtime, slots: number, saveWord: number): Uint8
   return out.bytes(setUnwinding(runtime, 1)).u8(OP.end).view()
 }
 
-function resumeFrameBody(runtime: Runtime, slots: number, loadWord: number, dispatch: number): Uint8Array {
+function resumeFrameBody(
+  runtime: RuntimeIndices,
+  slots: number,
+  loadWord: number,
+  dispatch: number,
+): Uint8Array {
   const out = new ByteWriter().u8(1).u8(2).u8(I32)
   for (const local of [0, 1]) out.u8(OP.call).u32(loadWord).u8(OP.i32WrapI64).u8(OP.localSet).u8(local)
   eachWord(out, slots, (slot) =>
@@ -227,7 +232,7 @@ function resumeFrameBody(runtime: Runtime, slots: number, loadWord: number, disp
 
 /** Repeats `copy` for each word of the frame whose header is in local 0. Its upper 16 bits count the words. */
 function eachWord(out: ByteWriter, slots: number, copy: (slot: number) => void): void {
-  out.u8(OP.block).u8(EMPTY)
+  out.u8(OP.block).u8(EMPTY_BLOCK_TYPE)
   for (let slot = 0; slot < slots; slot++) {
     out.u8(OP.localGet).u8(0).u8(OP.i32Const).u8(16).u8(OP.i32ShrU)
     out.u8(OP.i32Const).s32(slot).u8(OP.i32Eq).u8(OP.brIf).u8(0)

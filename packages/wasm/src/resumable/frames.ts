@@ -1,22 +1,22 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
-import { fromWord, toWord, wordCount } from '../instrument/words.ts'
+import { emitValueToWord, emitWordToValue, wordCount } from '../instrument/words.ts'
 import { I32, I64 } from '../opcodes/types.ts'
-import { emptySet, include, liveLocals, mark } from './liveness.ts'
-import type { LoweredFunction, Site } from './model.ts'
+import { addLiveLocals, emptyLocalSet, liveLocals, markLive } from './liveness.ts'
+import type { LoweredFunction, SuspensionPoint } from './model.ts'
 
 /** One frame layout for the calls of a function, so that the code to save and restore it is written once. */
 export interface SharedFrame {
-  readonly sites: ReadonlySet<Site>
+  readonly sites: ReadonlySet<SuspensionPoint>
   /** The suspension points that have their own frame layout. */
-  readonly others: readonly Site[]
+  readonly others: readonly SuspensionPoint[]
   /** The locals that are live at any of `sites`, except for those that receive call results. */
   readonly locals: readonly number[]
   readonly results: readonly number[]
 }
 
 /** Returns the locals to save at a suspension point. The fuel local is excluded, because each step gets new fuel. */
-export function frameOf({ state, results }: Site, fuelLocal: number): number[] {
+export function localsToSave({ state, results }: SuspensionPoint, fuelLocal: number): number[] {
   return liveLocals(state).filter((local) => local !== fuelLocal && !results.includes(local))
 }
 
@@ -25,10 +25,10 @@ export function frameOf({ state, results }: Site, fuelLocal: number): number[] {
  * no dead values alive. Calls with a pending float operand are excluded too: at other calls its local could hold a
  * non-canonical NaN, and checkpoints would differ between engines.
  */
-export function sharedFrameOf(lowered: LoweredFunction, fuelLocal: number): SharedFrame {
+export function planSharedFrame(lowered: LoweredFunction, fuelLocal: number): SharedFrame {
   const { controls, locals, declaredLocals } = lowered
-  const calls: Site[] = []
-  const others: Site[] = []
+  const calls: SuspensionPoint[] = []
+  const others: SuspensionPoint[] = []
   const results = new Set<number>()
   for (const { action } of controls) {
     if (action.kind === 'yield') others.push(action.site)
@@ -36,19 +36,19 @@ export function sharedFrameOf(lowered: LoweredFunction, fuelLocal: number): Shar
     calls.push(action.site)
     if (action.site.results.length > 0) results.add(action.site.results[0] as number)
   }
-  const unshared = emptySet(locals.length)
+  const unshared = emptyLocalSet(locals.length)
   locals.forEach((type, local) => {
     const isFloatOperand = local >= declaredLocals && type !== I32 && type !== I64 && !results.has(local)
-    if (isFloatOperand || local === fuelLocal) mark(unshared, local)
+    if (isFloatOperand || local === fuelLocal) markLive(unshared, local)
   })
-  const sites = new Set<Site>()
-  const live = emptySet(locals.length)
+  const sites = new Set<SuspensionPoint>()
+  const live = emptyLocalSet(locals.length)
   for (const site of calls) {
     if (site.results.length > 1 || site.state.live?.some((word, at) => (word & unshared[at]!) !== 0))
       others.push(site)
     else {
       sites.add(site)
-      include(live, site.state)
+      addLiveLocals(live, site.state)
     }
   }
   return {
@@ -60,7 +60,7 @@ export function sharedFrameOf(lowered: LoweredFunction, fuelLocal: number): Shar
 }
 
 /** Writes code that copies locals to consecutive i64 globals. Returns the number of globals used. */
-export function toGlobals(
+export function emitLocalsToGlobals(
   out: ByteWriter,
   types: ArrayLike<number>,
   locals: readonly number[],
@@ -70,14 +70,14 @@ export function toGlobals(
   for (const local of locals) {
     const type = types[local] as number
     for (let lane = 0; lane < wordCount(type); lane++) {
-      toWord(out.u8(OP.localGet).u32(local), type, lane)
+      emitValueToWord(out.u8(OP.localGet).u32(local), type, lane)
       out.u8(OP.globalSet).u32(global++)
     }
   }
   return global - first
 }
 
-export function fromGlobals(
+export function emitGlobalsToLocals(
   out: ByteWriter,
   types: ArrayLike<number>,
   locals: readonly number[],
@@ -87,7 +87,7 @@ export function fromGlobals(
   for (const local of locals) {
     const type = types[local] as number
     for (let lane = 0; lane < wordCount(type); lane++)
-      fromWord(out.u8(OP.globalGet).u32(global++), type, lane)
+      emitWordToValue(out.u8(OP.globalGet).u32(global++), type, lane)
     out.u8(OP.localSet).u32(local)
   }
 }

@@ -1,4 +1,4 @@
-import type { Action, Label, LocalSet, LoweredFunction } from './model.ts'
+import type { ControlAction, Label, LocalSet, LoweredFunction } from './model.ts'
 
 /**
  * Computes the live locals at each label, by backward passes until a fixed point. Saving only live locals keeps frames
@@ -7,7 +7,7 @@ import type { Action, Label, LocalSet, LoweredFunction } from './model.ts'
  */
 export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) => void): void {
   const { controls, accesses, locals, results, top } = lowered
-  const live = emptySet(locals.length)
+  const live = emptyLocalSet(locals.length)
   const edges = controls.reduce(
     (sum, { action }) => sum + (action.kind === 'br-table' ? action.labels.length : 1),
     0,
@@ -16,14 +16,14 @@ export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) 
     spend(edges * live.length + accesses.length)
     isGrowing = false
     clear(live)
-    for (const local of results) mark(live, local)
+    for (const local of results) markLive(live, local)
     for (let index = controls.length - 1; index >= 0; index--) {
       const { action, accessEnd } = controls[index]!
       if (stepBack(action, live)) isGrowing = true
       const accessStart = index === 0 ? 0 : controls[index - 1]!.accessEnd
       for (let at = accessEnd - 1; at >= accessStart; at--) {
         const access = accesses[at] as number
-        if (access >= 0) mark(live, access)
+        if (access >= 0) markLive(live, access)
         else live[~access >>> 5]! &= ~(1 << ~access)
       }
     }
@@ -32,7 +32,7 @@ export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) 
   }
 }
 
-export function emptySet(locals: number): LocalSet {
+export function emptyLocalSet(locals: number): LocalSet {
   return new Array<number>((locals + 31) >>> 5).fill(0)
 }
 
@@ -51,7 +51,7 @@ export function liveLocals({ live }: Pick<Label, 'live'>): number[] {
 }
 
 /** Updates `live` backwards across a control instruction. Returns whether the live set of a loop header grew. */
-function stepBack(action: Action, live: LocalSet): boolean {
+function stepBack(action: ControlAction, live: LocalSet): boolean {
   switch (action.kind) {
     case 'loop':
       return record(action.level.start, live)
@@ -61,20 +61,20 @@ function stepBack(action: Action, live: LocalSet): boolean {
       break
     case 'else':
       record(action.otherwise, live)
-      include(clear(live), action.label)
+      addLiveLocals(clear(live), action.label)
       break
     case 'if':
-      include(live, action.otherwise)
+      addLiveLocals(live, action.otherwise)
       break
     case 'br':
-      include(clear(live), action.label)
+      addLiveLocals(clear(live), action.label)
       break
     case 'br-if':
-      include(live, action.label)
+      addLiveLocals(live, action.label)
       break
     case 'br-table':
       clear(live)
-      for (const label of action.labels) include(live, label)
+      for (const label of action.labels) addLiveLocals(live, label)
       break
     case 'call':
       record(action.site.state, live)
@@ -93,11 +93,11 @@ function clear(live: LocalSet): LocalSet {
   return live
 }
 
-export function mark(live: LocalSet, local: number): void {
+export function markLive(live: LocalSet, local: number): void {
   live[local >>> 5]! |= 1 << local
 }
 
-export function include(live: LocalSet, label: Label): void {
+export function addLiveLocals(live: LocalSet, label: Label): void {
   const other = label.live
   if (other !== null) for (let index = 0; index < live.length; index++) live[index]! |= other[index]!
 }

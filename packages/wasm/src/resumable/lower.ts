@@ -1,21 +1,21 @@
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
 import type { FunctionType } from '../module/model.ts'
 import { I32 } from '../opcodes/types.ts'
-import type { Body } from '../validate/body.ts'
-import { FRAME } from '../validate/frame.ts'
+import type { BodyValidator } from '../validate/body.ts'
+import { FRAME_KIND } from '../validate/frame.ts'
 import { validateInstruction } from '../validate/function.ts'
 import {
-  type Action,
-  type Control,
+  type ControlAction,
+  type ControlInstruction,
   type Label,
-  type Level,
+  type LoopLevel,
   type LoweredFunction,
   newLabel,
-  newLevel,
-  type Site,
+  newLoopLevel,
+  type SuspensionPoint,
 } from './model.ts'
 
 export interface LoweringContext {
@@ -45,10 +45,10 @@ interface Scope {
   /** Locals that hold the operands below the block while it runs. */
   readonly spilled: readonly number[]
   /** The innermost loop or function body that contains the block. */
-  readonly outer: Level
+  readonly outer: LoopLevel
   readonly targetsBefore: number
   /** The loop's body, or null if the block is not a loop. */
-  readonly inner: Level | null
+  readonly inner: LoopLevel | null
   hasElse: boolean
 }
 
@@ -58,7 +58,7 @@ interface Scope {
  * @throws AskeeError `wasm/*` when the body exceeds a limit
  */
 export function lowerFunction(
-  body: Body,
+  body: BodyValidator,
   type: FunctionType,
   range: { readonly start: number; readonly end: number },
   context: LoweringContext,
@@ -68,22 +68,22 @@ export function lowerFunction(
 }
 
 class Lowering {
-  readonly #body: Body
+  readonly #body: BodyValidator
   readonly #type: FunctionType
   readonly #context: LoweringContext
   /** Reads immediates again after the validator has accepted them. */
   readonly #immediates: ByteReader
   readonly #code = new ByteWriter(256)
   readonly #accesses: number[] = []
-  readonly #controls: Control[] = []
+  readonly #controls: ControlInstruction[] = []
   readonly #locals: number[]
   readonly #addedLocals = new Map<number, number>()
   readonly #scopes: Scope[] = []
-  readonly #top = newLevel(newLabel())
+  readonly #top = newLoopLevel(newLabel())
   #level = this.#top
   #sites = 0
 
-  constructor(body: Body, type: FunctionType, context: LoweringContext) {
+  constructor(body: BodyValidator, type: FunctionType, context: LoweringContext) {
     this.#body = body
     this.#type = type
     this.#context = context
@@ -192,7 +192,7 @@ class Lowering {
       this.#scopes.push(this.#scope(label, otherwise, spilled, null))
       this.#add({ kind: 'if', label, otherwise })
     } else if (opcode === OP.loop) {
-      const level = newLevel(label)
+      const level = newLoopLevel(label)
       this.#store([...spilled, ...values])
       this.#scopes.push(this.#scope(label, null, spilled, level))
       this.#add({ kind: 'loop', level })
@@ -277,7 +277,7 @@ class Lowering {
     this.#add({ kind: 'yield', site: this.#site(outer, before, start, []) })
   }
 
-  #site(level: Level, target: Label, state: Label, results: readonly number[]): Site {
+  #site(level: LoopLevel, target: Label, state: Label, results: readonly number[]): SuspensionPoint {
     const site = { id: ++this.#sites, state, results }
     if (site.id > MAX_SITES) this.#refuse('calls and loops')
     hoist(level, target)
@@ -285,7 +285,7 @@ class Lowering {
     return site
   }
 
-  #scope(label: Label, otherwise: Label | null, spilled: readonly number[], inner: Level | null): Scope {
+  #scope(label: Label, otherwise: Label | null, spilled: readonly number[], inner: LoopLevel | null): Scope {
     const outer = this.#level
     return { label, otherwise, spilled, outer, targetsBefore: outer.targets.length, inner, hasElse: false }
   }
@@ -296,10 +296,10 @@ class Lowering {
 
   #branchValues(depth: number): number[] {
     const frame = this.#body.target(depth, 0)
-    return this.#transfers(frame.kind === FRAME.loop ? frame.params : frame.results)
+    return this.#transfers(frame.kind === FRAME_KIND.loop ? frame.params : frame.results)
   }
 
-  #add(action: Action): void {
+  #add(action: ControlAction): void {
     if (this.#code.length > MAX_CODE_BYTES) this.#refuse('operands across blocks and calls')
     this.#controls.push({ action, codeEnd: this.#code.length, accessEnd: this.#accesses.length })
   }
@@ -357,11 +357,11 @@ class Lowering {
   }
 
   #refuse(what: string): never {
-    refuse('wasm/not-checkpointable', this.#body.reader.pos, `function with too many ${what}`)
+    refuseModule('wasm/not-checkpointable', this.#body.reader.pos, `function with too many ${what}`)
   }
 }
 
-function hoist(level: Level, label: Label): void {
+function hoist(level: LoopLevel, label: Label): void {
   if (label.isHoisted) return
   label.isHoisted = true
   level.targets.push(label)

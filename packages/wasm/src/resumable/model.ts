@@ -16,7 +16,7 @@ export interface Label {
 }
 
 /** A point at which a function can be unwound and later resumed. */
-export interface Site {
+export interface SuspensionPoint {
   /** Sequence number within the function, starting at 1. */
   readonly id: number
   /** The locals that are live at this label make up the saved frame. */
@@ -29,29 +29,29 @@ export interface Site {
  * A function body or loop body, excluding nested loops. Each needs its own resume dispatch, because WebAssembly can
  * enter a loop only at its start.
  */
-export interface Level {
+export interface LoopLevel {
   readonly start: Label
   /** The point just before the loop, or before the function's first instruction. */
   readonly before: Label
   /** The labels whose blocks open at the start of this body, so that its resume dispatch can jump to them. */
   readonly targets: Label[]
   /** The cases of the resume dispatch, in code order: one for each suspension point, and one for each nested loop. */
-  readonly entries: { readonly label: Label; readonly lastSite: number; readonly site?: Site }[]
+  readonly entries: { readonly label: Label; readonly lastSite: number; readonly site?: SuspensionPoint }[]
 }
 
-export type Action =
+export type ControlAction =
   | { readonly kind: 'block' | 'br' | 'br-if'; readonly label: Label }
   | { readonly kind: 'if' | 'else'; readonly label: Label; readonly otherwise: Label }
   /** `otherwise` is set for an `if` without `else`. */
   | { readonly kind: 'end'; readonly label: Label; readonly otherwise: Label | null }
-  | { readonly kind: 'loop'; readonly level: Level }
+  | { readonly kind: 'loop'; readonly level: LoopLevel }
   | { readonly kind: 'br-table'; readonly labels: readonly Label[] }
-  | { readonly kind: 'call' | 'yield'; readonly site: Site }
+  | { readonly kind: 'call' | 'yield'; readonly site: SuspensionPoint }
   | { readonly kind: 'loop-end' | 'trap' }
 
 /** A control instruction, with the positions in `code` and `accesses` at which it occurs. */
-export interface Control {
-  readonly action: Action
+export interface ControlInstruction {
+  readonly action: ControlAction
   readonly codeEnd: number
   readonly accessEnd: number
 }
@@ -67,8 +67,8 @@ export interface LoweredFunction {
   readonly code: Uint8Array
   /** The reads and writes of locals in `code`, in order: the local's index for a read, `~index` for a write. */
   readonly accesses: readonly number[]
-  readonly controls: readonly Control[]
-  readonly top: Level
+  readonly controls: readonly ControlInstruction[]
+  readonly top: LoopLevel
   /** The label at the function's end, where the locals `results` hold the return values. */
   readonly exit: Label
   readonly results: readonly number[]
@@ -78,6 +78,6 @@ export function newLabel(): Label {
   return { isHoisted: false, position: 0, live: null, depth: 0 }
 }
 
-export function newLevel(start: Label): Level {
+export function newLoopLevel(start: Label): LoopLevel {
   return { start, before: newLabel(), targets: [], entries: [] }
 }

@@ -1,23 +1,23 @@
 import { ByteWriter } from '../binary/writer.ts'
-import { refuse } from '../errors.ts'
-import { appendBody, bodyContext, meterFunctions, sizeLimit } from '../instrument/meter.ts'
+import { refuseModule } from '../errors.ts'
+import { appendBody, createBodyContext, maxInstrumentedBytes, meterFunctions } from '../instrument/meter.ts'
 import { writeModule } from '../instrument/module.ts'
-import { type AddedGlobal, internType, type Plan, planModule } from '../instrument/plan.ts'
+import { type AddedGlobal, type InstrumentationPlan, internType, planModule } from '../instrument/plan.ts'
 import { wordCount } from '../instrument/words.ts'
 import type { Admission } from '../module/admission.ts'
 import type { FunctionType, Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
-import { Body } from '../validate/body.ts'
-import { emitCopy, emitResumeCall } from './emit.ts'
+import { BodyValidator } from '../validate/body.ts'
+import { emitFunctionVariant, emitResumeCall } from './emit.ts'
 import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
 import {
   DISPATCH_BITS,
-  dispatchBody,
-  popFrameBody,
-  pushFrameBody,
-  type Runtime,
-  stepBody,
+  encodeDispatcher,
+  encodePopFrame,
+  encodePushFrame,
+  encodeStepFunction,
+  type RuntimeIndices,
 } from './runtime.ts'
 
 const PAGE_BYTES = 65_536
@@ -27,7 +27,7 @@ const MAX_TOTAL_WORK = 2 ** 30
 /** Indices of the runtime's helper functions, relative to the first one. */
 const HELPER = { pushFrame: 0, popFrame: 1, dispatch: 2, step: 3, count: 4 } as const
 
-export interface Conversion {
+export interface ResumableOptions {
   /** Fuel of one step. */
   readonly sliceFuel: number
   /** Functions beyond this many bytes of instrumented code are written in the smaller, slower `compact` variant. */
@@ -39,10 +39,10 @@ export interface Conversion {
  * state that an executor can read. docs/internals/checkpoints.md describes the design.
  * @throws AskeeError `wasm/*` when the module is invalid, or cannot be converted within the limits
  */
-export function resumableModule(
+export function makeResumable(
   module: Module,
   admission: Admission,
-  { sliceFuel, compactFrom }: Conversion,
+  { sliceFuel, compactFrom }: ResumableOptions,
 ): Uint8Array {
   const basePlan = planModule(module, admission, true)
   const types = [...basePlan.types]
@@ -68,13 +68,13 @@ export function resumableModule(
   const memoryBytes = framePages * PAGE_BYTES
   const group = 1 << DISPATCH_BITS
   const leaves = Array.from({ length: Math.ceil(copies / group) }, (_, leaf) =>
-    dispatchBody('leaf', firstCopy + leaf * group, Math.min(group, copies - leaf * group)),
+    encodeDispatcher('leaf', firstCopy + leaf * group, Math.min(group, copies - leaf * group)),
   )
   const helpers = [
-    pushFrameBody(runtime, slots, memoryBytes),
-    popFrameBody(runtime, slots),
-    dispatchBody('root', firstCopy + copies, leaves.length),
-    stepBody(runtime, {
+    encodePushFrame(runtime, slots, memoryBytes),
+    encodePopFrame(runtime, slots),
+    encodeDispatcher('root', firstCopy + copies, leaves.length),
+    encodeStepFunction(runtime, {
       sliceFuel,
       memoryBytes,
       run: plan.entryWrapper as number,
@@ -84,7 +84,7 @@ export function resumableModule(
       globalWords: plan.state.length,
     }),
   ]
-  const limit = sizeLimit(module, plan)
+  const limit = maxInstrumentedBytes(module, plan)
   for (const body of helpers) appendBody(code, body, 0, limit)
   code.bytes(resumeCode)
   for (const body of leaves) appendBody(code, body, 0, limit)
@@ -98,9 +98,9 @@ export function resumableModule(
 
 function planRuntime(
   module: Module,
-  plan: Plan,
+  plan: InstrumentationPlan,
   pushFrame: number,
-): { runtime: Runtime; globals: AddedGlobal[] } {
+): { runtime: RuntimeIndices; globals: AddedGlobal[] } {
   const { fuel, slices } = plan.counters
   const resultWords = module.types.reduce(
     (largest, { results }) =>
@@ -139,8 +139,8 @@ interface Converted {
 
 function convertFunctions(
   module: Module,
-  plan: Plan,
-  runtime: Runtime,
+  plan: InstrumentationPlan,
+  runtime: RuntimeIndices,
   voidType: number,
   compactFrom: number,
 ): Converted {
@@ -149,8 +149,8 @@ function convertFunctions(
   const bytes = meteredCode.view()
   // The last entry is the yield marker.
   const functions = [...module.functions, ...plan.functions.map(({ type }) => type), voidType]
-  const body = new Body({
-    ...bodyContext(module, plan),
+  const body = new BodyValidator({
+    ...createBodyContext(module, plan),
     bytes,
     types: plan.types,
     functions,
@@ -164,13 +164,13 @@ function convertFunctions(
   const spend = (work: number): void => {
     totalWork += work
     if (work > MAX_PASS_WORK || totalWork > MAX_TOTAL_WORK) {
-      refuse('wasm/not-checkpointable', 0, 'function with too many locals and branches')
+      refuseModule('wasm/not-checkpointable', 0, 'function with too many locals and branches')
     }
   }
 
   const code = new ByteWriter(bytes.byteLength * 2)
   const resumeCode = new ByteWriter(Math.min(bytes.byteLength, compactFrom) * 3 + 1024)
-  const limit = sizeLimit(module, plan)
+  const limit = maxInstrumentedBytes(module, plan)
   const one = new ByteWriter(4096)
   let copies = 0
   let slots = 0
@@ -187,11 +187,11 @@ function convertFunctions(
     const emitContext = { runtime, ordinal: copies++, fuelLocal }
     const isCompact = start >= compactFrom
     one.clear()
-    slots = Math.max(slots, emitCopy(one, lowered, isCompact ? 'compact' : 'normal', emitContext))
+    slots = Math.max(slots, emitFunctionVariant(one, lowered, isCompact ? 'compact' : 'normal', emitContext))
     appendBody(code, one.view(), offset, limit)
     one.clear()
     if (isCompact) emitResumeCall(one, lowered, module.importedFunctions + index, runtime)
-    else emitCopy(one, lowered, 'resume', emitContext)
+    else emitFunctionVariant(one, lowered, 'resume', emitContext)
     appendBody(resumeCode, one.view(), offset, limit)
   })
   return { code, resumeCode: resumeCode.view(), copies, slots, hasCompact: bytes.byteLength > compactFrom }

@@ -1,5 +1,5 @@
 import { ByteWriter } from '../binary/writer.ts'
-import { EMPTY, OP } from '../instrument/sequences.ts'
+import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 
 /**
@@ -9,7 +9,7 @@ import { I32, I64 } from '../opcodes/types.ts'
  * first. Unwinding meets frames in the opposite order, so it writes them downwards from the end, and `step` then moves them onto the
  * stack. A frame is its words followed by a header: u16 site, u16 number of words, u32 ordinal of the function.
  */
-export interface Runtime {
+export interface RuntimeIndices {
   /** The i64 global with the current step's remaining fuel. `reserve` holds the rest of the task's fuel. */
   readonly fuel: number
   readonly reserve: number
@@ -41,7 +41,7 @@ const FRAME_MEMORY = [0x40, 1]
 const MEMORY_COPY = [0xfc, 0x0a, 1, 1]
 
 /** Encodes the function that pushes a frame from globals onto the saved stack, and sets the unwinding flag. */
-export function pushFrameBody(runtime: Runtime, slots: number, memoryBytes: number): Uint8Array {
+export function encodePushFrame(runtime: RuntimeIndices, slots: number, memoryBytes: number): Uint8Array {
   const [header, ordinal, words, address] = [0, 1, 2, 3]
   const out = new ByteWriter().u8(1).u8(2).u8(I32)
   out.u8(OP.i32Const).u8(1).u8(OP.globalSet).u32(runtime.unwinding)
@@ -62,7 +62,7 @@ export function pushFrameBody(runtime: Runtime, slots: number, memoryBytes: numb
 }
 
 /** Encodes the function that pops the innermost saved frame into globals, and returns its function number. */
-export function popFrameBody(runtime: Runtime, slots: number): Uint8Array {
+export function encodePopFrame(runtime: RuntimeIndices, slots: number): Uint8Array {
   const [words, address] = [0, 1]
   const out = new ByteWriter().u8(1).u8(2).u8(I32)
   out.u8(OP.globalGet).u32(runtime.stackBytes).u8(OP.i32Const).u8(8).u8(OP.i32Sub).u8(OP.localTee).u8(address)
@@ -89,7 +89,7 @@ function belowHeader(out: ByteWriter, words: number, address: number): void {
 
 /** Globals cannot be indexed, so the loop over a frame's words is unrolled. */
 function eachWord(out: ByteWriter, words: number, slots: number, copy: (slot: number) => void): void {
-  out.u8(OP.block).u8(EMPTY)
+  out.u8(OP.block).u8(EMPTY_BLOCK_TYPE)
   for (let slot = 0; slot < slots; slot++) {
     out.u8(OP.localGet).u8(words).u8(OP.i32Const).s32(slot).u8(OP.i32Eq).u8(OP.brIf).u8(0)
     copy(slot)
@@ -101,9 +101,9 @@ function eachWord(out: ByteWriter, words: number, slots: number, copy: (slot: nu
  * Encodes a dispatcher, which calls one of `count` consecutive functions by number. The `root` selects a `leaf` by the
  * high bits, and a `leaf` selects the function by the low bits. No table is used, since the task could access it.
  */
-export function dispatchBody(kind: 'root' | 'leaf', first: number, count: number): Uint8Array {
+export function encodeDispatcher(kind: 'root' | 'leaf', first: number, count: number): Uint8Array {
   const out = new ByteWriter().u8(0)
-  for (let index = 0; index <= count; index++) out.u8(OP.block).u8(EMPTY)
+  for (let index = 0; index <= count; index++) out.u8(OP.block).u8(EMPTY_BLOCK_TYPE)
   out.u8(OP.localGet).u8(0).u8(OP.i32Const)
   if (kind === 'root') out.s32(DISPATCH_BITS).u8(OP.i32ShrU)
   else out.s32((1 << DISPATCH_BITS) - 1).u8(OP.i32And)
@@ -134,7 +134,7 @@ export interface StepPlan {
  * Encodes `step`, which runs the task for `sliceFuel` units. It resumes saved frames one at a time, innermost first, so
  * a step spends no time on frames that it does not return to.
  */
-export function stepBody(runtime: Runtime, plan: StepPlan): Uint8Array {
+export function encodeStepFunction(runtime: RuntimeIndices, plan: StepPlan): Uint8Array {
   const { fuel, reserve, globalCredit, loopCredit, loopFuel, unwinding, stackBytes, unwoundBytes } = runtime
   const slice = 0
   const out = new ByteWriter().u8(1).u8(1).u8(I64)
@@ -157,7 +157,7 @@ export function stepBody(runtime: Runtime, plan: StepPlan): Uint8Array {
     clear(OP.i64Const, credit)
   }
 
-  get(stackBytes).u8(OP.if).u8(EMPTY).u8(OP.loop).u8(EMPTY)
+  get(stackBytes).u8(OP.if).u8(EMPTY_BLOCK_TYPE).u8(OP.loop).u8(EMPTY_BLOCK_TYPE)
   out.u8(OP.call).u32(plan.popFrame).u8(OP.call).u32(plan.dispatch)
   get(stackBytes).u8(OP.i32Const).u8(0)
   get(unwinding).u8(OP.i32Eqz).u8(OP.select).u8(OP.brIf).u8(0).u8(OP.end)
@@ -167,7 +167,7 @@ export function stepBody(runtime: Runtime, plan: StepPlan): Uint8Array {
   get(reserve).u8(OP.i64Add)
   set(fuel)
   clear(OP.i64Const, reserve)
-  get(fuel).u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY).u8(OP.unreachable).u8(OP.end)
+  get(fuel).u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY_BLOCK_TYPE).u8(OP.unreachable).u8(OP.end)
 
   get(stackBytes).u8(OP.i32Const).s32(plan.memoryBytes)
   get(unwoundBytes).u8(OP.i32Sub)
@@ -183,7 +183,11 @@ export function stepBody(runtime: Runtime, plan: StepPlan): Uint8Array {
 }
 
 /** Writes the part of `askee_state_get` or `askee_state_set` that accesses saved frames, which follow the globals. */
-export function frameWordAccess(out: ByteWriter, kind: 'state-get' | 'state-set', globalWords: number): void {
+export function emitFrameWordAccess(
+  out: ByteWriter,
+  kind: 'state-get' | 'state-set',
+  globalWords: number,
+): void {
   out.u8(OP.localGet).u8(0).u8(OP.i32Const).s32(globalWords).u8(OP.i32Sub).u8(OP.i32Const).u8(3).u8(OP.i32Shl)
   if (kind === 'state-get') out.u8(OP.i64Load)
   else out.u8(OP.localGet).u8(1).u8(OP.i64Store)

@@ -5,10 +5,10 @@ export type Code = readonly (number | Code)[]
 
 export const type = { i32: 0x7f, i64: 0x7e, f32: 0x7d, f64: 0x7c, v128: 0x7b } as const
 
-export function flatten(code: Code, out: number[] = []): number[] {
+export function flattenCode(code: Code, out: number[] = []): number[] {
   for (const part of code) {
     if (typeof part === 'number') out.push(part)
-    else flatten(part, out)
+    else flattenCode(part, out)
   }
   return out
 }
@@ -88,7 +88,7 @@ export class ModuleBuilder {
   /** Adds an import from its raw kind byte and description. */
   importRaw(module: string, name: string, description: Code): this {
     const bytes = new ByteWriter(64).name(module).name(name)
-    this.#imports.push([...bytes.view(), ...flatten(description)])
+    this.#imports.push([...bytes.view(), ...flattenCode(description)])
     return this
   }
 
@@ -96,7 +96,7 @@ export class ModuleBuilder {
   func(params: readonly number[], results: readonly number[], locals: readonly number[], code: Code): number {
     const declared = locals.flatMap((local) => [1, local])
     this.#functions.push(this.type(params, results))
-    this.#bodies.push([...u32(locals.length), ...declared, ...flatten(code), 0x0b])
+    this.#bodies.push([...u32(locals.length), ...declared, ...flattenCode(code), 0x0b])
     return this.#importedFunctions + this.#functions.length - 1
   }
 
@@ -106,7 +106,7 @@ export class ModuleBuilder {
     this.#bodies[index - this.#importedFunctions] = [
       ...u32(locals.length),
       ...declared,
-      ...flatten(code),
+      ...flattenCode(code),
       0x0b,
     ]
     return this
@@ -119,7 +119,7 @@ export class ModuleBuilder {
 
   /** Adds a memory from raw limit bytes, for testing invalid memories. */
   memoryRaw(bytes: Code): this {
-    this.#memory = flatten(bytes)
+    this.#memory = flattenCode(bytes)
     return this
   }
 
@@ -129,12 +129,12 @@ export class ModuleBuilder {
   }
 
   tableRaw(bytes: Code): this {
-    this.#table = flatten(bytes)
+    this.#table = flattenCode(bytes)
     return this
   }
 
   global(valueType: number, mutable: 'mutable' | 'constant', init: Code): number {
-    this.#globals.push([valueType, mutable === 'mutable' ? 1 : 0, ...flatten(init), 0x0b])
+    this.#globals.push([valueType, mutable === 'mutable' ? 1 : 0, ...flattenCode(init), 0x0b])
     return this.#globals.length - 1
   }
 
@@ -167,24 +167,24 @@ export class ModuleBuilder {
   }
 
   elementsRaw(bytes: Code): this {
-    this.#elements.push(flatten(bytes))
+    this.#elements.push(flattenCode(bytes))
     return this
   }
 
   data(at: number, bytes: readonly number[]): this {
-    this.#data.push(flatten([0, i32(at), 0x0b, u32(bytes.length), bytes]))
+    this.#data.push(flattenCode([0, i32(at), 0x0b, u32(bytes.length), bytes]))
     return this
   }
 
   /** Adds a passive data segment, and the data count section that it requires. */
   passiveData(bytes: readonly number[]): this {
     this.#dataCount = true
-    this.#data.push(flatten([1, u32(bytes.length), bytes]))
+    this.#data.push(flattenCode([1, u32(bytes.length), bytes]))
     return this
   }
 
   dataRaw(bytes: Code): this {
-    this.#data.push(flatten(bytes))
+    this.#data.push(flattenCode(bytes))
     return this
   }
 

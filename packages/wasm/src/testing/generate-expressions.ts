@@ -1,6 +1,6 @@
-import { NUMERIC, SATURATING } from '../opcodes/numeric.ts'
-import type { Signature } from '../opcodes/signature.ts'
-import { LANES, SIMD, VECTOR_ALIGNMENT } from '../opcodes/simd.ts'
+import { NUMERIC_SIGNATURES, SATURATING_SIGNATURES } from '../opcodes/numeric.ts'
+import type { InstructionSignature } from '../opcodes/signature.ts'
+import { LANE_INSTRUCTIONS, SIMD_SIGNATURES, VECTOR_ALIGNMENT } from '../opcodes/simd.ts'
 import {
   type Code,
   call,
@@ -19,14 +19,14 @@ import type { FunctionScope, GeneratedFunction } from './generate-scope.ts'
 
 interface PlainOperation {
   readonly bytes: readonly number[]
-  readonly signature: Signature
+  readonly signature: InstructionSignature
 }
 
 const OPERATIONS: ReadonlyMap<number, readonly PlainOperation[]> = collect()
 
 function collect(): Map<number, PlainOperation[]> {
   const byResult = new Map<number, PlainOperation[]>()
-  const add = (prefix: number[], table: readonly (Signature | undefined)[]): void => {
+  const add = (prefix: number[], table: readonly (InstructionSignature | undefined)[]): void => {
     table.forEach((signature, opcode) => {
       if (signature === undefined) return
       const list = byResult.get(signature.result) ?? []
@@ -35,9 +35,9 @@ function collect(): Map<number, PlainOperation[]> {
       byResult.set(signature.result, list)
     })
   }
-  add([], NUMERIC)
-  add([0xfc], SATURATING)
-  add([0xfd], SIMD)
+  add([], NUMERIC_SIGNATURES)
+  add([0xfc], SATURATING_SIGNATURES)
+  add([0xfd], SIMD_SIGNATURES)
   return byResult
 }
 
@@ -47,12 +47,12 @@ const INTERESTING_F32 = [
 ]
 
 /** Generates code that pushes one value of `valueType`. The greater `depth` is, the simpler the code. */
-export function expression(scope: FunctionScope, valueType: number, depth: number): Code {
+export function generateExpression(scope: FunctionScope, valueType: number, depth: number): Code {
   const { random } = scope
   if (depth <= 0 || random.chance(12)) return leaf(scope, valueType)
   const choice = random.below(100)
   if (choice < 10) return load(scope, valueType, depth)
-  if (choice < 15) return [expression(scope, valueType, depth - 1), tee(scope.local(valueType))]
+  if (choice < 15) return [generateExpression(scope, valueType, depth - 1), tee(scope.local(valueType))]
   if (choice < 20) return select(scope, valueType, depth)
   if (choice < 26) return typedIf(scope, valueType, depth)
   if (choice < 29) return typedBlock(scope, valueType, depth)
@@ -67,10 +67,10 @@ function leaf(scope: FunctionScope, valueType: number): Code {
   if (random.chance(50)) return get(scope.local(valueType))
   const global = scope.globalOf(valueType)
   if (global !== null && random.chance(30)) return globalGet(global)
-  return constant(scope, valueType)
+  return generateConstant(scope, valueType)
 }
 
-export function constant({ random }: FunctionScope, valueType: number): number[] {
+export function generateConstant({ random }: FunctionScope, valueType: number): number[] {
   switch (valueType) {
     case t.i32:
       return i32(random.chance(60) ? random.pick(INTERESTING_32) : random.u32())
@@ -88,9 +88,9 @@ export function constant({ random }: FunctionScope, valueType: number): number[]
 }
 
 /** Generates an address that is usually in bounds. */
-export function address(scope: FunctionScope, depth: number): Code {
-  if (scope.random.chance(2)) return expression(scope, t.i32, depth - 1)
-  return [expression(scope, t.i32, depth - 1), i32(0xffc0), 0x71]
+export function generateAddress(scope: FunctionScope, depth: number): Code {
+  if (scope.random.chance(2)) return generateExpression(scope, t.i32, depth - 1)
+  return [generateExpression(scope, t.i32, depth - 1), i32(0xffc0), 0x71]
 }
 
 const LOADS: ReadonlyMap<number, readonly number[]> = new Map([
@@ -105,25 +105,25 @@ function load(scope: FunctionScope, valueType: number, depth: number): Code {
   const offset = u32(random.below(16))
   if (valueType === t.v128) {
     const opcode = random.pick([...VECTOR_ALIGNMENT.keys()].filter((code) => code !== 11))
-    return [address(scope, depth), 0xfd, opcode, 0, offset]
+    return [generateAddress(scope, depth), 0xfd, opcode, 0, offset]
   }
-  return [address(scope, depth), random.pick(LOADS.get(valueType)!), 0, offset]
+  return [generateAddress(scope, depth), random.pick(LOADS.get(valueType)!), 0, offset]
 }
 
 function select(scope: FunctionScope, valueType: number, depth: number): Code {
-  const one = () => expression(scope, valueType, depth - 1)
-  return [one(), one(), expression(scope, t.i32, depth - 1), 0x1b]
+  const one = () => generateExpression(scope, valueType, depth - 1)
+  return [one(), one(), generateExpression(scope, t.i32, depth - 1), 0x1b]
 }
 
 function typedIf(scope: FunctionScope, valueType: number, depth: number): Code {
-  const condition = expression(scope, t.i32, depth - 1)
+  const condition = generateExpression(scope, t.i32, depth - 1)
   return scope.inside({ results: [valueType] }, () => [
     condition,
     0x04,
     valueType,
-    expression(scope, valueType, depth - 1),
+    generateExpression(scope, valueType, depth - 1),
     0x05,
-    expression(scope, valueType, depth - 1),
+    generateExpression(scope, valueType, depth - 1),
     0x0b,
   ])
 }
@@ -133,8 +133,8 @@ function typedBlock(scope: FunctionScope, valueType: number, depth: number): Cod
   return scope.inside({ results: [valueType] }, () => [
     0x02,
     valueType,
-    expression(scope, valueType, depth - 1),
-    expression(scope, t.i32, depth - 1),
+    generateExpression(scope, valueType, depth - 1),
+    generateExpression(scope, t.i32, depth - 1),
     0x0d,
     0,
     0x0b,
@@ -142,25 +142,31 @@ function typedBlock(scope: FunctionScope, valueType: number, depth: number): Cod
 }
 
 function extractLane(scope: FunctionScope, valueType: number, depth: number): Code {
-  const codes = [...LANES].filter(([, lane]) => lane.type === valueType && !lane.replaces)
+  const codes = [...LANE_INSTRUCTIONS].filter(([, lane]) => lane.type === valueType && !lane.replaces)
   const [code, { lanes }] = scope.random.pick(codes)
-  return [expression(scope, t.v128, depth - 1), 0xfd, code, scope.random.below(lanes)]
+  return [generateExpression(scope, t.v128, depth - 1), 0xfd, code, scope.random.below(lanes)]
 }
 
 function vectorSpecial(scope: FunctionScope, depth: number): Code {
   const { random } = scope
-  const vector = expression(scope, t.v128, depth - 1)
+  const vector = generateExpression(scope, t.v128, depth - 1)
   if (random.chance(30)) {
     const lanes = Array.from({ length: 16 }, () => random.below(32))
-    return [vector, expression(scope, t.v128, depth - 1), 0xfd, 13, lanes]
+    return [vector, generateExpression(scope, t.v128, depth - 1), 0xfd, 13, lanes]
   }
   if (random.chance(30)) {
     const exponent = random.below(4)
     const lane = random.below(16 >> exponent)
-    return [address(scope, depth), vector, 0xfd, 84 + exponent, 0, 0, lane]
+    return [generateAddress(scope, depth), vector, 0xfd, 84 + exponent, 0, 0, lane]
   }
-  const [code, { lanes, type }] = random.pick([...LANES].filter(([, lane]) => lane.replaces))
-  return [vector, scope.observable(type, expression(scope, type, depth - 1)), 0xfd, code, random.below(lanes)]
+  const [code, { lanes, type }] = random.pick([...LANE_INSTRUCTIONS].filter(([, lane]) => lane.replaces))
+  return [
+    vector,
+    scope.observable(type, generateExpression(scope, type, depth - 1)),
+    0xfd,
+    code,
+    random.below(lanes),
+  ]
 }
 
 /** Generates an arbitrary numeric or vector instruction. */
@@ -172,7 +178,7 @@ function operation(scope: FunctionScope, valueType: number, depth: number): Code
   if (bytes.length === 1 && traps && !random.chance(4)) return leaf(scope, valueType)
   const sensitive = signature.ignores === 0
   const operands = signature.params.map((param, index) => {
-    const operand = expression(scope, param, depth - 1)
+    const operand = generateExpression(scope, param, depth - 1)
     // copysign, reinterpret and splat expose the bits of their operand.
     if (sensitive && (index === 1 || signature.params.length === 1)) return scope.observable(param, operand)
     return operand
@@ -195,11 +201,11 @@ function callFor(scope: FunctionScope, type: number, depth: number): Code | null
   const stores = target.results
     .map((result, index) => set(index === kept ? home : scope.local(result)))
     .reverse()
-  return [invoke(scope, target, depth), ...stores, get(home)]
+  return [generateCall(scope, target, depth), ...stores, get(home)]
 }
 
-export function invoke(scope: FunctionScope, target: GeneratedFunction, depth: number): Code {
-  const args = target.params.map((param) => expression(scope, param, Math.min(depth - 1, 2)))
+export function generateCall(scope: FunctionScope, target: GeneratedFunction, depth: number): Code {
+  const args = target.params.map((param) => generateExpression(scope, param, Math.min(depth - 1, 2)))
   if (!scope.random.chance(30)) return [...args, call(target.index)]
   const typeIndex = scope.module.typeOf(target.params, target.results)
   const position = scope.module.functions.indexOf(target)

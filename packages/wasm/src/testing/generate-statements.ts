@@ -1,12 +1,12 @@
 import { type Code, get, globalSet, i32, set, type as t, tee, u32 } from './builder.ts'
-import { address, expression } from './generate-expressions.ts'
+import { generateAddress, generateExpression } from './generate-expressions.ts'
 import type { FunctionScope } from './generate-scope.ts'
 
 const VALUE_TYPES = [t.i32, t.i64, t.f32, t.f64, t.v128]
 const MOST_LOOPS = 3
 
 /** Generates `count` statements, which leave the operand stack unchanged. */
-export function statements(scope: FunctionScope, count: number, depth: number): Code {
+export function generateStatements(scope: FunctionScope, count: number, depth: number): Code {
   return Array.from({ length: count }, () => statement(scope, depth))
 }
 
@@ -14,7 +14,7 @@ function statement(scope: FunctionScope, depth: number): Code {
   const { random } = scope
   const type = random.pick(VALUE_TYPES)
   const choice = random.below(100)
-  if (choice < 22 || depth <= 0) return [expression(scope, type, depth), set(scope.local(type))]
+  if (choice < 22 || depth <= 0) return [generateExpression(scope, type, depth), set(scope.local(type))]
   if (choice < 38) return store(scope, depth)
   if (choice < 46) return ifStatement(scope, depth)
   if (choice < 58) return loop(scope, depth)
@@ -26,7 +26,7 @@ function statement(scope: FunctionScope, depth: number): Code {
   if (choice < 93) return blockWithParameters(scope, depth)
   if (choice < 96) return hostCall(scope, depth)
   if (choice < 97) return leave(scope, depth)
-  return [expression(scope, type, depth), 0x1a]
+  return [generateExpression(scope, type, depth), 0x1a]
 }
 
 const STORES: ReadonlyMap<number, readonly number[]> = new Map([
@@ -38,23 +38,23 @@ const STORES: ReadonlyMap<number, readonly number[]> = new Map([
 
 function store(scope: FunctionScope, depth: number): Code {
   const type = scope.random.pick(VALUE_TYPES)
-  const value = scope.observable(type, expression(scope, type, depth - 1))
+  const value = scope.observable(type, generateExpression(scope, type, depth - 1))
   const offset = u32(scope.random.below(16))
   if (type === t.v128) {
-    if (scope.random.chance(70)) return [address(scope, depth), value, 0xfd, 11, 0, offset]
+    if (scope.random.chance(70)) return [generateAddress(scope, depth), value, 0xfd, 11, 0, offset]
     const exponent = scope.random.below(4)
     const lane = scope.random.below(16 >> exponent)
-    return [address(scope, depth), value, 0xfd, 88 + exponent, 0, offset, lane]
+    return [generateAddress(scope, depth), value, 0xfd, 88 + exponent, 0, offset, lane]
   }
   const code = scope.random.pick(STORES.get(type)!)
-  return [address(scope, depth), value, code, 0, offset]
+  return [generateAddress(scope, depth), value, code, 0, offset]
 }
 
 function ifStatement(scope: FunctionScope, depth: number): Code {
-  const condition = expression(scope, t.i32, depth - 1)
+  const condition = generateExpression(scope, t.i32, depth - 1)
   return scope.inside({ results: [] }, () => {
-    const first = statements(scope, 1 + scope.random.below(2), depth - 1)
-    const second = scope.random.chance(50) ? [0x05, statements(scope, 1, depth - 1)] : []
+    const first = generateStatements(scope, 1 + scope.random.below(2), depth - 1)
+    const second = scope.random.chance(50) ? [0x05, generateStatements(scope, 1, depth - 1)] : []
     return [condition, 0x04, 0x40, first, second, 0x0b]
   })
 }
@@ -67,8 +67,8 @@ function loop(scope: FunctionScope, depth: number): Code {
   const header = [get(counter), i32(1), 0x6b, tee(counter), i32(0), 0x48, 0x0d, 1]
   const body = scope.inside({ results: [] }, () =>
     scope.inside({ results: [] }, () => [
-      statements(scope, 1 + scope.random.below(3), depth - 1),
-      scope.random.chance(70) ? [0x0c, 0] : [expression(scope, t.i32, depth - 1), 0x0d, 0],
+      generateStatements(scope, 1 + scope.random.below(3), depth - 1),
+      scope.random.chance(70) ? [0x0c, 0] : [generateExpression(scope, t.i32, depth - 1), 0x0d, 0],
     ]),
   )
   scope.loops--
@@ -80,7 +80,7 @@ function blockStatement(scope: FunctionScope, depth: number): Code {
   return scope.inside({ results: [] }, () => [
     0x02,
     0x40,
-    statements(scope, 1 + scope.random.below(3), depth - 1),
+    generateStatements(scope, 1 + scope.random.below(3), depth - 1),
     0x0b,
   ])
 }
@@ -95,7 +95,7 @@ function branchOut(scope: FunctionScope, depth: number): Code {
   const labels = openLabels(scope)
   if (labels.length === 0) return []
   const label = scope.random.pick(labels)
-  const condition = [expression(scope, t.i32, depth - 1), i32(3), 0x71]
+  const condition = [generateExpression(scope, t.i32, depth - 1), i32(3), 0x71]
   if (scope.random.chance(70)) return [condition, 0x0d, u32(label)]
   return [condition, 0x45, 0x04, 0x40, 0x0c, u32(label + 1), 0x0b]
 }
@@ -106,7 +106,7 @@ function branchTable(scope: FunctionScope, depth: number): Code {
     const inner = scope.inside({ results: [] }, () => [
       0x02,
       0x40,
-      expression(scope, t.i32, depth - 1),
+      generateExpression(scope, t.i32, depth - 1),
       i32(7),
       0x71,
       0x0e,
@@ -115,19 +115,21 @@ function branchTable(scope: FunctionScope, depth: number): Code {
       1,
       0x0b,
     ])
-    return [0x02, 0x40, inner, statements(scope, 1, depth - 1), 0x0b]
+    return [0x02, 0x40, inner, generateStatements(scope, 1, depth - 1), 0x0b]
   })
 }
 
 function bulk(scope: FunctionScope, depth: number): Code {
   const { module, random } = scope
-  const short = [expression(scope, t.i32, depth - 1), i32(63), 0x71]
+  const short = [generateExpression(scope, t.i32, depth - 1), i32(63), 0x71]
   const choice = random.below(4)
-  if (choice === 0) return [address(scope, depth), expression(scope, t.i32, 1), short, 0xfc, 11, 0]
-  if (choice === 1) return [address(scope, depth), address(scope, depth), short, 0xfc, 10, 0, 0]
+  if (choice === 0)
+    return [generateAddress(scope, depth), generateExpression(scope, t.i32, 1), short, 0xfc, 11, 0]
+  if (choice === 1)
+    return [generateAddress(scope, depth), generateAddress(scope, depth), short, 0xfc, 10, 0, 0]
   if (choice === 2 && module.dataSegments > 0) {
-    const length = [expression(scope, t.i32, 1), i32(random.chance(95) ? 7 : 31), 0x71]
-    return [address(scope, depth), i32(0), length, 0xfc, 8, 0, 0]
+    const length = [generateExpression(scope, t.i32, 1), i32(random.chance(95) ? 7 : 31), 0x71]
+    return [generateAddress(scope, depth), i32(0), length, 0xfc, 8, 0, 0]
   }
   if (!random.chance(30)) return []
   return [i32(random.below(2)), 0x40, 0, 0x1a]
@@ -135,15 +137,15 @@ function bulk(scope: FunctionScope, depth: number): Code {
 
 function writeGlobal(scope: FunctionScope, type: number, depth: number): Code {
   const global = scope.globalOf(type)
-  return global === null ? [] : [expression(scope, type, depth - 1), globalSet(global)]
+  return global === null ? [] : [generateExpression(scope, type, depth - 1), globalSet(global)]
 }
 
 function blockWithParameters(scope: FunctionScope, depth: number): Code {
   const type = scope.module.typeOf([t.i32, t.i64], [t.i64, t.i32])
   const [first, second] = [scope.local(t.i32), scope.local(t.i64)]
   return [
-    expression(scope, t.i32, depth - 1),
-    expression(scope, t.i64, depth - 1),
+    generateExpression(scope, t.i32, depth - 1),
+    generateExpression(scope, t.i64, depth - 1),
     0x02,
     u32(type),
     set(second),
@@ -161,22 +163,22 @@ function blockWithParameters(scope: FunctionScope, depth: number): Code {
 
 function hostCall(scope: FunctionScope, depth: number): Code {
   const { imports } = scope.module
-  const short = (): Code => [expression(scope, t.i32, 1), i32(31), 0x71]
+  const short = (): Code => [generateExpression(scope, t.i32, 1), i32(31), 0x71]
   const write = imports.get('output_write')
   const read = imports.get('input_read')
   const size = imports.get('input_size')
   if (write === undefined || read === undefined || size === undefined) return []
   const choice = scope.random.below(3)
-  if (choice === 0) return [address(scope, depth), short(), 0x10, u32(write)]
-  if (choice === 1) return [address(scope, depth), short(), short(), 0x10, u32(read), 0x1a]
+  if (choice === 0) return [generateAddress(scope, depth), short(), 0x10, u32(write)]
+  if (choice === 1) return [generateAddress(scope, depth), short(), short(), 0x10, u32(read), 0x1a]
   return [0x10, u32(size), set(scope.local(t.i32))]
 }
 
 /** Generates an early return or, rarely, `unreachable`. */
 function leave(scope: FunctionScope, depth: number): Code {
-  const condition = [expression(scope, t.i32, depth - 1), i32(7), 0x71, 0x45]
+  const condition = [generateExpression(scope, t.i32, depth - 1), i32(7), 0x71, 0x45]
   const way = scope.random.chance(10)
     ? [0x00]
-    : [...scope.results.map((type) => expression(scope, type, 1)), 0x0f]
+    : [...scope.results.map((type) => generateExpression(scope, type, 1)), 0x0f]
   return scope.inside({ results: [] }, () => [condition, 0x04, 0x40, way, 0x0b])
 }

@@ -1,7 +1,7 @@
 import { type Code, call, globalGet, globalSet, i32, ModuleBuilder, type as t } from './builder.ts'
-import { constant, expression, invoke } from './generate-expressions.ts'
+import { generateCall, generateConstant, generateExpression } from './generate-expressions.ts'
 import { FunctionScope, type GeneratedFunction, type ModuleScope } from './generate-scope.ts'
-import { statements } from './generate-statements.ts'
+import { generateStatements } from './generate-statements.ts'
 import { Prng } from './prng.ts'
 
 export interface GenerateOptions {
@@ -37,7 +37,7 @@ export function generateModule(seed: number, options: GenerateOptions = {}): Uin
     functions,
     globals: VALUE_TYPES.filter((type) => entry !== 'step' || type !== t.v128).map((type) => ({
       type,
-      index: builder.global(type, 'mutable', constant({ random } as FunctionScope, type)),
+      index: builder.global(type, 'mutable', generateConstant({ random } as FunctionScope, type)),
     })),
     tableSize: TABLE_SIZE,
     typeOf: (params, results) => builder.type(params, results),
@@ -88,8 +88,8 @@ function define(builder: ModuleBuilder, scope: ModuleScope, target: GeneratedFun
     [globalGet(calls), i32(1), 0x6b, globalSet(calls)],
     [globalGet(calls), i32(0), 0x48, 0x04, 0x40, zero, 0x0f, 0x0b],
   ]
-  const body = statements(inner, 1 + random.below(5), 1 + random.below(4))
-  const results = target.results.map((type) => expression(inner, type, 3))
+  const body = generateStatements(inner, 1 + random.below(5), 1 + random.below(4))
+  const results = target.results.map((type) => generateExpression(inner, type, 3))
   builder.body(target.index, inner.locals, [limit, body, results])
 }
 
@@ -113,7 +113,7 @@ function defineEntry(builder: ModuleBuilder, scope: ModuleScope, entry: 'run' | 
       inner.observable(type, [0x20, local]),
       storeOf(type),
     ])
-    return [invoke(inner, target, 2), taken, stored]
+    return [generateCall(inner, target, 2), taken, stored]
   })
   const write = scope.imports.get('output_write')
   if (write !== undefined) body.push(i32(0), i32(1024), call(write))

@@ -7,7 +7,7 @@ export {
   call,
   f32Bits,
   f64Bits,
-  flatten,
+  flattenCode,
   get,
   globalGet,
   globalSet,
@@ -27,3 +27,4 @@ export { mutate } from './mutate.ts'
 export { Prng } from './prng.ts'
 export type { RunResult } from './run-v8.ts'
 export { runInV8 } from './run-v8.ts'
+export * from './deprecated.ts'

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads'
 import { AskeeError, errorText, type Milliseconds, systemTimers, type Timers } from '@askee/core'
 import { LIMITS } from '../limits.ts'
 import { type Instrumented, instrument, type PassOptions } from '../pass.ts'
-import type { PassReply, PassTask } from './messages.ts'
+import type { InstrumentReply, InstrumentRequest } from './messages.ts'
 
 /** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
 const IN_PLACE_BYTES = 256 * 1024
@@ -51,12 +51,12 @@ export async function instrumentInThread(
 }
 
 async function answerOfThread(
-  task: PassTask,
+  task: InstrumentRequest,
   timers: Timers,
   timeLimit: Milliseconds,
   signal: AbortSignal | undefined,
-): Promise<PassReply> {
-  const { promise, resolve, reject } = Promise.withResolvers<PassReply>()
+): Promise<InstrumentReply> {
+  const { promise, resolve, reject } = Promise.withResolvers<InstrumentReply>()
   const thread = new Worker(new URL('./main.ts', import.meta.url), {
     workerData: task,
     transferList: [task.bytes.buffer as ArrayBuffer],

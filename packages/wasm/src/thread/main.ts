@@ -3,19 +3,19 @@
  * admission error crashes it.
  */
 import { parentPort, workerData } from 'node:worker_threads'
-import { isRefusal } from '../errors.ts'
+import { isAdmissionError } from '../errors.ts'
 import { instrument } from '../pass.ts'
-import type { PassReply, PassTask } from './messages.ts'
+import type { InstrumentReply, InstrumentRequest } from './messages.ts'
 
-const { bytes, options } = workerData as PassTask
-let answer: PassReply
+const { bytes, options } = workerData as InstrumentRequest
+let answer: InstrumentReply
 const handOver: ArrayBuffer[] = []
 try {
   const instrumented = instrument(bytes, options)
   handOver.push(instrumented.bytes.buffer as ArrayBuffer)
   answer = { kind: 'instrumented', instrumented }
 } catch (error) {
-  if (!isRefusal(error)) throw error
+  if (!isAdmissionError(error)) throw error
   const { code, message, details } = error
   answer = { kind: 'refused', code, message, details }
 }

@@ -2,13 +2,13 @@ import type { WasmErrorCode, WasmErrorDetails } from '../errors.ts'
 import type { Instrumented, PassOptions } from '../pass.ts'
 
 /** The worker's input. The buffer of `bytes` is transferred. */
-export interface PassTask {
+export interface InstrumentRequest {
   readonly bytes: Uint8Array
   readonly options: PassOptions
 }
 
 /** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
-export type PassReply =
+export type InstrumentReply =
   | { readonly kind: 'instrumented'; readonly instrumented: Instrumented }
   | {
       readonly kind: 'refused'

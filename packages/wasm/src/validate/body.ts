@@ -1,13 +1,13 @@
 import { ByteReader } from '../binary/reader.ts'
-import { refuse } from '../errors.ts'
-import { EDIT, EditTape } from '../instrument/edits.ts'
+import { refuseModule } from '../errors.ts'
+import { EDIT_KIND, EditList } from '../instrument/edits.ts'
 import { LIMITS } from '../limits.ts'
 import { COSTS_V1 } from '../opcodes/costs.ts'
 import { refuseType } from '../opcodes/refused.ts'
-import type { Signature } from '../opcodes/signature.ts'
+import type { InstructionSignature } from '../opcodes/signature.ts'
 import { isValueType, V128 } from '../opcodes/types.ts'
 import type { BodyContext } from './body-context.ts'
-import { FRAME, type Frame, NO_TYPES, newFrame } from './frame.ts'
+import { type ControlFrame, FRAME_KIND, NO_TYPES, newControlFrame } from './frame.ts'
 import { NO_PRODUCER, OperandStack } from './operands.ts'
 
 const SINGLE = new Map([0x7f, 0x7e, 0x7d, 0x7c, 0x7b].map((type) => [type, new Uint8Array([type])]))
@@ -19,11 +19,11 @@ const SINGLE = new Map([0x7f, 0x7e, 0x7d, 0x7c, 0x7b].map((type) => [type, new U
  * a loop's header, in each arm of an `if`, after a conditional branch, and after the end of a block that is
  * left by a branch from inside to somewhere else. After any other block the region from before it goes on.
  */
-export class Body {
+export class BodyValidator {
   readonly context: BodyContext
   readonly reader: ByteReader
   readonly operands = new OperandStack()
-  readonly tape = new EditTape()
+  readonly tape = new EditList()
   localTypes = new Uint8Array(256)
   localCount = 0
   /** Size of the declared locals in bytes, for stack accounting. */
@@ -43,7 +43,7 @@ export class Body {
   wentBack = -1
   /** Index of the edit that charges fuel for the current instruction; −1 in unreachable code. */
   region = -1
-  readonly #frames: Frame[] = []
+  readonly #frames: ControlFrame[] = []
   /** Index of the first edit after the last point where a checkpoint may save operands. */
   #firstUnsaved = 0
 
@@ -68,8 +68,8 @@ export class Body {
     this.#readLocals(type.params)
     this.codeStart = this.reader.pos
     const entry = COSTS_V1.functionEntry + (this.localBytes >> COSTS_V1.localBytesShift)
-    this.region = this.tape.add(this.codeStart, EDIT.charge, entry, -1)
-    this.pushFrame(FRAME.function, NO_TYPES, type.results)
+    this.region = this.tape.add(this.codeStart, EDIT_KIND.charge, entry, -1)
+    this.pushFrame(FRAME_KIND.function, NO_TYPES, type.results)
   }
 
   #readLocals(params: Uint8Array): void {
@@ -83,7 +83,7 @@ export class Body {
       const offset = reader.pos
       const count = reader.u32()
       if (count > LIMITS.locals - this.localCount) {
-        refuse('wasm/too-large', offset, `more than ${LIMITS.locals} locals in one function`)
+        refuseModule('wasm/too-large', offset, `more than ${LIMITS.locals} locals in one function`)
       }
       const at = reader.pos
       const type = reader.u8()
@@ -94,21 +94,22 @@ export class Body {
     }
   }
 
-  get frame(): Frame {
-    return this.#frames[this.depth - 1] as Frame
+  get frame(): ControlFrame {
+    return this.#frames[this.depth - 1] as ControlFrame
   }
 
   /** Returns the control frame that `label` refers to, or rejects the module. */
-  target(label: number, offset: number): Frame {
-    if (label >= this.depth) refuse('wasm/invalid', offset, `branch to label ${label}, which does not exist,`)
-    return this.#frames[this.depth - 1 - label] as Frame
+  target(label: number, offset: number): ControlFrame {
+    if (label >= this.depth)
+      refuseModule('wasm/invalid', offset, `branch to label ${label}, which does not exist,`)
+    return this.#frames[this.depth - 1 - label] as ControlFrame
   }
 
   /** Notes that reachable code branches to `label`. */
   noteBranch(label: number): void {
     if (this.region < 0) return
     const index = this.depth - 1 - label
-    const frame = this.#frames[index] as Frame
+    const frame = this.#frames[index] as ControlFrame
     frame.targeted = true
     const top = this.frame
     if (index < top.lowestTarget) top.lowestTarget = index
@@ -124,7 +125,7 @@ export class Body {
   /** Records an unconditional trap, before which a loop's cached fuel must be written back to the global. */
   noteTrap(offset: number): void {
     const { loop } = this.frame
-    if (this.region >= 0 && loop >= 0) this.tape.add(offset, EDIT.leave, 0, loop, -1)
+    if (this.region >= 0 && loop >= 0) this.tape.add(offset, EDIT_KIND.leave, 0, loop, -1)
   }
 
   charge(cost: number): void {
@@ -133,7 +134,7 @@ export class Body {
 
   /** Starts a fuel region at offset `at`. `before` is a region of the same loop that always runs earlier. */
   beginRegion(at: number, before: number): void {
-    this.region = this.tape.add(at, EDIT.charge, 0, this.frame.loop, before)
+    this.region = this.tape.add(at, EDIT_KIND.charge, 0, this.frame.loop, before)
   }
 
   readBlockType(): { params: Uint8Array; results: Uint8Array } {
@@ -148,17 +149,17 @@ export class Body {
     }
     const index = reader.blockTypeIndex()
     const type = this.context.types[index]
-    return type ?? refuse('wasm/invalid', offset, `block of type ${index}, which does not exist,`)
+    return type ?? refuseModule('wasm/invalid', offset, `block of type ${index}, which does not exist,`)
   }
 
   /** Enters a block. The caller must have popped its parameters. */
   pushFrame(kind: number, params: Uint8Array, results: Uint8Array): void {
     if (this.depth >= LIMITS.nesting) {
-      refuse('wasm/too-large', this.reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)
+      refuseModule('wasm/too-large', this.reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)
     }
     const outer = this.depth === 0 ? -1 : this.frame.loop
-    if (this.#frames.length === this.depth) this.#frames.push(newFrame())
-    const frame = this.#frames[this.depth++] as Frame
+    if (this.#frames.length === this.depth) this.#frames.push(newControlFrame())
+    const frame = this.#frames[this.depth++] as ControlFrame
     const { operands } = this
     frame.kind = kind
     frame.params = params
@@ -171,18 +172,18 @@ export class Body {
     frame.loop = outer
     frame.exchange = -1
     frame.polymorphic = false
-    if (this.depth > 1) (this.#frames[this.depth - 2] as Frame).polymorphic = operands.polymorphic
+    if (this.depth > 1) (this.#frames[this.depth - 2] as ControlFrame).polymorphic = operands.polymorphic
     operands.floor = operands.height
     operands.polymorphic = false
     operands.pushAll(params)
   }
 
   /** At `else` or `end`, checks that the stack holds exactly the block's results. */
-  closeFrame(offset: number): Frame {
+  closeFrame(offset: number): ControlFrame {
     const { frame, operands } = this
     operands.popAll(frame.results, offset)
     if (operands.height !== frame.height)
-      refuse('wasm/invalid', offset, 'values left over at the end of a block')
+      refuseModule('wasm/invalid', offset, 'values left over at the end of a block')
     return frame
   }
 
@@ -193,8 +194,8 @@ export class Body {
     const escapes = frame.lowestTarget < this.depth
     const reachable =
       this.region >= 0 ||
-      (frame.targeted && frame.kind !== FRAME.loop) ||
-      (frame.kind === FRAME.if && frame.entryRegion >= 0)
+      (frame.targeted && frame.kind !== FRAME_KIND.loop) ||
+      (frame.kind === FRAME_KIND.if && frame.entryRegion >= 0)
     if (this.depth === 0) return true
     const outer = this.frame
     if (escapes && frame.lowestTarget < outer.lowestTarget) outer.lowestTarget = frame.lowestTarget
@@ -202,10 +203,10 @@ export class Body {
     operands.floor = outer.height
     operands.polymorphic = outer.polymorphic
     operands.pushAll(frame.results)
-    if (frame.kind === FRAME.loop && frame.entryRegion >= 0) this.#leaveLoop(frame.loop)
+    if (frame.kind === FRAME_KIND.loop && frame.entryRegion >= 0) this.#leaveLoop(frame.loop)
     if (frame.entryRegion < 0 || !reachable) this.region = -1
     else if (!escapes) this.region = frame.entryRegion
-    else if (frame.kind !== FRAME.block || frame.targeted)
+    else if (frame.kind !== FRAME_KIND.block || frame.targeted)
       this.beginRegion(this.reader.pos, frame.entryRegion)
     return false
   }
@@ -217,15 +218,15 @@ export class Body {
     const loop = tape.loopParent.length
     tape.loopParent.push(frame.loop)
     tape.loopCalls.push(false)
-    tape.add(start, EDIT.beforeLoop, 0, loop)
+    tape.add(start, EDIT_KIND.beforeLoop, 0, loop)
     frame.loop = loop
-    this.region = tape.add(this.reader.pos, EDIT.loopCharge, COSTS_V1.simple, loop)
+    this.region = tape.add(this.reader.pos, EDIT_KIND.loopCharge, COSTS_V1.simple, loop)
   }
 
   #leaveLoop(loop: number): void {
     const parent = this.tape.loopParent[loop] as number
     if (parent >= 0 && this.tape.loopCalls[loop] === true) this.tape.loopCalls[parent] = true
-    if (this.region >= 0) this.tape.add(this.reader.pos, EDIT.afterLoop, 0, loop, parent)
+    if (this.region >= 0) this.tape.add(this.reader.pos, EDIT_KIND.afterLoop, 0, loop, parent)
   }
 
   /** Marks the rest of the current block as unreachable. */
@@ -246,7 +247,7 @@ export class Body {
   }
 
   /** Validates a pure instruction's operand types and records any NaN canonicalization. */
-  plain(signature: Signature, offset: number): void {
+  plain(signature: InstructionSignature, offset: number): void {
     const { operands } = this
     const { params, ignores } = signature
     for (let index = params.length - 1; index >= 0; index--) {
@@ -261,7 +262,7 @@ export class Body {
     if (this.region >= 0) {
       this.tape.addCost(this.region, signature.cost)
       if (signature.canonical !== 0) {
-        producer = this.tape.add(this.reader.pos, EDIT.canonical, signature.canonical, 0)
+        producer = this.tape.add(this.reader.pos, EDIT_KIND.canonical, signature.canonical, 0)
       }
     }
     operands.push(signature.result, producer)

@@ -1,7 +1,7 @@
 /** The kinds of control frame in the validation algorithm. */
-export const FRAME = { function: 0, block: 1, loop: 2, if: 3, else: 4 } as const
+export const FRAME_KIND = { function: 0, block: 1, loop: 2, if: 3, else: 4 } as const
 
-export interface Frame {
+export interface ControlFrame {
   kind: number
   params: Uint8Array
   results: Uint8Array
@@ -23,7 +23,7 @@ export interface Frame {
 
 export const NO_TYPES = new Uint8Array(0)
 
-export function newFrame(): Frame {
+export function newControlFrame(): ControlFrame {
   return {
     kind: 0,
     params: NO_TYPES,

@@ -1,7 +1,7 @@
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { COSTS_V1 as C } from '../opcodes/costs.ts'
 import { F32, F64, I32, I64 } from '../opcodes/types.ts'
-import type { Body } from './body.ts'
+import type { BodyValidator } from './body.ts'
 
 /** Value type and maximum alignment exponent of each load and store, in opcode order from 0x28. */
 const ACCESS: readonly (readonly [type: number, alignment: number])[] = [
@@ -33,9 +33,9 @@ const FIRST = 0x28
 const FIRST_STORE = 0x36
 
 /** Validates a scalar load or store, and charges its fuel. */
-export function memoryInstruction(body: Body, opcode: number, offset: number): void {
+export function validateMemoryInstruction(body: BodyValidator, opcode: number, offset: number): void {
   const [type, alignment] = ACCESS[opcode - FIRST]!
-  memoryArgument(body, alignment, offset)
+  validateMemoryArgument(body, alignment, offset)
   const { operands } = body
   if (opcode >= FIRST_STORE) {
     body.charge(C.store)
@@ -50,13 +50,14 @@ export function memoryInstruction(body: Body, opcode: number, offset: number): v
 }
 
 /** Reads and validates the alignment and offset immediates of a memory access. */
-export function memoryArgument(body: Body, alignment: number, offset: number): void {
+export function validateMemoryArgument(body: BodyValidator, alignment: number, offset: number): void {
   const { reader } = body
   const at = reader.pos
   const flags = reader.u32()
-  if (flags >= 64 && flags < 128) refuse('wasm/multi-memory', at, 'access to a memory by its index')
-  if (flags >= 128) refuse('wasm/malformed', at, 'unknown flags of a memory access')
-  if (flags > alignment) refuse('wasm/invalid', at, `alignment of 2^${flags} bytes, at most 2^${alignment},`)
+  if (flags >= 64 && flags < 128) refuseModule('wasm/multi-memory', at, 'access to a memory by its index')
+  if (flags >= 128) refuseModule('wasm/malformed', at, 'unknown flags of a memory access')
+  if (flags > alignment)
+    refuseModule('wasm/invalid', at, `alignment of 2^${flags} bytes, at most 2^${alignment},`)
   reader.u32()
-  if (!body.context.hasMemory) refuse('wasm/invalid', offset, 'memory instruction without a memory')
+  if (!body.context.hasMemory) refuseModule('wasm/invalid', offset, 'memory instruction without a memory')
 }

@@ -1,5 +1,5 @@
-import { refuse } from '../errors.ts'
-import { ANY, typeName, V128 } from '../opcodes/types.ts'
+import { refuseModule } from '../errors.ts'
+import { ANY_TYPE, typeName, V128 } from '../opcodes/types.ts'
 
 /** Marks an operand that needs no NaN canonicalization. */
 export const NO_PRODUCER = -1
@@ -40,17 +40,18 @@ export class OperandStack {
   /** Pops an operand, checks it against the type `expected`, and returns its type. */
   pop(expected: number, offset: number): number {
     if (this.height === this.floor) {
-      if (!this.polymorphic) refuse('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
+      if (!this.polymorphic)
+        refuseModule('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
       this.producer = NO_PRODUCER
       return expected
     }
     const type = this.#types[--this.height] as number
     this.producer = this.#producers[this.height] as number
     this.bytes -= type === V128 ? 16 : 8
-    if (type !== expected && type !== ANY && expected !== ANY) {
+    if (type !== expected && type !== ANY_TYPE && expected !== ANY_TYPE) {
       refuseOperand(type, expected, offset)
     }
-    return type === ANY ? expected : type
+    return type === ANY_TYPE ? expected : type
   }
 
   popAll(types: Uint8Array, offset: number): void {
@@ -63,11 +64,12 @@ export class OperandStack {
     for (let index = types.length - 1; index >= 0; index--) {
       const expected = types[index] as number
       if (at === this.floor) {
-        if (!this.polymorphic) refuse('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
+        if (!this.polymorphic)
+          refuseModule('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
         return
       }
       const type = this.#types[--at] as number
-      if (type !== expected && type !== ANY) refuseOperand(type, expected, offset)
+      if (type !== expected && type !== ANY_TYPE) refuseOperand(type, expected, offset)
     }
   }
 
@@ -100,5 +102,5 @@ export class OperandStack {
 }
 
 function refuseOperand(type: number, expected: number, offset: number): never {
-  refuse('wasm/invalid', offset, `operand of type ${typeName(type)}, expected ${typeName(expected)},`)
+  refuseModule('wasm/invalid', offset, `operand of type ${typeName(type)}, expected ${typeName(expected)},`)
 }

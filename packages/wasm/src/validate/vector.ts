@@ -1,9 +1,9 @@
-import { refuse } from '../errors.ts'
+import { refuseModule } from '../errors.ts'
 import { COSTS_V1 as C } from '../opcodes/costs.ts'
-import { LANES, SIMD, VECTOR_ALIGNMENT } from '../opcodes/simd.ts'
+import { LANE_INSTRUCTIONS, SIMD_SIGNATURES, VECTOR_ALIGNMENT } from '../opcodes/simd.ts'
 import { I32, V128 } from '../opcodes/types.ts'
-import type { Body } from './body.ts'
-import { memoryArgument } from './memory.ts'
+import type { BodyValidator } from './body.ts'
+import { validateMemoryArgument } from './memory.ts'
 
 const STORE = 11
 const CONST = 12
@@ -15,14 +15,14 @@ const FIRST_RELAXED = 0x100
 const LAST_RELAXED = 0x12f
 
 /** Validates a vector instruction (prefix 0xfd). */
-export function vectorInstruction(body: Body, offset: number): void {
+export function validateVectorInstruction(body: BodyValidator, offset: number): void {
   const opcode = body.reader.u32()
-  const plain = SIMD[opcode]
+  const plain = SIMD_SIGNATURES[opcode]
   if (plain !== undefined) {
     body.plain(plain, offset)
     return
   }
-  const lane = LANES.get(opcode)
+  const lane = LANE_INSTRUCTIONS.get(opcode)
   if (lane !== undefined) {
     laneInstruction(body, lane, offset)
     return
@@ -51,19 +51,19 @@ export function vectorInstruction(body: Body, offset: number): void {
     return
   }
   if (opcode >= FIRST_RELAXED && opcode <= LAST_RELAXED) {
-    refuse('wasm/relaxed-simd', offset, `relaxed instruction 0xfd ${opcode}`)
+    refuseModule('wasm/relaxed-simd', offset, `relaxed instruction 0xfd ${opcode}`)
   }
-  refuse('wasm/malformed', offset, `unknown instruction 0xfd ${opcode}`)
+  refuseModule('wasm/malformed', offset, `unknown instruction 0xfd ${opcode}`)
 }
 
-function produce(body: Body, cost: number): void {
+function produce(body: BodyValidator, cost: number): void {
   body.charge(cost)
   body.operands.push(V128)
   body.computedBytes += 8
 }
 
 function laneInstruction(
-  body: Body,
+  body: BodyValidator,
   lane: { lanes: number; type: number; replaces: boolean },
   offset: number,
 ): void {
@@ -80,8 +80,8 @@ function laneInstruction(
   body.computedBytes += 4
 }
 
-function vectorAccess(body: Body, opcode: number, alignment: number, offset: number): void {
-  memoryArgument(body, alignment, offset)
+function vectorAccess(body: BodyValidator, opcode: number, alignment: number, offset: number): void {
+  validateMemoryArgument(body, alignment, offset)
   const { operands } = body
   if (opcode === STORE) {
     operands.pop(V128, offset)
@@ -93,9 +93,9 @@ function vectorAccess(body: Body, opcode: number, alignment: number, offset: num
   produce(body, C.load)
 }
 
-function laneAccess(body: Body, opcode: number, offset: number): void {
+function laneAccess(body: BodyValidator, opcode: number, offset: number): void {
   const exponent = (opcode - FIRST_LANE_ACCESS) % 4
-  memoryArgument(body, exponent, offset)
+  validateMemoryArgument(body, exponent, offset)
   laneIndex(body, 16 >> exponent)
   const { operands } = body
   operands.pop(V128, offset)
@@ -107,8 +107,8 @@ function laneAccess(body: Body, opcode: number, offset: number): void {
   produce(body, C.load)
 }
 
-function laneIndex(body: Body, lanes: number): void {
+function laneIndex(body: BodyValidator, lanes: number): void {
   const at = body.reader.pos
   const lane = body.reader.u8()
-  if (lane >= lanes) refuse('wasm/invalid', at, `lane ${lane} of ${lanes}`)
+  if (lane >= lanes) refuseModule('wasm/invalid', at, `lane ${lane} of ${lanes}`)
 }

@@ -1,13 +1,13 @@
 import loadWabt from 'wabt'
 import { Prng } from '../../src/testing/index.ts'
 
-export type Encoding = 'legacy' | 'exnref'
+export type ExceptionEncoding = 'legacy' | 'exnref'
 
 const FUNCTIONS = 5
 
 const wabt = await loadWabt()
 
-export function compile(text: string): Uint8Array {
+export function compileWat(text: string): Uint8Array {
   const module = wabt.parseWat('task.wat', text, { exceptions: true, extended_const: true })
   try {
     return module.toBinary({}).buffer.slice()
@@ -20,7 +20,7 @@ export function compile(text: string): Uint8Array {
  * Text of a random task that throws and catches in nested blocks, loops and calls. Every statement writes a number to the output, so
  * two runs with equal output took the same path.
  */
-export function throwingTask(seed: number, encoding: Encoding): string {
+export function generateThrowingTask(seed: number, encoding: ExceptionEncoding): string {
   const random = new Prng(seed)
   const pick = <T>(...choices: T[]): T => choices[random.below(choices.length)] as T
   let names = 0

@@ -1,4 +1,4 @@
-import { type AuditLog, openCheckpoint, parseEntry, type ReadEntry, verifyLog } from '@askee/audit'
+import { type AuditLog, type DecryptedLogEntry, openCheckpoint, parseEntry, verifyLog } from '@askee/audit'
 import type { AuditEntryView, AuditVerificationView, auditRoutes } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
 import { errorCode, parse, toHex } from '@askee/core'
@@ -75,7 +75,9 @@ export function auditHandlers(components: AuditRouteComponents): Handlers<typeof
   }
 }
 
-type ShownEntry = Omit<ReadEntry, 'event'> & { readonly event: ReadEntry['event'] | 'damaged' }
+type ShownEntry = Omit<DecryptedLogEntry, 'event'> & {
+  readonly event: DecryptedLogEntry['event'] | 'damaged'
+}
 
 /** Reads an entry, marking damaged content instead of failing the whole page. Verification reports the cause. */
 function readEntry(log: AuditLog, index: number): ShownEntry {

@@ -1,1 +1,2 @@
 export * from '@askee/authority'
+export * from './deprecated.ts'

@@ -1,5 +1,5 @@
 import { createMarkers, type Markers, type MarkersComponents, partnersSchema } from '@askee/behavior'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import type { AgentContext } from '../../runtime/context.ts'
 
 /** Opens the behavioral markers by which partners recognize each other. Returns null if they are turned off. */
@@ -10,7 +10,7 @@ export function openMarkers(
   const { init, secrets } = base
   const policy = init.behavior ?? 'watch'
   if (policy === 'off') return null
-  const file = stateFile(base, 'partners', partnersSchema)
+  const file = openStateFile(base, 'partners', partnersSchema)
   const memory = {
     read() {
       const stored = file.read()

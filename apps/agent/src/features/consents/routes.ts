@@ -1,5 +1,11 @@
 import { dirname } from 'node:path'
-import type { Choices, consentRoutes, RevokedView, VerdictView, VerifyRequest } from '@askee/client'
+import type {
+  Choices,
+  consentRoutes,
+  RevocationResultView,
+  TokenVerdictView,
+  VerifyRequest,
+} from '@askee/client'
 import type { Worker } from '@askee/compute'
 import {
   type ConsentChoices,
@@ -10,7 +16,7 @@ import {
   type RevocationStore,
 } from '@askee/consent'
 import { AskeeError, type Clock, errorCode, errorText, type NodeId, type Random } from '@askee/core'
-import type { Domains, Invitations } from '@askee/discovery'
+import type { DomainDiscovery, Invitations } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
 import type { TrustStore } from '@askee/trust'
@@ -31,11 +37,11 @@ export interface ConsentRouteComponents {
   readonly trust: TrustStore
   /** Connects to a requester as soon as the owner has granted consent. */
   readonly invitations: Invitations
-  readonly domains: Domains
+  readonly domains: DomainDiscovery
   readonly clock: Clock
   readonly random: Random
   /** Revokes one consent or all, and resolves when their tasks are stopped and their data is erased. */
-  readonly revoke: (which: string | 'all', reason: string) => Promise<RevokedView>
+  readonly revoke: (which: string | 'all', reason: string) => Promise<RevocationResultView>
   /** @throws AskeeError `audit/*`, `store/*` while the stored state is known to have been rolled back */
   readonly assertMayGrant: () => void
   /** The path of `runtime.json` in the data directory. */
@@ -134,10 +140,10 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
 async function verifyConsent(
   components: ConsentRouteComponents,
   request: VerifyRequest,
-): Promise<VerdictView> {
+): Promise<TokenVerdictView> {
   const { clock, revocations, lookup, consents } = components
   const noClaims = { id: null, grantor: null, subject: null, audience: null, expires: null }
-  let claims: Omit<VerdictView, 'valid' | 'code' | 'detail'> = noClaims
+  let claims: Omit<TokenVerdictView, 'valid' | 'code' | 'detail'> = noClaims
   try {
     const token = 'token' in request ? request.token : consents.show(request.consent).token
     if (token === null) throw new AskeeError('consent/unknown', 'nothing was granted, so there is no token')

@@ -1,4 +1,4 @@
-import type { RevokedView } from '@askee/client'
+import type { RevocationResultView } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import type { ConsentEntry, ConsentRegistry } from '@askee/consent'
 import { AskeeError, type Clock, errorCode, errorText, type Startable, type Timers } from '@askee/core'
@@ -21,7 +21,7 @@ export interface ConsentService extends Startable {
    * @throws AskeeError `consent/not-written` if the revocation could not be stored. It takes effect anyway and is stored as
    * soon as possible. Also the registry's errors
    */
-  revoke(which: string | 'all', reason: string): Promise<RevokedView>
+  revoke(which: string | 'all', reason: string): Promise<RevocationResultView>
 }
 
 /** Creates the service. Once started it also expires consents, records their use and erases data left by a crash. */

@@ -1,6 +1,6 @@
 import type { Choices, ManifestRequest, Terms } from '@askee/client'
 import { type ConsentChoices, type ConsentTerms, signConsentManifest } from '@askee/consent'
-import { eachMonitoring, permissionsWith } from '@askee/consent/terms'
+import { buildPermissions, mapMonitoringFlags } from '@askee/consent/terms'
 import { AskeeError, type Clock, type Random, toHex } from '@askee/core'
 import { isDomainLike, readDomain } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
@@ -8,10 +8,10 @@ import type { Identity } from '@askee/keys'
 /** Converts the API's flat terms to consent terms. */
 export function toConsentTerms(terms: Omit<Terms, 'requester'>): ConsentTerms {
   return {
-    permissions: permissionsWith(
+    permissions: buildPermissions(
       terms,
       [...new Set(terms.kinds)],
-      eachMonitoring(() => true),
+      mapMonitoringFlags(() => true),
     ),
     purposes: [terms.purpose],
     data: [...new Set(terms.data)],

@@ -1,9 +1,9 @@
-import type { DiscoveredView, domainRoutes } from '@askee/client'
+import type { DomainLookupResultView, domainRoutes } from '@askee/client'
 import { verifyConsentManifest } from '@askee/consent'
 import { AskeeError, type Clock } from '@askee/core'
 import {
+  type DomainDiscovery,
   type DomainFindings,
-  type Domains,
   type DomainWatch,
   type Invitations,
   isPeerAddress,
@@ -21,13 +21,13 @@ import { toInvitationError } from '../invitations/routes.ts'
 export interface DomainRouteComponents {
   /** This node's identity, which signs its announcements. */
   readonly identity: Identity
-  readonly domains: Domains
+  readonly domains: DomainDiscovery
   readonly domainWatch: DomainWatch
   readonly invitations: Invitations
   readonly clock: Clock
 }
 
-type Participant = DiscoveredView['participants'][number]
+type Participant = DomainLookupResultView['participants'][number]
 
 export function domainHandlers(components: DomainRouteComponents): Handlers<typeof domainRoutes> {
   const { identity, domains, domainWatch, invitations, clock } = components
@@ -78,8 +78,11 @@ export function domainHandlers(components: DomainRouteComponents): Handlers<type
   }
 }
 
-function discoveredView({ domain, participants, problems }: DomainFindings, now: number): DiscoveredView {
-  const all: DiscoveredView['problems'] = [...problems]
+function discoveredView(
+  { domain, participants, problems }: DomainFindings,
+  now: number,
+): DomainLookupResultView {
+  const all: DomainLookupResultView['problems'] = [...problems]
   return {
     domain,
     written: unicodeDomain(domain) ?? null,

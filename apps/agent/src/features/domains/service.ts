@@ -1,9 +1,9 @@
 import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { errorText } from '@askee/core'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import {
   createDomainWatch,
-  type Domains,
+  type DomainDiscovery,
   type DomainWatch,
   type Invitations,
   watchedDomainsSchema,
@@ -13,11 +13,11 @@ import type { AgentContext } from '../../runtime/context.ts'
 /** Polls the watched domains and adds their new invitations to the pending ones. */
 export function openDomainPoller(
   base: AgentContext,
-  domains: Domains,
+  domains: DomainDiscovery,
   consents: Pick<ConsentRegistry, 'list' | 'invite'>,
   invitations: Pick<Invitations, 'remember'>,
 ): DomainWatch {
-  const file = stateFile(base, 'domains', watchedDomainsSchema)
+  const file = openStateFile(base, 'domains', watchedDomainsSchema)
   const memory = {
     read: () => {
       const stored = file.read()

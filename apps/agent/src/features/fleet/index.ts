@@ -7,3 +7,4 @@ export * from '@askee/fleet'
 export function serveFleet(init: Parameters<typeof serve>[0], logger: Parameters<typeof serve>[1]) {
   return serve(init, logger, sendProblem)
 }
+export * from './deprecated.ts'

@@ -1,7 +1,7 @@
 import type { ForecastView, RulesView } from '@askee/client'
 import { errorText, type Milliseconds, type Startable, type Timestamp } from '@askee/core'
-import { stateFile } from '@askee/data-directory'
-import { evaluateRules, type ObservedSignals, observe, type RuleEvaluation } from '@askee/governor'
+import { openStateFile } from '@askee/data-directory'
+import { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluation } from '@askee/governor'
 import {
   DEFAULT_RULES,
   isWithinHours,
@@ -59,7 +59,7 @@ export function createRulesService(
   { onEvaluation, datagrams }: RulesServiceComponents,
 ): RulesService {
   const { clock, timers, init, logger } = base
-  const file = stateFile(base, 'rules', rulesSchema)
+  const file = openStateFile(base, 'rules', rulesSchema)
   const history = createSignalHistory(base)
   const watch = init.signals === 'watch' ? createSignalWatch({ clock, timers, datagrams }) : null
   const seesPrograms = watch !== null && process.platform === 'linux'
@@ -76,7 +76,7 @@ export function createRulesService(
   const rules = (): Rules => userRules ?? (signals.input === 'nobody' ? UNATTENDED_RULES : DEFAULT_RULES)
   const evaluate = (next: Signals): void => {
     signals = next
-    observed = observe(observed, signals, rules())
+    observed = observeSignals(observed, signals, rules())
     onEvaluation(evaluateRules(observed, rules(), clock.now()))
   }
   const poll = async (): Promise<void> => {

@@ -1,8 +1,8 @@
 import type { ForecastView, RulesView } from '@askee/client'
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { allowedTime, RECORD_INTERVAL_MS, type ReplayInterval, replay } from '@askee/governor'
+import { allowedTime, RECORD_INTERVAL_MS, type ReplayInterval, replaySignalHistory } from '@askee/governor'
 import {
-  contradictionsOf,
+  findContradictions,
   isWithinHours,
   nextTransition,
   type Rules,
@@ -29,12 +29,12 @@ export function rulesView(
 ): RulesView {
   const last = past.at(-1)?.at ?? 0
   const week = past.filter(({ at }) => at > last - WEEK)
-  const allowed = allowedTime(replay(week, rules))
+  const allowed = allowedTime(replaySignalHistory(week, rules))
   const recorded = week.length * RECORD_INTERVAL_MS
   const temperatures = week
     .flatMap(({ temperature }) => (temperature === null ? [] : [temperature]))
     .sort((a, b) => a - b)
-  const contradictions = contradictionsOf(rules, {
+  const contradictions = findContradictions(rules, {
     temperature: temperatures[Math.floor(temperatures.length / 2)] ?? null,
     worked: recorded < MIN_HISTORY ? null : allowed / 60_000,
     seesPrograms,
@@ -53,7 +53,9 @@ export function rulesView(
 export function forecastWork(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
   const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + RECORD_INTERVAL_MS)
   const isKnown = same.length * RECORD_INTERVAL_MS >= DAY - RECORD_INTERVAL_MS
-  const stretches = isKnown ? replay(same.map(shiftByWeek), rules) : hoursOnly(rules.hours, now, now + DAY)
+  const stretches = isKnown
+    ? replaySignalHistory(same.map(shiftByWeek), rules)
+    : hoursOnly(rules.hours, now, now + DAY)
   return {
     basis: isKnown ? 'last-week' : 'hours',
     stretches: stretches

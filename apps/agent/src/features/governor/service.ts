@@ -1,13 +1,13 @@
 import { availableParallelism } from 'node:os'
 import type { StateView } from '@askee/client'
 import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import type { Freezer } from '@askee/freezer'
 import {
-  backOff,
   createGovernor,
   exceededPressures,
   type Governor,
+  nextBackoffPercent,
   PRESSURE_THRESHOLDS,
   type Pressure,
   type Report,
@@ -75,7 +75,7 @@ export function createGovernorService(
 ): GovernorService {
   const { clock, timers, init } = base
   let isDraining = false
-  const file = stateFile(base, 'governor', stateSchema)
+  const file = openStateFile(base, 'governor', stateSchema)
   const governor = createGovernor({
     clock,
     admit(work) {
@@ -132,7 +132,7 @@ export function createGovernorService(
     // Pressure while all tasks are frozen has another cause.
     if (governor.verdict().admitted === 'frozen') return
     const pressure = { late, memory: memoryPressure() }
-    backOffPercent = backOff(backOffPercent, pressure)
+    backOffPercent = nextBackoffPercent(backOffPercent, pressure)
     underPressure = pressureReports(pressure, clock.now() + PRESSURE_REPORT_MS)
     applyLimits()
     governor.report('safety', safetyReports())

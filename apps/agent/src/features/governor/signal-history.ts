@@ -1,6 +1,6 @@
 import { errorText, type Milliseconds } from '@askee/core'
-import { stateFile } from '@askee/data-directory'
-import { HISTORY_RETENTION_MS, recordEnd, worstSignals } from '@askee/governor'
+import { openStateFile } from '@askee/data-directory'
+import { HISTORY_RETENTION_MS, recordIntervalEnd, worstSignals } from '@askee/governor'
 import type { Signals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
@@ -34,7 +34,7 @@ export interface SignalHistory {
 /** Creates the signal history, which is stored in an encrypted state file. */
 export function createSignalHistory(base: AgentContext): SignalHistory {
   const { timers, logger } = base
-  const file = stateFile(base, 'signals', stateSchema)
+  const file = openStateFile(base, 'signals', stateSchema)
   let past: Signals[] = []
   let current: Signals | undefined
   let isSaved = true
@@ -52,7 +52,7 @@ export function createSignalHistory(base: AgentContext): SignalHistory {
   let stopSaving = (): void => {}
   return {
     add(signals) {
-      const at = recordEnd(signals.at)
+      const at = recordIntervalEnd(signals.at)
       if (current !== undefined && current.at !== at) {
         past = [...past.filter((one) => one.at > signals.at - HISTORY_RETENTION_MS && one.at < at), current]
         current = undefined

@@ -1,9 +1,9 @@
 import type { invitationRoutes, OwnInvitationView } from '@askee/client'
 import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
-import { limitsOf } from '@askee/consent/terms'
+import { flattenLimits } from '@askee/consent/terms'
 import { AskeeError, type Clock, type Random } from '@askee/core'
 import {
-  type Domains,
+  type DomainDiscovery,
   type InvitationErrorCode,
   type Invitations,
   isDomainLike,
@@ -20,7 +20,7 @@ export interface InvitationRouteComponents {
   /** This node's identity, which signs its invitations. */
   readonly identity: Identity
   readonly invitations: Invitations
-  readonly domains: Domains
+  readonly domains: DomainDiscovery
   readonly consents: ConsentRegistry
   readonly clock: Clock
   readonly random: Random
@@ -55,7 +55,7 @@ function invitationView({ manifest, until, ...invitation }: OwnInvitation): OwnI
   const asked = {
     purpose: terms.purposes.join('; '),
     kinds: [...terms.permissions.tasks.kinds],
-    limits: limitsOf(terms.permissions),
+    limits: flattenLimits(terms.permissions),
   }
   return { id, link, code, reach, created, expires: until, ...asked, name, domain }
 }

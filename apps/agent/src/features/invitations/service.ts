@@ -1,6 +1,6 @@
 import type { ConsentRegistry } from '@askee/consent'
 import type { Mesh } from '@askee/core'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import { createInvitations, type Invitations, invitationsStateSchema } from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
 
@@ -11,7 +11,7 @@ export function openInvitations(
   consents: Pick<ConsentRegistry, 'list'>,
 ): Invitations {
   const { clock, timers, logger } = base
-  const file = stateFile(base, 'invitations', invitationsStateSchema)
+  const file = openStateFile(base, 'invitations', invitationsStateSchema)
   const memory = {
     read: () => {
       const stored = file.read()

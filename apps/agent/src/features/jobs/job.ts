@@ -6,9 +6,9 @@ import {
   type JobFileRole,
   type JobSettings,
   type JobSummaryView,
+  type JobTrialRunView,
   type JobView,
   jobSettingsSchema,
-  type TrialView,
 } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
@@ -91,7 +91,7 @@ export class Job {
   }
 
   /** Runs the first input on this machine. */
-  async try(args: readonly string[], signal: AbortSignal): Promise<TrialView> {
+  async try(args: readonly string[], signal: AbortSignal): Promise<JobTrialRunView> {
     await this.#assertIdle()
     await this.folder.clear('trial')
     const outcome = await this.#run({ outputDir: 'trial', options: ['--local'], args }, signal)

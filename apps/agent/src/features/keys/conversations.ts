@@ -12,7 +12,8 @@ import {
   type Timers,
 } from '@askee/core'
 import {
-  createOpener,
+  createEnvelopeOpener,
+  createSealedMesh,
   createSealer,
   createSessions,
   type EncodingSelector,
@@ -23,7 +24,6 @@ import {
   openSecureMessaging,
   type PeerKeys,
   type SecureMessaging,
-  sealedMesh,
 } from '@askee/keys'
 
 /** The conversation between requesters and workers. Its window is large, because requests may arrive out of order. */
@@ -75,16 +75,19 @@ export function createNodeConversations(components: NodeConversationsComponents)
     return started
   }
   const sealer = createSealer({ ...components, recipientKey: (node, use) => exchange.current(node, use) })
-  const opener = createOpener({ ...components, self: identity.id })
+  const opener = createEnvelopeOpener({ ...components, self: identity.id })
   const sessions = createSessions(
     { ...components, sealer, conversations },
     { conversations: [COMPUTE, CONSENT] },
   )
   const sealed = { sessions, clock, timers }
-  const forConsent = sealedMesh({ ...sealed, mesh }, { conv: CONSENT.conv, protocols: CONSENT_PROTOCOLS })
+  const forConsent = createSealedMesh(
+    { ...sealed, mesh },
+    { conv: CONSENT.conv, protocols: CONSENT_PROTOCOLS },
+  )
 
   return {
-    mesh: sealedMesh(
+    mesh: createSealedMesh(
       { ...sealed, mesh: forConsent },
       { conv: COMPUTE.conv, protocols: Object.values(PROTOCOLS) },
     ),

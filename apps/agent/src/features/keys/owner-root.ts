@@ -7,7 +7,7 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
-import { OWNER_ROOT } from '@askee/data-directory'
+import { OWNER_ROOT_SECRET } from '@askee/data-directory'
 import {
   type Identity,
   type IdentityRevocation,
@@ -74,7 +74,7 @@ export async function openOwnerRoot(components: OwnerRootComponents): Promise<Om
     }
     return { root: certified.root, certifiedAt: certified.at }
   }
-  const stored = await store.read(OWNER_ROOT)
+  const stored = await store.read(OWNER_ROOT_SECRET)
   let current: OwnerRootBinding | null = null
   if (stored !== undefined) {
     const { certificate, adoption } = decode(stored, storedSchema, MAX_BYTES)
@@ -96,7 +96,7 @@ export async function openOwnerRoot(components: OwnerRootComponents): Promise<Om
     },
     async keep(certificate, adoption) {
       const binding = verifyBinding(certificate, adoption)
-      await store.replace(OWNER_ROOT, encode({ v: 1, certificate, adoption }))
+      await store.replace(OWNER_ROOT_SECRET, encode({ v: 1, certificate, adoption }))
       current = binding
       return binding
     },

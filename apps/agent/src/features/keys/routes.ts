@@ -1,6 +1,13 @@
 import type { KeysView, keyRoutes, PeerKeysView } from '@askee/client'
 import { type Clock, errorCode, type NodeId } from '@askee/core'
-import { CHAIN_USES, type DeviceKey, type Identity, kidOf, publicKeyFromNodeId, signAlert } from '@askee/keys'
+import {
+  computeKeyId,
+  type DeviceKey,
+  type Identity,
+  publicKeyFromNodeId,
+  ROTATING_KEY_USES,
+  signAlert,
+} from '@askee/keys'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { OwnerRoot } from './owner-root.ts'
 import type { NodeKeys } from './service.ts'
@@ -39,7 +46,7 @@ export function keyHandlers(components: KeyRouteComponents): Handlers<typeof key
     keys: [
       {
         use: 'signing',
-        kid: kidOf('signing', identity.publicKey),
+        kid: computeKeyId('signing', identity.publicKey),
         state: 'active',
         sequence: 0,
         notBefore: null,
@@ -106,7 +113,7 @@ export function keyHandlers(components: KeyRouteComponents): Handlers<typeof key
 }
 
 function peerView(nodeKeys: NodeKeys, node: NodeId): PeerKeysView {
-  const keys = CHAIN_USES.map((use) => {
+  const keys = ROTATING_KEY_USES.map((use) => {
     try {
       const { kid, sequence, notBefore, expires } = nodeKeys.known(node, use)
       return { use, kid, sequence, notBefore, expires, code: null }

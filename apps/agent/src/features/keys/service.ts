@@ -10,8 +10,6 @@ import {
   type Timers,
 } from '@askee/core'
 import {
-  CHAIN_USES,
-  type ChainUse,
   createKeyAnnouncer,
   createKeyExchange,
   createKeyRing,
@@ -27,6 +25,8 @@ import {
   type KeyStore,
   type PeerKeys,
   type RevocationPublisher,
+  ROTATING_KEY_USES,
+  type RotatingKeyUse,
   type SigningUse,
 } from '@askee/keys'
 import { createNodeConversations, type NodeConversations } from './conversations.ts'
@@ -61,12 +61,12 @@ export interface NodeKeys extends Startable {
   readonly conversations: NodeConversations
   keys(): ReturnType<KeyRing['keys']>
   /** Rotates the keys now and records it in the audit log. The old ones still decrypt during their grace period. */
-  rotate(uses?: readonly ChainUse[]): Promise<void>
+  rotate(uses?: readonly RotatingKeyUse[]): Promise<void>
   /**
    * Revokes and replaces all keys for the given uses (default: all uses), and announces this to peers.
    * @param reason recorded only in the audit log; peers see `compromised`
    */
-  emergency(reason: string, uses?: readonly ChainUse[]): Promise<void>
+  emergency(reason: string, uses?: readonly RotatingKeyUse[]): Promise<void>
   /** Publishes identity revocations that an owner root signed. The caller starts and stops it separately. */
   readonly voids: RevocationPublisher
   /**
@@ -80,7 +80,7 @@ export interface NodeKeys extends Startable {
    * A peer's current key from the cache, without any request.
    * @throws AskeeError as `PeerKeys.current`
    */
-  known(node: NodeId, use: ChainUse): KeyBundle
+  known(node: NodeId, use: RotatingKeyUse): KeyBundle
   /**
    * Fetches a peer's keys.
    * @throws AskeeError with a MeshErrorCode if it is unreachable
@@ -111,12 +111,12 @@ export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
     },
     stop: () => stopAll(),
     keys: () => ring.keys(),
-    async rotate(uses = CHAIN_USES) {
+    async rotate(uses = ROTATING_KEY_USES) {
       await rotations.during('asked', async () => {
         for (const use of uses) await ring.rotate(use)
       })
     },
-    async emergency(reason, uses = CHAIN_USES) {
+    async emergency(reason, uses = ROTATING_KEY_USES) {
       const content = { uses: uses.join(' '), reason }
       const record = (outcome: 'done' | 'failed') =>
         audit.append({ action: 'key.emergency', subject: 'system', outcome, content })

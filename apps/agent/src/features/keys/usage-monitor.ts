@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { errorText } from '@askee/core'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 import { z } from 'zod'
@@ -77,7 +77,7 @@ export function openKeyUsageMonitor(
   input: () => Signals['input'],
 ): KeyUsageMonitor {
   const { clock, logger } = base
-  const file = stateFile(base, 'key-use', stateSchema)
+  const file = openStateFile(base, 'key-use', stateSchema)
   const read = file.read()
   let known = read === undefined || read === 'damaged' ? EMPTY_KEY_USAGE : read
   return {

@@ -3,7 +3,7 @@ import { consentTopics } from '@askee/consent'
 import { keyTopics } from '@askee/keys'
 import { type Libp2pMesh, proxyFromEnvironment } from '@askee/network'
 import type { Router } from '@askee/routing'
-import { fileSealing } from '@askee/store'
+import { createFileCipher } from '@askee/store'
 import { type ProofTopicComponents, proofTopics, reportTopics } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
@@ -36,7 +36,7 @@ export function createAgentMesh(
       network: init.network,
       mdns: init.localDiscovery === 'mdns' ? 'on' : 'off',
       relayServer: init.relay,
-      memory: { directory: paths.peers, sealing: fileSealing(random, sealing.key, 'peers') },
+      memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([
         ...computeTopics(clock),
         ...consentTopics(clock),

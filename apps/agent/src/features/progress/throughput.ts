@@ -1,7 +1,7 @@
 import { mergeThroughput, type ThroughputView, throughputSchema } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { errorText, type Startable } from '@askee/core'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 
@@ -20,7 +20,7 @@ export function openThroughputLog(
   requester: Pick<Requester, 'onEvent'>,
 ): ThroughputLog {
   const { clock, timers, logger } = context
-  const file = stateFile(context, 'throughput', z.array(z.tuple([z.string(), throughputSchema])))
+  const file = openStateFile(context, 'throughput', z.array(z.tuple([z.string(), throughputSchema])))
   const stored = file.read()
   const campaigns = new Map(stored === 'damaged' ? [] : stored)
   const cleanup: (() => void)[] = []

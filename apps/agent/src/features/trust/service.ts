@@ -7,7 +7,7 @@ import {
   type ReportExchange,
   TRUST_MIGRATIONS,
   type TrustStore,
-  verifyTwoReports,
+  verifyConflictingReports,
 } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 
@@ -26,7 +26,7 @@ export function openTrustStore({ paths, secrets, clock, timers, logger, opened }
 /** The verifiers for each kind of proof that a node contradicted itself. */
 export const PROOF_VERIFIERS: ProofKinds = {
   'broken-commitment': verifyBrokenCommitment,
-  'two-reports': verifyTwoReports,
+  'two-reports': verifyConflictingReports,
 }
 
 /** Publishes reports and proofs about the volunteers who agreed to that. */

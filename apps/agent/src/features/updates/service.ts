@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type UpdateView, updateCheckSchema } from '@askee/client'
 import { errorText, type Milliseconds, type Startable } from '@askee/core'
-import { stateFile } from '@askee/data-directory'
+import { openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 
@@ -35,7 +35,7 @@ export interface UpdateService extends Startable {
 /** Opens the update service, which runs the command in `init.updater`. Without that command it never checks. */
 export function openUpdateService(base: AgentContext): UpdateService {
   const { init, paths, timers, clock, logger } = base
-  const file = stateFile(base, 'updates', updateCheckSchema)
+  const file = openStateFile(base, 'updates', updateCheckSchema)
   const stored = file.read()
   let schedule: CheckSchedule = stored === 'damaged' ? 'never' : (stored?.look ?? 'daily')
   let newest: UpdateView['newest'] = null

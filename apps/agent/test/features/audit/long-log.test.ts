@@ -8,7 +8,7 @@ import { systemClock, systemRandom, systemTimers } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { createVault, openDatabase } from '@askee/store'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 /** Enough entries that reading them all takes several hundred event loop turns. */
 const ENTRIES = 1_000
@@ -58,7 +58,7 @@ async function granted(): Promise<string> {
 beforeAll(async () => {
   await fillLog()
   agent = await startAgent({
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory,
     listen: ['/ip4/127.0.0.1/tcp/0'],
     network: 'local',

@@ -6,7 +6,7 @@ import { textDigest } from '@askee/consent'
 import { type Fuel, systemClock } from '@askee/core'
 import { afterAll, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
-import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 
 const PURPOSE = 'who is who it was'
@@ -25,7 +25,7 @@ const clock = { now: () => systemClock.now() + later * HOUR, monotonic: () => sy
 
 async function started(name: string, bootstrap: readonly string[] = []): Promise<Agent> {
   const init = {
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory: join(folder, name),
     listen: ['/ip4/127.0.0.1/tcp/0'],
     bootstrap,

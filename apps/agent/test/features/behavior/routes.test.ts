@@ -4,21 +4,21 @@ import { openDatabase } from '@askee/store'
 import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
-import { speaker, talk } from '../../../../../packages/behavior/test/pair.ts'
+import { createMarkerTestNode, openMarkerTestSession } from '../../../../../packages/behavior/test/pair.ts'
 import { behaviorHandlers } from '../../../src/features/behavior/routes.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 it('TRU-2 MON-3 lets a suspected partner work again once the user marks the alarm as false', async () => {
   const time = new VirtualTime()
-  const [alice, bob] = [await speaker('alice', time), await speaker('bob', time)]
+  const [alice, bob] = [await createMarkerTestNode('alice', time), await createMarkerTestNode('bob', time)]
   const database = openDatabase(':memory:', TRUST_MIGRATIONS)
   const trust = createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
   bob.markers.onAlarm((peer) => trust.suspect(peer))
   trust.observe(alice.id, 'right')
-  for (let i = 0; i < 5; i++) talk(alice, bob, time).ask()
+  for (let i = 0; i < 5; i++) openMarkerTestSession(alice, bob, time).ask()
   await time.advance(25 * 3_600_000)
-  const other = await speaker('alice', time, undefined, { seed: 9 })
-  for (let i = 0; i < 10; i++) talk(other, bob, time).ask()
+  const other = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
+  for (let i = 0; i < 10; i++) openMarkerTestSession(other, bob, time).ask()
   expect(trust.mayWork(alice.id)).toBe(false)
 
   const server = fastify()

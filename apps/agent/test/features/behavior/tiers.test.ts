@@ -4,13 +4,13 @@ import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import type { ContainmentTier } from '@askee/sandbox'
 import { expect, it } from 'vitest'
-import { speaker, talk } from '../../../../../packages/behavior/test/pair.ts'
+import { createMarkerTestNode, openMarkerTestSession } from '../../../../../packages/behavior/test/pair.ts'
 import {
   createFunctionExecutor,
   EMPTY_MODULE,
-  honest,
+  honestTask,
 } from '../../../../../packages/compute/test/support/function-executor.ts'
-import { gatedWork } from '../../../../../packages/compute/test/support/gated.ts'
+import { createTestGatedWork } from '../../../../../packages/compute/test/support/gated.ts'
 import { isolateByTier } from '../../../src/features/behavior/tiers.ts'
 
 const HOUR = 3_600_000
@@ -21,9 +21,9 @@ const DIGEST = digestOf(EMPTY_MODULE)
 async function setUp() {
   const time = new VirtualTime()
   const [self, requester] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
-  const volunteer = await speaker(self, time)
-  const partner = await speaker(requester, time, undefined, { seed: 2 })
-  for (let i = 0; i < 5; i++) talk(partner, volunteer, time).ask()
+  const volunteer = await createMarkerTestNode(self, time)
+  const partner = await createMarkerTestNode(requester, time, undefined, { seed: 2 })
+  for (let i = 0; i < 5; i++) openMarkerTestSession(partner, volunteer, time).ask()
   await time.advance(48 * HOUR)
 
   const { registry } = testRegistry(self)
@@ -35,10 +35,10 @@ async function setUp() {
   const series: (string | undefined)[] = []
   const executor = createFunctionExecutor((request) => {
     series.push(request.series)
-    return honest(request)
+    return honestTask(request)
   })
   const mesh = createMemoryMeshNetwork().node(self, { topics: new Map() })
-  const gated = gatedWork({ mesh, executor, ...gate })
+  const gated = createTestGatedWork({ mesh, executor, ...gate })
   /** Whether another task may reuse the process of a task with this memory limit. */
   const mayFollow = async (memoryBytes = MIB): Promise<boolean> => {
     const manifest = {
@@ -52,7 +52,11 @@ async function setUp() {
     await (await gated.run(permit, DIGEST, { module: EMPTY_MODULE, input: utf8('1'), limits })).outcome
     return series.at(-1) === consent
   }
-  const thief = talk(await speaker(requester, time, undefined, { seed: 3 }), volunteer, time)
+  const thief = openMarkerTestSession(
+    await createMarkerTestNode(requester, time, undefined, { seed: 3 }),
+    volunteer,
+    time,
+  )
   return { time, volunteer, partner, thief, machine, mayFollow }
 }
 
@@ -76,7 +80,7 @@ it('MON-3 isolates the tasks of a suspected impostor, and refuses them without c
 
 it('MON-3 isolates the tasks of a requester whose messages are anomalous', async () => {
   const { time, volunteer, partner, mayFollow } = await setUp()
-  const exchange = talk(partner, volunteer, time)
+  const exchange = openMarkerTestSession(partner, volunteer, time)
   const [own, theirs] = exchange.forms
   let seq = 1000
   const say = (typ: string, kind: number): void => {

@@ -1,6 +1,6 @@
 import fastify from 'fastify'
 import { afterAll, expect, it } from 'vitest'
-import { Cluster, campaignOf } from '../../../../../packages/compute/test/support/cluster.ts'
+import { Cluster, createCampaignSpec } from '../../../../../packages/compute/test/support/cluster.ts'
 import { sendResults } from '../../../src/features/campaigns/results.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
@@ -9,7 +9,7 @@ afterAll(() => cluster.stop())
 
 it('CMP-9 streams a result only once if it is accepted while the stream starts', async () => {
   const requester = await cluster.requester()
-  const id = await requester.submit(campaignOf(4))
+  const id = await requester.submit(createCampaignSpec(4))
   // The overview is requested before the first result and returned after the last.
   const overview = requester.overview.bind(requester)
   requester.overview = async (campaign) => {

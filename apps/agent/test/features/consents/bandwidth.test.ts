@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { textDigest } from '@askee/consent'
 import { type Fuel, systemRandom } from '@askee/core'
-import { wat } from '@askee/sandbox/testing'
+import { compileWatText } from '@askee/sandbox/testing'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-bandwidth-'))
 const agents: Agent[] = []
@@ -22,7 +22,7 @@ const BURST = 1.25 * MIB
 
 async function started(name: string, bootstrap: readonly string[] = []): Promise<Agent> {
   const agent = await startAgent({
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory: join(folder, name),
     listen: ['/ip4/127.0.0.1/tcp/0'],
     bootstrap,
@@ -62,7 +62,7 @@ describe('a consent between two agents over TCP', () => {
     const client = createControlClient(worker.socket)
     expect((await client.consent(consent)).storage).toEqual({ usedBytes: 0, allowedBytes: 1e8 })
     // Returns one MiB of zeros for any input.
-    const module = await wat(
+    const module = await compileWatText(
       `(module (import "askee" "output_write" (func $write (param i32 i32)))
          (memory (export "memory") 17 17)
          (func (export "run") (call $write (i32.const 0) (i32.const ${MIB}))))`,

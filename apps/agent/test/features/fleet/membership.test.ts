@@ -7,18 +7,18 @@ import { silentLogger, systemRandom, toHex } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
-import { readCode, writeCode } from '../../../../../packages/fleet/src/documents.ts'
+import { encodeJoinCode, parseJoinCode } from '../../../../../packages/fleet/src/documents.ts'
 import {
+  changeFleetAddress,
+  createJoinCode,
   initFleet,
-  makeCode,
-  moveFleet,
   publishPolicy,
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
-import { askeeWarm } from '../../../../../test/e2e/askee.ts'
+import { runAskeeWarm } from '../../../../../test/e2e/askee.ts'
 import { toConsentTerms } from '../../../src/features/consents/terms.ts'
 import { type FleetService, serveFleet } from '../../../src/features/fleet/index.ts'
-import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-membership-'))
 const directory = join(folder, 'fleet')
@@ -46,7 +46,7 @@ describe('a machine of a fleet', () => {
   const start = async (): Promise<void> => {
     agent = await startAgent(
       {
-        ...DEFAULT_INIT,
+        ...DEFAULT_AGENT_INIT,
         dataDirectory: join(folder, 'agent'),
         listen: ['/ip4/127.0.0.1/tcp/0'],
         network: 'local',
@@ -59,7 +59,10 @@ describe('a machine of a fleet', () => {
     )
   }
   const newCode = (): string => {
-    const code = writeCode({ ...readCode(makeCode(directory, 5, 24)), at: `127.0.0.1:${service.port}` })
+    const code = encodeJoinCode({
+      ...parseJoinCode(createJoinCode(directory, 5, 24)),
+      at: `127.0.0.1:${service.port}`,
+    })
     writeFileSync(codeFile, `${code}\n`)
     return code
   }
@@ -110,7 +113,7 @@ describe('a machine of a fleet', () => {
     const port = 20_000 + (process.pid % 10_000)
     const next = `127.0.0.1:${port}`
     const before = `127.0.0.1:${service.port}`
-    moveFleet(directory, next)
+    changeFleetAddress(directory, next)
     expect((await client().syncFleet()).fleet).toMatchObject({
       at: before,
       problems: expect.arrayContaining([expect.stringContaining(`moved to ${next}`)]),
@@ -138,8 +141,8 @@ describe('a machine of a fleet', () => {
   it('OPS-1 CLI-1 fleet sync exits with code 1 when the service does not answer', async () => {
     await client().joinFleet(newCode())
     const sync = ['fleet', 'sync', '--control', agent.socket]
-    expect(await askeeWarm(sync)).toMatchObject({ code: 0 })
+    expect(await runAskeeWarm(sync)).toMatchObject({ code: 0 })
     await service.close()
-    expect(await askeeWarm(sync)).toMatchObject({ code: 1 })
+    expect(await runAskeeWarm(sync)).toMatchObject({ code: 1 })
   })
 })

@@ -9,15 +9,15 @@ import { requestCertificate } from '@askee/keys/authority'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { callFleetServer } from '../../../../../packages/fleet/src/connection.ts'
 import {
-  answerSchema,
-  certificateSchema,
-  readCode,
-  readPolicy,
+  certificateResponseSchema,
+  checkInResponseSchema,
+  parseJoinCode,
   signPolicy,
+  verifyFleetPolicy,
 } from '../../../../../packages/fleet/src/documents.ts'
 import {
+  createJoinCode,
   initFleet,
-  makeCode,
   openFleet,
   publishPolicy,
   removeMachine,
@@ -51,17 +51,22 @@ describe('the fleet server', () => {
         { ...to, service, certificate: null },
         '/v1/certificate',
         body,
-        certificateSchema,
+        certificateResponseSchema,
       )
       return answer.certificate
     }
     const checkIn = (shown: string | null, policy = 0) =>
-      callFleetServer({ ...to, certificate: shown }, '/v1/check-in', { ...report, policy }, answerSchema)
+      callFleetServer(
+        { ...to, certificate: shown },
+        '/v1/check-in',
+        { ...report, policy },
+        checkInResponseSchema,
+      )
     return { identity, certificate, checkIn }
   }
 
   it('KEY-3 OPS-1 admits only as many machines as a join code allows', async () => {
-    const { secret, name } = readCode(makeCode(directory, 1, 24))
+    const { secret, name } = parseJoinCode(createJoinCode(directory, 1, 24))
     expect(name).toBe('University')
     const one = machine()
     await expect(one.certificate()).rejects.toMatchObject({ code: 'fleet/unknown-machine' })
@@ -71,7 +76,7 @@ describe('the fleet server', () => {
 
     await publishPolicy(init, { rules: null, invitations: ['askee://join/1/x'], peers: [] })
     const { policy } = await one.checkIn(shown)
-    expect(readPolicy(policy!, openFleet(directory).service)).toMatchObject({ number: 1, rules: null })
+    expect(verifyFleetPolicy(policy!, openFleet(directory).service)).toMatchObject({ number: 1, rules: null })
     expect(await one.checkIn(shown, 1)).toEqual({ policy: null })
     await expect(one.checkIn(null)).rejects.toMatchObject({ code: 'fleet/unknown-machine' })
     // Another machine's certificate is useless without its key.
@@ -83,7 +88,7 @@ describe('the fleet server', () => {
   })
 
   it('KEY-3 is authenticated by its pinned key, so an impostor receives nothing', async () => {
-    const { secret } = readCode(makeCode(directory, 1, 24))
+    const { secret } = parseJoinCode(createJoinCode(directory, 1, 24))
     const other = createIdentity(systemRandom).id
     await expect(machine().certificate(secret, other)).rejects.toMatchObject({ code: 'fleet/impostor' })
     await expect(machine().certificate(secret)).resolves.toContain('BEGIN CERTIFICATE')
@@ -91,17 +96,17 @@ describe('the fleet server', () => {
 
   it('OPS-1 does not readmit a removed machine whose report races with the removal', async () => {
     const one = machine()
-    const shown = await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
+    const shown = await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     removeMachine(directory, one.identity.id)
     openFleet(directory).keepReport(one.identity.id, report)
     await expect(one.checkIn(shown)).rejects.toMatchObject({ code: 'fleet/removed' })
-    await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
+    await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     await expect(one.checkIn(shown)).resolves.toBeDefined()
   })
 
   it('OPS-1 loses only a machine’s report if power fails while the report is being written', async () => {
     const one = machine()
-    const shown = await one.certificate(readCode(makeCode(directory, 1, 24)).secret)
+    const shown = await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     await one.checkIn(shown)
     const fleet = openFleet(directory)
     const known = fleet.machine(one.identity.id)
@@ -116,7 +121,7 @@ describe('the fleet server', () => {
     'OPS-1 refuses commands by root in a folder that another user owns',
     () => {
       chownSync(directory, 1000, 1000)
-      expect(() => makeCode(directory, 1, 24)).toThrow(/sudo -u '#1000'/)
+      expect(() => createJoinCode(directory, 1, 24)).toThrow(/sudo -u '#1000'/)
       chownSync(directory, 0, 0)
     },
   )
@@ -131,7 +136,7 @@ describe('the fleet server', () => {
     await once(silent, 'listening')
     const at = `127.0.0.1:${(silent.address() as AddressInfo).port}`
     const to = { at, service: openFleet(directory).service, identity: machine().identity, certificate: null }
-    const asked = callFleetServer(to, '/v1/check-in', report, answerSchema, stopping.signal)
+    const asked = callFleetServer(to, '/v1/check-in', report, checkInResponseSchema, stopping.signal)
     const refused = expect(asked).rejects.toMatchObject({ code: 'fleet/unreachable' })
     const [socket] = await connected
     stopping.abort()
@@ -160,12 +165,12 @@ describe('the fleet server', () => {
   it('OPS-1 rejects a policy with a foreign signature, and a truncated join code', () => {
     const policy = { number: 9, at: 0, rules: null, invitations: [], peers: [] }
     const forged = signPolicy(createIdentity(systemRandom), policy)
-    expect(() => readPolicy(forged, openFleet(directory).service)).toThrow(/expected a document of/)
-    const code = makeCode(directory, 1, 24)
+    expect(() => verifyFleetPolicy(forged, openFleet(directory).service)).toThrow(/expected a document of/)
+    const code = createJoinCode(directory, 1, 24)
     for (const text of ['', code.slice(0, -5), `${code}!`, 'askee-fleet-'])
-      expect(() => readCode(text)).toThrow(/begins with askee-fleet-/)
+      expect(() => parseJoinCode(text)).toThrow(/begins with askee-fleet-/)
     const folded = `> ${code.slice(0, 60)}\r\n> ${code.slice(60)}`
     for (const text of [` ${code}\n`, `<${code}>`, folded])
-      expect(readCode(text).at).toBe('fleet.example.org:7443')
+      expect(parseJoinCode(text).at).toBe('fleet.example.org:7443')
   })
 })

@@ -7,7 +7,7 @@ import { errorCode, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { computeSlotCount, usableMemoryBytes } from '../../../src/features/compute/slots.ts'
-import { type Agent, type AgentInit, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+import { type Agent, type AgentInit, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-rules-'))
 let agent: Agent | undefined
@@ -19,7 +19,7 @@ afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
 
 async function start(signals: 'watch' | 'none' = 'none', slots: AgentInit['slots'] = 1) {
   agent = await startAgent({
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory,
     listen: ['/ip4/127.0.0.1/tcp/0'],
     network: 'local',

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createControlClient, type EventView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
-import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-governing-'))
 const remembered = join(dataDirectory, 'remembered')
@@ -17,7 +17,7 @@ afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
 
 async function start() {
   agent = await startAgent({
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory,
     listen: ['/ip4/127.0.0.1/tcp/0'],
     network: 'local',

@@ -15,7 +15,7 @@ import {
   systemTimers,
   utf8,
 } from '@askee/core'
-import { createMemoryBlockStore, decorate, eventually } from '@askee/core/testing'
+import { createMemoryBlockStore, eventually, overrideMethods } from '@askee/core/testing'
 import {
   createIdentity,
   type Identity,
@@ -76,7 +76,7 @@ async function node(owner: Identity, first?: Node): Promise<Node> {
   stops.push(() => libp2p.stop())
   if (first !== undefined) await libp2p.dial(first.wire.addresses()[0] as string)
   const sent: Node['sent'] = []
-  const wire = decorate<Mesh>(libp2p, {
+  const wire = overrideMethods<Mesh>(libp2p, {
     request: (to, protocol, body, options) => {
       sent.push({ protocol, body: Uint8Array.from(body) })
       return libp2p.request(to, protocol, body, options)

@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { type AuditEvent, systemRandom as random, silentLogger } from '@askee/core'
 import { createMemoryMeshNetwork, eventually, VirtualTime } from '@askee/core/testing'
 import {
-  CHAIN_USES,
-  type ChainUse,
   createIdentity,
   type KeyStore,
   keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
+  ROTATING_KEY_USES,
+  type RotatingKeyUse,
 } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
 import { createNodeKeys, type NodeKeys } from '../../../src/features/keys/service.ts'
@@ -66,7 +66,7 @@ async function setting() {
   return { time, parts, log, full, rotations }
 }
 
-function active(keys: NodeKeys, use: ChainUse): string | undefined {
+function active(keys: NodeKeys, use: RotatingKeyUse): string | undefined {
   return keys.keys().find((key) => key.use === use && key.state === 'active')?.kid
 }
 
@@ -154,14 +154,14 @@ describe('the key service', () => {
     const { parts, log, full, rotations } = await setting()
     const keys = createNodeKeys(parts)
     await keys.start()
-    const before = CHAIN_USES.map((use) => active(keys, use))
+    const before = ROTATING_KEY_USES.map((use) => active(keys, use))
     full.isFull = true
     await expect(keys.emergency('stolen')).rejects.toThrow('no space left')
     const remaining = (await parts.store.names()).filter((name) =>
       before.some((kid) => name.endsWith(`${kid}`)),
     )
     expect(remaining).toEqual([])
-    for (const [i, use] of CHAIN_USES.entries()) {
+    for (const [i, use] of ROTATING_KEY_USES.entries()) {
       expect(active(keys, use)).toBeDefined()
       expect(active(keys, use)).not.toBe(before[i])
     }

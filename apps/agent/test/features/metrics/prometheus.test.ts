@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Agent, DEFAULT_INIT, startAgent } from '../../../src/index.ts'
+import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const FILES = resolve('installers/monitoring')
 const isMissing = ['prometheus', 'promtool'].some(
@@ -31,7 +31,7 @@ const proxy = createServer((_, response) => {
 beforeAll(async () => {
   if (isMissing) return
   agent = await startAgent({
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory: join(folder, 'agent'),
     listen: ['/ip4/127.0.0.1/tcp/0'],
     network: 'local',

@@ -1,12 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createMemoryMeshNetwork, decorate, VirtualTime } from '@askee/core/testing'
+import { createMemoryMeshNetwork, overrideMethods, VirtualTime } from '@askee/core/testing'
 import type { Closable } from '@askee/data-directory'
 import { agentPaths } from '@askee/data-directory'
 import { afterAll, expect, it } from 'vitest'
 import { openPersonality } from '../../../../../packages/personality/src/node/service.ts'
-import { DEFAULT_INIT } from '../../../src/index.ts'
+import { DEFAULT_AGENT_INIT } from '../../../src/index.ts'
 import { openAgentContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 import { openStores } from '../../../src/runtime/stores.ts'
@@ -25,14 +25,14 @@ const network = createMemoryMeshNetwork({ clock: time, timers: time })
 
 async function started(name: string) {
   const dataDirectory = join(folder, name)
-  const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
+  const init = { ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' as const }
   const environment = { ...systemEnvironment, clock: time, timers: time }
   const base = await openAgentContext(environment, init, agentPaths(dataDirectory), opened)
   const mesh = network.node(base.secrets.node.id, { topics: new Map() })
   await mesh.start()
   /** The number of greetings that this node has sent. */
   const greetings = { count: 0 }
-  const counting = decorate(mesh, {
+  const counting = overrideMethods(mesh, {
     request(to, protocol, ...rest) {
       if (protocol === '/askee/personality/greet/1') greetings.count++
       return mesh.request(to, protocol, ...rest)

@@ -1,7 +1,7 @@
 import { type ControlClient, createControlClient } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
-import { until } from '../../../../../test/e2e/mesh.ts'
+import { waitForCondition } from '../../../../../test/e2e/mesh.ts'
 import type { Agent } from '../../../src/index.ts'
 import { createVolunteerFixture } from '../../support/volunteering.ts'
 
@@ -20,7 +20,7 @@ describe('the personality of an agent', () => {
     const researcher = withClient(await started('researcher', [], PARTS))
     const start = async (name: string) => withClient(await volunteer(name, researcher, PARTS))
     const [anna, bert, carl] = await Promise.all([start('anna'), start('bert'), start('carl')])
-    await until('kept by both', async () => (await holdersOf(anna)).length === 2)
+    await waitForCondition('kept by both', async () => (await holdersOf(anna)).length === 2)
     expect((await holdersOf(anna)).toSorted()).toEqual([bert.node, carl.node].toSorted())
     // A requester that granted no consent neither stores nor distributes fragments.
     const asking = await researcher.client.personality()

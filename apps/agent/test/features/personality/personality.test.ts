@@ -1,7 +1,7 @@
 import { type ControlClient, createControlClient } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
-import { until } from '../../../../../test/e2e/mesh.ts'
+import { waitForCondition } from '../../../../../test/e2e/mesh.ts'
 import type { Agent } from '../../../src/index.ts'
 import { createVolunteerFixture } from '../../support/volunteering.ts'
 
@@ -23,7 +23,7 @@ describe('the personality of an agent', () => {
     for (const { client } of [one, other]) await client.exchangeFragments({ setting: 'on' })
     const { id, hash, birth, traits } = await other.client.personality()
     const announced = () => one.client.personalityOf(other.node).catch(() => undefined)
-    await until('announced', async () => (await announced()) !== undefined, 150)
+    await waitForCondition('announced', async () => (await announced()) !== undefined, 150)
     const unknown = { remembers: null, behavior: null }
     expect(await announced()).toEqual({ id, hash, birth, node: other.node, ...unknown })
     agents.delete(other)

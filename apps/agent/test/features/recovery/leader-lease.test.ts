@@ -4,7 +4,7 @@ import os, { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { utf8 } from '@askee/core'
 import type { Closable } from '@askee/data-directory'
-import { agentPaths, RECOVERY_KEY } from '@askee/data-directory'
+import { agentPaths, RECOVERY_KEY_SECRET } from '@askee/data-directory'
 import { backupSealing, findAppointment, folderTarget } from '@askee/recovery'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { createStallFreeTime } from '../../../../../packages/core/test/stall-free-time.ts'
@@ -15,7 +15,7 @@ import {
 } from '../../../../../packages/recovery/src/node/backup-state.ts'
 import { openLeaderLease } from '../../../../../packages/recovery/src/node/leader-lease.ts'
 import { leaseFile } from '../../../../../packages/recovery/src/node/lease-file.ts'
-import { DEFAULT_INIT } from '../../../src/index.ts'
+import { DEFAULT_AGENT_INIT } from '../../../src/index.ts'
 import { openAgentContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 
@@ -46,7 +46,7 @@ const appointment = { id: 'first', at: 1, lease: LEASE, places: [place] }
 /** Opens the leader lease of a data directory as a starting agent does. */
 async function openLease(name: string) {
   const dataDirectory = join(folder, name)
-  const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
+  const init = { ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' as const }
   const base = await openAgentContext(
     { ...systemEnvironment, timers: time },
     init,
@@ -61,7 +61,7 @@ async function openLease(name: string) {
   const leaderLease = openLeaderLease(base, end)
   opened.push(leaderLease)
   const sign = (): number => leaderLease.identity.sign(utf8('anything')).byteLength
-  const key = await base.secrets.keyStore.identity(RECOVERY_KEY)
+  const key = await base.secrets.keyStore.identity(RECOVERY_KEY_SECRET)
   const found = (at = place) => findAppointment([folderTarget(at, key.id)], backupSealing(key, base.random))
   // The backup state always exists before a standby is appointed.
   for (const at of [place, second]) mkdirSync(join(at, `askee-${key.id}`), { recursive: true })

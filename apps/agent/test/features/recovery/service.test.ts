@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type AuditEvent, type Clock, systemRandom, systemTimers, type Timers } from '@askee/core'
-import { createMemoryMeshNetwork, decorate } from '@askee/core/testing'
+import { createMemoryMeshNetwork, overrideMethods } from '@askee/core/testing'
 import type { Closable } from '@askee/data-directory'
 import { agentPaths } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
@@ -10,7 +10,7 @@ import { createBackupHost } from '@askee/recovery'
 import { afterAll, expect, it } from 'vitest'
 import { openLeaderLease } from '../../../../../packages/recovery/src/node/leader-lease.ts'
 import { openBackupService } from '../../../../../packages/recovery/src/node/service.ts'
-import { DEFAULT_INIT } from '../../../src/index.ts'
+import { DEFAULT_AGENT_INIT } from '../../../src/index.ts'
 import { openAgentContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 import { openStores } from '../../../src/runtime/stores.ts'
@@ -38,12 +38,12 @@ async function openBackups(name: string) {
     },
   }
   const dataDirectory = join(folder, name)
-  const init = { ...DEFAULT_INIT, dataDirectory, logLevel: 'silent' as const }
+  const init = { ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' as const }
   const environment = { ...systemEnvironment, clock, timers }
   const base = await openAgentContext(environment, init, agentPaths(dataDirectory), opened)
   const records = await openStores(base)
   const failures: AuditEvent[] = []
-  const audit = decorate(records.audit, {
+  const audit = overrideMethods(records.audit, {
     append(event) {
       if (event.outcome === 'failed') failures.push(event)
       return records.audit.append(event)

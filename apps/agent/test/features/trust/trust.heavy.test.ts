@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import type { Executor } from '@askee/sandbox'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { describe, expect, it } from 'vitest'
@@ -11,13 +11,13 @@ const { folder, started, volunteer } = createVolunteerFixture()
 
 /** Runs the task but returns a wrong result. */
 function forger(honest: Executor): Executor {
-  return decorate(honest, {
+  return overrideMethods(honest, {
     async execute(request) {
       const execution = await honest.execute(request)
       const outcome = execution.outcome.then((one) =>
         one.kind === 'completed' ? { ...one, result: { ...one.result, output: Uint8Array.of(1) } } : one,
       )
-      return decorate(execution, { outcome })
+      return overrideMethods(execution, { outcome })
     },
   })
 }

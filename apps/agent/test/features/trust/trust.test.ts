@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import { createControlClient } from '@askee/client'
 import { PROTOCOLS, verifyReceipts } from '@askee/compute'
 import { type CampaignId, decode, encode, type Fuel, systemRandom } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { openSecrets } from '@askee/data-directory'
 import type { Executor } from '@askee/sandbox'
 import { noEvidence } from '@askee/trust'
@@ -12,21 +12,21 @@ import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/comput
 import { signReceipts } from '../../../../../packages/compute/src/protocol/documents.ts'
 import { revealAnswerSchema } from '../../../../../packages/compute/src/protocol/messages.ts'
 import { encodeProof } from '../../../../../packages/trust/src/proofs/proof.ts'
-import { openReport, signReport } from '../../../../../packages/trust/src/reports/report.ts'
-import { type Agent, type AgentDecorators, agentPaths, DEFAULT_INIT } from '../../../src/index.ts'
+import { signReport, verifyReport } from '../../../../../packages/trust/src/reports/report.ts'
+import { type Agent, type AgentDecorators, agentPaths, DEFAULT_AGENT_INIT } from '../../../src/index.ts'
 import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
 const { folder, agents, started, volunteer } = createVolunteerFixture()
 
 const secretsOf = (name: string) =>
-  openSecrets(DEFAULT_INIT.deviceKey, agentPaths(join(folder, name)), systemRandom)
+  openSecrets(DEFAULT_AGENT_INIT.deviceKey, agentPaths(join(folder, name)), systemRandom)
 
 /** Reveals a result that differs from its commitment, and signs both. */
 function perjury(name: string): AgentDecorators {
   return {
     executor: createNullExecutor,
     workerMesh: (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         handle: (protocol, limits, handler) =>
           mesh.handle(protocol, limits, async (request) => {
             const answer = await handler(request)
@@ -117,7 +117,7 @@ describe("a requester's trust in its volunteers", () => {
       honest.push(await volunteer(name, requester, { executor: createNullExecutor }))
     const reported = new Set<string>()
     other.mesh.subscribe('/askee/topic/reports/1', ({ body }) => {
-      for (const node of openReport(body).nodes.keys()) reported.add(node)
+      for (const node of verifyReport(body).nodes.keys()) reported.add(node)
     })
     await requester.requester.wait(await submit(requester, 5))
     // The terms that they accepted mention reporting.

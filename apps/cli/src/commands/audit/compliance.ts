@@ -6,7 +6,7 @@ import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient, integer, repeated } from '../options.ts'
+import { collectRepeated, controlClient, integerParser } from '../options.ts'
 
 type RegionName = 'EU' | 'US' | 'other'
 
@@ -18,7 +18,7 @@ const regionOption = (): Option =>
 export function complianceCommand(): Command {
   return addAgentOptions(new Command('compliance'))
     .description('list violations of GDPR, HIPAA or SOC 2 rules in the log; exit code 1 if there are any')
-    .option('--profile <name>', 'gdpr, hipaa or soc2; may be repeated (default: all)', repeated, [])
+    .option('--profile <name>', 'gdpr, hipaa or soc2; may be repeated (default: all)', collectRepeated, [])
     .addOption(regionOption())
     .action(async (options: AgentOptions & { profile: string[]; region: RegionName }) => {
       const { profile: profiles, region } = options
@@ -98,7 +98,7 @@ export function releaseHoldCommand(): Command {
     .requiredOption(
       '--hold <number>',
       'the number that askee audit hold printed',
-      integer(1, Number.MAX_SAFE_INTEGER),
+      integerParser(1, Number.MAX_SAFE_INTEGER),
     )
     .action(async (subject: string, { reason, hold, ...options }: SubjectOptions & { hold: number }) => {
       const { receipt } = await controlClient(options).releaseAudit({ subject, hold, reason })

@@ -8,10 +8,10 @@ import { usageError } from '../../exit.ts'
 import { withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { readNamedFile } from '../files.ts'
-import { controlClient, integer } from '../options.ts'
+import { readFileArgument } from '../files.ts'
+import { controlClient, integerParser } from '../options.ts'
 
-const position = integer(0, Number.MAX_SAFE_INTEGER)
+const position = integerParser(0, Number.MAX_SAFE_INTEGER)
 
 interface ExportOptions extends AgentOptions {
   reason: string
@@ -107,14 +107,14 @@ export function verifyExportCommand(): Command {
       const bytes = await stat(path).then(
         ({ size }) => size,
         () => 0,
-      ) // readNamedFile reports a missing file.
+      ) // readFileArgument reports a missing file.
       if (bytes > MAX_EXPORT_BYTES) {
         throw new AskeeError(
           'audit/export-too-large',
           `${path} has ${bytes} bytes; the limit for an export is ${MAX_EXPORT_BYTES}`,
         )
       }
-      const file = await readNamedFile(path)
+      const file = await readFileArgument(path)
       let verified: VerifiedExport
       try {
         verified = verifyExport(file, options.node as NodeId | undefined)

@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient, integer } from '../options.ts'
+import { controlClient, integerParser } from '../options.ts'
 
 export function logCommand(): Command {
   return addAgentOptions(new Command('log'))
@@ -12,9 +12,9 @@ export function logCommand(): Command {
     .option(
       '--limit <n>',
       `number of entries (default 100, at most ${MAX_AUDIT_PAGE})`,
-      integer(1, MAX_AUDIT_PAGE),
+      integerParser(1, MAX_AUDIT_PAGE),
     )
-    .option('--before <index>', 'only entries before this one', integer(0, Number.MAX_SAFE_INTEGER))
+    .option('--before <index>', 'only entries before this one', integerParser(0, Number.MAX_SAFE_INTEGER))
     .action(async (options: AgentOptions & AuditPage) => {
       const { about, limit, before } = options
       const page = await controlClient(options).auditLog({

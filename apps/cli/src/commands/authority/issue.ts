@@ -5,8 +5,8 @@ import { Argument, Command, Option } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
-import { readNamedFile, writeFileArgument } from '../files.ts'
-import { listOf } from '../options.ts'
+import { readFileArgument, writeFileArgument } from '../files.ts'
+import { listParser } from '../options.ts'
 
 export interface AuthorityOptions extends DeviceKeyOptions {
   devicePassphraseFile?: string
@@ -61,7 +61,7 @@ export function issueCommand(): Command {
     .requiredOption(
       '--allow <capabilities>',
       `which of the requested capabilities to grant: ${NODE_CAPABILITIES.join(', ')}`,
-      listOf(NODE_CAPABILITIES),
+      listParser(NODE_CAPABILITIES),
     )
     .action(
       async (
@@ -70,8 +70,10 @@ export function issueCommand(): Command {
         file: string,
         options: AuthorityOptions & { allow: NodeCapability[] },
       ) => {
-        const { openAuthority, verifyIssued } = await import('@askee/agent/authority')
-        const asked = await readNamedFile(request)
+        const { openAuthority, verifyIssuedCertificate: verifyIssued } = await import(
+          '@askee/agent/authority'
+        )
+        const asked = await readFileArgument(request)
         const { pem, serial } = await openAuthority(toAuthorityInit(directory, options), (authority) =>
           authority.issue(asked, options.allow),
         )

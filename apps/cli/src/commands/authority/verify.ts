@@ -1,7 +1,7 @@
 import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { Command, Option } from 'commander'
 import { printData, printJson } from '../../terminal/output.ts'
-import { readNamedFile } from '../files.ts'
+import { readFileArgument } from '../files.ts'
 
 export function verifyCommand(): Command {
   return new Command('verify')
@@ -19,8 +19,8 @@ export function verifyCommand(): Command {
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(
       async (directory: string, file: string, options: { capability?: NodeCapability; json?: boolean }) => {
-        const { verifyIssued } = await import('@askee/agent/authority')
-        const pem = Buffer.from(await readNamedFile(file)).toString('latin1')
+        const { verifyIssuedCertificate: verifyIssued } = await import('@askee/agent/authority')
+        const pem = Buffer.from(await readFileArgument(file)).toString('latin1')
         const { node, capabilities, serial, notAfter } = await verifyIssued(
           directory,
           pem,

@@ -1,6 +1,6 @@
 import { Argument, Command, Option } from 'commander'
 import { printData } from '../../terminal/output.ts'
-import { repeated } from '../options.ts'
+import { collectRepeated } from '../options.ts'
 import { COMPLETION_SCRIPTS } from './scripts.ts'
 import { suggestCompletions } from './suggest.ts'
 
@@ -16,7 +16,9 @@ export function completionCommand(program: Command): Command {
     .description('print the script that completes commands and options in your shell')
     .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(COMPLETION_SCRIPTS)))
     .addOption(new Option('--word <text>', 'print the candidates for this word instead').hideHelp())
-    .addOption(new Option('--before <text>', 'a word before it; repeatable').argParser(repeated).hideHelp())
+    .addOption(
+      new Option('--before <text>', 'a word before it; repeatable').argParser(collectRepeated).hideHelp(),
+    )
     .addHelpText('after', SETUP)
     .action(
       (

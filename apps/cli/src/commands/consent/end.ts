@@ -1,7 +1,7 @@
-import type { RevokedView } from '@askee/client'
+import type { RevocationResultView } from '@askee/client'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { controlClient } from '../options.ts'
@@ -97,13 +97,13 @@ export function formatRevocation({
   eraseMs,
   erasedBlocks,
   sharedBlocks,
-}: RevokedView): string {
+}: RevocationResultView): string {
   const lines = consents.map(({ id }) => `revoked (consent ${id})`)
   lines.push(
     killMs === null
-      ? `nothing was running; ${count(stoppedTasks, 'task was', 'tasks were')} waiting`
-      : `${count(stoppedTasks, 'task')} stopped, the last one killed after ${killMs.toFixed(1)} ms`,
-    `${count(erasedBlocks, 'block')} of data erased${sharedBlocks === 0 ? '' : `, ${count(sharedBlocks, 'stays', 'stay')} for other consents`}; all done after ${eraseMs.toFixed(1)} ms`,
+      ? `nothing was running; ${formatCount(stoppedTasks, 'task was', 'tasks were')} waiting`
+      : `${formatCount(stoppedTasks, 'task')} stopped, the last one killed after ${killMs.toFixed(1)} ms`,
+    `${formatCount(erasedBlocks, 'block')} of data erased${sharedBlocks === 0 ? '' : `, ${formatCount(sharedBlocks, 'stays', 'stay')} for other consents`}; all done after ${eraseMs.toFixed(1)} ms`,
   )
   return lines.join('\n')
 }

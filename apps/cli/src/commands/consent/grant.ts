@@ -1,12 +1,12 @@
 import type { ConsentView, ControlClient, TermsRequest } from '@askee/client'
-import { eachLimit, LIMITS } from '@askee/consent/terms'
+import { LIMITS, mapLimits } from '@askee/consent/terms'
 import { AskeeError, fromUtf8 } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
-import { readNamedFile } from '../files.ts'
-import { controlClient, decimalParser, repeated } from '../options.ts'
+import { readFileArgument } from '../files.ts'
+import { collectRepeated, controlClient, decimalParser } from '../options.ts'
 import { askForAgreement, buildConsentPrompt, type ConsentPrompt } from './agreement.ts'
 import {
   addConsentTermOptions,
@@ -32,7 +32,7 @@ export function grantCommand(): Command {
     .option(
       '--purpose <text>',
       'the purpose, as the requester stated it; with a manifest: each purpose that you agree to, repeatable',
-      repeated,
+      collectRepeated,
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
     .action(grant)
@@ -50,7 +50,7 @@ export function renewCommand(): Command {
       if (options.json === true) printJson(consent)
       else
         printData(
-          `renewed until ${date(consent.expires)}; ${count(consent.renewalsLeft, 'renewal is', 'renewals are')} left`,
+          `renewed until ${date(consent.expires)}; ${formatCount(consent.renewalsLeft, 'renewal is', 'renewals are')} left`,
         )
     })
 }
@@ -126,7 +126,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
 
 /** Prepares the review of a requester's signed manifest, narrowed by the command-line options. */
 async function manifestReview(client: ControlClient, file: string, options: GrantOptions): Promise<Review> {
-  const manifest = fromUtf8(await readNamedFile(file)).trim()
+  const manifest = fromUtf8(await readFileArgument(file)).trim()
   const { id } = await client.invite(manifest).catch((error: unknown) => {
     throw explainManifestError(file, error)
   })
@@ -168,7 +168,7 @@ function ownTerms(
     purpose: escapeText(options.purpose.join('; ')),
     kinds: kinds ?? ['scientific-compute'],
     lifetimeMs: Math.round((options.hours ?? 24) * 3_600_000),
-    ...eachLimit((name) => LIMITS[name].usual),
+    ...mapLimits((name) => LIMITS[name].usual),
     ...limitsFromOptions(options),
     maxRenewals: options.renewals ?? 3,
     ...(data === undefined ? {} : { data }),

@@ -2,17 +2,17 @@ import type { Choices, ConsentView } from '@askee/client'
 import {
   DATA_CATEGORIES,
   type DataCategory,
-  eachLimit,
   LIMIT_NAMES,
   LIMITS,
   type LimitName,
   type Limits,
   MAX_RENEWALS,
+  mapLimits,
   TASK_KINDS,
   type TaskKind,
 } from '@askee/consent/terms'
 import { type Command, Option } from 'commander'
-import { decimalParser, integer, listOf, schemaNumberParser } from '../options.ts'
+import { decimalParser, integerParser, listParser, schemaNumberParser } from '../options.ts'
 
 /** The parsed options for a consent's terms. The numeric limits are not listed here, because `LIMITS` defines them. */
 export interface ConsentTermOptions {
@@ -33,7 +33,7 @@ function optionOf(name: LimitName): Option | null {
 /** Adds the options that limit what a consent allows; none has a default. */
 export function addConsentTermOptions(command: Command): Command {
   command
-    .option('--kinds <list>', `kinds of work: ${TASK_KINDS.join(', ')}`, listOf(TASK_KINDS))
+    .option('--kinds <list>', `kinds of work: ${TASK_KINDS.join(', ')}`, listParser(TASK_KINDS))
     .option(
       '--hours <hours>',
       'how long the consent lasts, counted from the grant',
@@ -47,15 +47,15 @@ export function addConsentTermOptions(command: Command): Command {
     .option(
       '--about <list>',
       `what the work is about: ${DATA_CATEGORIES.join(', ')}`,
-      listOf(DATA_CATEGORIES),
+      listParser(DATA_CATEGORIES),
     )
-    .option('--renewals <count>', 'how often it may be renewed', integer(0, MAX_RENEWALS))
+    .option('--renewals <count>', 'how often it may be renewed', integerParser(0, MAX_RENEWALS))
 }
 
 /** Returns the limits that the user set on the command line. */
 export function limitsFromOptions(options: ConsentTermOptions): Partial<Limits> {
   const values = options as Record<string, number | undefined>
-  const all = eachLimit((name) => values[optionOf(name)?.attributeName() ?? ''])
+  const all = mapLimits((name) => values[optionOf(name)?.attributeName() ?? ''])
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
-import type { ConsentInUseView, ConsentView, HistoryEntryView } from '@askee/client'
+import type { ConsentView, ConsentWithUsageView, HistoryEntryView } from '@askee/client'
 import { AskeeError, fromUtf8, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { escapeText, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { readNamedFile } from '../files.ts'
+import { readFileArgument } from '../files.ts'
 import { controlClient } from '../options.ts'
 import { type AgentOptions, addAgentOptions } from './options.ts'
 
@@ -121,10 +121,10 @@ async function tokenIn(file: string): Promise<string> {
       `there is no such file: ${file}. A consent id has 4 to 32 characters from 0-9 and a-f (askee consent list)`,
     )
   }
-  return fromUtf8(await readNamedFile(file)).trim()
+  return fromUtf8(await readFileArgument(file)).trim()
 }
 
-function consentText(c: ConsentInUseView): string {
+function consentText(c: ConsentWithUsageView): string {
   const { limits } = c
   return [
     `consent     ${c.id}`,

@@ -1,9 +1,9 @@
 import { createInterface } from 'node:readline/promises'
-import type { AcceptedState, FoundDatabase } from '@askee/agent'
+import type { AcceptedState, DatabaseFinding } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
@@ -17,7 +17,7 @@ interface AcceptOptions extends DeviceKeyOptions {
   json?: boolean
 }
 
-const FINDINGS: Readonly<Record<FoundDatabase['finding'], string>> = {
+const FINDINGS: Readonly<Record<DatabaseFinding['finding'], string>> = {
   older: 'is older than the version last seen here',
   unknown: 'is unknown here: there is no record of its latest version',
   missing: 'is missing; a new one will be created',
@@ -55,7 +55,7 @@ export function acceptRestoredCommand(): Command {
     })
 }
 
-function question(found: readonly FoundDatabase[]): string {
+function question(found: readonly DatabaseFinding[]): string {
   return [
     ...found.map(({ name, finding }) => `${name} ${FINDINGS[finding]}.`),
     'If you did not put it there yourself, somebody else did: say no, and put your newest copy back.',
@@ -82,7 +82,7 @@ function answer({ databases, suspended }: AcceptedState): string {
     `accepted: ${databases.map(({ name }) => name).join(', ')} (written into the audit log)`,
     suspended.length === 0
       ? 'no consent was live in it'
-      : `${count(suspended.length, 'consent is', 'consents are')} suspended: askee consent list shows which, askee consent resume reactivates one`,
+      : `${formatCount(suspended.length, 'consent is', 'consents are')} suspended: askee consent list shows which, askee consent resume reactivates one`,
     'Once the agent runs, it may report a rollback of its log or databases. To accept that: askee audit accept --reason WHY',
   ].join('\n')
 }

@@ -7,7 +7,7 @@ import { EXIT_CODES } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { readNamedFile } from '../files.ts'
+import { readFileArgument } from '../files.ts'
 import { controlClient } from '../options.ts'
 import { formatLocalTime } from '../why.ts'
 
@@ -19,8 +19,8 @@ export function joinCommand(): Command {
     .action(async (given: string, options: AgentOptions & { yes?: boolean }) => {
       const { decodeTextFile } = await import('@askee/keys')
       const isCode = given.includes('askee-fleet-') && !existsSync(given)
-      const code = isCode ? given : decodeTextFile(await readNamedFile(given))
-      const { readCode } = await import('@askee/agent/fleet')
+      const code = isCode ? given : decodeTextFile(await readFileArgument(given))
+      const { parseJoinCode: readCode } = await import('@askee/agent/fleet')
       const { name, at } = readCode(code)
       if (options.yes !== true) await confirmJoin(name, at)
       show(await controlClient(options).joinFleet(code.trim()), options)

@@ -7,7 +7,7 @@ import { escapeText, makeStdoutOptional, printData, printJson, printNote } from 
 import { formatTable } from '../../terminal/table.ts'
 import { waitForStop } from '../agent.ts'
 import { type AuthorityOptions, commandWithAuthorityKeys, toAuthorityInit } from '../authority/issue.ts'
-import { integer, multiaddrParser, repeated } from '../options.ts'
+import { collectRepeated, integerParser, multiaddrParser } from '../options.ts'
 import { readRulesFile } from '../rules.ts'
 import { formatLocalTime } from '../why.ts'
 
@@ -62,11 +62,11 @@ export function joinCodeCommand(): Command {
   return new Command('code')
     .description('print a join code for machines; anyone who has it can join')
     .argument('<directory>', 'directory of the fleet')
-    .option('--machines <count>', 'how many machines may join with it', integer(1, 10_000), 1)
-    .option('--hours <count>', 'how long it is valid', integer(1, 720), 24)
+    .option('--machines <count>', 'how many machines may join with it', integerParser(1, 10_000), 1)
+    .option('--hours <count>', 'how long it is valid', integerParser(1, 720), 24)
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, options: { machines: number; hours: number; json?: true }) => {
-      const { makeCode } = await import('@askee/agent/fleet')
+      const { createJoinCode: makeCode } = await import('@askee/agent/fleet')
       const code = makeCode(directory, options.machines, options.hours)
       if (options.json === true) return printJson({ code })
       printData(code)
@@ -84,7 +84,11 @@ export function policyCommand(): Command {
       '--rules <file>',
       'when and how hard the machines work, as for askee rules set; without it they keep their rules',
     )
-    .option('--invitation <link>', 'the machines work for the requester that signed it; repeatable', repeated)
+    .option(
+      '--invitation <link>',
+      'the machines work for the requester that signed it; repeatable',
+      collectRepeated,
+    )
     .option(
       '--peer <multiaddr>',
       'the machines stay connected to this node, for example a relay; repeatable',
@@ -191,7 +195,7 @@ export function moveCommand(): Command {
     .argument('<host:port>', 'the new address', hostAndPort)
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, at: string, options: { json?: true }) => {
-      const { moveFleet } = await import('@askee/agent/fleet')
+      const { changeFleetAddress: moveFleet } = await import('@askee/agent/fleet')
       moveFleet(directory, at)
       if (options.json === true) return printJson({ directory, at })
       printData(`machines are told to ask at ${at}`)

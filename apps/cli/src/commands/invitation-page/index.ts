@@ -73,7 +73,7 @@ export async function writePage(
   invitation: OwnInvitationView,
   { page, url, installer }: PageOptions & { page: string; url: string },
 ): Promise<{ url: string; page: string; poster: string }> {
-  const { codePng, codeSvg } = await import('@askee/discovery/pictures')
+  const { renderQrPng: codePng, renderQrSvg: codeSvg } = await import('@askee/discovery/pictures')
   const code = `${url}#${invitation.code.toLowerCase()}`
   const installers = await collectInstallers(page, installer)
   const files = {

@@ -5,7 +5,7 @@ import { withNpxPrefix } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
-import { readNamedFile } from '../files.ts'
+import { readFileArgument } from '../files.ts'
 import { controlClient, defaultDataDirectory } from '../options.ts'
 import { writeNewPrivateFile } from './root/share-files.ts'
 
@@ -82,6 +82,6 @@ export function invalidBackupError(file: string): AskeeError {
 
 export async function readBackup(file: string): Promise<Uint8Array> {
   const size = (await stat(file).catch(() => undefined))?.size ?? 0
-  if (size <= MAX_BACKUP_BYTES) return readNamedFile(file)
+  if (size <= MAX_BACKUP_BYTES) return readFileArgument(file)
   throw new AskeeError('keys/locked-file', `${file} has ${size} bytes and is not a key backup`)
 }

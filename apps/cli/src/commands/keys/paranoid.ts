@@ -1,11 +1,11 @@
-import type { ParanoidView } from '@askee/client'
+import type { ParanoidModeView } from '@askee/client'
 import { Argument, Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printData, printJson } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-const SAYS: Readonly<Record<ParanoidView['mode'], string>> = {
+const SAYS: Readonly<Record<ParanoidModeView['mode'], string>> = {
   normal: 'normal: all conversations are allowed',
   paranoid:
     'paranoid: only critical conversations are allowed, encrypted twice; this node neither requests nor does work',
@@ -27,7 +27,7 @@ export function paranoidCommand(): Command {
     })
 }
 
-function print(view: ParanoidView, options: AgentOptions): void {
+function print(view: ParanoidModeView, options: AgentOptions): void {
   if (options.json === true) printJson(view)
   else printData(SAYS[view.mode])
 }

@@ -3,7 +3,7 @@ import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { Command } from 'commander'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient, integer, listOf } from '../options.ts'
+import { controlClient, integerParser, listParser } from '../options.ts'
 
 export function requestCommand(): Command {
   return addAgentOptions(new Command('request'))
@@ -12,9 +12,9 @@ export function requestCommand(): Command {
     .requiredOption(
       '--capabilities <names>',
       `capabilities to request: ${NODE_CAPABILITIES.join(', ')}`,
-      listOf(NODE_CAPABILITIES),
+      listParser(NODE_CAPABILITIES),
     )
-    .option('--hours <n>', 'how long the certificate should be valid', integer(24, 72), 24)
+    .option('--hours <n>', 'how long the certificate should be valid', integerParser(24, 72), 24)
     .action(
       async (file: string, options: AgentOptions & { capabilities: NodeCapability[]; hours: number }) => {
         const { capabilities, hours } = options

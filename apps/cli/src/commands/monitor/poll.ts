@@ -3,10 +3,10 @@ import {
   type FileErrors,
   type FileState,
   readFolder,
-  type Weights,
+  type ScoreWeights,
 } from '@askee/behavior/monitor'
 import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printData, printJson, printNote, stdoutFailureSignal } from '../../terminal/output.ts'
 import { createSourceReport, formatParseErrors, formatSourceReport, type SourceReport } from './report.ts'
 import { defaultStatePath, readState, writeState } from './state.ts'
@@ -15,7 +15,7 @@ export interface WatchOptions {
   once?: boolean
   json?: boolean
   state?: string
-  weights?: Weights
+  weights?: ScoreWeights
 }
 
 /** The result of reading the folder once. */
@@ -101,7 +101,8 @@ async function hasSlept(signal: AbortSignal): Promise<boolean> {
 
 function printPoll({ events, tooLate, sources, damages }: Poll): void {
   for (const damage of damages) for (const line of formatParseErrors(damage)) printNote(line)
-  if (tooLate > 0) printNote(`${count(tooLate, 'event')} arrived too late: that period was already judged`)
+  if (tooLate > 0)
+    printNote(`${formatCount(tooLate, 'event')} arrived too late: that period was already judged`)
   if (sources.length === 0) printData(events === 0 ? 'no events' : 'no change')
   for (const source of sources) for (const line of formatSourceReport(source)) printData(line)
 }

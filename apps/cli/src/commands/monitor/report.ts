@@ -8,7 +8,7 @@ import {
   type Tier,
 } from '@askee/behavior/monitor'
 import type { Timestamp } from '@askee/core'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/utc-minute.ts'
 
@@ -66,7 +66,7 @@ function reasons(evidence: Evidence): string[] {
   const { rate, mixture, failures, events, usualEvents, failed, usualFailed, newTypes, mostly } = evidence
   const lines: string[] = []
   if (rate >= MIN_REASON_SCORE)
-    lines.push(`${count(events, 'event')} in 5 minutes, usually ${rounded(usualEvents)}`)
+    lines.push(`${formatCount(events, 'event')} in 5 minutes, usually ${rounded(usualEvents)}`)
   if (failures >= MIN_REASON_SCORE && failed > usualFailed) {
     lines.push(`${percent(failed)} failed, usually ${percent(usualFailed)}`)
   }
@@ -85,7 +85,9 @@ export function formatParseErrors({ file, count: all, first }: FileErrors): stri
     ({ line, why }) => `${escapeText(file)}${line === 0 ? '' : `:${line}`}: ${escapeText(why)}`,
   )
   const rest = all - first.length
-  return rest === 0 ? lines : [...lines, `${escapeText(file)}: and ${count(rest, 'more line')} like these`]
+  return rest === 0
+    ? lines
+    : [...lines, `${escapeText(file)}: and ${formatCount(rest, 'more line')} like these`]
 }
 
 function percent(share: number): string {

@@ -1,4 +1,4 @@
-import type { Weights } from '@askee/behavior/monitor'
+import type { ScoreWeights } from '@askee/behavior/monitor'
 import { Command, InvalidArgumentError } from 'commander'
 import type { WatchOptions } from './poll.ts'
 
@@ -25,7 +25,7 @@ export function watchCommand(): Command {
     })
 }
 
-function weights(text: string): Weights {
+function weights(text: string): ScoreWeights {
   const [rate = 0, mixture = 0, failures = 0, ...rest] = text.split(/[,/]/).map(Number)
   const areWeights = [rate, mixture, failures].every((one) => one >= 0 && one <= 100)
   if (rest.length > 0 || !areWeights || rate + mixture + failures === 0) {

@@ -5,7 +5,7 @@ import type {
   PartnerView,
   PersonalityView,
 } from '@askee/client'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printData, printJson } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/utc-minute.ts'
@@ -41,7 +41,7 @@ function personalityLines(view: PersonalityView): string[] {
         ({ kind, holders, wanted }) =>
           `  ${escapeText(kind)} is kept by ${holders.length} of ${wanted} computers`,
       ),
-    `  ${count(others.count, 'fragment')} of others here: ${Math.ceil(others.bytes / 1024)} KiB of at most ${others.maxBytes / 1024 ** 2} MiB of memory`,
+    `  ${formatCount(others.count, 'fragment')} of others here: ${Math.ceil(others.bytes / 1024)} KiB of at most ${others.maxBytes / 1024 ** 2} MiB of memory`,
   ]
 }
 
@@ -50,7 +50,7 @@ function recoveryText({
   observations,
   confidence,
 }: NonNullable<PersonalityView['recovery']>): string {
-  const known = `${count(observations, 'interaction')} remembered, confidence ${confidence.toFixed(2)}`
+  const known = `${formatCount(observations, 'interaction')} remembered, confidence ${confidence.toFixed(2)}`
   const meaning = {
     new: 'its partners do not recognize it yet',
     restored: 'its partners recognize it',
@@ -77,7 +77,7 @@ export function formatAnnouncedPersonality({
   const known =
     remembers === null
       ? 'nothing, or does not say'
-      : `${count(remembers.interactions, 'interaction')} since ${formatUtcMinute(remembers.since)}`
+      : `${formatCount(remembers.interactions, 'interaction')} since ${formatUtcMinute(remembers.since)}`
   return [
     ...identityLines(named),
     `hash         ${escapeText(hash)}`,
@@ -85,7 +85,7 @@ export function formatAnnouncedPersonality({
     ...(behavior === null
       ? []
       : [
-          `behavior     patience ${behavior.patience}, ${count(behavior.interactions, 'interaction')} in the last half minute`,
+          `behavior     patience ${behavior.patience}, ${formatCount(behavior.interactions, 'interaction')} in the last half minute`,
         ]),
   ]
 }

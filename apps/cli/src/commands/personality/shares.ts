@@ -4,7 +4,7 @@ import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { assertEmptyFolder, readShareFile, writeShareFiles } from '../keys/root/share-files.ts'
 import { addShareOption, type SharesOptions } from '../keys/root/shares.ts'
-import { controlClient, integer } from '../options.ts'
+import { controlClient, integerParser } from '../options.ts'
 import { showPersonality } from './format.ts'
 
 interface SplitOptions extends AgentOptions {
@@ -16,8 +16,8 @@ export function sharesCommand(): Command {
   return addAgentOptions(new Command('shares'))
     .description('split the personality into shares; enough of them bring it back on another machine')
     .argument('<folder>', 'folder for the shares; give each to a different keeper, then delete it here')
-    .option('--shares <n>', 'number of shares', integer(2, 16), 5)
-    .option('--threshold <n>', 'number of shares needed to restore it', integer(2, 16), 3)
+    .option('--shares <n>', 'number of shares', integerParser(2, 16), 5)
+    .option('--threshold <n>', 'number of shares needed to restore it', integerParser(2, 16), 3)
     .action(async (folder: string, options: SplitOptions) => {
       process.umask(0o077)
       const { shares: total, threshold } = options

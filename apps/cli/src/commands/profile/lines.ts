@@ -1,7 +1,7 @@
 import type { SignalsView, StatusView } from '@askee/client'
 import type { Timestamp } from '@askee/core'
 import type { Hardware } from '@askee/profile'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import type { TaskSpeed } from './speed.ts'
 
 /** What `askee profile --json` prints. */
@@ -29,8 +29,8 @@ export function formatProfile(profile: MachineProfile, now: Timestamp): string[]
       'processor',
       [
         processor.model ?? UNKNOWN,
-        count(processor.cores, 'core'),
-        count(processor.threads, 'thread'),
+        formatCount(processor.cores, 'core'),
+        formatCount(processor.threads, 'thread'),
         ...(processor.speed === null ? [] : [`${processor.speed} GHz`]),
       ].join(', '),
     ],

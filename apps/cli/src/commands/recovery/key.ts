@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { assertEmptyFolder, writeShareFiles } from '../keys/root/share-files.ts'
-import { controlClient, integer } from '../options.ts'
+import { controlClient, integerParser } from '../options.ts'
 
 interface KeyOptions extends AgentOptions {
   sharesTo?: string
@@ -15,8 +15,8 @@ export function keyCommand(): Command {
   return addAgentOptions(new Command('key'))
     .description('print the key that opens the backups, to be written on paper')
     .option('--shares-to <folder>', 'write shares of the key instead, one for each keeper')
-    .option('--shares <n>', 'number of shares', integer(2, 16), 5)
-    .option('--threshold <n>', 'number of shares needed to recover the key', integer(2, 16), 3)
+    .option('--shares <n>', 'number of shares', integerParser(2, 16), 5)
+    .option('--threshold <n>', 'number of shares needed to recover the key', integerParser(2, 16), 3)
     .action(async (options: KeyOptions) => {
       process.umask(0o077)
       const { sharesTo: folder, shares: total, threshold } = options
@@ -30,7 +30,7 @@ export function keyCommand(): Command {
         )
         return
       }
-      const { keyFromPaper, splitSeed } = await import('@askee/keys')
+      const { decodePaperKey: keyFromPaper, splitSeed } = await import('@askee/keys')
       const shares = await splitSeed('recovery', keyFromPaper(key), { total, threshold }, systemRandom)
       const texts = shares.map(
         (share, i) => `Askee recovery key, share ${i + 1} of ${total}

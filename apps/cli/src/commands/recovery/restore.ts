@@ -3,13 +3,13 @@ import { shellQuote } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { extractAgentOptions, makeCommandsPasteable, withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
-import { readNamedFile } from '../files.ts'
+import { readFileArgument } from '../files.ts'
 import { readShareFile } from '../keys/root/share-files.ts'
-import { defaultDataDirectory, repeated } from '../options.ts'
+import { collectRepeated, defaultDataDirectory } from '../options.ts'
 import { resolveRestoreTarget } from './targets.ts'
 
 /** Maximum number of suspended consents that are listed individually. */
@@ -34,7 +34,7 @@ export function restoreCommand(): Command {
     .option(
       '--share <file>',
       'a share of the key, instead of the key itself; repeat for each share needed',
-      repeated,
+      collectRepeated,
       [],
     )
     .option('--data <directory>', 'a new or empty data directory', defaultDataDirectory())
@@ -48,7 +48,7 @@ export function restoreCommand(): Command {
       const device = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
       const deviceKey = toDeviceKeyChoice(options, device)
       const key = await readRecoveryKey(options)
-      const { restoreAll } = await import('@askee/agent')
+      const { restoreNode: restoreAll } = await import('@askee/agent')
       const places = [...new Set(await Promise.all(names.map((name) => resolveRestoreTarget(name, key))))]
       const restored = await restoreAll({ dataDirectory: options.data, deviceKey, key, places })
       if (options.json === true) return printJson({ ...restored, data: options.data })
@@ -75,7 +75,7 @@ export function restoreCommand(): Command {
 export function formatResumeInstructions(ids: readonly string[]): string[] {
   if (ids.length === 0) return []
   return [
-    `${count(ids.length, 'consent is', 'consents are')} suspended, because you may have revoked one since. Once the agent runs, resume those that you still want:`,
+    `${formatCount(ids.length, 'consent is', 'consents are')} suspended, because you may have revoked one since. Once the agent runs, resume those that you still want:`,
     ...ids.slice(0, MAX_LISTED).map((id) => `  askee consent resume ${id.slice(0, 8)}`),
     ...(ids.length > MAX_LISTED ? ['  and those that askee consent list shows'] : []),
   ]
@@ -85,12 +85,12 @@ export async function readRecoveryKey({
   keyFile,
   share,
 }: Pick<RestoreOptions, 'keyFile' | 'share'>): Promise<Identity> {
-  const { combineOwnerRoot, decodeTextFile, keyFromPaper } = await import('@askee/keys')
+  const { combineOwnerRoot, decodeTextFile, decodePaperKey: keyFromPaper } = await import('@askee/keys')
   if (share.length > 0) {
     const texts = (await Promise.all(share.map(readShareFile))).map((file) => file.share)
     return (await combineOwnerRoot(texts, 'recovery')).root
   }
-  if (keyFile !== undefined) return keyFromPaper(decodeTextFile(await readNamedFile(keyFile)).trim())
+  if (keyFile !== undefined) return keyFromPaper(decodeTextFile(await readFileArgument(keyFile)).trim())
   if (!process.stdin.isTTY)
     throw usageError('there is no terminal to ask for the key; give --key-file or --share')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })

@@ -163,7 +163,11 @@ export class CommonFiles {
   async image(): Promise<SharedData | undefined> {
     const files = this.#shared
     if (files.length === 0) return undefined
-    const { MAX_SHARED_BYTES, MAX_SHARED_FILES, sharedDataOf } = await import('@askee/sandbox')
+    const {
+      MAX_SHARED_BYTES,
+      MAX_SHARED_FILES,
+      assembleSharedData: sharedDataOf,
+    } = await import('@askee/sandbox')
     if (files.length > MAX_SHARED_FILES)
       throw usageError(`--files names ${files.length} files; a campaign shares at most ${MAX_SHARED_FILES}`)
     const firsts = new Map(files.map(({ source }, i) => [source, i] as const).reverse())

@@ -1,6 +1,6 @@
 import { relative } from 'node:path'
 import { shellQuote } from '@askee/core'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printData, printNote } from '../../terminal/output.ts'
 import { MIB } from '../limits.ts'
 import type { TaskCommandBuilder } from './invocation.ts'
@@ -26,6 +26,8 @@ export function printTaskCommands(invocation: TaskCommandBuilder, jobs: readonly
   }
   const { files, bytes } = invocation.common
   const shared =
-    files.length === 0 ? '' : ` that share ${count(files.length, 'file')} (${(bytes / MIB).toFixed(1)} MiB)`
-  printNote(`${count(jobs.length, 'task')}${shared}; nothing was sent`)
+    files.length === 0
+      ? ''
+      : ` that share ${formatCount(files.length, 'file')} (${(bytes / MIB).toFixed(1)} MiB)`
+  printNote(`${formatCount(jobs.length, 'task')}${shared}; nothing was sent`)
 }

@@ -7,7 +7,7 @@ import { escapeText, printNote } from '../../terminal/output.ts'
 import { addCampaignOptions, selectAssurance } from '../campaign-options.ts'
 import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign-terms.ts'
 import { readModule } from '../files.ts'
-import { SMALL_BYTES } from '../inputs.ts'
+import { MAX_INLINE_INPUT_BYTES } from '../inputs.ts'
 import {
   DEFAULT_LIMIT_OPTIONS,
   DEFAULT_MEMORY_AND_TIME,
@@ -17,7 +17,7 @@ import {
   MIB,
   toExecutionLimits,
 } from '../limits.ts'
-import { controlClient, executorOption, repeated } from '../options.ts'
+import { collectRepeated, controlClient, executorOption } from '../options.ts'
 import { capLimitsToModule, readChecker } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from './common-files.ts'
@@ -57,7 +57,7 @@ export function runCommand(): Command {
     .option(
       '--input-dir <directory>',
       'one task for each file in it, except hidden ones; can be repeated',
-      repeated,
+      collectRepeated,
     )
     .option('--params <file>', 'a CSV table: one task per row; a cell that names a file brings it along')
     .option(
@@ -115,7 +115,7 @@ async function run(program: string, args: readonly string[], options: RunOptions
     library: started.library,
     outputDir,
     // The many tasks of a sweep are sent fastest while their inputs fit into the request.
-    inlineBytes: parameters.length > 0 ? SMALL_BYTES / 2 : MAX_INLINE_FILE_BYTES,
+    inlineBytes: parameters.length > 0 ? MAX_INLINE_INPUT_BYTES / 2 : MAX_INLINE_FILE_BYTES,
   })
   const invocation = new TaskCommandBuilder({
     program: started,
@@ -188,7 +188,7 @@ async function defaultLimits({ invited, kind }: CampaignTerms): Promise<MemoryAn
   const memoryBytes = Math.min(invited.memoryBytes, MAX_MEMORY_MB * MIB)
   // Every kind allows the usual time, and loading the package is slow.
   if (invited.timeMs <= DEFAULT_INVITATION_LIMITS.timeMs) return { memoryBytes, timeMs: invited.timeMs }
-  const { KIND_DEADLINES } = await import('@askee/compute')
+  const { MAX_DURATION_BY_KIND: KIND_DEADLINES } = await import('@askee/compute')
   return { memoryBytes, timeMs: Math.min(invited.timeMs, KIND_DEADLINES[kind]) }
 }
 

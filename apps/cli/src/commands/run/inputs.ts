@@ -1,7 +1,7 @@
 import { existsSync, fstatSync, readFileSync, realpathSync, type Stats } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printNote } from '../../terminal/output.ts'
 import { unreadableFileError } from '../files.ts'
 import { expandInputs, listFolder, tryStat } from '../input-files.ts'
@@ -105,7 +105,7 @@ function reportFolders(folders: readonly string[]): void {
   if (folders.length === 0) return
   const names = folders.slice(0, 10).map(escapeText).join(', ') + (folders.length > 10 ? ' …' : '')
   printNote(
-    `warning: skipped ${count(folders.length, 'folder')}: ${names}. Folders are tasks only where --each names no file; --each 'FOLDER/**/*.*' takes the files below a folder.`,
+    `warning: skipped ${formatCount(folders.length, 'folder')}: ${names}. Folders are tasks only where --each names no file; --each 'FOLDER/**/*.*' takes the files below a folder.`,
   )
 }
 

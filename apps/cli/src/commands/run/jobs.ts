@@ -1,8 +1,8 @@
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printNote } from '../../terminal/output.ts'
-import { readNamedFile } from '../files.ts'
+import { readFileArgument } from '../files.ts'
 import { tryStat } from '../input-files.ts'
 import { findInputs, type InputFile, type InputOptions } from './inputs.ts'
 import { MAX_JOBS, type Sweep } from './sweep.ts'
@@ -64,7 +64,7 @@ export async function generateJobs(options: JobOptions, words: readonly string[]
   const table =
     params === undefined
       ? undefined
-      : parseTable(await readNamedFile(params), params, findPlaceholderNames(words))
+      : parseTable(await readFileArgument(params), params, findPlaceholderNames(words))
   const columns = table?.columns ?? []
   if (
     params !== undefined &&
@@ -225,7 +225,9 @@ function findReferencedFiles(
   const brought = [...new Set(files.filter((path) => path !== undefined))]
   const example = brought.find(isOutside) ?? brought[0]
   if (example !== undefined)
-    printNote(`${parameter} brings ${count(brought.length, 'path')} along, such as ${escapeText(example)}`)
+    printNote(
+      `${parameter} brings ${formatCount(brought.length, 'path')} along, such as ${escapeText(example)}`,
+    )
   return files
 }
 

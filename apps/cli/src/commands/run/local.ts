@@ -5,8 +5,8 @@ import { EXIT_CODES } from '../../exit.ts'
 import { formatCpuTime } from '../../terminal/duration.ts'
 import { escapeText, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
-import { memoryAdvice, timeAdvice, trapLines } from '../../terminal/traps.ts'
-import { converted, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
+import { explainTraps, memoryAdvice, timeAdvice } from '../../terminal/traps.ts'
+import { convertWithCache, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
 import { withExecutor } from '../local-executor.ts'
 import { reportsOutOfMemory } from './collect.ts'
 import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
@@ -78,7 +78,7 @@ function report(
   printText(ending.output.stdout)
   printNoteText(ending.output.stderr)
   if (failure !== describeFailure(ending)) printNote(failure ?? '')
-  for (const line of trapLines([ending.trap], { limits, cpuTimeMs })) printNote(line)
+  for (const line of explainTraps([ending.trap], { limits, cpuTimeMs })) printNote(line)
   const isSuccess = applyOkExitCodes(failure, okExit) === null
   if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) printNote(line)
   if (!isSuccess && reportsOutOfMemory(ending))
@@ -97,7 +97,7 @@ async function instrumented({ task, limits }: LocalPlan): Promise<Uint8Array> {
   // Checkpoints change no result. Adding them only serves the warning below, and takes long for an interpreter.
   const checkpoints = task.module.byteLength < LARGE_MODULE_BYTES
   const options = { maxMemoryBytes: limits.memoryBytes, checkpoints }
-  const { bytes, withoutCheckpoints } = await converted(task.module, options, 'for this machine', () =>
+  const { bytes, withoutCheckpoints } = await convertWithCache(task.module, options, 'for this machine', () =>
     instrument(task.module, options),
   )
   if (withoutCheckpoints !== undefined)

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ControlClient, totalConfidence } from '@askee/client'
+import { type ControlClient, mergeConfidenceReports } from '@askee/client'
 import { EXIT_CODES } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printNote, printNoteText, printText } from '../../terminal/output.ts'
-import { memoryAdvice, trapLines } from '../../terminal/traps.ts'
-import { assertInputsFitStorage, MAX_INLINE_TOTAL_BYTES, SMALL_BYTES } from '../inputs.ts'
+import { explainTraps, memoryAdvice } from '../../terminal/traps.ts'
+import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../inputs.ts'
 import { formatUndecidedReasons } from '../results.ts'
 import {
   type CampaignPlan,
@@ -179,7 +179,7 @@ class MeshRun {
     const recorded = { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime }
     await assertInputsFitStorage(
       this.#client,
-      this.#unsent.filter(({ length }) => length > SMALL_BYTES),
+      this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES),
     )
     reserveResultNames(this.#unsent, this.#record, options.outputDir)
     for (const batch of splitIntoBatches(this.#unsent)) {
@@ -197,10 +197,10 @@ class MeshRun {
         ]),
       )
       this.#awaited.set(campaign, new Map(batch.map(({ name }, index) => [index, name])))
-      printNote(`campaign ${campaign}: ${count(batch.length, 'task')}, f = ${options.f}`)
+      printNote(`campaign ${campaign}: ${formatCount(batch.length, 'task')}, f = ${options.f}`)
     }
     const before = this.#tasks.length - this.#unsent.length
-    if (before > 0) printNote(`${before} of ${count(this.#tasks.length, 'task')} were sent before`)
+    if (before > 0) printNote(`${before} of ${formatCount(this.#tasks.length, 'task')} were sent before`)
     await reportOtherCampaigns(this.#client, new Set(this.#awaited.keys()), this.#replaced)
   }
 
@@ -225,7 +225,7 @@ class MeshRun {
         ),
       ),
     )
-    this.#confidence = totalConfidence(confidences.flat())?.summary
+    this.#confidence = mergeConfidenceReports(confidences.flat())?.summary
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
       const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))
@@ -254,7 +254,7 @@ class MeshRun {
     if (failed.length > 10) printNote(`… and ${failed.length - 10} more that failed`)
     const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
     const failures = failed.map(({ failure }) => failure ?? null)
-    for (const line of trapLines(failures, context)) printNote(line)
+    for (const line of explainTraps(failures, context)) printNote(line)
     if (lackedMemory) printNote(`The program reports a lack of memory. ${memoryAdvice(context)}`)
     for (const line of suggestOkExitOption(failures, options.okExit)) printNote(line)
     const { outputDir } = options
@@ -268,7 +268,7 @@ class MeshRun {
     if (changed > 10) printNote(`… and ${changed - 10} more that were changed`)
     const where = outputDir === undefined ? '' : ` in ${escapeText(outputDir)}`
     const counts = [
-      `${ended.length - undecided - failed.length - changed} of ${count(ended.length, 'result')}${where}`,
+      `${ended.length - undecided - failed.length - changed} of ${formatCount(ended.length, 'result')}${where}`,
     ]
     if (failed.length > 0)
       counts.push(
@@ -293,7 +293,7 @@ function splitIntoBatches(tasks: readonly RunTask[]): RunTask[][] {
   const batches: RunTask[][] = []
   let remainingBytes = 0
   for (const task of tasks) {
-    const inline = task.length <= SMALL_BYTES ? task.length : 0
+    const inline = task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0
     const last = batches.at(-1)
     if (last !== undefined && last.length < MAX_CAMPAIGN_TASKS && inline <= remainingBytes) last.push(task)
     else {

@@ -1,7 +1,7 @@
 import { basename, dirname, extname, posix, relative, resolve, sep } from 'node:path'
 import { findScriptAndImports } from '../../python/imports.ts'
 import { findRuntime, listRuntimeContents, type Runtime } from '../../python/runtime.ts'
-import { readNamedFile } from '../files.ts'
+import { readFileArgument } from '../files.ts'
 import type { RunOptions } from './options.ts'
 import { type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
@@ -22,7 +22,7 @@ export async function findProgram(
   if (!isPython && options.runtime === undefined)
     return { module: path, library: [], args: [basename(path, '.wasm')], env: {}, code: [] }
   // A mistyped name must not start a download.
-  await readNamedFile(path)
+  await readFileArgument(path)
   const runtime = await findRuntime(options.runtime)
   const { modules } = await listRuntimeContents(runtime)
   const named = (options.files ?? []).map((file) => basename(file, '.py'))

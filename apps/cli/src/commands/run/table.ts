@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printNote } from '../../terminal/output.ts'
 
 const DELIMITERS = [',', ';', '\t', '|']
@@ -68,7 +68,7 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
   const width = header.cells.findLastIndex((cell) => cell !== '') + 1
   for (const { line, cells } of rows) {
     if (cells.length >= width && cells.slice(header.cells.length).every((cell) => cell === '')) continue
-    const problem = `the row has ${count(cells.length, 'cell')}, but the header in line ${header.line} has ${width}`
+    const problem = `the row has ${formatCount(cells.length, 'cell')}, but the header in line ${header.line} has ${width}`
     throw refuse(problem, line)
   }
   const used = [...header.cells.keys()].filter((i) => header.cells[i] || rows.some(({ cells }) => cells[i]))

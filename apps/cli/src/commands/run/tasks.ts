@@ -3,11 +3,16 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, utimesSyn
 import { dirname, join, relative, resolve } from 'node:path'
 import { digestOf, systemClock } from '@askee/core'
 import { usageError } from '../../exit.ts'
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printNote } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { tryStat } from '../input-files.ts'
-import { fileChangedError, MAX_INLINE_TOTAL_BYTES, SMALL_BYTES, type TaskInput } from '../inputs.ts'
+import {
+  fileChangedError,
+  MAX_INLINE_INPUT_BYTES,
+  MAX_INLINE_TOTAL_BYTES,
+  type TaskInput,
+} from '../inputs.ts'
 import { DEFAULT_LIMIT_OPTIONS, explicitLimits } from '../limits.ts'
 import type { CampaignPlan } from '../send-campaign.ts'
 import { hashSharedImage } from './common-files.ts'
@@ -51,7 +56,7 @@ export async function readTasks(
   let cachedBytes = 0
   const tasks = await withProgress(async (progress) =>
     jobs.map((job, i) => {
-      progress.update(() => `${i} of ${count(jobs.length, 'input')} read`)
+      progress.update(() => `${i} of ${formatCount(jobs.length, 'input')} read`)
       const source = job.input.read()
       const bytes = encode(job, source)
       const [digest, length] = [digestOf(bytes), bytes.byteLength]
@@ -61,8 +66,9 @@ export async function readTasks(
           throw fileChangedError(job.input.path ?? `a file of the task ${job.label}`)
         yield again
       }
-      if (length <= SMALL_BYTES) cachedBytes += length
-      const content = length <= SMALL_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
+      if (length <= MAX_INLINE_INPUT_BYTES) cachedBytes += length
+      const content =
+        length <= MAX_INLINE_INPUT_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
       const { key, isTaskOf } = keysOf(image === undefined ? digest : `${digest},${image}`)
       let legacy: ReturnType<typeof keysOf> | undefined
       const isLegacyTaskOf = (entry: RunRecordEntry): boolean => {

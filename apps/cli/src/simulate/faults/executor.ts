@@ -3,7 +3,7 @@ import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@a
 import { type FaultKind, liesAfterEarningTrust, SLOW_NODE_DELAY } from '@askee/simulator/faults'
 import type { SharedAssignments } from './coalition.ts'
 import { type FaultConfig, falseOutput, faultForInput } from './draw.ts'
-import type { StolenAnswers } from './mesh.ts'
+import type { ResultStealer } from './mesh.ts'
 
 /** Time into a task at which a crasher dies. */
 const CRASH_AFTER_MS = 40
@@ -33,7 +33,7 @@ export function faultyExecutor(
   honest: Executor,
   config: FaultConfig,
   self: () => NodeId,
-  stolen: StolenAnswers,
+  stolen: ResultStealer,
   restartWithNewIdentity: () => void,
   assignments?: SharedAssignments,
 ): Executor {

@@ -4,25 +4,25 @@
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { DEFAULT_INIT, startAgent } from '@askee/agent'
+import { DEFAULT_AGENT_INIT, startAgent } from '@askee/agent'
 import type { NodeId } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command } from 'commander'
 import { waitForStop } from '../../commands/agent.ts'
-import { executorOption, integer, listOf, repeated } from '../../commands/options.ts'
+import { collectRepeated, executorOption, integerParser, listParser } from '../../commands/options.ts'
 import { printJson } from '../../terminal/output.ts'
 import { SharedAssignments } from './coalition.ts'
 import type { FaultConfig } from './draw.ts'
 import { faultyExecutor } from './executor.ts'
-import { faultyMesh, type StolenAnswers } from './mesh.ts'
+import { faultyMesh, type ResultStealer } from './mesh.ts'
 
 const options = new Command()
   .requiredOption('--data <directory>')
-  .option('--bootstrap <multiaddr>', '', repeated, [])
-  .requiredOption('--faults <list>', '', listOf(FAULT_KINDS))
-  .requiredOption('--seed <number>', '', integer(0, 4_294_967_295))
-  .option('--replicas <count>', '', integer(1, 64), 1)
+  .option('--bootstrap <multiaddr>', '', collectRepeated, [])
+  .requiredOption('--faults <list>', '', listParser(FAULT_KINDS))
+  .requiredOption('--seed <number>', '', integerParser(0, 4_294_967_295))
+  .option('--replicas <count>', '', integerParser(1, 64), 1)
   .addOption(executorOption())
   .parse()
   .opts<{
@@ -36,11 +36,11 @@ const options = new Command()
 
 const config: FaultConfig = { kinds: options.faults, seed: options.seed }
 let self = '' as NodeId
-let stolen: StolenAnswers = { steal: async () => undefined }
+let stolen: ResultStealer = { steal: async () => undefined }
 
 const agent = await startAgent(
   {
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory: options.data,
     listen: ['/ip4/127.0.0.1/tcp/0'],
     bootstrap: options.bootstrap,

@@ -1,5 +1,5 @@
 import {
-  type Assign,
+  type AssignMessage,
   assignAnswerSchema,
   assignSchema,
   type Heartbeat,
@@ -8,13 +8,13 @@ import {
 } from '@askee/compute/protocol/messages'
 import { PROTOCOLS } from '@askee/compute/protocol/names'
 import { type Digest, decode, digestOf, encode, type LeaseId, type Mesh } from '@askee/core'
-import { decorate } from '@askee/core/testing'
+import { overrideMethods } from '@askee/core/testing'
 import { type FaultConfig, faultForInput } from './draw.ts'
 
 const MAX_BYTES = 2 * 1024 * 1024
 
 /** Lets a node with the fault `copier` try to get results from other nodes. */
-export interface StolenAnswers {
+export interface ResultStealer {
   /** A result that another node revealed for the task with this input, or undefined. */
   steal(input: Digest): Promise<Uint8Array | undefined>
 }
@@ -31,10 +31,10 @@ interface Seen {
  * only cite its own. packages/compute/test/protocol-handlers.test.ts shows that a worker also refuses a peer that knows
  * the right id.
  */
-export function faultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: StolenAnswers } {
+export function faultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: ResultStealer } {
   const seen = new Map<LeaseId, Seen>()
 
-  const note = (assign: Assign, accepted: readonly LeaseId[]): void => {
+  const note = (assign: AssignMessage, accepted: readonly LeaseId[]): void => {
     for (const lease of assign.leases) {
       if (!accepted.includes(lease.lease)) continue
       seen.set(lease.lease, { input: lease.input, campaign: digestOf(assign.manifest), lease: lease.lease })
@@ -46,7 +46,7 @@ export function faultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stole
     return known !== undefined && faultForInput(config, known.input) === 'silent'
   }
 
-  const wrapped = decorate(mesh, {
+  const wrapped = overrideMethods(mesh, {
     request: (to, protocol, body, options) => {
       if (protocol !== PROTOCOLS.heartbeat) return mesh.request(to, protocol, body, options)
       const message = decode(body, heartbeatSchema, MAX_BYTES)

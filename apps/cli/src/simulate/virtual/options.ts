@@ -2,7 +2,7 @@ import type { Assurance } from '@askee/compute'
 import type { FaultKind, MeshInit } from '@askee/simulator'
 import { DEFAULT_FAULTS } from '@askee/simulator/faults'
 import { usageError } from '../../exit.ts'
-import { type Faulty, faultyCount } from '../options.ts'
+import { type FaultyNodesOption, faultyCount } from '../options.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -10,9 +10,9 @@ const HOUR_MS = 3_600_000
  * Validates the command-line options and fills in defaults.
  * @throws AskeeError `cli/usage` if they conflict
  */
-export function meshInit(given: {
+export function parseVirtualMeshOptions(given: {
   nodes: number
-  faulty: Faulty
+  faulty: FaultyNodesOption
   f?: number
   faults?: readonly FaultKind[]
   hours: number

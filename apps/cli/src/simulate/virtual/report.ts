@@ -1,10 +1,10 @@
-import { count } from '../../terminal/count.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { trafficLine } from '../traffic.ts'
 import type { VirtualReport } from './run.ts'
 
 /** Formats the report of a virtual simulation for the terminal. */
-export function formatMesh(report: VirtualReport): string {
+export function formatVirtualReport(report: VirtualReport): string {
   const {
     nodes,
     faulty,
@@ -39,8 +39,8 @@ export function formatMesh(report: VirtualReport): string {
   return [
     formatTable(columns, [row]),
     '',
-    `${count(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
-    `${count(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
+    `${formatCount(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
+    `${formatCount(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
     `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
     trafficLine(report.traffic),
     ...(report.donated
@@ -60,7 +60,7 @@ export function formatMesh(report: VirtualReport): string {
 function refereeLine({ confidence, tasks, replicasPerTask }: VirtualReport): string {
   const { audited, lies, recomputed, corrected, refereed } = confidence
   const share = (100 * refereed) / Math.max(1, tasks * replicasPerTask)
-  return `${count(audited, 'result')} audited, ${count(lies, 'lie')} found, ${recomputed} recomputed, ${corrected} corrected; the requesters did ${share.toFixed(1)} % of the computations`
+  return `${formatCount(audited, 'result')} audited, ${formatCount(lies, 'lie')} found, ${recomputed} recomputed, ${corrected} corrected; the requesters did ${share.toFixed(1)} % of the computations`
 }
 
 function conclusion({ wrongAccepted, assurance, f }: VirtualReport): string {
@@ -70,5 +70,5 @@ function conclusion({ wrongAccepted, assurance, f }: VirtualReport): string {
     assurance !== 'adaptive'
       ? `more than f = ${f} nodes gave the same wrong answer`
       : 'nodes lied now and then once they were trusted, or more than f lied together'
-  return `${count(wrongAccepted, 'accepted result')} ${wrongAccepted === 1 ? 'is' : 'are'} wrong: ${why}. ${kept}`
+  return `${formatCount(wrongAccepted, 'accepted result')} ${wrongAccepted === 1 ? 'is' : 'are'} wrong: ${why}. ${kept}`
 }

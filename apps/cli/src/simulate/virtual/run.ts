@@ -1,5 +1,5 @@
 import { type MeshInit, type MeshReport, simulateMesh } from '@askee/simulator'
-import { isFancy } from '../../terminal/output.ts'
+import { supportsAnsi } from '../../terminal/output.ts'
 
 /** Interval between progress updates. */
 const PROGRESS_MS = 2_000
@@ -17,7 +17,7 @@ export interface VirtualReport extends MeshReport, Omit<MeshInit, 'span'> {
 export function simulateVirtually(init: MeshInit): VirtualReport {
   const begun = performance.now()
   const usage = process.cpuUsage()
-  const isFancyHere = isFancy(process.stderr)
+  const isFancyHere = supportsAnsi(process.stderr)
   let reportedAt = begun
   const report = simulateMesh(init, ({ now, events, accepted }) => {
     const wall = performance.now()

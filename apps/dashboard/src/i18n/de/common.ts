@@ -1,8 +1,8 @@
 import type { commonMessages as english } from '../en/common.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 import { sanitizeQuoted } from '../sanitize.ts'
 
-const { moment } = formatsIn('de')
+const { moment } = createFormatters('de')
 
 export const commonMessages: typeof english = {
   quoted: (text: string) => `„${sanitizeQuoted(text)}“`,

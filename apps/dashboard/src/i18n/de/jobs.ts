@@ -1,7 +1,7 @@
 import type { jobMessages as english } from '../en/jobs.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, several } = formatsIn('de')
+const { count, several } = createFormatters('de')
 
 export const jobMessages: typeof english = {
   say: 'Starten Sie einen Auftrag.',

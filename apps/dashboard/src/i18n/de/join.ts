@@ -1,7 +1,7 @@
 import type { joinMessages as english } from '../en/join.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, several } = formatsIn('de')
+const { count, several } = createFormatters('de')
 
 export const joinMessages: typeof english = {
   join: {

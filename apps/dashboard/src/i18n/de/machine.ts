@@ -1,7 +1,7 @@
 import type { machineMessages as english } from '../en/machine.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { several } = formatsIn('de')
+const { several } = createFormatters('de')
 
 export const machineMessages: typeof english = {
   network: {

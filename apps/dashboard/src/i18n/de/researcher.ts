@@ -1,8 +1,8 @@
 import type { ConfidenceView } from '@askee/client'
 import type { researcherMessages as english } from '../en/researcher.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, day, several } = formatsIn('de')
+const { count, day, several } = createFormatters('de')
 
 export const researcherMessages: typeof english = {
   campaigns: {

@@ -1,7 +1,7 @@
 import type { rulesMessages as english } from '../en/rules.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, hours, moment, several } = formatsIn('de')
+const { count, hours, moment, several } = createFormatters('de')
 
 const minutes = (value: number): string => several(value, 'Minute', 'Minuten')
 

@@ -1,7 +1,7 @@
 import type { trayMessages as english } from '../en/tray.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { moment } = formatsIn('de')
+const { moment } = createFormatters('de')
 
 export const trayMessages: typeof english = {
   edit: { cut: 'Ausschneiden', copy: 'Kopieren', paste: 'Einfügen' },

@@ -1,7 +1,7 @@
 import type { trustMessages as english } from '../en/trust.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, moment, several } = formatsIn('de')
+const { count, moment, several } = createFormatters('de')
 
 export const trustMessages: typeof english = {
   title: 'Wer für Sie gerechnet hat',

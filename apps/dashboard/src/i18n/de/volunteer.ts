@@ -1,7 +1,7 @@
 import type { volunteerMessages as english } from '../en/volunteer.ts'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, delay, moment, several } = formatsIn('de')
+const { count, delay, moment, several } = createFormatters('de')
 
 export const volunteerMessages: typeof english = {
   now: {

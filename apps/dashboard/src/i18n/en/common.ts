@@ -1,7 +1,7 @@
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 import { sanitizeQuoted } from '../sanitize.ts'
 
-const { moment } = formatsIn('en')
+const { moment } = createFormatters('en')
 
 export const commonMessages = {
   quoted: (text: string) => `“${sanitizeQuoted(text)}”`,

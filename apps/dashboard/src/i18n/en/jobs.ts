@@ -1,6 +1,6 @@
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, several } = formatsIn('en')
+const { count, several } = createFormatters('en')
 
 export const jobMessages = {
   say: 'Start a job.',

@@ -1,6 +1,6 @@
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { several } = formatsIn('en')
+const { several } = createFormatters('en')
 
 export const machineMessages = {
   network: {

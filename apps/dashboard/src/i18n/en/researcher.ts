@@ -1,7 +1,7 @@
 import type { ConfidenceView } from '@askee/client'
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, day, several } = formatsIn('en')
+const { count, day, several } = createFormatters('en')
 
 export const researcherMessages = {
   campaigns: {

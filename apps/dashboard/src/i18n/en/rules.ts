@@ -1,6 +1,6 @@
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, hours, moment, several } = formatsIn('en')
+const { count, hours, moment, several } = createFormatters('en')
 
 const minutes = (value: number): string => several(value, 'minute', 'minutes')
 

@@ -1,6 +1,6 @@
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { moment } = formatsIn('en')
+const { moment } = createFormatters('en')
 
 /** Messages used only by the desktop app. */
 export const trayMessages = {

@@ -1,6 +1,6 @@
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, moment, several } = formatsIn('en')
+const { count, moment, several } = createFormatters('en')
 
 export const trustMessages = {
   title: 'Who computed for you',

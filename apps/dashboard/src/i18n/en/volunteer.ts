@@ -1,6 +1,6 @@
-import { formatsIn } from '../formats.ts'
+import { createFormatters } from '../formats.ts'
 
-const { count, delay, moment, several } = formatsIn('en')
+const { count, delay, moment, several } = createFormatters('en')
 
 export const volunteerMessages = {
   now: {

@@ -1,5 +1,5 @@
 /** Whether a key must already exist (`held`), must not exist yet (`new`), or is created if missing (`either`). */
-export type WantedKey = 'held' | 'new' | 'either'
+export type KeyOpenMode = 'held' | 'new' | 'either'
 
 /** A request to the worker thread that drives a PKCS#11 token. Its bytes are copied, never shared. */
 export type TokenCall =
@@ -14,7 +14,12 @@ export type TokenCall =
       readonly data: Uint8Array
     }
   /** Returns the 65-byte public point of a non-extractable P-256 key, creating it with `newId` if missing. */
-  | { readonly op: 'ec-key'; readonly label: string; readonly wanted: WantedKey; readonly newId: Uint8Array }
+  | {
+      readonly op: 'ec-key'
+      readonly label: string
+      readonly wanted: KeyOpenMode
+      readonly newId: Uint8Array
+    }
   /** Signs a SHA-256 digest with ECDSA and returns r‖s, 64 bytes. */
   | { readonly op: 'sign'; readonly label: string; readonly digest: Uint8Array }
   | { readonly op: 'destroy'; readonly label: string }

@@ -5,7 +5,7 @@ import { Command } from 'commander'
 import { usageError } from '../../../exit.ts'
 import { printData, printJson, printNote, stdoutFailureSignal } from '../../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../../consent/options.ts'
-import { controlClient, integer } from '../../options.ts'
+import { controlClient, integerParser } from '../../options.ts'
 import {
   assertEmptyFolder,
   formatAdoptionLine,
@@ -26,8 +26,8 @@ export function createCommand(): Command {
     .description('make the root of all your nodes, split it into shares, and put this node under it')
     .argument('[folder]', 'folder for the shares; give each to a different keeper, then delete it here')
     .option('--print', 'print the shares instead, to be copied onto paper; they are not written to disk')
-    .option('--shares <n>', 'number of shares', integer(2, 16), 5)
-    .option('--threshold <n>', 'number of shares needed to recover the root', integer(2, 16), 3)
+    .option('--shares <n>', 'number of shares', integerParser(2, 16), 5)
+    .option('--threshold <n>', 'number of shares needed to recover the root', integerParser(2, 16), 3)
     .action(async (folder: string | undefined, options: CreateOptions) => {
       process.umask(0o077)
       if ((folder === undefined) === (options.print === undefined)) {

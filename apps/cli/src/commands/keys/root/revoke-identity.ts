@@ -3,8 +3,8 @@ import type { IdentityRevocationReason } from '@askee/keys'
 import { Command, Option } from 'commander'
 import { printData, printJson, printNote } from '../../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../../consent/options.ts'
-import { readNamedFile } from '../../files.ts'
-import { controlClient, repeated } from '../../options.ts'
+import { readFileArgument } from '../../files.ts'
+import { collectRepeated, controlClient } from '../../options.ts'
 import { readAdoptions, writeNewPrivateFile } from './share-files.ts'
 import { addShareOption, recoverRootFromShares, type SharesOptions } from './shares.ts'
 
@@ -24,7 +24,7 @@ export function revokeIdentityCommand(): Command {
     .option(
       '--adoption <file>',
       'the file that certify wrote; not needed for the first node, whose adoption is in the share files',
-      repeated,
+      collectRepeated,
       [],
     )
     .addOption(
@@ -75,7 +75,7 @@ export function publishCommand(): Command {
     .description('tell the mesh that a node is void; this agent keeps announcing it')
     .argument('<file>', 'written by askee keys root void')
     .action(async (file: string, options: AgentOptions) => {
-      const found = await controlClient(options).publishVoid(await readNamedFile(file))
+      const found = await controlClient(options).publishVoid(await readFileArgument(file))
       if (options.json === true) return printJson(found)
       printData(`${found.node} is void (${found.reason}); announced to the mesh`)
     })

@@ -1,9 +1,9 @@
 import { mkdir, open, readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileError, fileErrorReason } from '@askee/core'
-import type { SplitRoot } from '@askee/keys'
+import type { OwnerRootWithShares } from '@askee/keys'
 import { usageError } from '../../../exit.ts'
-import { readNamedFile } from '../../files.ts'
+import { readFileArgument } from '../../files.ts'
 
 /** The contents of a share file. */
 export interface ShareFile {
@@ -18,7 +18,7 @@ const MAX_BYTES = 65_536
 
 /** The text of each share file, with instructions for its holder. */
 export function formatShareFiles(
-  { root, shares }: SplitRoot,
+  { root, shares }: OwnerRootWithShares,
   threshold: number,
   adoption: Uint8Array,
 ): string[] {
@@ -72,7 +72,7 @@ export function formatAdoptionLine(adoption: Uint8Array): string {
 
 /** Reads a file from `writeShareFiles`, or one that contains only a share. */
 export async function readShareFile(path: string): Promise<ShareFile> {
-  const bytes = await readNamedFile(path)
+  const bytes = await readFileArgument(path)
   if (bytes.byteLength > MAX_BYTES)
     throw usageError(`${path} is not a share: it has ${bytes.byteLength} bytes`)
   const { decodeTextFile } = await import('@askee/keys')
@@ -83,7 +83,7 @@ export async function readShareFile(path: string): Promise<ShareFile> {
 
 /** Reads the adoption lines of a file. */
 export async function readAdoptions(path: string): Promise<Uint8Array[]> {
-  const bytes = await readNamedFile(path)
+  const bytes = await readFileArgument(path)
   if (bytes.byteLength > MAX_BYTES)
     throw usageError(`${path} holds no adoption: it has ${bytes.byteLength} bytes`)
   const { decodeTextFile } = await import('@askee/keys')

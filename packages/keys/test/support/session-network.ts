@@ -1,5 +1,5 @@
 import { AskeeError, errorCode, fromUtf8, type Mesh, utf8 } from '@askee/core'
-import { createMemoryMeshNetwork, decorate, VirtualTime } from '@askee/core/testing'
+import { createMemoryMeshNetwork, overrideMethods, VirtualTime } from '@askee/core/testing'
 import { afterEach } from 'vitest'
 import {
   type SessionNode,
@@ -18,7 +18,7 @@ afterEach(async () => {
 
 /** A clock that is off by `by` milliseconds. */
 export function withClockOffset(time: VirtualTime, by: number): VirtualTime {
-  return decorate(time, { now: () => time.now() + by })
+  return overrideMethods(time, { now: () => time.now() + by })
 }
 
 export interface SessionTestNetwork {
@@ -27,7 +27,7 @@ export interface SessionTestNetwork {
   node(init?: SessionNodeInit & { clockOff?: number }): Promise<SessionNode>
 }
 
-export function house(): SessionTestNetwork {
+export function createSessionTestNetwork(): SessionTestNetwork {
   const time = new VirtualTime(1_700_000_000_000)
   const network = createMemoryMeshNetwork({ timers: time, clock: time })
   return {
@@ -46,7 +46,7 @@ export function house(): SessionTestNetwork {
 }
 
 /** Registers an echo handler and returns the list of received texts. */
-export function echo(node: SessionNode): string[] {
+export function registerEchoHandler(node: SessionNode): string[] {
   const received: string[] = []
   node.sealed.handle(TEST_PROTOCOL, TEST_PROTOCOL_LIMITS, async ({ body }) => {
     const text = fromUtf8(body)
@@ -58,7 +58,7 @@ export function echo(node: SessionNode): string[] {
   return received
 }
 
-export function say(from: SessionNode, to: SessionNode, text: string, options = {}): Promise<string> {
+export function sendText(from: SessionNode, to: SessionNode, text: string, options = {}): Promise<string> {
   return from.sealed.request(to.id, TEST_PROTOCOL, utf8(text), options).then(fromUtf8)
 }
 
@@ -78,7 +78,7 @@ export async function captureErrorCodes(
 export function recordTraffic(seen: string[]): (mesh: Mesh) => Mesh {
   const note = (bytes: Uint8Array): void => void seen.push(Buffer.from(bytes).toString('latin1'))
   return (mesh) =>
-    decorate(mesh, {
+    overrideMethods(mesh, {
       request: async (to, protocol, body, options) => {
         note(body)
         const answer = await mesh.request(to, protocol, body, options).catch((error: unknown) => {
@@ -95,7 +95,7 @@ export function recordTraffic(seen: string[]): (mesh: Mesh) => Mesh {
 export function createRequestInterceptor(): { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } {
   const one: { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } = {
     wrap: (mesh) =>
-      decorate(mesh, {
+      overrideMethods(mesh, {
         request: (...args) => {
           if (one.next === undefined || args[1] !== TEST_PROTOCOL) return mesh.request(...args)
           const { next } = one

@@ -3,8 +3,8 @@ import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { fragmentDhtKey, signFragment, verifyFragment } from '../src/document.ts'
-import { FIND } from '../src/protocol.ts'
-import { holders, type TestHolder } from './nodes.ts'
+import { FIND_FRAGMENT_PROTOCOL } from '../src/protocol.ts'
+import { createHolderNetwork, type TestHolder } from './nodes.ts'
 
 const MINUTE = 60_000
 const traits = { patience: 0.25 }
@@ -20,12 +20,12 @@ async function respondWith(one: TestHolder, bytes: () => Uint8Array): Promise<vo
     burst: 99,
     concurrency: 9,
   }
-  one.mesh.handle(FIND, limits, async () => bytes())
+  one.mesh.handle(FIND_FRAGMENT_PROTOCOL, limits, async () => bytes())
 }
 
 describe('the fragment publisher', () => {
   it('PER-2 keeps a core fragment on the five closest nodes for as long as it runs', async () => {
-    const { time, own, holding, all } = await holders(12)
+    const { time, own, holding, all } = await createHolderNetwork(12)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
     await time.advance(10)
@@ -41,7 +41,7 @@ describe('the fragment publisher', () => {
   })
 
   it('PER-2 retries later if reading the content fails', async () => {
-    const { time, own, holding } = await holders(5)
+    const { time, own, holding } = await createHolderNetwork(5)
     let isBroken = true
     const core = () => {
       if (isBroken) throw new Error('the disk does not answer')
@@ -58,7 +58,7 @@ describe('the fragment publisher', () => {
   })
 
   it('PER-2 publishes to known nodes first, then to closer nodes found by a DHT lookup', async () => {
-    const { time, own, owner, node, holding } = await holders(12)
+    const { time, own, owner, node, holding } = await createHolderNetwork(12)
     const onlooker = await node('onlooker')
     const byDistance = await onlooker.closestPeers(fragmentDhtKey(owner.id, 'core'), 12)
     // Stop it: it stores no fragments, and would be among the closest nodes in a third of the runs.
@@ -75,7 +75,7 @@ describe('the fragment publisher', () => {
   })
 
   it('PER-2 retrieves a fragment from a new node when three of its five holders are offline or dishonest', async () => {
-    const { time, own, owner, network, node, all } = await holders(5)
+    const { time, own, owner, network, node, all } = await createHolderNetwork(5)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
     await time.advance(10)
@@ -101,14 +101,18 @@ describe('the fragment publisher', () => {
   })
 
   it('PER-2 returns the newest version despite stale and forged responses', async () => {
-    const { time, own, all, node, owner } = await holders(3)
+    const { time, own, all, node, owner } = await createHolderNetwork(3)
     let tally = 1
     const fragments = await own('owner', { relationships: () => ({ tally }) })
     await fragments.start()
     await time.advance(10)
     const [stuck, forger] = [...all.values()] as [TestHolder, TestHolder]
     const reader = await node('reader')
-    const older = await reader.request(stuck.mesh.self, FIND, fragmentDhtKey(owner.id, 'relationships'))
+    const older = await reader.request(
+      stuck.mesh.self,
+      FIND_FRAGMENT_PROTOCOL,
+      fragmentDhtKey(owner.id, 'relationships'),
+    )
     expect(verifyFragment(older).kind).toBe('relationships')
     await respondWith(stuck, () => older)
     tally = 2
@@ -126,7 +130,7 @@ describe('the fragment publisher', () => {
   })
 
   it('PER-2 replaces a disconnected holder without waiting for the next refresh', async () => {
-    const { time, own, holding, all } = await holders(8)
+    const { time, own, holding, all } = await createHolderNetwork(8)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
     await time.advance(10)
@@ -139,7 +143,7 @@ describe('the fragment publisher', () => {
   })
 
   it('PER-2 adds holders as nodes join, skipping nodes that decline or do not support fragments', async () => {
-    const { time, own, holding, add, node, all } = await holders(3)
+    const { time, own, holding, add, node, all } = await createHolderNetwork(3)
     const old = await node('old')
     const [unwilling] = [...all.values()] as [TestHolder]
     unwilling.agrees = false
@@ -154,7 +158,7 @@ describe('the fragment publisher', () => {
   })
 
   it('PER-2 stays idle while there is no content', async () => {
-    const { time, own, holding } = await holders(3)
+    const { time, own, holding } = await createHolderNetwork(3)
     let isActive = false
     let asked = 0
     const behavior = () => {
@@ -175,14 +179,16 @@ describe('the fragment publisher', () => {
   })
 
   it('PER-3 encrypts each field with its own key, so that swapped fields are rejected', async () => {
-    const { time, own, owner, node, all } = await holders(1)
+    const { time, own, owner, node, all } = await createHolderNetwork(1)
     const fragments = await own('owner', { core: () => ({ traits, quirks: traits }) })
     await fragments.start()
     await time.advance(10)
     await fragments.stop()
     const [one] = [...all.values()] as [TestHolder]
     const reader = await node('reader')
-    const held = verifyFragment(await reader.request(one.mesh.self, FIND, fragmentDhtKey(owner.id, 'core')))
+    const held = verifyFragment(
+      await reader.request(one.mesh.self, FIND_FRAGMENT_PROTOCOL, fragmentDhtKey(owner.id, 'core')),
+    )
     expect(Buffer.from(held.bytes).includes('patience')).toBe(false)
     const { traits: a, quirks: b } = held.fields as Record<string, Uint8Array>
     const swapped = { traits: b as Uint8Array, quirks: a as Uint8Array }

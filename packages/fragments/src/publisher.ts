@@ -16,7 +16,7 @@ import {
   type Timestamp,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { fileSealing } from '@askee/store'
+import { createFileCipher } from '@askee/store'
 import { z } from 'zod'
 import {
   type Fragment,
@@ -26,7 +26,7 @@ import {
   verifyFragment,
 } from './document.ts'
 import { FRAGMENT_KIND_NAMES, FRAGMENT_KINDS, type FragmentKind } from './kinds.ts'
-import { FIND, KEEP } from './protocol.ts'
+import { FIND_FRAGMENT_PROTOCOL, STORE_FRAGMENT_PROTOCOL } from './protocol.ts'
 import { searchForFragment } from './search.ts'
 
 export interface FragmentPublisherComponents {
@@ -168,7 +168,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
     const { copies, lifetime } = FRAGMENT_KINDS[kind]
     const ask = async (node: NodeId): Promise<Fragment | undefined> => {
       const options = { timeout: TIMEOUT, maxResponseBytes: MAX_FRAGMENT_BYTES }
-      const answer = await mesh.request(node, FIND, address, options)
+      const answer = await mesh.request(node, FIND_FRAGMENT_PROTOCOL, address, options)
       if (answer.byteLength === 0) return undefined
       const fragment = verifyFragment(answer)
       const isOwn = fragment.owner === owner.id && fragment.kind === kind
@@ -285,7 +285,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
   async #storeAt(node: NodeId, fragment: Uint8Array): Promise<boolean> {
     const { mesh, clock } = this.#components
     try {
-      await mesh.request(node, KEEP, fragment, { timeout: TIMEOUT, maxResponseBytes: 0 })
+      await mesh.request(node, STORE_FRAGMENT_PROTOCOL, fragment, { timeout: TIMEOUT, maxResponseBytes: 0 })
       return true
     } catch (error) {
       const code = error instanceof AskeeError ? error.code : ''
@@ -314,7 +314,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
   }
 
   #sealing(field: string) {
-    return fileSealing(this.#components.random, this.#components.secret, `fragment-${field}`)
+    return createFileCipher(this.#components.random, this.#components.secret, `fragment-${field}`)
   }
 }
 

@@ -1,0 +1,7 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
+/** @deprecated Use {@link createJoinCode}. */
+export { createJoinCode as makeCode } from '@askee/fleet'
+/** @deprecated Use {@link changeFleetAddress}. */
+export { changeFleetAddress as moveFleet } from '@askee/fleet'
+/** @deprecated Use {@link parseJoinCode}. */
+export { parseJoinCode as readCode } from '@askee/fleet'

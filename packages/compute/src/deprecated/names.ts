@@ -1,0 +1,9 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
+// The entry point `@askee/compute/protocol/names`, with the aliases of its renamed exports.
+export * from '../protocol/names.ts'
+/** @deprecated Use {@link BASELINE_MAX_INPUT_BYTES}. */
+export { BASELINE_MAX_INPUT_BYTES as COMMON_INPUT_BYTES } from '../protocol/names.ts'
+/** @deprecated Use {@link MAX_REVEAL_OUTPUT_BYTES}. */
+export { MAX_REVEAL_OUTPUT_BYTES as REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
+/** @deprecated Use {@link MAX_UNSOLICITED_ASSIGN_BYTES}. */
+export { MAX_UNSOLICITED_ASSIGN_BYTES as STRANGE_ASSIGN_BYTES } from '../protocol/names.ts'

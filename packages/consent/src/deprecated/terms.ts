@@ -1,0 +1,15 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
+// The entry point `@askee/consent/terms`, with the aliases of its renamed exports.
+export * from '../terms.ts'
+/** @deprecated Use {@link MONITORING_FLAGS}. */
+export { MONITORING_FLAGS as MONITORING } from '../terms.ts'
+/** @deprecated Use {@link dataCategoriesSchema}. */
+export { dataCategoriesSchema as dataSchema } from '../terms.ts'
+/** @deprecated Use {@link mapLimits}. */
+export { mapLimits as eachLimit } from '../terms.ts'
+/** @deprecated Use {@link mapMonitoringFlags}. */
+export { mapMonitoringFlags as eachMonitoring } from '../terms.ts'
+/** @deprecated Use {@link flattenLimits}. */
+export { flattenLimits as limitsOf } from '../terms.ts'
+/** @deprecated Use {@link buildPermissions}. */
+export { buildPermissions as permissionsWith } from '../terms.ts'

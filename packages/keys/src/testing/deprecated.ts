@@ -1,0 +1,3 @@
+// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
+/** @deprecated Use {@link DeviceKeyTestFixture}. */
+export type { DeviceKeyTestFixture as DeviceKeyTestHome } from './device-key-acceptance.ts'
