@@ -6,6 +6,7 @@ const ALONE = [
   'packages/sandbox/test/differential.heavy.test.ts',
   'test/chaos/kill.heavy.test.ts',
   'test/desktop/desktop.heavy.test.ts',
+  'test/native/acceptance.heavy.test.ts',
 ]
 
 /** The longest proofs, which CI leaves to `npm run test:long`. Shorter tests in CI cover the same requirements. */
@@ -29,7 +30,6 @@ const FIRST = [
   'test/e2e/interrupted',
   'test/e2e/installed',
   'test/e2e/update',
-  'test/native/acceptance',
   'test/e2e/killed-writers',
 ]
 

@@ -10,7 +10,7 @@ vi.mock('@askee/compute/machines', async (original) => {
   const machines = await original<typeof Machines>()
   const initialState: typeof machines.initialState = (config) =>
     machines.initialState(broken.rule === 'votes' ? { ...config, f: config.f - 1 } : config)
-  const recordsOf: typeof machines.serializeStateRecords = (state, keys) =>
+  const serializeStateRecords: typeof machines.serializeStateRecords = (state, keys) =>
     machines
       .serializeStateRecords(state, keys)
       .filter(({ value }) => broken.rule !== 'journal' || value?.includes('accepted') !== true)
@@ -19,16 +19,16 @@ vi.mock('@askee/compute/machines', async (original) => {
       state,
       broken.rule === 'stall' && event.type === 'refereed' ? { ...event, task: -1 } : event,
     )
-  return { ...machines, initialState, recordsOf, stepCoordinator }
+  return { ...machines, initialState, serializeStateRecords, stepCoordinator }
 })
 vi.mock('@askee/consent/machine', async (original) => {
   const machine = await original<typeof Consent>()
-  const step: typeof machine.transitionConsent = (state, action) => {
+  const transitionConsent: typeof machine.transitionConsent = (state, action) => {
     const { state: next, effects } = machine.transitionConsent(state, action)
     const isKept = broken.rule === 'kill'
     return { state: next, effects: isKept ? effects.filter(({ type }) => type !== 'kill') : effects }
   }
-  return { ...machine, step }
+  return { ...machine, transitionConsent }
 })
 
 const MESH: MeshInit = {

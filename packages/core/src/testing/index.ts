@@ -1,6 +1,7 @@
 /** Fakes of the core ports, and the acceptance suites that every adapter must pass. */
 export { caseCount } from './cases.ts'
 export { overrideMethods } from './decorate.ts'
+export * from './deprecated.ts'
 export * from './memory-block-store.ts'
 export {
   createMemoryMeshNetwork,
@@ -13,4 +14,3 @@ export type { MemoryMessageKind } from './memory-transport.ts'
 export { meshAcceptance } from './mesh-acceptance.ts'
 export { eventually, type MeshTestNetwork, type TestFunctions } from './mesh-nodes.ts'
 export * from './virtual-time.ts'
-export * from './deprecated.ts'

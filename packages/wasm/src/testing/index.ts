@@ -19,6 +19,7 @@ export {
   type,
   u32,
 } from './builder.ts'
+export * from './deprecated.ts'
 export type { Engine, EngineExports, EngineGlobal, EngineMemory } from './engine.ts'
 export { ENGINE } from './engine.ts'
 export type { GenerateOptions } from './generate.ts'
@@ -27,4 +28,3 @@ export { mutate } from './mutate.ts'
 export { Prng } from './prng.ts'
 export type { RunResult } from './run-v8.ts'
 export { runInV8 } from './run-v8.ts'
-export * from './deprecated.ts'
