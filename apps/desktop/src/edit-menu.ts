@@ -1,4 +1,4 @@
-import type { Messages } from '@askee/dashboard/words'
+import type { Messages } from '@askee/dashboard/i18n'
 import type { ContextMenuParams, MenuItemConstructorOptions } from 'electron'
 
 /** The window's context menu. Electron has none by default, and users paste links with the mouse. */

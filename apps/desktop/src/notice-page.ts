@@ -1,4 +1,4 @@
-import type { StatusText } from '@askee/dashboard/words'
+import type { StatusText } from '@askee/dashboard/i18n'
 
 /** Mirrors `apps/dashboard/style/tokens.css`, for notices shown while there is no agent. */
 const STYLE = `

@@ -9,9 +9,9 @@ import { findLinkArgument, isInvitationLink } from './deep-link.ts'
 import type { Electron } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { createLoginItem, HIDDEN_OPTION } from './login-item.ts'
+import { loadMessages } from './tray/language.ts'
 import { buildTrayModel, listRenewalRequests, type TrayAction, type TrayItem } from './tray/model.ts'
-import { describeStatus } from './tray/sentence.ts'
-import { loadMessages } from './tray/words.ts'
+import { describeStatus } from './tray/status-text.ts'
 import { createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
 /** How long the menu item "run anyway" overrides the user's rules. It must match the item's label. */
@@ -45,7 +45,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   const client = createControlClient(init.socket)
   // The agent starts more slowly than Electron, so start both in parallel.
   const agent = monitorAgent(client, init.program)
-  const window = createAgentWindow(electron, client, () => words)
+  const window = createAgentWindow(electron, client, () => messages)
   let link = findLinkArgument(init.args)
   /** Whether to show the window once the agent is ready, as after a manual start or a link. */
   let shouldShow = link !== null || !init.args.includes(HIDDEN_OPTION)
@@ -82,7 +82,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   if (process.platform !== 'linux') app.setAsDefaultProtocolClient('askee', file, first)
 
   const { cookies } = electron.session.fromPartition(STORAGE_PARTITION)
-  let words = await loadMessages(cookies, app.getLocale())
+  let messages = await loadMessages(cookies, app.getLocale())
   // A checkout is started through npm, which a login item cannot do.
   const atLogin = app.isPackaged ? createLoginItem(app, init.self) : null
   let notification: InstanceType<typeof Notification> | undefined
@@ -106,12 +106,16 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   const draw = (status: AgentStatus): void => {
     // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
     if (process.env.TZ === undefined) delete process.env.TZ
-    for (const { consent, text, key } of listRenewalRequests(status, words)) {
+    for (const { consent, text, key } of listRenewalRequests(status, messages)) {
       if (announced.has(key)) continue
       announced.add(key)
-      notify(text, words.renewal.because, () => void perform({ type: 'open', screen: `consent/${consent}` }))
+      notify(
+        text,
+        messages.renewal.because,
+        () => void perform({ type: 'open', screen: `consent/${consent}` }),
+      )
     }
-    const model = buildTrayModel(status, { words, startsAtLogin: atLogin?.isSet() ?? null })
+    const model = buildTrayModel(status, { messages, startsAtLogin: atLogin?.isSet() ?? null })
     // Replacing the menu would close it if it is open.
     if (JSON.stringify(model) === drawn) return
     drawn = JSON.stringify(model)
@@ -120,14 +124,14 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
     icon.setContextMenu(Menu.buildFromTemplate(model.items.map((item) => menuItem(item, perform))))
   }
   cookies.on('changed', async () => {
-    words = await loadMessages(cookies, app.getLocale())
+    messages = await loadMessages(cookies, app.getLocale())
     draw(agent.status())
   })
   const stopRedrawing = systemTimers.every(RENEWAL_PERIOD_MS, () => draw(agent.status()))
   agent.onReconnect(() => void window.follow().catch(() => undefined))
   agent.onChange((status) => {
     draw(status)
-    const { say, because } = describeStatus(status, words)
+    const { say, because } = describeStatus(status, messages)
     if (status.agent === 'gone') notify(say, because)
     if (status.agent !== 'answers') {
       if (shouldShow) window.say({ say, because })
@@ -171,7 +175,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
       }
       await agent.poll()
     } catch (error) {
-      notify(words.failed, errorText(error))
+      notify(messages.failed, errorText(error))
     }
   }
 }

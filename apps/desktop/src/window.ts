@@ -1,5 +1,5 @@
 import type { ControlClient } from '@askee/client'
-import type { Messages, StatusText } from '@askee/dashboard/words'
+import type { Messages, StatusText } from '@askee/dashboard/i18n'
 import type { BrowserWindow as Window } from 'electron'
 import { buildEditMenu } from './edit-menu.ts'
 import type { Electron } from './electron.ts'
@@ -19,11 +19,11 @@ export interface AgentWindow {
   follow(): Promise<void>
 }
 
-/** Creates the controller of the app's window. `words` returns the messages in the current language. */
+/** Creates the controller of the app's window. `messages` returns the messages in the current language. */
 export function createAgentWindow(
   { BrowserWindow, Menu }: Electron,
   client: ControlClient,
-  words: () => Messages,
+  messages: () => Messages,
 ): AgentWindow {
   let window: Window | undefined
   /** URL of the agent's page; empty until it is opened. */
@@ -32,7 +32,7 @@ export function createAgentWindow(
     if (window !== undefined) return window
     const created = createGuardedWindow(BrowserWindow, () => page)
     created.webContents.on('context-menu', (_event, place) => {
-      const items = buildEditMenu(words(), place)
+      const items = buildEditMenu(messages(), place)
       if (items.length > 0) Menu.buildFromTemplate(items).popup()
     })
     created.on('closed', () => {

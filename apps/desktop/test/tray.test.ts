@@ -1,12 +1,12 @@
 import type { ConsentView, StateView } from '@askee/client'
-import { getMessages } from '@askee/dashboard/words'
+import { getMessages } from '@askee/dashboard/i18n'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
+import { loadMessages } from '../src/tray/language.ts'
 import { buildTrayModel, type TrayItem } from '../src/tray/model.ts'
-import { loadMessages } from '../src/tray/words.ts'
 
-const context = { words: getMessages('en'), startsAtLogin: false }
+const context = { messages: getMessages('en'), startsAtLogin: false }
 const tonight = new Date().setHours(21, 9)
 const idle: StateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
 const consent = { id: 'c1', live: true, name: 'Reef Atlas', purpose: 'counting corals' } as ConsentView

@@ -1,5 +1,5 @@
 import type { ControlClient } from '@askee/client'
-import { getMessages } from '@askee/dashboard/words'
+import { getMessages } from '@askee/dashboard/i18n'
 import type { BrowserWindowConstructorOptions } from 'electron'
 import { expect, it, vi } from 'vitest'
 import { buildEditMenu } from '../src/edit-menu.ts'

@@ -11,4 +11,3 @@ export type { Messages }
 export function getMessages(language: Language): Messages {
   return language === 'de' ? de : en
 }
-export * from './deprecated.ts'

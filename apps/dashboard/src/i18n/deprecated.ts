@@ -1,4 +1,6 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
+// The entry point `@askee/dashboard/words`, which is now `@askee/dashboard/i18n`.
+export * from './all.ts'
 /** @deprecated Use {@link StatusText}. */
 export type { StatusText as Sentence } from './status-text.ts'
 /** @deprecated Use {@link Messages}. */

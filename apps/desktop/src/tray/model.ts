@@ -1,8 +1,8 @@
 import { type ConsentView, isDueForRenewal, type PauseRequest } from '@askee/client'
 import { systemClock } from '@askee/core'
-import type { Messages } from '@askee/dashboard/words'
+import type { Messages } from '@askee/dashboard/i18n'
 import type { AgentStatus } from '../agent/status.ts'
-import { describeStatus, quoteRequesterName } from './sentence.ts'
+import { describeStatus, quoteRequesterName } from './status-text.ts'
 
 /** The tray icons. Each has its own shape, so that users can tell them apart without color. */
 export type TrayIcon = 'working' | 'paused' | 'waiting' | 'unasked' | 'problem' | 'stopped'
@@ -29,7 +29,7 @@ export interface TrayModel {
 }
 
 export interface TrayContext {
-  readonly words: Messages
+  readonly messages: Messages
   /** Whether the app starts at login; null if that is not supported. */
   readonly startsAtLogin: boolean | null
 }
@@ -37,30 +37,35 @@ export interface TrayContext {
 const MINUTE_MS = 60_000
 
 /** Computes the icon and menu for the agent's status. */
-export function buildTrayModel(status: AgentStatus, { words, startsAtLogin }: TrayContext): TrayModel {
-  const { say, because } = describeStatus(status, words)
+export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }: TrayContext): TrayModel {
+  const { say, because } = describeStatus(status, messages)
   const items: TrayItem[] = [
     { type: 'text', label: say },
     { type: 'text', label: because },
     { type: 'line' },
-    ...listRenewalRequests(status, words).flatMap((request) => renewalItems(request, words)),
-    ...actionItems(status, words),
+    ...listRenewalRequests(status, messages).flatMap((request) => renewalItems(request, messages)),
+    ...actionItems(status, messages),
     { type: 'line' },
   ]
   if (status.agent === 'answers') {
     items.push(
-      { type: 'act', label: words.now.open, act: { type: 'open', screen: 'join' } },
-      { type: 'act', label: words.tray.open, act: { type: 'open', screen: 'now' } },
+      { type: 'act', label: messages.now.open, act: { type: 'open', screen: 'join' } },
+      { type: 'act', label: messages.tray.open, act: { type: 'open', screen: 'now' } },
       { type: 'line' },
     )
   }
   if (startsAtLogin !== null) {
     const act = { type: 'at-login', isWanted: !startsAtLogin } as const
-    items.push({ type: 'act', label: words.tray.atLogin, act, isChecked: startsAtLogin })
+    items.push({ type: 'act', label: messages.tray.atLogin, act, isChecked: startsAtLogin })
   }
   const runs = status.agent === 'answers' || status.agent === 'starting'
-  items.push({ type: 'act', label: runs ? words.tray.quit : words.tray.quitAlone, act: { type: 'quit' } })
-  if (status.agent === 'answers') items.push({ type: 'act', label: words.tray.stop, act: { type: 'stop' } })
+  items.push({
+    type: 'act',
+    label: runs ? messages.tray.quit : messages.tray.quitAlone,
+    act: { type: 'quit' },
+  })
+  if (status.agent === 'answers')
+    items.push({ type: 'act', label: messages.tray.stop, act: { type: 'stop' } })
   return { icon: iconOf(status), tip: `${say}\n${because}`, items }
 }
 
@@ -72,21 +77,21 @@ export interface RenewalRequest {
   readonly key: string
 }
 
-export function listRenewalRequests(status: AgentStatus, words: Messages): RenewalRequest[] {
+export function listRenewalRequests(status: AgentStatus, messages: Messages): RenewalRequest[] {
   if (status.agent !== 'answers') return []
   return status.consents
     .filter((consent) => isDueForRenewal(consent, systemClock.now()))
     .map(({ id, name, purpose, expires }) => ({
       consent: id,
-      text: words.renewal.say(quoteRequesterName(name ?? purpose, words), expires),
+      text: messages.renewal.say(quoteRequesterName(name ?? purpose, messages), expires),
       key: `${id} ${expires}`,
     }))
 }
 
-function renewalItems({ consent, text }: RenewalRequest, words: Messages): TrayItem[] {
+function renewalItems({ consent, text }: RenewalRequest, messages: Messages): TrayItem[] {
   return [
     { type: 'act', label: text, act: { type: 'open', screen: `consent/${consent}` } },
-    { type: 'act', label: words.renewal.renew, act: { type: 'renew', consent } },
+    { type: 'act', label: messages.renewal.renew, act: { type: 'renew', consent } },
     { type: 'line' },
   ]
 }
@@ -100,10 +105,10 @@ function iconOf(status: AgentStatus): TrayIcon {
   return state === 'waiting' && reasons[0]?.source === 'safety' ? 'problem' : state
 }
 
-function actionItems(status: AgentStatus, words: Messages): TrayItem[] {
+function actionItems(status: AgentStatus, messages: Messages): TrayItem[] {
   if (status.agent === 'starting') return []
   if (status.agent !== 'answers') {
-    const label = status.agent === 'gone' ? words.tray.startAgain : words.tray.start
+    const label = status.agent === 'gone' ? messages.tray.startAgain : messages.tray.start
     return [{ type: 'act', label, act: { type: 'start' } }]
   }
   const { state, consents } = status
@@ -111,19 +116,20 @@ function actionItems(status: AgentStatus, words: Messages): TrayItem[] {
   if (state.state === 'unused') return []
   const acts: TrayItem[] =
     state.state === 'paused' || state.state === 'finishing'
-      ? [{ type: 'act', label: words.now.resume, act: { type: 'resume' } }]
-      : [{ type: 'act', label: words.now.finish, act: { type: 'finish' } }]
+      ? [{ type: 'act', label: messages.now.resume, act: { type: 'resume' } }]
+      : [{ type: 'act', label: messages.now.finish, act: { type: 'finish' } }]
   if (state.reasons.some(({ code }) => code === 'person/run-anyway')) {
-    acts.unshift({ type: 'act', label: words.why.helps.obey, act: { type: 'resume' } })
+    acts.unshift({ type: 'act', label: messages.why.helps.obey, act: { type: 'resume' } })
   } else if (state.state === 'waiting' && state.reasons[0]?.source === 'rules') {
-    acts.unshift({ type: 'act', label: words.why.anyway, act: { type: 'run-anyway' } })
+    acts.unshift({ type: 'act', label: messages.why.anyway, act: { type: 'run-anyway' } })
   }
-  if (state.state !== 'paused') acts.unshift({ type: 'more', label: words.now.pause, items: pauses(words) })
+  if (state.state !== 'paused')
+    acts.unshift({ type: 'more', label: messages.now.pause, items: pauses(messages) })
   if (live.length > 0) {
     acts.push({
       type: 'more',
-      label: words.tray.allowed,
-      items: live.map((consent) => allowed(consent, words)),
+      label: messages.tray.allowed,
+      items: live.map((consent) => allowed(consent, messages)),
     })
   }
   return acts
@@ -140,13 +146,13 @@ function pauses({ now: { pauses }, tray }: Messages): TrayItem[] {
   return requests.map(([label, request]) => ({ type: 'act', label, act: { type: 'pause', request } }))
 }
 
-function allowed({ id, name, purpose }: ConsentView, words: Messages): TrayItem {
+function allowed({ id, name, purpose }: ConsentView, messages: Messages): TrayItem {
   return {
     type: 'more',
-    label: quoteRequesterName(name ?? purpose, words),
+    label: quoteRequesterName(name ?? purpose, messages),
     items: [
-      { type: 'act', label: words.tray.show, act: { type: 'open', screen: `consent/${id}` } },
-      { type: 'act', label: words.tray.end, act: { type: 'revoke', consent: id } },
+      { type: 'act', label: messages.tray.show, act: { type: 'open', screen: `consent/${id}` } },
+      { type: 'act', label: messages.tray.end, act: { type: 'revoke', consent: id } },
     ],
   }
 }

@@ -1,4 +1,4 @@
-import { getMessages, type Messages, selectLanguage } from '@askee/dashboard/words'
+import { getMessages, type Messages, selectLanguage } from '@askee/dashboard/i18n'
 import type { Cookies } from 'electron'
 
 /** Messages in the language chosen in the window (`apps/dashboard/src/preferences.ts`), or else in the system's. */

@@ -1,12 +1,12 @@
-import { describeWorkState, type Messages, type StatusText } from '@askee/dashboard/words'
+import { describeWorkState, type Messages, type StatusText } from '@askee/dashboard/i18n'
 import type { AgentStatus } from '../agent/status.ts'
 
 /** Maximum length of a requester's name in the menu. Error messages may be three times as long. */
 const MAX_NAME = 40
 
 /** Describes the agent's status in two lines. */
-export function describeStatus(status: AgentStatus, words: Messages): StatusText {
-  const text = words.tray
+export function describeStatus(status: AgentStatus, messages: Messages): StatusText {
+  const text = messages.tray
   if (status.agent === 'starting') return { say: text.starting, because: text.startingWhy }
   if (status.agent === 'stopped') return { say: text.stopped, because: text.stoppedWhy }
   if (status.agent === 'gone') {
@@ -14,12 +14,12 @@ export function describeStatus(status: AgentStatus, words: Messages): StatusText
       status.why === null ? text.goneWhy : `${text.goneWhy} ${sanitize(status.why, 3 * MAX_NAME)}`
     return { say: text.gone(status.since), because }
   }
-  return describeWorkState(status.state, words, (name) => quoteRequesterName(name, words))
+  return describeWorkState(status.state, messages, (name) => quoteRequesterName(name, messages))
 }
 
 /** A requester's name, sanitized, shortened and quoted. */
-export function quoteRequesterName(name: string, words: Messages): string {
-  return words.quoted(sanitize(name, MAX_NAME))
+export function quoteRequesterName(name: string, messages: Messages): string {
+  return messages.quoted(sanitize(name, MAX_NAME))
 }
 
 /** Removes control and bidirectional characters, and truncates the text. */
