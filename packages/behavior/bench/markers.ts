@@ -82,8 +82,8 @@ const MESSAGES_PER_PARTNER = 16
 const BATCHES = 10
 
 /**
- * Measures the CPU time to read a batch with interleaved senders, relative to a batch sorted by sender. `mixed` reuses
- * each partner's state; `unprepared` rebuilds it for every message.
+ * Measures the CPU time to decode messages from interleaved senders, relative to the same messages sorted by sender. The
+ * ratio `mixed` is with each partner's state cached, and `unprepared` with that state rebuilt for every message.
  */
 export async function measureSenderInterleaving(
   partners: number,

@@ -21,7 +21,7 @@ beforeEach(async () => {
   bob = await createMarkerTestNode('bob', time)
 })
 
-/** Brings Alice and Bob into the `active` phase. */
+/** Lets Alice and Bob exchange a secret and waits a day, after which impostors raise alarms. */
 async function becomePartners(): Promise<void> {
   const first = openMarkerTestSession(alice, bob, time)
   for (let i = 0; i < 5; i++) first.ask()
@@ -39,8 +39,8 @@ function messagesToAlarm(at: MarkerTestNode, send: () => unknown, maxMessages = 
   return Number.POSITIVE_INFINITY
 }
 
-describe('markers in messages', () => {
-  it.each(MARKER_MODES)('BEH-1 BEH-3 survive encoding and decoding in %s mode', (mode) => {
+describe('impostor detection by markers', () => {
+  it.each(MARKER_MODES)('BEH-1 BEH-3 markers survive encoding and decoding in %s mode', (mode) => {
     const ratchet = new Ratchet(new Uint8Array(32).fill(7), 64)
     for (let seq = 1; seq < 1000; seq++) {
       const style = deriveMessageStyle(ratchet.at(seq) as Uint8Array, mode)
@@ -60,7 +60,7 @@ describe('markers in messages', () => {
     }
   })
 
-  it('BEH-3 vary only the section order in stealth mode', () => {
+  it('BEH-3 varies only the order of message sections in stealth mode', () => {
     const ratchet = new Ratchet(new Uint8Array(32), 64)
     const styles = Array.from({ length: 500 }, (_, i) =>
       deriveMessageStyle(ratchet.at(i) as Uint8Array, 'stealth'),
@@ -69,7 +69,7 @@ describe('markers in messages', () => {
     expect(new Set(styles.map(({ order }) => String(order))).size).toBeGreaterThan(480)
   })
 
-  it("PER-1 BEH-1 shift timestamps by the node's traits, except in stealth mode", () => {
+  it("PER-1 BEH-1 shifts timestamps by the node's traits, except in stealth mode", () => {
     const ts = 1_790_000_000_123
     const header = { kind: FRAME_KINDS.request, seq: 1, ts, checkpoint: false }
     const content = { typ: 'test', checkpoint: undefined, body: utf8('') }
@@ -89,7 +89,7 @@ describe('markers in messages', () => {
     expect(given('stealth', 0, 0)).toBe(given('stealth', 1, 1))
   })
 
-  it('BEH-1 cannot be derived for messages older than the reordering window', () => {
+  it('BEH-1 cannot derive the markers of messages older than the reordering window', () => {
     const ratchet = new Ratchet(new Uint8Array(32), 64)
     const first = Uint8Array.from(ratchet.at(5) as Uint8Array)
     expect(ratchet.at(5)).toEqual(first)
@@ -99,7 +99,7 @@ describe('markers in messages', () => {
     expect(ratchet.at(5)).toBeUndefined()
   })
 
-  it('BEH-2 score a message half by its section order and half by its other markers', () => {
+  it('BEH-2 scores a message half by its section order and half by its other markers', () => {
     const right = deriveMessageStyle(new Uint8Array([0, 0, 1, 2, 3, 0, 0, 0]), 'normal')
     const wrong = { ...right, order: right.order.toReversed() }
     expect(verifyStyle(right, right, 'normal')).toEqual({ score: 1, evidence: -3 })
@@ -109,7 +109,7 @@ describe('markers in messages', () => {
     expect(alarmThreshold('attacked')).toBeLessThan(12)
   })
 
-  it('BEH-6 raise alarms only after the first day of a partnership', async () => {
+  it('BEH-6 raises alarms only after the first day of a partnership', async () => {
     const first = openMarkerTestSession(alice, bob, time)
     expect(first.ask('swordfish')).toBe('swordfish')
     for (let i = 0; i < 3; i++) first.ask()
@@ -127,16 +127,21 @@ describe('markers in messages', () => {
     expect(messagesToAlarm(bob, () => thief.ask())).toBe(6)
   })
 
-  it.each(['initiator', 'responder'])('BEH-5 detect a thief of the identity key as %s', async (role) => {
-    await becomePartners()
-    const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
-    const session =
-      role === 'initiator' ? openMarkerTestSession(thief, bob, time) : openMarkerTestSession(bob, thief, time)
-    expect(messagesToAlarm(bob, () => session.ask())).toBeLessThanOrEqual(8)
-    expect(bob.markers.partners()).toMatchObject([{ peer: 'alice', alarm: { cause: 'impostor' } }])
-  })
+  it.each(['initiator', 'responder'])(
+    'BEH-5 detects an impostor with a stolen identity key, acting as %s',
+    async (role) => {
+      await becomePartners()
+      const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
+      const session =
+        role === 'initiator'
+          ? openMarkerTestSession(thief, bob, time)
+          : openMarkerTestSession(bob, thief, time)
+      expect(messagesToAlarm(bob, () => session.ask())).toBeLessThanOrEqual(8)
+      expect(bob.markers.partners()).toMatchObject([{ peer: 'alice', alarm: { cause: 'impostor' } }])
+    },
+  )
 
-  it('BEH-5 TRU-2 notify alarm listeners only of messages from a detected impostor', async () => {
+  it('BEH-5 TRU-2 notifies alarm listeners only of messages from a detected impostor', async () => {
     await becomePartners()
     const alarms: string[] = []
     bob.markers.onAlarm((peer) => alarms.push(peer))
@@ -161,7 +166,7 @@ describe('markers in messages', () => {
     expect(alarms).toHaveLength(3)
   })
 
-  it('PER-1 BEH-3 keep a node with higher paranoia alert for longer after an alarm', async () => {
+  it('PER-1 BEH-3 stays alert for longer after an alarm if the paranoia trait is higher', async () => {
     const alertHours = async (paranoia: number): Promise<number> => {
       bob = await createMarkerTestNode('bob', time, undefined, {
         manner: { paranoia, patience: 0, formality: 0 },
@@ -185,7 +190,7 @@ describe('markers in messages', () => {
     expect(await alertHours(1)).toBe(2)
   })
 
-  it('BEH-5 detect a thief that opens a new session for each message while the partner is active', async () => {
+  it('BEH-5 detects an impostor that opens a new session for each message while the real partner also sends', async () => {
     await becomePartners()
     const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
     const own = openMarkerTestSession(alice, bob, time)
@@ -196,14 +201,14 @@ describe('markers in messages', () => {
     expect(asked).toBeLessThanOrEqual(8)
   })
 
-  it('BEH-5 detect a thief that poses as an older version', async () => {
+  it('BEH-5 detects an impostor that poses as an older agent without markers', async () => {
     await becomePartners()
     const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
     const session = openMarkerTestSession(thief, bob, time, { isMutual: false })
     expect(messagesToAlarm(bob, () => session.ask())).toBe(6)
   })
 
-  it('BEH-5 detect a thief that skips sequence numbers to avoid verification', async () => {
+  it('BEH-5 detects an impostor that skips sequence numbers to avoid verification', async () => {
     await becomePartners()
     const [own, theirs] = openMarkerTestSession(
       await createMarkerTestNode('alice', time, undefined, { seed: 9 }),
@@ -218,7 +223,7 @@ describe('markers in messages', () => {
     expect(session).toBe(6)
   })
 
-  it('BEH-5 detect a cloned node the second time that it presents an unexpected token', async () => {
+  it('BEH-5 detects a cloned node at the second session that opens with an unexpected token', async () => {
     await becomePartners()
     openMarkerTestSession(alice, bob, time).ask()
     await time.advance(60_000)
@@ -233,7 +238,7 @@ describe('markers in messages', () => {
     expect(bob.markers.partners()).toMatchObject([{ peer: 'alice', alarm: { cause: 'copy' } }])
   })
 
-  it('BEH-2 raise no alarm after restarts that lose recent state', async () => {
+  it('BEH-2 raises no alarm after restarts that lose recent state', async () => {
     await becomePartners()
     for (let i = 0; i < 50; i++) {
       const session = openMarkerTestSession(i % 2 === 0 ? alice : bob, i % 2 === 0 ? bob : alice, time)
@@ -245,7 +250,7 @@ describe('markers in messages', () => {
     expect(bob.markers.counts().verified).toBeGreaterThan(400)
   })
 
-  it("BEH-2 end only the impostor's sessions under the `enforce` policy", async () => {
+  it("BEH-2 ends only the impostor's sessions under the `enforce` policy", async () => {
     bob = await createMarkerTestNode('bob', time, undefined, { policy: 'enforce' })
     await becomePartners()
     const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
@@ -258,7 +263,7 @@ describe('markers in messages', () => {
     expect(openMarkerTestSession(alice, bob, time).ask('me')).toBe('me')
   })
 
-  it('BEH-2 accept a peer as a new partner after a week of only mismatching messages', async () => {
+  it('BEH-2 accepts a peer as a new partner after a week in which all its markers were wrong', async () => {
     bob = await createMarkerTestNode('bob', time, undefined, { policy: 'enforce' })
     await becomePartners()
     // Alice lost her disk and restored her keys from a backup.
@@ -281,7 +286,7 @@ describe('markers in messages', () => {
   })
 
   it.each(['lost', 'kept'])(
-    'BEH-2 accept a partner at once when the user dismisses the alarm (%s files)',
+    'BEH-2 accepts a partner that %s its files as soon as the user dismisses the alarm',
     async (files) => {
       await becomePartners()
       const other = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
@@ -300,7 +305,7 @@ describe('markers in messages', () => {
     },
   )
 
-  it('BEH-1 BEH-6 establish a secret when peers start working together late in a session', async () => {
+  it('BEH-1 BEH-6 establishes a shared secret when peers start working together late in a session', async () => {
     let areWorking = false
     alice = await createMarkerTestNode('alice', time, undefined, { isKnown: () => areWorking })
     bob = await createMarkerTestNode('bob', time, undefined, { isKnown: () => areWorking })
@@ -313,7 +318,7 @@ describe('markers in messages', () => {
     expect(bob.markers.counts().unusual).toBe(0)
   })
 
-  it('BEH-1 store no state for unknown peers', async () => {
+  it('BEH-1 stores no state for unknown peers', async () => {
     bob = await createMarkerTestNode('bob', time, undefined, { isKnown: () => false })
     openMarkerTestSession(alice, bob, time).ask()
     expect(bob.markers.partners()).toEqual([])

@@ -89,7 +89,7 @@ describe('the monitor', () => {
     expect(found).toEqual([])
   })
 
-  it('MON-2 applies the configured weights', () => {
+  it('MON-2 weights the parts of the anomaly score as configured', () => {
     const events = [
       ...generateEvents('shop', START_TIME, START_TIME + DAY, () => SHOP_TRAFFIC),
       ...generateEvents('shop', START_TIME + DAY, START_TIME + DAY + 9 * MINUTE, () => ({
@@ -118,7 +118,7 @@ describe('the monitor', () => {
     expect([tierAfter(20), tierAfter(50), tierAfter(80)]).toEqual([3, 2, 1])
   })
 
-  it('MON-5 raises the score to an external forecast unless the forecast fails', () => {
+  it('MON-5 uses an external forecast as the minimum anomaly score, and ignores a forecast that fails', () => {
     const events = generateEvents('shop', START_TIME, START_TIME + DAY, () => SHOP_TRAFFIC)
     const tierWith = (prognose: () => number) => monitorOf(events, { prognose }).profiles()[0]?.tier
     const broken = (): number => {

@@ -35,8 +35,8 @@ async function nodeWithMarkers({
   return [made, markers as Markers]
 }
 
-describe('markers in real sessions', () => {
-  it('BEH-1 verify hundreds of messages in both directions without a false alarm', async () => {
+describe('impostor detection in real sessions', () => {
+  it('BEH-1 verifies hundreds of messages in both directions without a false alarm', async () => {
     const mesh = createSessionTestNetwork()
     const [[alice, ofAlice], [bob, ofBob]] = [await nodeWithMarkers(mesh), await nodeWithMarkers(mesh)]
     registerEchoHandler(alice)
@@ -55,7 +55,7 @@ describe('markers in real sessions', () => {
     }
   })
 
-  it('BEH-1 interoperate with older agents, whichever side opens the session', async () => {
+  it('BEH-1 interoperates with older agents, whichever side opens the session', async () => {
     const mesh = createSessionTestNetwork()
     const [[alice, markers], older] = [await nodeWithMarkers(mesh), await mesh.node()]
     registerEchoHandler(alice)

@@ -38,7 +38,7 @@ async function readNext() {
   return { types: events.map(({ type }) => type), events, damages }
 }
 
-describe('telemetry in a folder', () => {
+describe('reading telemetry from a folder', () => {
   it('MON-4 resumes where the last read stopped', async () => {
     writeFileSync(path('a.jsonl'), `${line('one')}\n${line('two')}\n`)
     expect((await readNext()).types).toEqual(['one', 'two'])
@@ -192,7 +192,7 @@ describe('telemetry in a folder', () => {
     expect((await readNext()).events[0]?.failed).toBe(failed)
   })
 
-  it('MON-4 uses the file name as the default source', async () => {
+  it('MON-4 uses the file name as the source of events that name none', async () => {
     mkdirSync(path('blog'))
     writeFileSync(path('blog/visits.jsonl'), `{"type":"view","timestamp":${seconds}}`)
     expect((await readNext()).events[0]?.agent).toBe('blog/visits')

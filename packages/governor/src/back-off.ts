@@ -8,7 +8,7 @@ export interface Pressure {
 
 /** Pressure at or above these values is noticeable. */
 export const PRESSURE_THRESHOLDS = { late: 5, memory: 10 } as const satisfies Record<keyof Pressure, number>
-/** Lower bound of the backoff, in percent of the allowed CPU share. */
+/** Lower bound of the percentage of the allowed CPU share that tasks keep under pressure. */
 const MIN_PERCENT = 5
 const STEP_PERCENT = 5
 
@@ -17,8 +17,8 @@ export function exceededPressures(pressure: Pressure): readonly (keyof Pressure)
 }
 
 /**
- * Returns the next percentage of the allowed CPU share to use. It halves under pressure, and otherwise rises by a fixed
- * step (GOV-6).
+ * Returns the percentage of the allowed CPU share that tasks may use next. The percentage halves under pressure, and
+ * otherwise rises by a fixed step (GOV-6).
  */
 export function nextBackoffPercent(percent: number, pressure: Pressure): number {
   return exceededPressures(pressure).length > 0

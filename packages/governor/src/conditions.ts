@@ -7,10 +7,10 @@ import type { Report } from './state.ts'
 const MINUTE: Milliseconds = 60_000
 /** How long tasks stay frozen before they are stopped, which frees their memory. */
 const MAX_FREEZE_MS = 10 * MINUTE
-/** After a signal has exceeded its threshold, it must stay `HYSTERESIS_MARGIN` clear of it for this long. */
+/** After a signal has crossed its threshold, work resumes once it has been `HYSTERESIS_MARGIN` on the safe side for this long. */
 const HYSTERESIS_MS = MINUTE
 const HYSTERESIS_MARGIN = 5
-/** How long tasks freeze after each input when the rules allow work while the user is present. */
+/** How long tasks stay frozen after each keyboard or mouse input, if the rules allow work while the user is present. */
 const INPUT_FREEZE_MS: Milliseconds = 3000
 
 type Measure = number | string
@@ -130,7 +130,7 @@ export function observeSignals(
   return { signals, held, here: isAway(signals, rules, now) ? null : (before?.here ?? now) }
 }
 
-/** The result of evaluating the rules: reasons by source, and the percentage of all CPUs that tasks may use. */
+/** The result of evaluating the rules: the reasons for or against work, and the percentage of all CPUs that tasks may use. */
 export interface RuleEvaluation {
   readonly safety: readonly Report[]
   readonly rules: readonly Report[]

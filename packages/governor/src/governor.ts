@@ -40,7 +40,7 @@ export interface Governor {
   report(source: Exclude<Source, 'person'>, reasons: readonly Report[]): void
   /** Updates the number of running tasks. */
   run(running: number): void
-  /** Subscribes to changes of the verdict. Returns a function that unsubscribes. */
+  /** Subscribes to changes of the governor's decision. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
 }
 

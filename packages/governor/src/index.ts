@@ -1,6 +1,6 @@
 /**
- * Layer 5: decides whether this machine works now. A state machine combines the user's override with reports about consents, safety and
- * rules, and returns what may run, the state, and the reasons.
+ * Decides whether this machine works now. A state machine combines the user's override with reports about consents, safety
+ * and rules, and returns what may run, the state, and the reasons.
  */
 export { exceededPressures, nextBackoffPercent, PRESSURE_THRESHOLDS, type Pressure } from './back-off.ts'
 export { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluation } from './conditions.ts'

@@ -15,7 +15,7 @@ export interface GovernorStep {
   readonly effects: readonly GovernorEffect[]
 }
 
-/** The state before any source has reported. */
+/** The governor's state before it has received any report about consents, safety or rules. */
 export function initialGovernor(wish: UserOverride | null, now: Timestamp): GovernorState {
   const begin = { wish, reported: {}, running: 0, turned: now }
   return { ...begin, verdict: { ...computeVerdict(begin, now), since: wish?.since ?? now } }

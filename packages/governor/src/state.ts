@@ -1,6 +1,6 @@
 import type { Timestamp } from '@askee/core'
 
-/** Sources of reasons, in order of precedence. The first one that blocks work determines the state. */
+/** The sources of reasons for or against work, in order of precedence. The first that blocks work determines the state. */
 export const REASON_SOURCES = ['consent', 'stop', 'person', 'safety', 'rules', 'work'] as const
 export type Source = (typeof REASON_SOURCES)[number]
 
@@ -24,12 +24,15 @@ export interface Reason {
 /** The user's latest pause, finish or run-anyway command. It persists across restarts. */
 export type UserOverride =
   | { readonly type: 'pause'; readonly since: Timestamp; readonly until: Timestamp | null }
-  /** Let running tasks finish. Those that started under a run-anyway override ignore the rules until `anyway`. */
+  /** Let running tasks finish. If this replaced a run-anyway override, they still ignore the rules until the time `anyway`. */
   | { readonly type: 'finish'; readonly since: Timestamp; readonly anyway?: Timestamp | undefined }
   /** Ignore the rules until the given time. */
   | { readonly type: 'run'; readonly since: Timestamp; readonly until: Timestamp }
 
-/** Which work may run: `all`; only tasks that have `begun`; none, with running tasks kept `frozen`; or `nothing`. */
+/**
+ * Which tasks may run: `all`; only those that have `begun`; none, but they stay in memory (`frozen`); or none at all
+ * (`nothing`).
+ */
 export type AdmittedWork = 'all' | 'begun' | 'frozen' | 'nothing'
 
 export interface Verdict {
@@ -52,7 +55,7 @@ export interface GovernorState {
   readonly reported: Partial<Readonly<Record<Source, readonly Reason[]>>>
   /** Number of running tasks. */
   readonly running: number
-  /** When the machine last switched between idle and running tasks. */
+  /** When the machine last went from running no tasks to running some, or the reverse. */
   readonly turned: Timestamp
   readonly verdict: Verdict
 }
@@ -81,5 +84,5 @@ export type GovernorEffect =
   | { readonly type: 'admit'; readonly work: AdmittedWork }
   /** Persist the user's override. */
   | { readonly type: 'remember'; readonly wish: UserOverride | null }
-  /** Notify listeners that the verdict changed. */
+  /** Notify listeners that the governor's decision changed. */
   | { readonly type: 'tell' }

@@ -9,7 +9,7 @@ import {
   type Verdict,
 } from './state.ts'
 
-/** The machine's state, by the source of the reason that has the highest precedence. */
+/** The machine's state for each source of reasons, used when that source has the highest-ranking reason. */
 const STATE_BY_SOURCE: Readonly<Record<Source, Verdict['state']>> = {
   consent: 'unused',
   stop: 'paused',
@@ -19,7 +19,7 @@ const STATE_BY_SOURCE: Readonly<Record<Source, Verdict['state']>> = {
   work: 'waiting',
 }
 
-/** Which work may run under each action, strictest action first. */
+/** Maps each action that a reason can demand to the work that may still run, strictest action first. */
 const ADMITTED_BY_ACTION: readonly (readonly [Reason['action'], AdmittedWork])[] = [
   ['stop', 'nothing'],
   ['freeze', 'frozen'],
@@ -65,7 +65,7 @@ function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): Verdi
   return [reason, ...rest]
 }
 
-/** The fallback when no source reports a reason. */
+/** The reason to show when no source reports one. */
 function defaultReason({ running, turned }: Pick<GovernorState, 'running' | 'turned'>): Reason {
   const none = { source: 'work', since: turned, until: null, measured: null, threshold: null } as const
   return running > 0

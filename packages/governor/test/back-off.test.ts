@@ -14,7 +14,7 @@ describe('backoff under system pressure', () => {
     expect(shares).toEqual([50, 25, 30, 35])
   })
 
-  it('GOV-6 keeps the share above zero and within the allowed maximum', () => {
+  it('GOV-6 keeps the CPU share above zero and within the allowed maximum', () => {
     const after = (pressure: typeof LATE): number =>
       Array(100)
         .fill(pressure)

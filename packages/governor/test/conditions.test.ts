@@ -66,7 +66,7 @@ describe('rule evaluation', () => {
     expect(objections(UNATTENDED_RULES, busy)).toEqual([])
   })
 
-  it('GOV-3 resumes only after a signal has cleared its threshold by a margin for a minute', () => {
+  it('GOV-3 resumes work only after a signal has stayed well below its threshold for a minute', () => {
     const hot = (...degrees: readonly number[]): readonly string[] =>
       objections(DEFAULT_RULES, ...degrees.map((temperature) => ({ temperature })))
     expect(hot(80, 79, 78, 77, 76, 79, 78, 77, 76, 76, 76)).toEqual(['safety/hot'])

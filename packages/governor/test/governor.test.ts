@@ -18,7 +18,7 @@ function setup(write: (override: UserOverride | null) => void = () => {}) {
 }
 
 describe('the governor', () => {
-  it('GOV-4 restores a pause after a restart, before any work is admitted', async () => {
+  it('GOV-4 restores a pause after a restart, before any task may start', async () => {
     const { clock, admitted, open } = setup()
     open().pause(clock.now() + 1000)
     const again = open()
@@ -41,7 +41,7 @@ describe('the governor', () => {
     expect([admitted.at(-1), told, governor.verdict().state]).toEqual(['nothing', ['changed'], 'paused'])
   })
 
-  it('GOV-4 resumes when a pause expires, even if that cannot be stored', async () => {
+  it('GOV-4 resumes work when a pause expires, even if the change cannot be stored', async () => {
     let isFull = false
     const { clock, admitted, open } = setup(() => {
       if (isFull) throw new Error('no space left')

@@ -60,7 +60,7 @@ describe('the governor state machine', () => {
     })
   })
 
-  it('GOV-4 ignores rules during run-anyway, but not safety or consents', () => {
+  it('GOV-4 ignores the rules during a run-anyway override, but still obeys safety limits and consents', () => {
     const run: GovernorEvent = { type: 'Run', now: 1, running: 1 }
     const busy: GovernorEvent = { type: 'Report', now: 2, source: 'rules', reasons: [BUSY] }
     const anyway: GovernorEvent = { type: 'RunAnyway', now: 3, until: HOUR }
@@ -104,7 +104,7 @@ describe('the governor state machine', () => {
     expect(paused.verdict.until).toBe(3 * HOUR)
   })
 
-  it('GOV-4 admits only the work that the strictest reason allows', () => {
+  it('GOV-4 permits only the work that the strictest reason allows', () => {
     const now = fc.nat(10)
     const source = fc.constantFrom('consent', 'stop', 'safety', 'rules', 'work')
     const event: fc.Arbitrary<GovernorEvent> = fc.oneof(

@@ -28,7 +28,7 @@ function refusal(text: string): string {
 }
 
 describe('the rules file', () => {
-  it.each([' ', ';', ' ;', '\t'])('GOV-3 parses a long line of %j quickly', (filling) => {
+  it.each([' ', ';', ' ;', '\t'])('GOV-3 is parsed quickly even if a long line repeats %j', (filling) => {
     const text = `battery${filling.repeat(90_000 / filling.length)}x`
     const begun = process.threadCpuUsage().user
     expect(refusal(text)).toMatch(/^line 1: /)

@@ -1,4 +1,4 @@
-/** Layer 1: this machine's hardware, and signals about the activity of its user and of other programs. */
+/** This machine's hardware, and signals about the activity of its user and of other programs. */
 
 export * from './deprecated.ts'
 export { type Hardware, readHardware } from './hardware.ts'

@@ -27,7 +27,7 @@ const battery = (name: string, status: string, capacity: number, scope = 'System
   [`class/power_supply/${name}/capacity`]: String(capacity),
 })
 
-describe('power and heat', () => {
+describe('reading battery and temperature', () => {
   it('GOV-1 reports a charge only while the machine itself runs on battery', () => {
     expect(readBattery(sys({}))).toBe('mains')
     expect(readBattery(sys(battery('BAT0', 'Charging', 40)))).toBe('mains')

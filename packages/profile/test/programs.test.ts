@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { runningPrograms } from '../src/linux/programs.ts'
 
-describe.runIf(process.platform === 'linux')('running programs', () => {
+describe.runIf(process.platform === 'linux')('the search for running programs', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-programs-'))
   const games = join(folder, 'games')
   const children: ChildProcess[] = []
@@ -32,7 +32,7 @@ describe.runIf(process.platform === 'linux')('running programs', () => {
     expect(runningPrograms(wanted)).toEqual(wanted)
   })
 
-  it('GOV-3 finds long and non-ASCII names in any case and normalization', () => {
+  it('GOV-3 finds long and non-ASCII names regardless of case and Unicode normalization', () => {
     const wanted = ['größenwahnsinnig', 'Größenwahnsinnig'.normalize('NFD'), 'ВИДЕОРЕДАКТОР']
     expect(runningPrograms(wanted)).toEqual(wanted)
   })

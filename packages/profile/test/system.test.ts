@@ -15,7 +15,7 @@ it('GOV-2 reports every signal as unknown where the system calls are missing', (
   }
 })
 
-describe('Windows, with stand-ins for its functions', () => {
+describe('the Windows sensor reader, with fake system calls', () => {
   it.each([
     ['after input', 1, 5000, 3000, 2000],
     ['when the tick count has wrapped', 1, 1000, 2 ** 32 - 1000, 2000],
@@ -65,7 +65,7 @@ describe('Windows, with stand-ins for its functions', () => {
   })
 })
 
-describe('macOS, with stand-ins for its functions', () => {
+describe('the macOS sensor reader, with fake system calls', () => {
   type Dictionary = Record<string, bigint>
   const macos = (provider: string, sources: readonly Dictionary[]) => {
     const released: unknown[] = []

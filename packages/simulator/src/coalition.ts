@@ -19,8 +19,8 @@ export class Coalition {
   readonly #lied = new Map<number, boolean>()
 
   /**
-   * Whether a member lies about this task. Members lie only while they hold all of its replicas, and only if they were
-   * all trusted when the first of them answered.
+   * Whether a member lies about this task. Members lie only while they hold all of the task's replicas, and only if the
+   * requester trusted all those holders when the first one answered.
    */
   lies(view: CoalitionView, campaign: CampaignId, task: number): boolean {
     if (campaign !== this.#campaign) this.#lied.clear()

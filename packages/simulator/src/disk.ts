@@ -28,7 +28,7 @@ export class SimulatedDisk {
     return commit.effects
   }
 
-  /** Simulates a kill. A commit in progress is lost half of the time, and its effects are never executed. */
+  /** Simulates killing the process. A commit in progress survives with probability 1/2, but its effects are never executed. */
   crash(random: SeededRandom): void {
     if (this.#under !== null && random.below(2) === 0) this.#keep(this.#under)
     this.#under = null

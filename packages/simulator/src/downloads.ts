@@ -8,7 +8,7 @@ import {
 import type { LeaseId, Milliseconds } from '@askee/core'
 import { CHECKPOINT_BYTES } from './long-tasks.ts'
 
-/** A requester's in-memory downloads of checkpoints that replicas agree on. The real `CheckpointVotes` selects them. */
+/** Simulates a requester's downloads of the checkpoints on which replicas agree. The real `CheckpointVotes` selects them. */
 export class CheckpointDownloads {
   readonly #votes = new CheckpointVotes()
   readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: ReportedCheckpoint }>()
@@ -25,7 +25,10 @@ export class CheckpointDownloads {
     return agreed !== undefined
   }
 
-  /** Ends a download, and returns the event that the coordinator gets if it succeeded. */
+  /**
+   * Ends a download, and returns the event that tells the coordinator of the stored checkpoint; undefined if none was
+   * running.
+   */
   end(
     id: LeaseId,
     now: Milliseconds,

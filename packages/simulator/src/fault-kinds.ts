@@ -7,13 +7,16 @@ export type FaultKind = (typeof FAULT_KINDS)[number]
 /** The default fault kinds: those that appear from the first task on and need no new identity. */
 export const DEFAULT_FAULTS = FAULT_KINDS.slice(0, 6)
 
-/** Correct results before a node starts lying. It is three times the trust threshold, because not all are checked. */
+/**
+ * How many correct results a node returns before it starts lying: three times as many as earn trust, since not all are
+ * checked.
+ */
 const HONEST_RESULTS = 30
-/** A `sneak` lies once in this many results. An `oscillator` alternates between this many wrong and correct results. */
+/** A `sneak` lies once in this many results. An `oscillator` returns this many wrong results, then this many correct ones. */
 const LIE_PERIOD = 10
 
 /**
- * Whether a faulty node that behaves honestly until it is trusted lies in its next result.
+ * Whether a node's next result is a lie, for the fault kinds that first behave honestly to earn trust.
  * @param before the number of results that it has already returned
  */
 export function liesAfterEarningTrust(fault: FaultKind | null, before: number): boolean {

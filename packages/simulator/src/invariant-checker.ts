@@ -10,7 +10,7 @@ const CONFIDENCE_FIELDS = ['audited', 'lies', 'recomputed', 'wrongAtMost', 'refe
 export interface RunCounters {
   tasks: number
   accepted: number
-  /** Results that were wrong when their campaign ended. */
+  /** Number of accepted results that were still wrong when their campaign ended. */
   wrongAccepted: number
   /** The confidence counters of all campaigns, summed. */
   readonly confidence: Record<(typeof CONFIDENCE_FIELDS)[number] | 'corrected', number>

@@ -12,7 +12,7 @@ export interface LongTasksInit {
 export const FUEL_RATE = 1e7
 /** The CPU share of a default invitation. */
 export const CPU_SHARE = 0.5
-/** Every checkpoint has this size and is transferred whole, as if all of its memory had changed. */
+/** The size of every simulated checkpoint. It is transferred whole, as if all of the task's memory had changed. */
 export const CHECKPOINT_BYTES = 64 * 1024 ** 2
 /** CPU time to write a checkpoint and start the next process. */
 export const CHECKPOINT_COST: Milliseconds = 1000

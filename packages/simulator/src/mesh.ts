@@ -35,8 +35,8 @@ const GROUP_SIZE = 20
 const KILLED_ONE_IN = 8
 const SEEDS = 2 ** 32
 /**
- * A campaign gets one task per volunteer for each such period of the run's length, so that several campaigns finish.
- * `MAX_TASKS_EACH` keeps a campaign within an hour or two.
+ * A campaign gets one task per volunteer for each such period in the simulated time, so that several campaigns finish in a
+ * run. `MAX_TASKS_EACH` caps the number, which keeps a campaign within an hour or two.
  */
 const PERIOD_PER_TASK: Milliseconds = 1_200_000
 const MAX_TASKS_EACH = 10

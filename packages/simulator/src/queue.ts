@@ -11,7 +11,7 @@ export class EventQueue {
   #at = new Float64Array(FIRST_CAPACITY)
   #order = new Float64Array(FIRST_CAPACITY)
   #slot = new Int32Array(FIRST_CAPACITY)
-  /** The kind of each event, indexed by its slot, which does not change while the event is queued. */
+  /** The kind of each event, indexed by a storage slot that, unlike its heap position, is fixed while the event is queued. */
   #kind = new Uint8Array(FIRST_CAPACITY)
   #subject = new Int32Array(FIRST_CAPACITY)
   readonly #detail: unknown[] = []
@@ -19,7 +19,7 @@ export class EventQueue {
   #size = 0
   #count = 0
 
-  /** The fields of the event that `next` last removed, starting with its time. */
+  /** The time of the event that `next` last removed. The following fields describe the same event. */
   at = 0
   kind = 0
   subject = 0

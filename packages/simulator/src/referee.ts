@@ -5,8 +5,8 @@ import { correctResult, taskDuration } from './task-results.ts'
 import type { NodeEnvironment } from './world.ts'
 
 /**
- * Simulates the referee computing a task, at a volunteer's speed. Every dispute costs a whole task, because a liar can
- * refuse the cheaper bisection.
+ * Simulates the referee computing a task, at a volunteer's speed. Every dispute is assumed to cost the referee a whole task,
+ * because a liar can refuse to narrow it down to one step.
  * @returns how long the run takes, and the event that ends it
  */
 export function simulateRefereeRun(

@@ -31,7 +31,7 @@ const MAX_CLOCK_OFFSET: Milliseconds = 120_000
 const KILL_EVERY: Milliseconds = 900_000
 /** Mean interval between revocations by one volunteer. */
 const REVOKE_EVERY: Milliseconds = 144_000_000
-/** The fraction of volunteers in the mass revocation, and the period in which they revoke. */
+/** The fraction of volunteers that revoke their consent in the mass revocation, and the period in which they do so. */
 const MASS_REVOCATION_SHARE = 0.05
 const MASS_REVOCATION_PERIOD: Milliseconds = 10_000
 /** Message types whose loss is not reported to the sender, because the next message of the type supersedes them. */
@@ -46,7 +46,7 @@ const UNANSWERED: ReadonlySet<Message['type']> = new Set([
 
 export interface RequesterGroupInit
   extends Pick<RequesterInit, 'f' | 'assurance' | 'refereeShare' | 'tasksEach' | 'journal'> {
-  /** Index of the first volunteer. The other volunteers and the requester follow it. */
+  /** Node index of the group's first volunteer. The other volunteers and then the requester have the next indexes. */
   readonly first: NodeIndex
   /** How each volunteer misbehaves; null for honest ones. */
   readonly faults: readonly (FaultKind | null)[]
@@ -129,7 +129,7 @@ export class RequesterGroup implements NodeEnvironment {
   }
 
   /**
-   * Returns how long the requester has decided no task although f+1 honest volunteers were ready.
+   * Returns for how long the requester has failed to decide any task while f+1 honest volunteers were ready.
    * @param elapsed time since the previous call
    */
   stalledFor(elapsed: Milliseconds): Milliseconds {

@@ -53,7 +53,7 @@ const BATCH_WINDOW: Milliseconds = 250
 const SILENCE_TIMEOUT: Milliseconds = 5 * HEARTBEAT_INTERVAL
 /** Interval between checks for timeouts. */
 const SWEEP_INTERVAL: Milliseconds = 10_000
-/** The campaign is announced again after this many sweeps. */
+/** The campaign is announced again after this many checks for timeouts. */
 const ANNOUNCE_EVERY = 30
 /** Mean duration of a group commit. */
 const COMMIT_DURATION: Milliseconds = 8
@@ -99,7 +99,7 @@ export class Requester implements CoalitionView {
   readonly #disk = new SimulatedDisk()
   #isUp = true
   #sweeps = 0
-  /** The event that will end the referee's current run. A crash loses it. */
+  /** The event that will end the referee's current computation. It is lost if the requester crashes. */
   #refereeing: Timeless | null = null
 
   constructor(world: NodeEnvironment, checker: InvariantChecker, init: RequesterInit) {

@@ -5,8 +5,8 @@ import { type MeshInit, VirtualMesh } from './mesh.ts'
 import { averageTraffic, type NodeTraffic } from './node-traffic.ts'
 
 /**
- * After fault injection stops, a campaign may go this long without deciding a task while f+1 honest volunteers are
- * ready. The whole campaign has no limit, because it takes many hours with few volunteers online.
+ * After fault injection stops, a campaign may go this long without deciding a task while f+1 honest volunteers are ready. A
+ * campaign's total duration has no limit, because it can take many hours when few volunteers are online.
  */
 const MAX_STALL: Milliseconds = 3_600_000
 /** Without a partition, a revocation must reach every node within this time. */

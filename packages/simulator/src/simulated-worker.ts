@@ -43,7 +43,10 @@ type Admitted = GovernorState['verdict']['admitted']
 export function taskTimeLimit({ longTasks }: NodeEnvironment): Milliseconds {
   return longTasks === undefined ? 600_000 : 3 * longTasks.cpuTime
 }
-/** The heartbeat interval. It is five times the real one to save events, since it matters only for silent machines. */
+/**
+ * The heartbeat interval. It is five times the real one, to simulate fewer events; it matters only when a machine goes
+ * silent.
+ */
 export const HEARTBEAT_INTERVAL: Milliseconds = 5000
 /** How long after the start of a task a node with the fault `crasher` goes down. */
 const CRASH_AFTER: Milliseconds = 40
@@ -82,8 +85,8 @@ export interface WorkerHost {
 }
 
 /**
- * The real worker state machine on one virtual machine. Tasks are not run: results are numbers that take a realistic
- * time.
+ * The real worker state machine on one simulated machine. Tasks are not run: a made-up result appears after a realistic
+ * delay.
  */
 export class SimulatedWorker {
   readonly #world: NodeEnvironment

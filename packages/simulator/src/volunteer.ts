@@ -43,13 +43,13 @@ const USED = {
   threshold: 3,
   action: 'freeze',
 } as const
-/** Tolerance of one clock tick for a consent that expires. */
+/** How long a task may outlast the expiry of its consent: one clock tick. */
 const CLOCK_TICK: Milliseconds = 1
 const DAY: Milliseconds = 86_400_000
 /** As in `packages/network`, connections are pinged at this interval and closed after the timeout. */
 const PING_EVERY: Milliseconds = 20_000
 const PING_TIMEOUT: Milliseconds = 10_000
-/** The spread of the machines' speeds. Like the share of crashes below, it matters only to long tasks. */
+/** The log-normal spread of the machines' speeds. It matters only for long tasks, as does `CRASHES` below. */
 const SPEED_SPREAD = 0.3
 const CRASHES = 0.25
 const IDLE = initialGovernor(null, START_TIME)

@@ -18,7 +18,7 @@ function simulate(f: number, longTasks: LongTasksInit) {
   })
 }
 
-describe('long tasks in a virtual mesh with churn', () => {
+describe('a virtual mesh with long tasks, whose volunteers come and go', () => {
   it.for([0, 1])('SIM-2 WSM-5 loses less than 10 % of the donated time on 8-hour tasks with f = %i', (f) => {
     const { tasks, accepted, honestAccused, donated } = simulate(f, {
       cpuTime: 8 * HOUR,
@@ -29,7 +29,7 @@ describe('long tasks in a virtual mesh with churn', () => {
     expect(donated?.lostPercent).toBeLessThan(10)
   })
 
-  it('SIM-2 loses over 20 % of the time without checkpoints, even with 2-hour tasks', () => {
+  it('SIM-2 loses over 20 % of the donated time without checkpoints, even with 2-hour tasks', () => {
     expect(simulate(0, { cpuTime: 2 * HOUR, checkpoints: 'off' }).donated?.lostPercent).toBeGreaterThan(20)
   })
 

@@ -38,7 +38,7 @@ describe('a virtual mesh', () => {
     }
   })
 
-  it('SIM-2 gives a run that is determined by the seed', () => {
+  it('SIM-2 repeats exactly the same run for the same seed', () => {
     expect(simulateMesh({ ...MESH, seed: 1 })).toEqual(of(1))
     expect(of(2).eventLogHash).not.toBe(of(1).eventLogHash)
   })
@@ -55,7 +55,7 @@ describe('a virtual mesh', () => {
     expect(accepted).toBe(tasks)
   })
 
-  it('SIM-2 lets a campaign take many hours while few honest volunteers make progress', () => {
+  it('SIM-2 does not report a slow campaign as stalled while its few honest volunteers make progress', () => {
     const report = simulateMesh({ ...MESH, nodes: 20, faulty: 15, faults: ['silent'], span: 200 * MINUTE })
     expect(report).toMatchObject({ accepted: report.tasks, tasks: 200 })
   })
@@ -84,7 +84,7 @@ describe('the invariant checker', () => {
   const campaign = 'c' as CampaignId
   const [right, wrong] = ['7' as Digest, 'no' as Digest]
 
-  it('SIM-2 CMP-3 ends the run if at most f nodes got a wrong result accepted', () => {
+  it('SIM-2 CMP-3 ends the run if a wrong result is accepted although at most f nodes lied', () => {
     const checker = new InvariantChecker(1, 'strict', 0)
     checker.accepted(campaign, 7, right)
     checker.lied(campaign, wrong, 'n1' as NodeId)

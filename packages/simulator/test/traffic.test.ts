@@ -6,7 +6,7 @@ import { messageBytes } from '../src/traffic.ts'
 const lease = 'a'.repeat(32)
 const campaign = 'c'.repeat(64)
 
-describe('traffic of a virtual mesh', () => {
+describe('traffic accounting in a virtual mesh', () => {
   it.each([1, 7, 20])('SIM-2 counts a heartbeat with %d leases at its real encoded size', (count) => {
     const leases = Array<never>(count).fill(lease as never)
     const { byteLength } = encode({ v: 1, campaigns: [{ campaign, leases }] })

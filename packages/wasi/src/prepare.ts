@@ -18,14 +18,17 @@ export interface PrepareOptions {
   readonly input?: InputFormat
   /** Whether a WASI program mounts the campaign's shared files (`layoutImage`). Older nodes reject such tasks. */
   readonly shared?: boolean
-  /** `deep` allows eight times the default call depth; WASI programs always get it. Older nodes reject such tasks. */
+  /**
+   * `deep` gives eight times the default stack budget, as WASI programs always get. Older nodes reject tasks with a deep
+   * stack.
+   */
   readonly stack?: 'usual' | 'deep'
 }
 
 export interface PreparedTask {
   /** The module to sign and send. */
   readonly module: Uint8Array
-  /** Digest of the compiler's output. Other versions of Askee may prepare a different module from it. */
+  /** Digest of the compiler's output. Another version of Askee may turn the same output into a different module. */
   readonly source: Digest
   readonly admission: Admission
   /** `program` for a WASI preview 1 program, `task` for a module that uses the task interface directly. */
@@ -74,7 +77,7 @@ export async function prepareTask(
 
 const LOWERABLE: readonly string[] = ['wasm/exceptions', 'wasm/reference-types', 'wasm/extended-const']
 
-/** Rewrites unsupported features only if admission would reject the task, so that others keep their digest and fuel. */
+/** Rewrites unsupported features only if admission would reject the task, so that other tasks keep their digest and fuel use. */
 function lowerIfNeeded(task: Uint8Array): Uint8Array {
   try {
     check(task, { abi: 'none' })

@@ -65,7 +65,7 @@ describe.skipIf(program === undefined)('the environment of a program', () => {
     expect((await run('rights')).paths).toEqual(['file'])
   })
 
-  it('WSM-6 writes files of up to two thirds of the memory with fuel linear in their size', async () => {
+  it('WSM-6 lets a file fill two thirds of the memory, at a fuel cost linear in its size', async () => {
     const [small, large] = [await run('large 4'), await run('large 40')]
     const expected = Buffer.concat(Array.from({ length: 3 }, (_, index) => Buffer.alloc(65_536, index)))
     expect(expected.equals(large.files[0]?.bytes as Uint8Array)).toBe(true)
@@ -73,7 +73,7 @@ describe.skipIf(program === undefined)('the environment of a program', () => {
   })
 })
 
-describe.skipIf(program === undefined)('shared files', () => {
+describe.skipIf(program === undefined)('the WASI adapter with shared files', () => {
   const image = imageOf([
     ['ref/größe.fa', 'ACGT'],
     ['ref/b', 'shared'],

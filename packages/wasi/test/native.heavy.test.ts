@@ -5,4 +5,7 @@ it.each([
   ['words.cpp', ['data/numbers.txt']],
   ['words.rs', ['data/numbers.txt']],
   ['words.go', []],
-] as const)('WSM-6 %s with arguments %j gives the same output as a task and natively', expectSameAsNative)
+] as const)(
+  'WSM-6 %s with arguments %j gives the same output whether it runs as a task or natively',
+  expectSameAsNative,
+)

@@ -27,7 +27,7 @@ async function run(bytes: Uint8Array, options: Partial<PrepareOptions> = {}, inp
 }
 
 describe('prepareTask', () => {
-  it('WSM-2 deterministically sets the requested maximum on a memory that declares none', async () => {
+  it('WSM-2 sets the requested memory maximum if the module declares none, deterministically', async () => {
     const builder = new ModuleBuilder().memory(1, null).exportMemory()
     const bytes = builder.exportFunction('run', builder.func([], [], [], [])).bytes()
     const { module, admission, kind } = await prepareTask(bytes, MEMORY)
@@ -55,7 +55,7 @@ describe('prepareTask', () => {
     expect((await prepareTask(module, { ...MEMORY, stack: 'deep' })).module).toEqual(module)
   })
 
-  it('WSM-2 traps only if a node denies memory that is within the declared maximum', async () => {
+  it('WSM-2 makes memory growth trap only if a node denies memory within the declared maximum', async () => {
     const growing = (pages: number) =>
       program((builder) => {
         builder.importFunction(WASI, 'sched_yield', [], [type.i32])
@@ -118,7 +118,7 @@ describe('prepareTask', () => {
 })
 
 describe('the adapter', () => {
-  /** Builds a program that calls `proc_exit(code)` in a function that would otherwise go on to write output. */
+  /** Builds a program that calls `proc_exit(code)` in a nested function, followed by an output write that must never run. */
   const exiting = (code: number): Uint8Array =>
     program((builder) => {
       const exit = builder.importFunction(WASI, 'proc_exit', [type.i32], [])
@@ -152,7 +152,7 @@ describe('the adapter', () => {
     expect([trap, readOutput(output).exitCode]).toEqual([null, -3])
   })
 
-  it('WSM-6 hides its own pages when a program grows its memory', async () => {
+  it('WSM-6 keeps its own memory pages invisible to a program that grows its memory', async () => {
     // Memory grows by a page between two reads of standard input, which needs the memory of the adapter.
     const bytes = program((builder) => {
       const read = builder.importFunction(WASI, 'fd_read', new Array<number>(4).fill(type.i32), [type.i32])

@@ -28,8 +28,8 @@ export interface PassOverheadReport {
 }
 
 /**
- * Runs every module with and without the pass, interleaved, after both were compiled by the optimizing compiler.
- * Runs are repeated until each takes some milliseconds.
+ * Measures the CPU time of every module with and without instrumentation, alternately, once V8 has optimized both versions.
+ * Short runs are repeated, so that each sample takes several milliseconds.
  */
 export function measurePassOverhead(cases: readonly PassBenchmarkCase[], rounds = 15): PassOverheadReport {
   const rows = cases.map((one) => measureCase(one, rounds))

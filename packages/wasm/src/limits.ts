@@ -3,11 +3,11 @@
  * instrumentation, and they keep admission linear in the size of the module.
  */
 export const LIMITS = {
-  /** Maximum module size. Released nodes accept 16 MiB. */
+  /** Maximum module size. Nodes of earlier releases accept only 16 MiB. */
   moduleBytes: 128 * 1024 * 1024,
   /**
-   * Maximum size after instrumentation, or `growth` times the original size if that is more. The conversion for
-   * checkpoints may add another `instrumentedBytes`.
+   * Maximum size after instrumentation, or `growth` times the original size if that is more. Making a task resumable may add
+   * this many bytes again.
    */
   instrumentedBytes: 48 * 1024 * 1024,
   growth: 3,

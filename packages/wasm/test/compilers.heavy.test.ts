@@ -46,7 +46,7 @@ describe("V8's baseline and optimizing compilers", () => {
     expect(V8_STACK_KB * 1024).toBeGreaterThan(1.5 * DEEP_STACK_BUDGET)
   })
 
-  it('WSM-3 a deep-stack module gets eight times the stack, within the stack limit of V8', async () => {
+  it('WSM-3 a module that requests a deep stack gets eight times the default budget without overflowing V8', async () => {
     const given = `--stack-size=${V8_STACK_KB}`
     const [first, second, plain] = await Promise.all([
       lines([given, ...BASELINE], 'frames.ts', '--deep'),

@@ -12,7 +12,7 @@ import {
   type,
 } from '../src/testing/index.ts'
 
-it('WSM-6 a fiber suspends in a recursion and continues with its locals and pending operands', () => {
+it('WSM-6 a fiber that suspends inside a recursion resumes with its locals and stack operands intact', () => {
   const builder = new ModuleBuilder()
   const write = builder.importFunction('askee', 'output_write', [type.i32, type.i32], [])
   builder.memory(1, 1).exportMemory()

@@ -29,7 +29,7 @@ const loop = (turns: number, body: Code): Code => [
 const drop = 0x1a
 const store: Code = [i32(8), i32(1), 0x36, 2, 0]
 
-describe('fuel', () => {
+describe('fuel metering', () => {
   it('WSM-3 follows the cost table, instruction by instruction', () => {
     const base = BigInt(COSTS_V1.taskEntry + COSTS_V1.functionEntry)
     expect(fuelOf([])).toBe(base)
@@ -39,7 +39,7 @@ describe('fuel', () => {
     expect(fuelOf(store)).toBe(base + 2n + BigInt(COSTS_V1.store))
   })
 
-  it('WSM-4 is exactly linear in the iterations of a loop', () => {
+  it('WSM-4 charges the same fuel for each iteration of a loop', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 500 }), fc.integer({ min: 0, max: 12 }), (turns, stores) => {
         const body = new Array<Code>(stores).fill(store)
@@ -52,7 +52,7 @@ describe('fuel', () => {
     )
   })
 
-  it('WSM-4 is counted exactly in nested loops, with and without calls', () => {
+  it('WSM-4 counts exactly in nested loops, with and without calls', () => {
     const builder = new ModuleBuilder().memory(1, 2).exportMemory()
     const nothing = builder.func([], [], [], [])
     const inner = (turns: number, body: Code): Code => [
@@ -71,7 +71,7 @@ describe('fuel', () => {
     expect(fuel).toBe(BigInt(entry + 2 + 3 * (turn + one) + 2 + 6 * (turn + stored)))
   })
 
-  it('WSM-4 used inside a loop is counted however the loop is left', () => {
+  it('WSM-4 counts the fuel used in a loop, whichever instruction exits the loop', () => {
     const spent = (exit: Code): bigint => fuelOf([loop(100, [exit, store]), i32(1), drop], [type.i32])
     const after50 = (way: Code): Code => [get(0), i32(50), 0x46, way]
     const whole = spent([])
@@ -100,7 +100,7 @@ describe('fuel', () => {
     expect(fuelOf(arm(5))).toBe(unit)
   })
 
-  it('WSM-3 ends an endless loop at the limit, whatever shape it has', () => {
+  it('WSM-3 stops every form of endless loop at the fuel limit', () => {
     const shapes: Code[] = [
       [0x03, 0x40, 0x0c, 0, 0x0b],
       [0x03, 0x40, store, 0x0c, 0, 0x0b],
@@ -158,8 +158,8 @@ describe('fuel', () => {
   })
 })
 
-describe('fuel evasion', () => {
-  it('WSM-4 charges a loop without calls that ends in unreachable', () => {
+describe('fuel metering of code that tries to evade it', () => {
+  it('WSM-4 charges for a call-free loop even if it ends in the `unreachable` trap', () => {
     const until50 = (way: Code): Code => loop(100, [get(0), i32(50), 0x46, 0x04, 0x40, way, 0x0b, store])
     const trapped = runInV8(instrument(buildRunTask(until50([0x00]), [type.i32])).bytes)
     const returned = runInV8(instrument(buildRunTask(until50([0x0f]), [type.i32])).bytes)
@@ -192,7 +192,7 @@ describe('fuel evasion', () => {
     )
   })
 
-  it('WSM-3 charges many calls of a leaf function without loops', () => {
+  it('WSM-3 charges for every call of a function that has no loops or calls', () => {
     const builder = new ModuleBuilder().memory(1, 1).exportMemory()
     const stores = new Array<Code>(100).fill(store)
     const callee = builder.func([], [], [], stores)
@@ -215,7 +215,7 @@ describe('memory.grow', () => {
     expect([...result.memory.subarray(0, 4)]).toEqual([255, 255, 255, 255])
   })
 
-  it('WSM-3 causes a node fault, never −1, if the host fails within the maximum', () => {
+  it('WSM-3 causes a node fault instead of returning −1 if the host runs out of memory below the maximum', () => {
     // A memory handed in with a smaller maximum stands for a host that is short of memory.
     const { bytes } = instrument(buildRunTask([i32(1), 0x40, 0, drop]))
     const text = Buffer.from(bytes).toString('latin1')

@@ -29,7 +29,7 @@ function growing(bodies: number): Uint8Array {
   return out.view().slice()
 }
 
-it('WSM-2 instrument and check enforce the same limit on the instrumented size', async () => {
+it('WSM-2 `instrument` and `check` enforce the same limit on the instrumented size', async () => {
   // Use a worker thread, because the code runs several times slower after Vitest's transform.
   const grown = (await instrumentInThread(growing(8))).bytes.byteLength
   expect(grown).toBeLessThanOrEqual(LIMITS.instrumentedBytes)

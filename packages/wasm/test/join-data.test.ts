@@ -3,7 +3,7 @@ import { check, LIMITS, withMergedDataSegments } from '../src/index.ts'
 import { ENGINE, type EngineMemory, ModuleBuilder } from '../src/testing/index.ts'
 
 const EXCESS = 10
-/** Bytes between each of the first data segments. Later segments are further apart. */
+/** The gap in bytes between each of the first data segments and the next. Later segments are further apart. */
 const NARROW = 8
 
 /** Builds a task with more data segments than admission allows. The callback `more` can add to the module. */
@@ -25,8 +25,8 @@ const memoryOf = (bytes: Uint8Array): Uint8Array => {
   return new Uint8Array((exports.memory as EngineMemory).buffer)
 }
 
-describe('data in many segments, as Go writes it', () => {
-  it('WSM-2 is merged across the smallest gaps without changing the initial memory', () => {
+describe('merging the many data segments that Go emits', () => {
+  it('WSM-2 joins the closest segments without changing the initial memory', () => {
     const bytes = scattered()
     expect(() => check(bytes)).toThrow(expect.objectContaining({ code: 'wasm/too-large' }))
     const joined = withMergedDataSegments(bytes)
@@ -37,7 +37,7 @@ describe('data in many segments, as Go writes it', () => {
     expect(withMergedDataSegments(joined)).toBe(joined)
   })
 
-  it('WSM-2 is not merged if segments overlap, exceed the engine limit or may be referenced by code', () => {
+  it('WSM-2 changes nothing if the segments overlap, are too many for any engine, or may be referenced by code', () => {
     const overlapping = scattered((builder) => builder.data(17, [7]))
     const named = scattered((builder) => builder.passiveData([1]))
     const far = scattered((builder, next) => {

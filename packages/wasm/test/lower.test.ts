@@ -25,9 +25,9 @@ function task(declarations: string, body: string): Uint8Array {
     ${declarations} (func (export "run") ${body}))`)
 }
 
-describe('lowering', () => {
+describe('rewriting unsupported features', () => {
   it.each(['legacy', 'exnref'] as const)(
-    'WSM-8 lowered %s exceptions behave like native ones on V8, also in an interrupted task',
+    'WSM-8 preserves the behavior that %s exceptions have on V8, even in an interrupted task',
     (encoding) => {
       const traps = new Set<string | null>()
       for (let seed = 0; seed < caseCount(40, 200); seed++) {
@@ -65,7 +65,7 @@ describe('lowering', () => {
     expect(() => lowerModule(task('(tag (param i64))', body))).toThrow('more than 32 bits')
   })
 
-  it('WSM-8 a corrupted module either causes an admission error or lowers to a valid module', () => {
+  it('WSM-8 either rejects a corrupted module with an admission error or produces a valid one', () => {
     const random = new Prng(1)
     const originals = [
       compileWat(generateThrowingTask(1, 'legacy')),

@@ -15,8 +15,8 @@ function outcome(bytes: Uint8Array, abi: Abi): string | null {
 }
 
 /**
- * Asserts that V8 accepts every admitted module, and that a module valid for V8 is rejected only for a feature or
- * limit.
+ * Asserts that V8 accepts the module if admission does, and that admission never calls it malformed or invalid if V8 accepts
+ * it.
  */
 function compare(bytes: Uint8Array): 'admitted' | 'refused' {
   const code = outcome(bytes, 'none')
@@ -31,8 +31,8 @@ function compare(bytes: Uint8Array): 'admitted' | 'refused' {
   return 'refused'
 }
 
-describe('hostile bytes', () => {
-  it('WSM-2 admission agrees with V8 about which corrupted modules are valid', () => {
+describe('admission of hostile bytes', () => {
+  it('WSM-2 agrees with V8 about which corrupted modules are valid', () => {
     const random = new Prng(20260)
     const modules = Array.from({ length: 60 }, (_, seed) => generateModule(seed, { entry: 'main' }))
     const seen = { admitted: 0, refused: 0 }
@@ -60,7 +60,7 @@ describe('hostile bytes', () => {
     }
   })
 
-  it('WSM-2 instrument either throws an admission error or produces a module that V8 accepts', () => {
+  it('WSM-2 `instrument` either throws an admission error or produces a module that V8 accepts', () => {
     const random = new Prng(77)
     const modules = Array.from({ length: 40 }, (_, seed) => generateModule(seed))
     for (let index = 0; index < 2000; index++) {

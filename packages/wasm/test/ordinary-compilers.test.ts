@@ -3,10 +3,10 @@ import { check, instrument } from '../src/index.ts'
 import { ENGINE, i32, ModuleBuilder, type } from '../src/testing/index.ts'
 import { buildRunTask } from './support/bodies.ts'
 
-/** `memory.size` or `memory.grow` with the index 0 in five bytes. */
+/** Encodes `memory.size` or `memory.grow` with its memory index 0 padded to five bytes. */
 const padded = (opcode: number): number[] => [opcode, 0x80, 0x80, 0x80, 0x80, 0x00]
 
-describe('what valid modules may contain', () => {
+describe('the pass, given unusual but valid modules', () => {
   it('WSM-2 accepts br_table targets of different types in unreachable code', () => {
     const builder = new ModuleBuilder()
     const blocks = [0x02, type.f64, 0x02, type.f32]

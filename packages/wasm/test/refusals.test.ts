@@ -134,7 +134,7 @@ function runWithResult(): Uint8Array {
 }
 
 describe('admission', () => {
-  it.each(CASES)('WSM-2 refuses %s as %s', (_offence, code, bytes) => {
+  it.each(CASES)('WSM-2 rejects %s with the error code %s', (_offence, code, bytes) => {
     const error = refusal(bytes)
     expect(error.name).toBe('AskeeError')
     expect(error.code).toBe(code)
@@ -211,7 +211,7 @@ describe('admission', () => {
     })
   })
 
-  it('WSM-2 with abi none, allows any import and no memory but still rejects forbidden features and names', () => {
+  it('WSM-2 skips only the task interface checks when `abi` is `none`', () => {
     const builder = new ModuleBuilder()
     builder.importFunction('env', 'anything', [type.f64], [type.f64])
     const main = builder.func([], [], [], [])

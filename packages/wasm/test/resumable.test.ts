@@ -42,7 +42,7 @@ function ending(module: Uint8Array, fuel: bigint, sliceFuel?: number, compactFro
   return { ...result, memory: Buffer.from(memory).toString('base64') }
 }
 
-describe('a task with run, converted for checkpoints', () => {
+describe('a task that is made resumable', () => {
   it('WSM-7 ends with the same output, trap, fuel, memory and globals wherever it is interrupted', () => {
     const traps = new Set<string | null>()
     for (let seed = 0; seed < caseCount(100, 1000); seed++) {
@@ -61,7 +61,7 @@ describe('a task with run, converted for checkpoints', () => {
     )
   })
 
-  it('WSM-7 matches the digest recorded for the current CONVERSION_VERSION', () => {
+  it('WSM-7 has exactly the bytes recorded for the current CONVERSION_VERSION', () => {
     const converted = [0, 1, 2, 3].map(
       (seed) => instrument(generateModule(seed), { checkpoints: true, compactFrom: 500 }).bytes,
     )
@@ -71,7 +71,7 @@ describe('a task with run, converted for checkpoints', () => {
     ])
   })
 
-  it('WSM-7 reports the same fuel for a trap in a loop that has been resumed many times', () => {
+  it('WSM-7 reports the same fuel at a trap in a loop, however often it was resumed', () => {
     const load = [0x28, 2, 0]
     const module = task([t.i32], [LOOP, EMPTY, get(0), i32(4), ADD, tee(0), load, DROP, BR, 0, END])
     const expected = ending(module, 10_000_000n)
@@ -84,7 +84,7 @@ describe('a task with run, converted for checkpoints', () => {
     expect(ending(module, 10_000n, 100)).toEqual(ending(module, 10_000n))
   })
 
-  it('WSM-7 suspends with only its live locals once the fuel of a step is used up', () => {
+  it('WSM-7 saves only its live locals when it suspends at the end of a step', () => {
     const unused = new Array<number>(100).fill(t.i64)
     const countdown = [i32(1_000_000), set(0), LOOP, EMPTY, get(0), i32(1), SUB, tee(0), BR_IF, 0, END]
     const { bytes } = instrument(task([t.i32, ...unused], countdown), { checkpoints: true, sliceFuel: 1000 })

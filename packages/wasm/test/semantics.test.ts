@@ -96,7 +96,7 @@ function stored(valueType: number, code: Code): string {
   return Buffer.from(runInV8(bytes).memory.subarray(0, 16)).toString('hex')
 }
 
-describe('NaN', () => {
+describe('a NaN in an instrumented module', () => {
   const tables: readonly (readonly [prefix: number[], table: SignatureTable])[] = [
     [[], NUMERIC_SIGNATURES],
     [[0xfc], SATURATING_SIGNATURES],
@@ -153,7 +153,7 @@ describe('NaN', () => {
     expect(stored(type.v128, [product, vector([0, 0, 0, 0]), 0xfd, u32(80)])).toBe(CANONICAL_32.repeat(4))
   })
 
-  it('WSM-3 is canonical when vector lanes are reinterpreted as another shape', () => {
+  it('WSM-3 is canonicalized before its vector is read with another lane width', () => {
     const lanes = [...f32Bits(0xffa12345).slice(1), ...f32Bits(0x3f800000).slice(1)]
     const ones = f32Bits(0x3f800000).slice(1)
     const product: Code = [[0xfd, 12, lanes, lanes], vector(ones), 0xfd, u32(230)]
@@ -161,7 +161,7 @@ describe('NaN', () => {
     expect(stored(type.v128, sum)).toBe('0000c07f0000803f'.repeat(2))
   })
 
-  it('WSM-3 passes through locals unchanged by the pass', () => {
+  it('WSM-3 is the only float that is rewritten: an ordinary one in a local keeps its bits', () => {
     const module = buildRunTask(
       [f64Bits(0x4009_21fb_5444_2d18n), set(0), i32(0), get(0), 0x39, 0, 0],
       [type.f64],

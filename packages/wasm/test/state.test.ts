@@ -59,8 +59,8 @@ function finish(exports: EngineExports): State {
   return save(exports)
 }
 
-describe('state between steps', () => {
-  it('WSM-5 gives the same result when moved to another instance after the first step', () => {
+describe('the saved state of a task', () => {
+  it('WSM-5 lets another instance continue after the first step with the same result', () => {
     let resumed = 0
     for (let seed = 0; seed < 60; seed++) {
       const { bytes } = instrument(generateModule(seed, { entry: 'step' }))
@@ -101,7 +101,7 @@ describe('state between steps', () => {
     expect(save(restore(bytes, changed)).words).toEqual(changed.words)
   })
 
-  it('WSM-5 has no exported accessors in a task that exports run instead of step', () => {
+  it('WSM-5 cannot be read from a task that exports `run` instead of `step`', () => {
     const exports = start(instrument(generateModule(1)).bytes)
     expect(Object.keys(exports)).not.toContain(STATE_GET)
   })

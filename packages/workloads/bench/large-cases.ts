@@ -1,6 +1,6 @@
 /**
- * Workload inputs for measurement M-3. Each takes a few hundred milliseconds of CPU, so that process start-up is
- * negligible, and comes with an idle input that makes the same program do almost nothing.
+ * Workload inputs for measuring the CPU overhead of tasks (M-3). Each takes a few hundred milliseconds of CPU time, so that
+ * process start-up is negligible. Each also has an idle input, on which the same program does almost nothing.
  */
 import { utf8 } from '@askee/core'
 import { syntheticText } from '../src/data/synthetic-text.ts'
@@ -60,7 +60,7 @@ function exponent(p: number): Uint8Array {
   return new InputWriter().u32(p).finish()
 }
 
-/** Returns an input for all pairs of `count` particles, placed at random at a reduced density of 0.1. */
+/** Returns a Lennard-Jones input of `count` particles, placed at random at a density of 0.1 in reduced units. */
 function particles(count: number): Uint8Array {
   const box = Math.max(10, Math.cbrt(count / 0.1))
   const next = fractions(7)
@@ -77,7 +77,7 @@ function proteins(pairs: number, length: number): Uint8Array {
   return input.finish()
 }
 
-/** Returns an input with 31 features and 8 classes, which is the maximum number of weights. */
+/** Returns a softmax regression input of `count` samples. Its 31 features and 8 classes give the maximum number of weights. */
 function samples(count: number): Uint8Array {
   const next = fractions(13)
   const input = new InputWriter().u32(31).u32(8).u32(count)

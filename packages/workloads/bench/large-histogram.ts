@@ -11,8 +11,8 @@ const PAGES = 1024
 export const HISTOGRAM_MEMORY_BYTES = PAGES * 65_536
 
 /**
- * Compiles the word histogram with limits raised for texts up to 32 MiB. The workload's own limit of 128 KiB takes
- * under a millisecond, which process start-up would hide.
+ * Compiles the word histogram with its limits raised to texts of 32 MiB. The workload's normal maximum of 128 KiB is counted
+ * in under a millisecond, which is too short to measure beside process start-up.
  * @throws Error if the limit's declaration is not found in the source, or the source does not compile
  */
 export async function largeHistogramModule(): Promise<Uint8Array> {

@@ -7,7 +7,7 @@ import { InputWriter } from '../src/wire.ts'
 import { exportGlobals } from './export-globals.ts'
 import { runModuleBytes } from './host.ts'
 
-/** Inputs that take several steps, for workloads whose own tasks finish in one. */
+/** Larger inputs that take several steps, for the workloads whose usual tasks finish in a single step. */
 const LARGER: Readonly<Record<string, Uint8Array>> = {
   'n-queens': new InputWriter().u32(14).u32(1).u32(1).u8(3).finish(),
   'smith-waterman': proteinPairs(60),

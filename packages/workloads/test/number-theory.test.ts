@@ -24,7 +24,7 @@ function count(from: number, end: number, matches: (n: number) => boolean): numb
   return found
 }
 
-describe('primes and twin primes', () => {
+describe('the prime sieve', () => {
   const ranges = fc.tuple(
     fc.oneof(fc.nat(100), fc.nat(200_000), fc.integer({ min: 1e9, max: 1e9 + 1e6 })),
     fc.nat(300),

@@ -45,7 +45,7 @@ describe('softmax-regression', () => {
     },
   )
 
-  it('WSM-1 computes a shard’s sums bit for bit like the reference, for any weights', async () => {
+  it('WSM-1 computes the same gradient and Hessian as the reference, bit for bit, for any weights', async () => {
     const samples = irisSamples()
     const weights = fc.array(fc.double({ min: -300, max: 300, noNaN: true }), {
       minLength: WEIGHTS,

@@ -1,8 +1,8 @@
 import { type MessageStyle, type Mode, ORDER_COUNT, PADDINGS } from './style.ts'
 
-/** How well one message matches its supposed sender's style. */
+/** How well a message's markers match those expected of its claimed sender. */
 export interface Verification {
-  /** The match, from 0 to 1. The section order is half of it; padding, precision and timing are the other half. */
+  /** The match, from 0 to 1. The order of the message's sections counts for half, and its other markers for the rest. */
   readonly score: number
   /** Log-likelihood ratio, in nats, that an impostor wrote the message. Negative values favor the real partner. */
   readonly evidence: number
@@ -10,12 +10,12 @@ export interface Verification {
 
 /** A message whose verification score is below this threshold counts as unusual. */
 export const UNUSUAL_SCORE_THRESHOLD = 0.6
-/** Assumed probability that a genuine partner gets a marker wrong, because of restored files or bugs. */
+/** Assumed probability that a genuine partner sends a wrong marker, because of a bug or after restoring a backup. */
 const MARKER_ERROR_RATE = 0.001
 /** Caps the evidence from one message, so that a single message cannot raise an alarm. */
 const MAX_EVIDENCE = 3
 
-/** Compares a message's style with the style expected of the partner. */
+/** Compares the markers seen in a message with those expected of the partner. */
 export function verifyStyle(expected: MessageStyle, seen: MessageStyle, mode: Mode): Verification {
   const inPlace =
     expected.order.filter((section, i) => seen.order[i] === section).length / expected.order.length
@@ -37,19 +37,19 @@ export function verifyStyle(expected: MessageStyle, seen: MessageStyle, mode: Mo
 }
 
 /**
- * The log-likelihood ratio of one marker.
- * @param guessed probability of guessing the marker correctly
+ * The log-likelihood ratio that an impostor, rather than the partner, wrote one marker.
+ * @param guessed the probability that an impostor guesses the marker correctly
  */
 function logRatio(isRight: boolean, guessed: number): number {
   return isRight ? Math.log(guessed / (1 - MARKER_ERROR_RATE)) : Math.log((1 - guessed) / MARKER_ERROR_RATE)
 }
 
-/** Mean number of messages between false alarms. At one message per second that is a year, or a day under attack. */
+/** Target for the mean number of messages between false alarms: at one per second, a year, or a day in `attacked` mode. */
 const BETWEEN_ALARMS: Readonly<Record<Mode, number>> = { normal: 3.15e7, stealth: 3.15e7, attacked: 86_400 }
 
 /**
- * Accumulates evidence with a floor of zero (CUSUM, E. S. Page, 1954). A threshold of ln n gives on average
- * one false alarm per n messages.
+ * Adds a message's evidence of an impostor to the running sum, which never falls below zero (CUSUM, E. S. Page, 1954). An
+ * alarm threshold of ln n gives on average one false alarm per n messages.
  */
 export function updateCusum(suspicion: number, evidence: number): number {
   return Math.max(0, suspicion + evidence)

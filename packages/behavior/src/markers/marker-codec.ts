@@ -39,7 +39,7 @@ export interface MarkerCodecComponents {
   readonly isAttacked: () => boolean
   /** Called when the partner's persistent state changes. */
   readonly changed: () => void
-  /** Called for each message written with the pair's secret. */
+  /** Called for each outgoing message whose markers derive from the secret that the partners share. */
   readonly marked: () => void
   /** Called for each verified message, with the time that verification took. */
   readonly verified: (verification: Verification, took: Milliseconds) => void
@@ -58,36 +58,36 @@ export interface SharedEvidence {
   lastLogged: { readonly at: Milliseconds; readonly cause: AlarmCause } | undefined
   /** When a message last raised an alarm. */
   alarmedAt: Milliseconds
-  /** When the partner last presented an unexpected token. */
+  /** When the partner last presented an unexpected session token, which is a sign of a cloned node. */
   forkedAt: Milliseconds
-  /** The two acceptable tokens of each conversation: the previous one, in case a response was lost, and the next. */
+  /** The two session tokens accepted in each conversation: the next one, and the previous one in case a response was lost. */
   readonly expectedTokens: Map<string, readonly [Uint8Array, Uint8Array]>
 }
 
-/** How many messages may arrive out of order. It is the largest window that any conversation allows. */
+/** How far out of order a message may arrive, in sequence numbers. No conversation allows more. */
 const REORDER_WINDOW = 1024
-/** Maximum gap in sequence numbers. Advancing the ratchet further would be too costly. */
+/** Maximum gap in sequence numbers. Deriving the keys for a larger gap would take too long. */
 const MAX_SEQUENCE_GAP = 4096
 const SUSPICION_LIFETIME: Milliseconds = 86_400_000
 /** Session key renewal interval while this node is under attack. */
 const ATTACKED_RENEWAL: Milliseconds = 300_000
-/** The verdict for a message that should have had verifiable markers and did not. */
+/** The verification result for a message that lacks the markers that it should have. */
 const UNMARKED: Verification = { score: 0, evidence: 3 }
 const EMPTY = new Uint8Array(0)
 
 /**
- * A session's message codec. It writes messages in a style derived from the pair's secret, and verifies the
- * style of those it reads.
+ * A session's message codec. It writes the markers that derive from the partners' shared secret into outgoing messages, and
+ * verifies those of incoming messages.
  */
 export class MarkerCodec implements MessageEncoding {
   readonly #components: MarkerCodecComponents
   readonly #session: EncodingContext
-  /** The ratchet that is used until the partners share a secret. Its key derives from the session alone. */
+  /** The key ratchet for markers until the partners share a secret. Its key derives only from the session's secret. */
   readonly #first: Ratchet
   #pair: (Ratchets & { readonly secret: Uint8Array }) | undefined
-  /** The token that this node presents in its next session. It is persisted once this session gets a response. */
+  /** The clone-detection token for this node's next session. It is persisted once this session gets a response. */
   #token: Uint8Array | undefined
-  /** Whether this session's token was sent or received. */
+  /** Whether this session's clone-detection token was sent or received. */
   #tokenExchanged = false
   #partnerLacksSecret = false
   /** The highest sequence number read. */
@@ -178,8 +178,8 @@ export class MarkerCodec implements MessageEncoding {
   }
 
   /**
-   * Returns the control data to send: the shared secret until the partner has it, then a token until a response
-   * arrives.
+   * Returns a message's control data: the shared secret until the partner has it, then the clone-detection token until a
+   * response arrives.
    */
   #controlData(): Uint8Array {
     const { partner, makesSecret } = this.#components
@@ -235,8 +235,8 @@ export class MarkerCodec implements MessageEncoding {
   }
 
   /**
-   * Detects clones. A partner presents its latest token, or the previous one if it missed a response. Any
-   * other token means that two copies are in use.
+   * Detects clones by the single-use token with which a partner opens a session. A genuine partner presents its latest
+   * token, or the previous one if it missed a response. Any other token suggests that two copies of the partner are running.
    */
   #checkToken(control: Uint8Array): void {
     const { partner, shared, clock, alarm } = this.#components
@@ -266,7 +266,7 @@ function ratchetOf({ secret }: EncodingContext, role: EncodingContext['role'], p
   return new Ratchet(deriveInitialRatchetKey(secret, pair, role), REORDER_WINDOW)
 }
 
-/** The token that this session's initiator presents when it opens the next session. */
+/** The clone-detection token that this session's initiator must present when it opens the next session. */
 function tokenOf({ secret }: EncodingContext): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', secret, '', 'askee/markers-token/1', TOKEN_BYTES))
 }

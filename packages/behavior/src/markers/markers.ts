@@ -28,7 +28,7 @@ import {
 } from './partner.ts'
 import { alertDuration, type MarkerTraits } from './traits.ts'
 
-/** Maximum number of persisted partners. The least recently verified are dropped first. */
+/** Maximum number of partners whose state is stored. Those verified least recently are dropped first. */
 const MAX_PARTNERS = 10_000
 export const partnersSchema = z.object({
   v: z.literal(1),
@@ -67,7 +67,7 @@ export interface PartnerStatus {
 
 /** Counters since startup. */
 export interface MarkersCounts {
-  /** Messages written with a pair's secret. */
+  /** Number of sent messages whose markers derive from a secret shared with the partner. */
   readonly marked: number
   readonly verified: number
   /** Messages that scored below `UNUSUAL_SCORE_THRESHOLD`. */
@@ -89,12 +89,12 @@ export interface Markers extends Startable {
    */
   tierOf(peer: NodeId): Tier
   /**
-   * Registers a listener that is called for each message of a detected impostor. Only a holder of the partner's keys
-   * can trigger it. Returns a function that unsubscribes.
+   * Registers a listener that is called for each message from a detected impostor. Only someone who holds the partner's keys
+   * can cause such a call. Returns a function that unsubscribes.
    */
   onAlarm(listener: (peer: NodeId) => void): () => void
   /**
-   * Dismisses an alarm as false. If the partner lost the shared secret, the pair starts over.
+   * Dismisses an alarm as false. If the partner lost the shared secret, the two nodes exchange a new one.
    * @param id the partner's id, or a part of it that is unique among partners with alarms
    * @returns the partner's full id
    * @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node`
@@ -105,7 +105,7 @@ export interface Markers extends Startable {
 
 /** Delay between a change and writing it to disk. */
 const WRITE_DELAY: Milliseconds = 30_000
-/** Base duration of the alert after an alarm. An alert node has a lower alarm threshold and renews keys more often. */
+/** Base duration for which a node stays alert after an alarm. Meanwhile it raises alarms sooner and renews keys more often. */
 const ALERT_DURATION: Milliseconds = 3_600_000
 /** Minimum interval between logs of the same alarm. */
 const ALARM_LOG_INTERVAL: Milliseconds = 86_400_000

@@ -2,9 +2,9 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { z } from 'zod'
 
 const DAY: Milliseconds = 86_400_000
-/** For this long after sharing a secret, partners exchange a new one without an alarm if either side loses it. */
+/** For this long after two partners first share a secret, losing it raises no alarm: they just exchange a new one. */
 const BASELINE_PERIOD = DAY
-/** If only mismatching messages arrive for this long, their sender is treated as a new partner. */
+/** If only messages with wrong markers arrive for this long, their sender is accepted as a new partner. */
 const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
 export const PAIR_SECRET_BYTES = 32
 export const TOKEN_BYTES = 8
@@ -19,14 +19,14 @@ export type AlarmCause = z.output<typeof causeSchema>
 /** The persistent state of one partner. */
 export const partnerSchema = z.object({
   peer: z.string(),
-  /** The shared secret from which message styles are derived. Null until it is exchanged. */
+  /** The shared secret from which markers are derived. Null until it is exchanged. */
   secret: bytes(PAIR_SECRET_BYTES).nullable(),
   /** When both sides were first known to have the secret. */
   since: z.number().nullable(),
   /** When the last correctly marked message arrived. */
   right: z.number(),
   alarm: z.object({ at: z.number(), cause: causeSchema }).nullable(),
-  /** One single-use token per conversation that this node opens. A clone is detected when it reuses one. */
+  /** The single-use token with which this node opens its next session, for each conversation. Reuse reveals a clone. */
   tokens: z.array(z.object({ conv: z.string().max(64), token: bytes(TOKEN_BYTES) })).max(16),
 })
 export type Partner = z.output<typeof partnerSchema>
@@ -58,7 +58,7 @@ export function isSilentSinceAlarm({ alarm, right }: Partner): boolean {
   return alarm !== null && alarm.cause === 'impostor' && right < alarm.at
 }
 
-/** Whether the original partner has been silent for so long after an alarm that the new sender may replace it. */
+/** Whether the genuine partner has been silent for so long after an alarm that the suspected impostor is accepted instead. */
 export function isReplaced(partner: Partner, now: Timestamp): boolean {
   return isSilentSinceAlarm(partner) && now - (partner.alarm?.at ?? now) > REPLACEMENT_DELAY
 }

@@ -11,7 +11,7 @@ const NO_NONCE = new Uint8Array(16)
 
 /**
  * The initial ratchet key for one direction of a session.
- * @param pair the pair's long-term secret; empty until it is exchanged
+ * @param pair the partners' long-term shared secret; empty until it is exchanged
  */
 export function deriveInitialRatchetKey(
   session: Uint8Array,
@@ -22,7 +22,10 @@ export function deriveInitialRatchetKey(
   return new Uint8Array(hkdfSync('sha256', concat(session, pair), '', label, KEY_BYTES))
 }
 
-/** Yields the secret style bytes for each message in one direction, from a stream cipher with ratcheting keys. */
+/**
+ * Yields the secret bytes that select each message's markers, for one direction of a session. They come from a stream cipher
+ * whose key is regularly replaced.
+ */
 export class Ratchet {
   readonly #window: number
   readonly #epochs = new Map<number, Uint8Array>()
@@ -35,7 +38,10 @@ export class Ratchet {
     this.#window = window
   }
 
-  /** Returns a message's style bytes, or undefined if `seq` is behind the window. Skipping ahead takes linear time. */
+  /**
+   * Returns the secret bytes for message `seq`, or undefined if it is older than the reordering window. Skipping ahead takes
+   * linear time.
+   */
   at(seq: number): Uint8Array | undefined {
     const epoch = Math.floor(seq / MESSAGES_PER_KEY)
     while (this.#next <= epoch) this.#advance()

@@ -10,7 +10,7 @@ import { type MarkerTraits, timestampGranularity, timestampOffset } from './trai
 export interface MarkedMessage {
   readonly content: FrameContent
   readonly mode: Mode
-  /** Control data: empty, the pair's secret, or a token (`partner.ts`). */
+  /** Control data: empty, the partners' shared secret, or a clone-detection token. */
   readonly told: Uint8Array
 }
 
@@ -18,7 +18,7 @@ const HEAD_BYTES = 5
 const TIME_BYTES = 6
 /** Maximum length of a message type. Unmarked messages have the same limit, because of their one-byte length field. */
 const MAX_TYPE_BYTES = 255
-/** Minimum offset between the marker timestamp and the header's timestamp, in milliseconds. */
+/** Minimum offset in milliseconds between the timestamp in a message's time section and the one in its header. */
 const OFFSETS: Readonly<Record<Mode, number>> = { normal: 20, attacked: 40, stealth: 20 }
 const HUNDREDTH = 10
 const EMPTY = new Uint8Array(0)
@@ -52,7 +52,7 @@ export function writeSections(
 }
 
 /**
- * Parses a message and detects the style that it was written in.
+ * Parses a message and detects the markers that it carries.
  * @throws AskeeError `session/malformed`
  */
 export function readSections(

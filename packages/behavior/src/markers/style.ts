@@ -1,4 +1,4 @@
-/** Marker modes. A node uses `attacked` after detecting an impostor. In `stealth`, padding and times are fixed. */
+/** How a node writes markers: `attacked` after it detected an impostor; `stealth` to keep padding and timestamps from varying. */
 export const MARKER_MODES = ['normal', 'attacked', 'stealth'] as const
 export type Mode = (typeof MARKER_MODES)[number]
 
@@ -20,10 +20,10 @@ export interface MessageStyle {
   readonly timing: 'early' | 'late'
 }
 
-/** Secret bytes needed for one message's style. */
+/** Number of secret bytes needed to derive one message's markers. */
 export const STYLE_BYTES = 8
 
-/** Derives a message style from secret bytes. Stealth mode varies only the order, which observers cannot see. */
+/** Derives a message's markers from secret bytes. Stealth mode varies only the section order, which eavesdroppers cannot see. */
 export function deriveMessageStyle(secret: Uint8Array, mode: Mode): MessageStyle {
   const view = new DataView(secret.buffer, secret.byteOffset, STYLE_BYTES)
   const order = permutation(view.getUint32(0) % ORDER_COUNT)
@@ -37,7 +37,7 @@ export function deriveMessageStyle(secret: Uint8Array, mode: Mode): MessageStyle
   }
 }
 
-/** The permutation with this index, from 0 to 40,319 (factorial number system). */
+/** Returns the section order with this number, from 0 to 40,319, using the factorial number system. */
 function permutation(number: number): readonly number[] {
   const left = Array.from({ length: SECTION_COUNT }, (_, section) => section)
   const order: number[] = []

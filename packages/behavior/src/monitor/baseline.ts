@@ -19,7 +19,7 @@ export interface ScoreWeights {
 
 export const DEFAULT_WEIGHTS: ScoreWeights = { rate: 40, mixture: 30, failures: 30 }
 
-/** How many windows a baseline learns before scoring starts: an hour, with five-minute windows. */
+/** How many time windows the baseline learns from before anomalies are scored: an hour, with five-minute windows. */
 export const WARMUP_WINDOWS = 12
 /** Fraction by which the accumulated counts decay with each window. */
 const DECAY = 1 / 2016

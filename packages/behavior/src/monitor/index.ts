@@ -1,6 +1,6 @@
 /**
- * Learns a baseline from each source's events and reports anomalies with their evidence. Also reads web site
- * telemetry into such events.
+ * Learns a baseline from each source's events, and reports anomalies with their evidence. It also parses the event logs of
+ * web sites into such events.
  */
 export { type FileState, fileStateSchema } from '../telemetry/file.ts'
 export { type FileErrors, type FolderReadResult, readFolder } from '../telemetry/folder.ts'

@@ -25,7 +25,7 @@ export type MonitorState = z.output<typeof monitorStateSchema>
 export interface Monitor {
   /** Records an event, creating a profile if needed. Returns false if the event's window was already evaluated. */
   record(event: BehavioralEvent): boolean
-  /** Evaluates events up to `now`. Later events stay buffered, so that a clock that is ahead cannot mask an attack. */
+  /** Evaluates events up to `now`. Later events stay buffered, so that a future-dated event cannot hide an attack. */
   judge(now?: Timestamp): void
   /** An agent's tier at its last evaluation, or 1 if it is unknown. */
   tierOf(agent: string): Tier

@@ -17,7 +17,7 @@ import { addCount, findOrInsertStep, sumWindow, type WindowSum } from './window.
 export const WINDOW_STEPS = 5
 /** The risk tier drops by one after this many window steps without an anomaly (half an hour by default). */
 const CALM_STEPS = 30
-/** Gaps in the events that exceed this many window steps are not evaluated: a day, with five-minute windows. */
+/** A period without events is skipped if it is longer than this many window steps: a day, with five-minute windows. */
 const LONG_PAUSE = 1440
 /** Maximum number of buffered steps. Older ones are dropped unevaluated. */
 const MAX_STEPS = 14_400
@@ -29,8 +29,8 @@ export interface EvaluationOptions {
   readonly step: Milliseconds
   readonly weights: ScoreWeights
   /**
-   * An optional external forecast for an agent, from 0 to 1 (certain trouble). It is a lower bound on the
-   * window's score. Exceptions and out-of-range values are ignored.
+   * An optional external forecast of trouble for an agent, from 0 (none) to 1 (certain). A window's anomaly score is raised
+   * to at least this value. A forecast that throws or is out of range is ignored.
    */
   readonly prognose?: ((profile: Readonly<AgentBehavioralProfile>) => number) | undefined
 }

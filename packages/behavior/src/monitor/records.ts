@@ -24,7 +24,7 @@ export type RunningStats = Readonly<z.output<typeof runningStats>>
 
 /** One agent's learned statistics per window. */
 const baseline = z.object({
-  /** Statistics of 2 √(events + 3/8), which has variance 1 for Poisson arrivals (F. J. Anscombe, 1948). */
+  /** Statistics of the events per window, transformed by 2 √(n + 3/8) so that Poisson counts have variance 1 (Anscombe, 1948). */
   rate: runningStats,
   /** Statistics of how far a window's entropy of event types deviates from the long-term entropy. */
   mixture: runningStats,
@@ -88,7 +88,7 @@ export const profileSchema = z.object({
   first: time,
   last: time,
   events: amount,
-  /** The agent's typical longest pause between events, in milliseconds. */
+  /** The longest pause between events that is usual for this agent, in milliseconds. */
   pause: amount,
   baseline,
   tier,

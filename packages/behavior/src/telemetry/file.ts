@@ -16,8 +16,8 @@ export const fileStateSchema = z.object({
   position: z.int().min(0),
   lines: z.int().min(0),
   /**
-   * The version of a single-document file at the last read. `newest` and `atNewest` are the time of its newest event
-   * and the number of events with that time.
+   * `version` is the size and mtime of a JSON document (not JSON Lines) at the last read. `newest` is the time of its newest
+   * event, and `atNewest` the number of events with that time.
    */
   version: z.string(),
   newest: z.number(),
@@ -34,14 +34,14 @@ export interface ParseError {
 
 export interface FileReader {
   readonly path: string
-  /** The default source for events that name none. */
+  /** The source name given to events that do not name their source. */
   readonly source: string
   readonly now: Timestamp
   readonly onEvent: (event: BehavioralEvent) => void
   readonly onError: (damage: ParseError) => void
 }
 
-/** The id of every single-document file. Such files are identified by path alone. */
+/** The file id shared by all files that hold one JSON document. Such files are told apart by their path. */
 export const DOCUMENT_ID = 'whole'
 const HEAD_BYTES = 65_536
 const ID_CHARACTERS = 4096

@@ -21,7 +21,7 @@ export const CONTRADICTIONS = [
 ] as const
 export type Contradiction = (typeof CONTRADICTIONS)[number]
 
-/** Process names of the agent and its tasks. */
+/** Matches the process names of the agent and its tasks. */
 const OWN_PROGRAMS = /(?:^|[/\\])(?:askee|node)(?:\.exe)?$/i
 /** The operating system alone uses about this percentage of the memory, so a lower threshold allows no work. */
 const MIN_MEMORY_PERCENT = 10

@@ -46,7 +46,7 @@ const LIST = /\s*[,;&+/]\s*|\s+(?:and|und)\s+/
 
 /**
  * Parses a list of days into numbers, with Monday as 0.
- * @returns the days; undefined if the text names no day; or a string with the invalid part of the list
+ * @returns the days; undefined if the text names no day; or, if one item of the list is invalid, that item
  */
 export function parseDays(text: string): readonly number[] | string | undefined {
   const parts = text

@@ -34,7 +34,7 @@ export function totalMinutes(spans: readonly Span[]): number {
   return spans.reduce((sum, { from, to }) => sum + to - from, 0)
 }
 
-/** Whether a span runs from one morning into the next, as `9-5` does when it is read on the 24-hour clock. */
+/** Whether a span was probably meant on the 12-hour clock: read literally, `9-5` runs from 9:00 to 5:00 the next morning. */
 export function isTwelveHourRange({ from, to }: Span): boolean {
   const [start, end] = [from % DAY_MINUTES, to % DAY_MINUTES]
   return to - from < DAY_MINUTES && HOUR_MINUTES <= end && end < start && start < 13 * HOUR_MINUTES

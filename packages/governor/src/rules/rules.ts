@@ -19,8 +19,8 @@ export const rulesSchema = z.strictObject({
   /** Minutes without input after which the user counts as away. */
   awayAfter: minutes,
   /**
-   * Work waits if other programs reached this CPU percentage within the last `processorFor` minutes. `network` and
-   * `networkFor` do the same for traffic, in Mbit/s.
+   * Work waits if other programs used at least this percentage of all CPUs within the last `processorFor` minutes. `network`
+   * and `networkFor` do the same for their traffic, in Mbit/s.
    */
   processor: percent.nullable(),
   processorFor: minutes,

@@ -14,7 +14,7 @@ const STANDARD_PROTOCOL = 'ext_idle_notifier_v1'
 const KDE_PROTOCOL = 'org_kde_kwin_idle'
 /** A compositor that does not list its protocols within this time is considered hung. */
 const TIMEOUT: Milliseconds = 3000
-/** How late the first `idled` event may be before the user counts as active. */
+/** If the compositor's first `idled` event is overdue by more than this, the user counts as active. */
 const SETTLING: Milliseconds = 400
 
 interface WaylandComponents {

@@ -6,7 +6,7 @@ export interface CpuTicks {
   /** Total of all CPUs, including idle time. */
   readonly all: number
   readonly busy: number
-  /** Time of one process and its descendants, including those that have exited. */
+  /** CPU time of the measured process and its descendants, including those that have exited. */
   readonly own: number
 }
 
@@ -59,7 +59,7 @@ export function processTreeMemory(pid: number): number {
   return childrenOf(pid).reduce((sum, child) => sum + processTreeMemory(child), own)
 }
 
-/** Percentage of the memory that other programs use, which is all that is neither available nor ours. */
+/** Percentage of the memory that other programs use: the total, minus the available memory, minus Askee's own. */
 export function otherMemoryPercent(ownBytes: number): number | null {
   const info = readKernelFile('/proc/meminfo') ?? ''
   const [total, available] = ['MemTotal', 'MemAvailable'].map((name) =>

@@ -8,7 +8,7 @@ const HEADER_BYTES = 86
 const OWN_OVERHEAD = 0.1
 
 export interface TrafficComponents {
-  /** Total bytes sent and received over our non-TCP connections. */
+  /** Returns the total bytes that Askee has sent and received over connections other than TCP. */
   readonly datagrams: () => number
 }
 

@@ -45,7 +45,7 @@ function bindCoreFoundation(load: LoadLibrary): CoreFoundation {
   }
 }
 
-/** Reads HIDIdleTime, which needs neither a permission nor a connection to the window server. */
+/** Binds the reader of HIDIdleTime, which needs neither a permission nor a connection to the window server. */
 function bindIdleTime(load: LoadLibrary): SystemSensors['idleTime'] {
   const { string, number, release } = bindCoreFoundation(load)
   const ioKit = load(IO_KIT)

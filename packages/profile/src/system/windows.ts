@@ -14,7 +14,7 @@ const PDH_FMT_LONG = 0x100
 const COUNTER_ITEM_BYTES = 24
 const ZERO_CELSIUS = 273
 
-/** Creates the Windows sensors. Each is bound separately, because older versions lack some of the functions. */
+/** Creates the Windows sensors. Each binds its system functions separately, because older versions of Windows lack some. */
 export function windowsSensors(load: LoadLibrary): SystemSensors {
   const idleTime = bindOnce(() => bindIdleTime(load))
   const battery = bindOnce(() => bindBattery(load))
@@ -56,7 +56,7 @@ function bindBattery(load: LoadLibrary): SystemSensors['battery'] {
   }
 }
 
-/** Reads the hottest ACPI thermal zone. The CPU's own sensor would need a driver. */
+/** Binds the reader of the hottest ACPI thermal zone. The CPU's own sensor would need a driver. */
 function bindTemperature(load: LoadLibrary): SystemSensors['temperature'] {
   const pdh = load('pdh.dll')
   const open = pdh.func('int __stdcall PdhOpenQueryW(str16, uintptr_t, _Out_ void **)')

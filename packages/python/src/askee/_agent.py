@@ -128,7 +128,7 @@ def _default_data() -> Path:
 
 
 def _assert_own(path: Path) -> None:
-    """Refuses another user's socket: that user would learn what is computed."""
+    """Rejects a socket that belongs to another user, who would otherwise see the submitted work."""
     if sys.platform == "win32" or os.geteuid() == 0:
         return
     try:

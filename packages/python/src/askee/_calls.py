@@ -284,7 +284,7 @@ class Results(Iterator[Result]):
         """
         Waits for all items, and returns their values in order.
 
-        :raises TaskFailed: for the first that failed
+        :raises TaskFailed: for the first item that failed
         """
         self._wait(len(self))
         return [result.value for result in self._results if result is not None]

@@ -90,7 +90,7 @@ def _encode_pandas(encoder: Encoder, value: Any) -> list[Any] | None:
 
 
 def _listed(index: Any) -> Any:
-    """Expands a RangeIndex to explicit labels, for positions where the decoder rejects a RangeIndex."""
+    """Expands a RangeIndex to explicit labels, for use where the decoder does not accept a RangeIndex."""
     return _pandas().Index(index.to_numpy(), name=index.name) if isinstance(index, _pandas().RangeIndex) else index
 
 

@@ -58,7 +58,9 @@ class Runtime:
 
     def store(self, control: Path, memory_mb: int, files: Files, refresh: bool = False) -> dict[str, Any]:
         """
-        Stores the runtime and the files in the agent, once. Returns the fields `module` and `shared` of a campaign request.
+        Uploads the runtime and files to the agent, unless that was already done.
+
+        Returns the fields `module` and `shared` of a campaign request.
         """
         words = ["runtime", "--json", *self.options, "--store", "--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
         key = repr([words, [(path, _state_of(source)) for path, source in files.items()]])

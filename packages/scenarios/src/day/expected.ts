@@ -2,7 +2,7 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Rules } from '@askee/governor/rules'
 import { DAY, type DayScript, HOUR, MINUTE, type Span } from './script.ts'
 
-/** How long a condition must be clear before work resumes. */
+/** How long a condition that blocked work must be over before work resumes. */
 const CLEAR: Milliseconds = MINUTE
 
 /**

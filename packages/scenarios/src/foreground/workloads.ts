@@ -19,9 +19,9 @@ export const FOREGROUND_WORKLOADS = [
 export type ForegroundWorkload = (typeof FOREGROUND_WORKLOADS)[number]
 
 const FRAME_MS = 16
-/** Enough rounds of `spin` to fill about half a frame. */
+/** Enough rounds of `spin` to take about half the duration of an animation frame. */
 const FRAME_ROUNDS = 1_500_000
-/** Rounds of `spin` for about ten milliseconds of work. Delays much shorter than a frame are not noticeable. */
+/** Rounds of `spin` for about ten milliseconds of work. Delays much shorter than an animation frame are not noticeable. */
 const WORK_ROUNDS = 5_000_000
 /** Number of slots in the memory workload's table, which must be larger than an L2 cache. */
 const WALK_SLOTS = 1 << 20
@@ -49,7 +49,7 @@ function timed(work: () => unknown): number {
   return performance.now() - begun
 }
 
-/** Measures the time from when a frame is due until it is drawn. */
+/** Creates a workload that measures the delay from when an animation frame is due until it is drawn. */
 function frames(): Iteration {
   let due = performance.now()
   return () => {

@@ -43,7 +43,7 @@ export const ATTACKERS = {
       channel.deliver(place, bytes)
     })
   },
-  /** This attacker has the session keys, and imitates the style of a thousand messages that it observed. */
+  /** This attacker has the session keys, and imitates the markers of a thousand messages that it observed. */
   async mimic(pair) {
     const [channel] = openSession(pair)
     const styles = Array.from({ length: OBSERVED }, () => {
@@ -60,7 +60,7 @@ export const ATTACKERS = {
     const [channel] = openSession({ ...pair, victim: thief })
     return messagesUntilDetected(pair, () => channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content))
   },
-  /** This attacker has a copy of all files. It takes turns with the victim, each time in a new session. */
+  /** This attacker has a copy of all the victim's files. It and the victim take turns, each time in a new session. */
   async clone(pair) {
     const copy = await createMarkerNode(
       pair.victim.id,

@@ -70,7 +70,7 @@ export class Channel {
     this.#to = to
   }
 
-  /** Returns the frame metadata for the next message, with a new sequence number. */
+  /** Returns the header fields of the next message, with a new sequence number. */
   next(kind: FrameKind = FRAME_KINDS.request): FrameMetadata {
     return { kind, seq: ++this.#seq, ts: this.#time.now(), checkpoint: false }
   }

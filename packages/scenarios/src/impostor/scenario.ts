@@ -31,7 +31,7 @@ export interface ImpostorInit {
 /** Attacks that need hours of preparation run only this fraction of the trials. */
 const TRIAL_FRACTION: Partial<Record<AttackerKind, number>> = { 'changed-workload': 0.1 }
 const MIN_DETECTION_RATE = 0.95
-/** The maximum median number of messages until these attacks are detected. */
+/** For these attacks, the scenario fails if the median number of messages until detection is higher. */
 const MAX_MEDIAN_MESSAGES: Partial<Record<AttackerKind, number>> = { replay: 1, 'stolen-key': 8 }
 const MAX_FALSE_ALARM_RATE = 1e-6
 

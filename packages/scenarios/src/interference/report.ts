@@ -15,8 +15,9 @@ import type { ConditionSample } from './testbed.ts'
 /** The maximum allowed slowdown of a foreground workload (requirement M-7). */
 const LIMIT = 0.05
 /**
- * The 99th percentile may always grow by this much, because a frame with this delay is still on time. In a short run,
- * that percentile is the first iteration after the user returns, whose delay requirement M-6 limits.
+ * The 99th percentile of the iteration time may always grow by this much, because an animation frame with this delay is
+ * still on time. In a short run, that percentile is the first iteration after the user returns, which requirement M-6
+ * limits.
  */
 const P99_ALLOWANCE: Milliseconds = 4
 /** Tasks must use at least this percentage of all CPUs, or the measurement is inconclusive. */
@@ -46,7 +47,7 @@ export interface ConditionReport {
 }
 
 export interface InterferenceReport {
-  /** The verdict for the default rules. It is never `pass` if a control caused no slowdown or the tasks hardly ran. */
+  /** The verdict for the default rules. It is never `pass` if a control's busy loop caused no slowdown, or tasks hardly ran. */
   readonly verdict: Verdict
   /** Why the verdict is `inconclusive`; otherwise null. */
   readonly reason: string | null
@@ -113,7 +114,7 @@ function compareWithBaseline(
 
 /**
  * Reports the slowdowns under one condition, with their verdicts.
- * @param noise the apparent slowdown of a second baseline measurement
+ * @param noise the measurement noise: the apparent slowdown between two runs without load
  */
 function conditionReport(
   rounds: readonly Round[],

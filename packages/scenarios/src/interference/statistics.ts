@@ -91,8 +91,8 @@ function weightedP99(rounds: readonly (readonly number[])[]): (weights: readonly
 
 /**
  * Judges a slowdown against a limit.
- * @param noise the apparent slowdown of a second baseline measurement. Nothing passes if its confidence interval is
- * wider than half the limit
+ * @param noise the measurement noise: the apparent slowdown between two runs without load. Nothing passes if its confidence
+ *   interval is wider than half the limit
  */
 export function judgeSlowdown({ least, high }: Slowdown, noise: Slowdown, limit: number): Verdict {
   if (least > Math.max(limit, noise.high)) return 'fail'

@@ -25,12 +25,15 @@ const AWAY_MARGIN: Milliseconds = 200
 const NICEST = 19
 /** Source of the busy loop that the control conditions run. It ends by itself in case it is never killed. */
 const BUSY_LOOP = 'for (const end = Date.now() + 30_000; Date.now() < end; );'
-/** Rules with the limits disabled. `FREEZE_RULES` adds a memory limit that can never be met. */
+/**
+ * Rules with the network, CPU, battery and temperature limits off. `FREEZE_RULES` adds a memory limit that is always
+ * exceeded.
+ */
 const UNLIMITED_RULES = 'metered: work\nprocessor: off\nnetwork: off\nbattery: off\ntemperature: off\n'
 const FREEZE_RULES = `${UNLIMITED_RULES}memory: 0 %`
 /** An empty rules file selects the default rules. */
 const DEFAULTS = ''
-/** The range in which the tasks count primes. It takes hours, so they outlast the measurement. */
+/** The start of the range in which the tasks count primes. Counting takes hours, so the tasks outlast the measurement. */
 const FIRST = 10n ** 11n
 const LAST = 10n ** 12n
 
@@ -45,7 +48,7 @@ function alwaysRules(profile: Profile): string {
   return `${UNLIMITED_RULES}memory: off\nhere: ${profile}\naway: ${profile}\naway after: 0 min`
 }
 
-/** Rules that allow all CPUs after `away` without input. */
+/** Rules that let tasks use all CPUs once the user has given no input for the duration `away`. */
 function whenAwayRules(away: Milliseconds): string {
   return `${UNLIMITED_RULES}memory: off\naway: full\naway after: ${away / 1000} s`
 }
@@ -149,7 +152,7 @@ export class Testbed {
     await this.#fleet.stop()
   }
 
-  /** Sets up a condition and returns the function that ends it. Between conditions, all agents and tasks are stopped. */
+  /** Sets up a condition, and returns the function that ends it. Between conditions, all agents and tasks are suspended. */
   async #enter(condition: Condition, signal: AbortSignal): Promise<() => Promise<void>> {
     switch (condition) {
       case 'alone':

@@ -19,7 +19,7 @@ export interface RevocationRound {
   readonly processesAfter: number | null
   /** Number of nodes that accepted the token before the revocation. */
   readonly acceptedBefore: number
-  /** Whether the revocation is in the consent history, with an audit log receipt. */
+  /** Whether the revocation appears in the consent history, with proof that the audit log recorded it. */
   readonly isRecorded: boolean
 }
 
@@ -47,7 +47,10 @@ export interface RevocationReport {
   /** Reassigned leases, counted by the reason that the requester saw. */
   readonly lostLeases: Readonly<Record<string, number>>
   readonly accused: number
-  /** Positive controls: the lowest counts that the same probes found just before a revocation. */
+  /**
+   * The lowest counts measured just before a revocation. They show that the probes can find files, processes and accepting
+   * nodes.
+   */
   readonly control: {
     readonly files: number
     readonly processes: number | null
@@ -61,7 +64,7 @@ export interface RevocationReport {
 /** The time limits that requirement CON-5 sets for killing a task and for informing all nodes. */
 const LIMITS = { killMs: 100, meshMs: 30_000 }
 
-/** Evaluates all rounds. To pass, each probe must also have found something before the revocation, as a control. */
+/** Evaluates all rounds. To pass, each probe must also have found something before the revocation, which shows that it works. */
 export function judgeRevocations(
   setting: { nodes: number; executor: string; load: number; wallSeconds: number },
   rounds: readonly RevocationRound[],

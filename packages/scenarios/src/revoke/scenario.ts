@@ -29,9 +29,9 @@ const ENDLESS = Uint8Array.from([
 const INPUT_BYTES = 64 * 1024
 /** A plaintext prefix of every input, which the probes search for on disk. */
 const MARK = randomBytes(24)
-/** Tasks per node. It exceeds what a worker accepts at once, so that a worker with a new consent finds work. */
+/** Tasks per node. This is more than a worker accepts at once, so that tasks are left for a worker that consents again. */
 const TASKS_PER_NODE = 24
-/** Maximum number of rounds in which the task ended before its revocation. */
+/** The scenario tolerates this many rounds in which the task ends before its consent can be revoked. */
 const MAX_IDLE = 6
 const TIMEOUT_MS = 180_000
 const POLL_MS = 10

@@ -66,7 +66,7 @@ function entryWrapper(
   emitFuelCheck(out, globals, place)
 }
 
-/** Wraps a host function: charges for the call, and for its length argument if it has one. */
+/** Wraps a host function so that it charges fuel for the call, and for the length of the data if it takes a length. */
 function importWrapper(
   out: ByteWriter,
   added: AddedFunction & { kind: 'import' },
@@ -102,7 +102,8 @@ function growWrapper(out: ByteWriter, plan: InstrumentationPlan, maximum: number
 }
 
 /**
- * Reads or writes one state word by index. A chain of comparisons suffices, since it runs once per word and checkpoint.
+ * Writes the function that gets or sets one word of a checkpoint by its index. A linear search is fast enough, because the
+ * function runs only once per word and checkpoint.
  */
 function stateAccess(out: ByteWriter, kind: 'state-get' | 'state-set', plan: InstrumentationPlan): void {
   const hasFrames = plan.savedBytesGlobal !== null

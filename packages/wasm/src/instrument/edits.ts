@@ -4,23 +4,32 @@ export const EDIT_KIND = {
   charge: 0,
   /** Subtracts `a` units of fuel at the header of loop `b`, and checks that fuel remains. */
   loopCharge: 1,
-  /** Before loop `b`, loads the fuel counter into a local if the loop makes no calls. */
+  /** Before loop `b`, copies the fuel counter into a local, provided that the loop makes no calls. */
   beforeLoop: 2,
-  /** Canonicalizes a NaN of shape `a` (a `NAN_*` constant). Skipped if `b` is 1: the bits are never observed. */
+  /**
+   * Canonicalizes a NaN of the float type `a` (a `NAN_*` constant). Skipped if `b` is 1, meaning that its bits are never
+   * observed.
+   */
   canonical: 3,
   /** Replaces the next `a` bytes with a call of function `b`. */
   call: 4,
-  /** Charges fuel for a length operand in unit `a` (see `LENGTH_UNIT`). `b` is the innermost enclosing loop, or −1. */
+  /** Charges fuel in proportion to a length operand, whose `LENGTH_UNIT` is `a`. `b` is the innermost enclosing loop, or −1. */
   length: 5,
   /** Replaces a `return` with a branch of depth `a` to the function's end, where its stack frame is released. */
   return: 6,
-  /** Writes cached fuel back to the global after loop `b`, unless the enclosing loop `c` also caches it. */
+  /**
+   * After loop `b`, copies the fuel counter from its local back to the global, unless the enclosing loop `c` also uses the
+   * local.
+   */
   afterLoop: 7,
-  /** Writes cached fuel back to the global before a branch from loop `b` to a target in loop `c`. */
+  /** Copies the fuel counter from its local back to the global, before a branch from loop `b` to a target in loop `c`. */
   leave: 8,
   /** Like `leave`, for a `br_if` to label `a`: fuel is written back only if the branch is taken. */
   leaveIf: 9,
-  /** Swaps the arms of an `if` of `a` bytes. Applied only if `b` is 1: its only arm branches back to a loop. */
+  /**
+   * Negates an `if` of `a` bytes and makes its body the `else` arm. Applied only if `b` is 1: the body branches back to a
+   * loop.
+   */
   exchangeArms: 10,
   /** Replaces the next `a` bytes with opcode `b` (memory.size or memory.grow) and a one-byte memory index. */
   memoryIndex: 11,
@@ -38,7 +47,7 @@ export class EditList {
   #kind = new Uint8Array(1024)
   #a = new Int32Array(1024)
   #b = new Int32Array(1024)
-  /** For a `charge` edit, the index of the fuel region that always runs before it. */
+  /** Operand `c` of each edit. For a `charge`, it is the index of an earlier `charge` that always runs before it. */
   #c = new Int32Array(1024)
   length = 0
   /** For each loop, the index of its enclosing loop, or −1. */
@@ -87,7 +96,7 @@ export class EditList {
     this.#a[index] = (this.#a[index] as number) + cost
   }
 
-  /** Records that the only arm of this `if` branches back to a loop. */
+  /** Enables the `exchangeArms` edit at `index`, because its `if` has no `else` and branches back to a loop. */
   exchangeArms(index: number): void {
     this.#b[index] = 1
   }
@@ -98,8 +107,8 @@ export class EditList {
   }
 
   /**
-   * Merges the cost of small regions into the region that always precedes them in the same loop, up to `most` units. A
-   * short loop is then charged once per iteration instead of at every `if`.
+   * Moves small fuel charges into an earlier charge of the same loop that always runs before them, up to `most` units in
+   * total. A short loop is then charged once per iteration instead of at every `if`.
    */
   chargeInAdvance(most: number): void {
     const taken = new Map<number, number>()

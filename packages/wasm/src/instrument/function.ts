@@ -86,8 +86,9 @@ function emitLocals(out: ByteWriter, body: BodyValidator, scratch: ScratchLocals
 }
 
 /**
- * Writes the prologue, which charges fuel for the first region and stack for the frame. One branch checks both
- * counters, through the sign of their bitwise OR. Small leaf functions have no check: their callers' checks bound them.
+ * Writes a function's prologue, which charges fuel for its first instructions and stack budget for its stack frame. One
+ * branch checks both counters, through the sign of their bitwise OR. Small functions that make no calls get no check: their
+ * callers' checks suffice.
  */
 function emitEntry(
   out: ByteWriter,

@@ -17,13 +17,13 @@ import { OP } from './sequences.ts'
 
 const HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
 
-/** What the conversion to a resumable task appends, after the functions and globals of the plan. */
+/** The functions and globals that making a task resumable appends, after those of the instrumentation plan. */
 export interface ResumableAdditions {
   readonly functionTypes: readonly number[]
   readonly globals: readonly AddedGlobal[]
   /** The function that is exported as `step`, instead of `run`. */
   readonly step: number
-  /** Size of the second memory, which holds saved frames. */
+  /** Size in pages of the second memory, which holds saved stack frames. */
   readonly framePages: number
 }
 
@@ -91,7 +91,7 @@ function section(
   out.section(id, content.view())
 }
 
-/** Re-encodes the memory section, because the pass may have lowered the maximum. An imported memory is not in it. */
+/** Re-encodes the memory section, because the pass may have lowered the maximum. Writes nothing if the memory is imported. */
 function writeMemory(out: ByteWriter, module: Module, framePages: number | undefined): void {
   const { memory } = module
   if (memory === null || !module.raw.has(SECTION_ID.memory)) return

@@ -46,7 +46,7 @@ export interface InstrumentationPlan {
   readonly stateWordsGlobal: number | null
   /** The mutable globals that a checkpoint saves, one entry for each 64-bit word. */
   readonly state: readonly StateWord[]
-  /** In a resumable task, the global with the size of the saved frames. */
+  /** In a resumable task, the index of the global that holds the size of the saved stack frames. */
   readonly savedBytesGlobal: number | null
   /** Wrapper that is exported as `run` or `step`. Null for a module without the task interface. */
   readonly entryWrapper: number | null
@@ -144,7 +144,7 @@ export function internType(types: FunctionType[], params: number[], results: num
   return types.length - 1
 }
 
-/** Adds a block type for the results of each function type that has several. */
+/** Adds a block type for each distinct result list of the functions that return several values. */
 function internResultTypes(module: Module, types: FunctionType[]): void {
   const seen = new Set<string>()
   for (const { results } of module.types) {

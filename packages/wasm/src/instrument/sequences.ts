@@ -110,8 +110,8 @@ export function emitCanonicalNaNBranch(out: ByteWriter, shape: number, scratch: 
 }
 
 /**
- * Where the fuel counter currently lives: in the global (copied to `local` after a charge, unless that is −1), or only
- * in the local, inside a loop without calls.
+ * Where the generated code keeps the fuel counter. `global`: in the global, with a copy in `local` after each charge unless
+ * `local` is −1. `local`: only in that local, as inside a loop without calls.
  */
 export interface FuelLocation {
   readonly local: number
@@ -159,8 +159,9 @@ export function emitFuelCheck(out: ByteWriter, globals: PassGlobals, place: Fuel
 }
 
 /**
- * Writes code that suspends the task when the step's fuel is used up. Resuming repeats the charge, so `cost` is
- * refunded. If a loop caches fuel in a local, the global's older value is preserved too, because a trap reports it.
+ * Writes code that suspends the task when the step's fuel is used up. Resuming repeats the last fuel charge, so `cost` is
+ * refunded. In a loop that counts fuel in a local, the fuel global's outdated value is saved too, because a trap reports
+ * that value.
  */
 export function emitYieldPoint(
   out: ByteWriter,

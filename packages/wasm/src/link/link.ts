@@ -27,7 +27,7 @@ export interface LinkPlan {
   readonly run: string
   /** The imported function that the program calls to exit. */
   readonly exit: string
-  /** The library's exported i32 global that `exit` sets to 1. */
+  /** The name of the library's exported i32 global that is set to 1 when the program calls `exit`. */
   readonly ended: string
   /** Further imports of the program, as `module.name`, that are replaced by functions that return −1. */
   readonly stubs?: readonly string[]
@@ -36,8 +36,9 @@ export interface LinkPlan {
   /** Pages of 64 KiB that program and library may have together. */
   readonly maxPages: number
   /**
-   * The library's exported i32 global that receives `maxPages`. If set, the module exports `memory_guard_<maxPages>`,
-   * which declares that it traps if memory below that size is denied (docs/reference/protocol.md, "Long campaigns").
+   * The name of the library's exported i32 global that is initialized to `maxPages`. If given, the module exports the memory
+   * guard `memory_guard_<maxPages>`, which declares that it traps if it is denied memory below that size
+   * (docs/reference/protocol.md, "Long campaigns").
    */
   readonly guard?: string
 }
@@ -47,12 +48,11 @@ const HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
 const PROGRAM = 'program'
 
 /**
- * Statically links a program with the library whose functions it imports. Both use the program's memory; the library
- * has no memory or table of its own. A call of `plan.exit` returns through every function on the stack, like a normal
- * end. The program is lowered first, as by `lowerModule`.
+ * Statically links a program with the library whose functions it imports. Both use the program's memory; the library has no
+ * memory or table of its own. After a call of `plan.exit`, every function on the stack returns, so the task ends without a
+ * trap. The program's exceptions are rewritten first, as by `lowerModule`.
  *
- * @throws AskeeError `wasm/*` if the program is malformed, lacks `plan.start`, or imports something that the library
- * lacks
+ * @throws AskeeError `wasm/*` if the program is malformed, lacks `plan.start`, or imports something that the library lacks
  */
 export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: LinkPlan): Uint8Array {
   const { own, flag } = lowerProgram(program, plan)
@@ -99,7 +99,10 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   return out.view().slice()
 }
 
-/** Removes the program's exceptions. Also returns the index of the global that signals an exit or exception. */
+/**
+ * Rewrites the program without exception instructions. Also returns the index of the global that signals an exit or
+ * exception.
+ */
 function lowerProgram(program: Uint8Array, plan: LinkPlan): { own: Module; flag: number } {
   const { module, tags } = lowerSections(program)
   const exits = module.imports
@@ -182,9 +185,7 @@ function exported(module: Module, name: string, kind: number): number {
   )
 }
 
-/**
- * Writes the linked task's exports: `run`, the memory, and the deep-stack marker, since programs expect a large stack.
- */
+/** Writes the linked task's exports: `run`, the memory, and the export that requests a large stack, which programs expect. */
 function writeExports(out: ByteWriter, own: Module, run: number, plan: LinkPlan): void {
   const memory = own.exports.some(({ name }) => name === 'memory')
   const names = [

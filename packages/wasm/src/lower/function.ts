@@ -202,7 +202,10 @@ export class FunctionLowering {
     return skipExtensionImmediates(this.#reader, opcode)
   }
 
-  /** Opens a `try` as two nested blocks: the outer one is its branch target, and the handlers follow the inner one. */
+  /**
+   * Opens a `try` as two nested blocks. Branches to the `try` target the outer block, and its handlers follow the inner
+   * block.
+   */
   #try(blockType: number, catches: readonly CatchClause[]): void {
     const params = this.#context.module.types[blockType]?.params ?? NONE
     this.#open(OP.block, blockType)
@@ -274,7 +277,7 @@ export class FunctionLowering {
     this.#depth--
   }
 
-  /** Appends the index of the block at `depth` to a branch instruction. */
+  /** Appends a branch's label operand: the relative index of the block at the absolute nesting depth `depth`. */
   #branch(code: ByteWriter, depth: number): void {
     code.u32(this.#depth - depth)
   }

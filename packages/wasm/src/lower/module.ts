@@ -9,9 +9,10 @@ import { lowerSections, type PartlyLoweredModule } from './sections.ts'
 import { findThrowingCalls } from './throwing.ts'
 
 /**
- * Rewrites a module without exceptions (legacy and `exnref`), exception references, typed `select` and extended constants. The
- * result is ordinary version 1 code, so fuel and checkpoints need nothing special, and every engine and released node can run it.
- * An uncaught exception traps with `unreachable`. The code is not validated: admission does that afterwards.
+ * Rewrites a module without exceptions (legacy and `exnref`), exception references, typed `select` and extended constants.
+ * The result uses only features that admission allows, so fuel and checkpoints need nothing special, and every engine and
+ * older node can run it. An uncaught exception traps with `unreachable`. The code is not validated: admission does that
+ * afterwards.
  *
  * @throws AskeeError `wasm/*`
  */

@@ -23,7 +23,7 @@ export interface Admission {
   readonly functions: number
   /** Names imported from module `askee`. */
   readonly imports: readonly string[]
-  /** Whether the module gets eight times the default stack budget. */
+  /** Whether the module gets a stack budget eight times as large as the default. */
   readonly deepStack: boolean
 }
 
@@ -135,7 +135,7 @@ function admitSegments(module: Module): void {
   }
 }
 
-/** Checks that all state between two steps can be saved: only memory and globals that can be read bit for bit. */
+/** Checks that a checkpoint can save all state between two steps, by rejecting mutable vector globals. */
 function admitCheckpoint(module: Module): void {
   const vector = module.globals.findIndex(({ mutable, type }) => mutable && type === V128)
   if (vector >= 0) {

@@ -28,7 +28,7 @@ export function withMemoryMaximum(module: Uint8Array, bytes: number): Uint8Array
 }
 
 /**
- * Adds the export `DEEP_STACK_EXPORT` to a task, which gives it a deep stack.
+ * Adds the export `DEEP_STACK_EXPORT` to a task, which gives it the larger stack budget.
  *
  * @throws AskeeError `wasm/malformed`
  */

@@ -13,14 +13,17 @@ const PROLOGUE = /\x23\x80*\0\x41[\x80-\xff]*[\0-\x7f]\x6b\x22[\x80-\xff]*[\0-\x
 /** Encoding prefix of a mutable i32 global with a constant initializer. */
 const VARIABLE = [0x7f, 1, 0x41]
 
-/** A stack that lies above the program's data and grows down towards it. */
+/** A stack that lies above the program's data and grows down towards it, so that an overflow would overwrite the data. */
 interface ExposedStack {
   readonly memory: SectionRange
   readonly globals: SectionRange
   readonly globalCount: number
   /** Byte offset in the module of the global that follows the stack pointer. */
   readonly otherGlobals: number
-  /** Bytes between the data and the top of the stack. Static variables that start as zero lie there too, so the stack may be smaller. */
+  /**
+   * Bytes between the data segments and the top of the stack. Zero-initialized variables lie there too, so the stack may be
+   * smaller.
+   */
   readonly gap: number
 }
 
@@ -33,9 +36,8 @@ export function hasExposedStack(program: Uint8Array): boolean {
 }
 
 /**
- * Moves the program's stack to `pages` new pages above its initial memory, which it must not use for anything else.
- *
- * @returns undefined if the stack cannot reach data, may already be that large, or is not recognized
+ * Moves the program's stack to `pages` new pages above its initial memory. The program must not use them for anything else.
+ * @returns undefined if the stack cannot overwrite data, may already have that size, or cannot be located
  *
  * @throws AskeeError `wasm/malformed`
  */

@@ -10,9 +10,9 @@ export const COSTS_V1 = {
   functionEntry: 2,
   /** Zeroing locals at function entry costs one unit per 2^localBytesShift bytes. */
   localBytesShift: 5,
-  /** A leaf function that costs at most this much, counting loop bodies once, has no fuel check at its entry. */
+  /** A function without calls has no fuel check at its entry if it costs at most this much, counting each loop body once. */
   unchecked: 128,
-  /** Maximum fuel that a region of code prepays for the small regions after it, which then need no charge. */
+  /** Maximum fuel that is charged in advance for short pieces of later code, which then need no charge of their own. */
   inAdvance: 16,
   /** nop, block, else and end, which produce no machine code. */
   structure: 0,

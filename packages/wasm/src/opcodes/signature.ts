@@ -3,9 +3,9 @@ export interface InstructionSignature {
   readonly params: readonly number[]
   /** The result's value type, or 0 if there is no result. */
   readonly result: number
-  /** The result's float shape (a `NAN_*` constant) if a NaN result must be canonicalized; otherwise 0. */
+  /** The result's float type (a `NAN_*` constant) if a NaN result must be canonicalized; otherwise 0. */
   readonly canonical: number
-  /** The operands' float shape (a `NAN_*` constant) if their NaN bits cannot affect the result; otherwise 0. */
+  /** The operands' float type (a `NAN_*` constant) if their NaN bits cannot affect the result; otherwise 0. */
   readonly ignores: number
   readonly cost: number
 }

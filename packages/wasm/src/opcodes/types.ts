@@ -23,7 +23,7 @@ export function isValueType(byte: number): boolean {
   return byte >= V128 && byte <= I32
 }
 
-/** The four value shapes whose NaNs the pass canonicalizes. 0 means none. */
+/** The four float types, scalar and vector, whose NaNs the pass canonicalizes. 0 means none. */
 export const NAN_F32 = 1
 export const NAN_F64 = 2
 export const NAN_F32X4 = 3

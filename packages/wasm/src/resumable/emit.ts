@@ -86,9 +86,12 @@ class Emitter {
   readonly #isCallable: boolean
   readonly #shared: SharedFrame
   readonly #context: EmitContext
-  /** Branch target that pushes a saved frame and returns. The branch carries the frame's header. */
+  /** Label of the code that saves a stack frame and returns. A branch to it passes the frame's header. */
   readonly #unwind = newLabel()
-  /** Branch target that saves the locals of the shared frame layout. The branch carries the suspension point's id. */
+  /**
+   * Label of the code that saves the locals of the shared stack frame layout. A branch to it passes the suspension point's
+   * id.
+   */
   readonly #saveShared = newLabel()
   #depth = 0
   #largestFrame = 0

@@ -17,17 +17,15 @@ import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
 import { DISPATCH_BITS, encodeDispatcher, type RuntimeIndices } from './runtime.ts'
 
-/** Names of the exported functions that implement fibers. {@link withFibers} removes these exports. */
+/** Names of the exported functions that implement fibers (cooperative threads). {@link withFibers} removes these exports. */
 export interface FiberPlan {
-  /**
-   * A placeholder `() -> ()`. Its generated body saves the callers' frames and unwinds to a function of `boundaries`.
-   */
+  /** A stub `() -> ()` whose body is generated: it saves its callers' stack frames, up to a function listed in `boundaries`. */
   readonly suspend: string
-  /** A placeholder `() -> i32`. Its generated body returns whether a fiber has suspended since the last call. */
+  /** A stub `() -> i32` whose body is generated: it returns whether a fiber has suspended since the last call. */
   readonly hasSuspended: string
-  /** A placeholder `() -> ()`. Its generated body runs one saved frame until it returns or suspends. */
+  /** A stub `() -> ()` whose body is generated: it resumes one saved stack frame, until that returns or suspends. */
   readonly resumeFrame: string
-  /** The program's function that stores one i64 of a saved frame. `loadWord` returns them in the same order. */
+  /** The program's function that stores one i64 word of a saved stack frame. `loadWord` returns the words in the same order. */
   readonly saveWord: string
   readonly loadWord: string
   /** Functions at which unwinding stops: the scheduler, and functions that never suspend. Missing ones are ignored. */

@@ -5,7 +5,7 @@ import { I32, I64 } from '../opcodes/types.ts'
 import { addLiveLocals, emptyLocalSet, liveLocals, markLive } from './liveness.ts'
 import type { LoweredFunction, SuspensionPoint } from './model.ts'
 
-/** One frame layout for the calls of a function, so that the code to save and restore it is written once. */
+/** A stack frame layout that several calls in a function share, so that the code to save and restore it is written once. */
 export interface SharedFrame {
   readonly sites: ReadonlySet<SuspensionPoint>
   /** The suspension points that have their own frame layout. */
@@ -21,9 +21,9 @@ export function localsToSave({ state, results }: SuspensionPoint, fuelLocal: num
 }
 
 /**
- * Chooses one frame layout for as many of a function's calls as possible. Fuel checks are excluded, so that loops keep
- * no dead values alive. Calls with a pending float operand are excluded too: at other calls its local could hold a
- * non-canonical NaN, and checkpoints would differ between engines.
+ * Chooses one saved stack frame layout for as many of a function's calls as possible. Fuel checks do not use it, so that
+ * loops keep no unused values alive. Nor do calls with a float operand on the stack: the local that holds it could contain a
+ * non-canonical NaN at other calls, and checkpoints would then differ between engines.
  */
 export function planSharedFrame(lowered: LoweredFunction, fuelLocal: number): SharedFrame {
   const { controls, locals, declaredLocals } = lowered

@@ -29,7 +29,7 @@ export interface LoweringContext {
 const MAX_LOCALS = 40_000
 /** Maximum suspension points per function: their ids have 16 bits, and V8 accepts 65,520 targets in a branch table. */
 const MAX_SITES = 65_000
-/** Spilling is quadratic in the worst case, so the output is bounded as it is written. */
+/** Maximum size of a rewritten function. Moving operands to locals can make the code grow quadratically. */
 const MAX_CODE_BYTES = 4 * 1024 * 1024
 
 /** Instructions before which the operands of the current block are moved to locals. */
@@ -42,7 +42,7 @@ interface Scope {
   readonly label: Label
   /** For an `if`, the start of its else arm. */
   readonly otherwise: Label | null
-  /** Locals that hold the operands below the block while it runs. */
+  /** Locals that hold the operands that were on the stack when the block began. */
   readonly spilled: readonly number[]
   /** The innermost loop or function body that contains the block. */
   readonly outer: LoopLevel
@@ -96,7 +96,7 @@ class Lowering {
     const exit = newLabel()
     this.#scopes.push(this.#scope(exit, null, [], null))
     hoist(this.#top, this.#top.before)
-    /** Depth of the block whose remainder is unreachable, or 0. */
+    /** While unreachable code is being skipped, the nesting depth of its block; otherwise 0. */
     let deadAt = 0
     for (let isLast = false; !isLast; ) {
       const offset = body.reader.pos
@@ -304,7 +304,7 @@ class Lowering {
     this.#controls.push({ action, codeEnd: this.#code.length, accessEnd: this.#accesses.length })
   }
 
-  /** Pops operands into `stored` and pushes `loaded`, while keeping the branch condition on top of the stack. */
+  /** Moves the operands below a branch condition into the locals `stored`, and pushes the locals `loaded` in their place. */
   #belowCondition(stored: readonly number[], loaded: readonly number[]): void {
     if (stored.length === 0) return
     const condition = this.#local(-1, I32)

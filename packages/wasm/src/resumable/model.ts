@@ -5,9 +5,9 @@ export type LocalSet = number[]
 
 /** A branch target. */
 export interface Label {
-  /** Whether resuming code opens this label's block at the start of the loop or function, in order to jump to it. */
+  /** Whether this label's block is opened early, at the start of its loop or function, so that resuming code can jump to it. */
   isHoisted: boolean
-  /** Sort key of hoisted labels: the position in the code at which the label's block ends. */
+  /** Sort key among the labels with `isHoisted`: the position in the code at which the label's block ends. */
   position: number
   /** The locals that are live at the label; null until the liveness analysis reaches it. */
   live: LocalSet | null
@@ -42,7 +42,7 @@ export interface LoopLevel {
 export type ControlAction =
   | { readonly kind: 'block' | 'br' | 'br-if'; readonly label: Label }
   | { readonly kind: 'if' | 'else'; readonly label: Label; readonly otherwise: Label }
-  /** `otherwise` is set for an `if` without `else`. */
+  /** The end of a block. `otherwise` is set only for an `if` without `else`. */
   | { readonly kind: 'end'; readonly label: Label; readonly otherwise: Label | null }
   | { readonly kind: 'loop'; readonly level: LoopLevel }
   | { readonly kind: 'br-table'; readonly labels: readonly Label[] }

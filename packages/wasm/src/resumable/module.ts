@@ -21,7 +21,7 @@ import {
 } from './runtime.ts'
 
 const PAGE_BYTES = 65_536
-/** Work limit of one pass of the liveness analysis, which is quadratic in the worst case. It bounds memory use. */
+/** Maximum estimated work of one pass of the liveness analysis, which can be quadratic. The limit also bounds memory use. */
 const MAX_PASS_WORK = 2 ** 24
 const MAX_TOTAL_WORK = 2 ** 30
 /** Indices of the runtime's helper functions, relative to the first one. */

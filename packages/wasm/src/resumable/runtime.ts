@@ -13,7 +13,10 @@ export interface RuntimeIndices {
   /** The i64 global with the current step's remaining fuel. `reserve` holds the rest of the task's fuel. */
   readonly fuel: number
   readonly reserve: number
-  /** The i64 global with fuel to refund when the task resumes. `loopCredit` is the same for a loop's local counter. */
+  /**
+   * The i64 global with fuel to refund when the task resumes. `loopCredit` is the refund for a loop that counts fuel in a
+   * local.
+   */
   readonly globalCredit: number
   readonly loopCredit: number
   /** The i64 global with the initial value of a resumed loop's local fuel counter. */
@@ -36,7 +39,7 @@ export const MAX_FRAME_WORDS = 0x7fff
 /** Log2 of the number of functions that one dispatcher can resume. Engines limit the size of a branch table. */
 export const DISPATCH_BITS = 9
 
-/** Alignment flags of an access to a memory other than the first, and that memory's index. */
+/** The immediates that make a load or store access the memory of saved stack frames: alignment flags and memory index. */
 const FRAME_MEMORY = [0x40, 1]
 const MEMORY_COPY = [0xfc, 0x0a, 1, 1]
 
@@ -80,14 +83,17 @@ export function encodePopFrame(runtime: RuntimeIndices, slots: number): Uint8Arr
   return out.u8(OP.end).view()
 }
 
-/** Writes code that pops a frame header, reads the frame's size, and moves `address` to the frame's first word. */
+/**
+ * Writes code that pops a saved stack frame's header, stores its word count in the local `words`, and moves the local
+ * `address` back to the frame's first word.
+ */
 function belowHeader(out: ByteWriter, words: number, address: number): void {
   out.u8(OP.i32Const).u8(16).u8(OP.i32ShrU).u8(OP.localSet).u8(words)
   out.u8(OP.localGet).u8(address).u8(OP.localGet).u8(words).u8(OP.i32Const).u8(3).u8(OP.i32Shl)
   out.u8(OP.i32Sub).u8(OP.localSet).u8(address)
 }
 
-/** Globals cannot be indexed, so the loop over a frame's words is unrolled. */
+/** Writes `copy` once for each word of a saved stack frame. The loop is unrolled, because globals cannot be indexed. */
 function eachWord(out: ByteWriter, words: number, slots: number, copy: (slot: number) => void): void {
   out.u8(OP.block).u8(EMPTY_BLOCK_TYPE)
   for (let slot = 0; slot < slots; slot++) {
@@ -98,8 +104,9 @@ function eachWord(out: ByteWriter, words: number, slots: number, copy: (slot: nu
 }
 
 /**
- * Encodes a dispatcher, which calls one of `count` consecutive functions by number. The `root` selects a `leaf` by the
- * high bits, and a `leaf` selects the function by the low bits. No table is used, since the task could access it.
+ * Encodes a dispatcher, which calls one of `count` consecutive functions by number. The `root` dispatcher selects a `leaf`
+ * dispatcher by the number's high bits, and the `leaf` selects the function by the low bits. No table is used, since the
+ * task could access it.
  */
 export function encodeDispatcher(kind: 'root' | 'leaf', first: number, count: number): Uint8Array {
   const out = new ByteWriter().u8(0)
@@ -182,7 +189,10 @@ export function encodeStepFunction(runtime: RuntimeIndices, plan: StepPlan): Uin
   return clear(OP.i32Const, unwinding).u8(OP.end).view()
 }
 
-/** Writes the part of `askee_state_get` or `askee_state_set` that accesses saved frames, which follow the globals. */
+/**
+ * Writes the part of `askee_state_get` or `askee_state_set` that accesses saved stack frames, whose words follow the globals
+ * in a checkpoint.
+ */
 export function emitFrameWordAccess(
   out: ByteWriter,
   kind: 'state-get' | 'state-set',

@@ -77,7 +77,7 @@ export class FunctionScope {
     }
   }
 
-  /** Wraps float `code` so that NaN becomes 0 if NaN bits must stay hidden. */
+  /** Wraps `code` that produces a float so that a NaN becomes 0, if the module must not observe the bits of NaNs. */
   observable(type: number, code: Code): Code {
     if (this.module.nan === 'seen' || (type !== t.f32 && type !== t.f64)) return code
     const local = this.#scratch(type)

@@ -15,8 +15,11 @@ export interface BodyContext {
   readonly wrappers: ReadonlyMap<number, number>
   /** Index of the wrapper for memory.grow, or null. */
   readonly growWrapper: number | null
-  /** Whether code may modify the table and drop segments. Checkpoints do not save these, so they require `constant`. */
+  /** Whether code may modify the table and drop segments. A task with checkpoints needs `constant`, since they save neither. */
   readonly tables: 'constant' | 'mutable'
-  /** Whether a checkpoint may save operands at calls and loops. NaNs there must be canonical, so that engines agree. */
+  /**
+   * Whether a checkpoint may save operands at calls and loops. NaNs must then be canonical at those points, so that engines
+   * agree.
+   */
   readonly savesOperands: boolean
 }

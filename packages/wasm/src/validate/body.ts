@@ -15,9 +15,9 @@ const SINGLE = new Map([0x7f, 0x7e, 0x7d, 0x7c, 0x7b].map((type) => [type, new U
 /**
  * State of one function body under validation: operand stack, control frames, and the edits of the pass.
  *
- * Fuel regions: code that is executed together is charged together. A region begins at the function's entry, in
- * a loop's header, in each arm of an `if`, after a conditional branch, and after the end of a block that is
- * left by a branch from inside to somewhere else. After any other block the region from before it goes on.
+ * A fuel region is code that always runs together, and so gets one fuel charge. A region begins at the function's entry, in
+ * a loop's header, in each arm of an `if`, after a conditional branch, and after a block from which a branch may leave to an
+ * outer target. After any other block, the region from before the block continues.
  */
 export class BodyValidator {
   readonly context: BodyContext
@@ -115,7 +115,7 @@ export class BodyValidator {
     if (index < top.lowestTarget) top.lowestTarget = index
   }
 
-  /** Notes that reachable code in a loop branches to `label`, which may lie outside of the loop. */
+  /** Records a branch from inside a loop to `label`, so that fuel cached in a local can be written back if it leaves the loop. */
   noteLeave(offset: number, edit: number, label: number): void {
     const { loop } = this.frame
     if (this.region < 0 || loop < 0) return
@@ -132,7 +132,10 @@ export class BodyValidator {
     if (this.region >= 0) this.tape.addCost(this.region, cost)
   }
 
-  /** Starts a fuel region at offset `at`. `before` is a region of the same loop that always runs earlier. */
+  /**
+   * Starts a fuel region (code with one fuel charge) at offset `at`. `before` is a region of the same loop that always runs
+   * earlier.
+   */
   beginRegion(at: number, before: number): void {
     this.region = this.tape.add(at, EDIT_KIND.charge, 0, this.frame.loop, before)
   }

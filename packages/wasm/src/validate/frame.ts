@@ -5,7 +5,7 @@ export interface ControlFrame {
   kind: number
   params: Uint8Array
   results: Uint8Array
-  /** Height of the operand stack when the block began. `bytes` is its size at that point. */
+  /** Number of operands on the stack when the block began. `bytes` is their total size. */
   height: number
   bytes: number
   polymorphic: boolean
@@ -13,7 +13,7 @@ export interface ControlFrame {
   targeted: boolean
   /** Index of the outermost control frame that reachable code in this block branches to. */
   lowestTarget: number
-  /** The fuel region in which the block begins; −1 if the block is unreachable. */
+  /** The index of the fuel charge that covers the block's beginning; −1 if the block is unreachable. */
   entryRegion: number
   /** The innermost loop that contains the block's instructions, or −1. */
   loop: number

@@ -1,7 +1,7 @@
 import { refuseModule } from '../errors.ts'
 import { ANY_TYPE, typeName, V128 } from '../opcodes/types.ts'
 
-/** Marks an operand that needs no NaN canonicalization. */
+/** The value of `producer` for an operand that needs no NaN canonicalization. */
 export const NO_PRODUCER = -1
 
 /**
