@@ -2,7 +2,7 @@ import type { ConsentView } from './api/consents.ts'
 
 const NOTICE_MS = 3 * 24 * 3_600_000
 
-/** Whether to ask for a renewal: in a consent's last three days, or the last quarter of a short-lived consent. */
+/** Whether to ask for a renewal: in a consent's last three days, or in the last quarter of its lifetime if that is shorter. */
 export function isDueForRenewal(
   {
     live,

@@ -12,7 +12,7 @@ it.each([
   [3, 1, 2, 'too few were audited to give a bound on wrong results'],
   [3, 3, 0, 'no wrong result can remain'],
 ])(
-  'CMP-12 summarizes %i results, of which %i were refereed and at most %i are wrong, as: %s',
+  'CMP-12 the confidence summary of %i results, %i computed by the referee and at most %i wrong, says: %s',
   (results, refereed, wrongAtMost, bound) => {
     const figures = {
       results,

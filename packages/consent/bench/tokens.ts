@@ -1,7 +1,7 @@
 /**
- * Compares the CPU time of a full token verification (signature, form, parties, time, known revocations) with a bare Ed25519
- * verification of the same bytes by node:crypto. The control is a twice-attenuated token, which has three signatures. Run it with `node
- * packages/consent/bench/tokens.ts`.
+ * Compares the CPU time of a full token verification (signature, form, parties, time, known revocations) with that of a bare
+ * Ed25519 verification of the same bytes. It also measures a token derived twice, which has three signatures.
+ * Run it with `node packages/consent/bench/tokens.ts`.
  */
 import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { systemClock, systemRandom } from '@askee/core'

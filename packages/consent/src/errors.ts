@@ -13,7 +13,7 @@ export type ConsentErrorCode =
   | 'consent/issuer'
   | 'consent/subject'
   | 'consent/audience'
-  /** The token was presented by a node other than its holder. */
+  /** The token was presented by a node other than the one that it names as its holder. */
   | 'consent/holder'
   /** A derived token allows more than its parent. */
   | 'consent/widened'
@@ -23,7 +23,7 @@ export type ConsentErrorCode =
   | 'consent/expired'
   | 'consent/not-yet-valid'
   | 'consent/revoked'
-  /** The owner refused this manifest. */
+  /** The machine's owner has already refused this manifest. */
   | 'consent/refused'
   | 'consent/suspended'
   /** There is no recent enough evidence that the consent is not revoked. */
@@ -34,14 +34,14 @@ export type ConsentErrorCode =
   | 'consent/limits'
   /** The data would exceed the consent's storage limit. */
   | 'consent/storage'
-  /** The data alone exceeds the storage limit, so waiting will not help. */
+  /** The data is larger than the whole storage limit, so waiting for free space will not help. */
   | 'consent/storage-never'
   /** The consent allows no traffic at all. */
   | 'consent/bandwidth'
   | 'consent/unknown'
   /** The id prefix matches several consents. */
   | 'consent/ambiguous'
-  /** The accepted digest does not match the consent text that was reviewed. */
+  /** The digest that the user accepted is not that of the consent text that was shown. */
   | 'consent/text'
   | 'consent/unreviewed'
   /** The operation is not allowed in the consent's current phase. */

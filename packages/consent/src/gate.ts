@@ -7,7 +7,7 @@ import type { VerifiedConsent } from './token/verify.ts'
 export interface WorkRequest {
   readonly requester: NodeId
   readonly kind: TaskKind
-  /** The purpose that the requester states. It must equal one of the consent's; its truth cannot be verified. */
+  /** The purpose that the requester states. It must equal one of the consent's purposes; nobody can verify that it is true. */
   readonly purpose: string
   readonly memoryBytes: number
   readonly durationMs: number
@@ -20,7 +20,7 @@ export interface CoveringConsent {
   readonly claims: ConsentClaims
   /** The consent token as a compact JWS, to present to the requester. */
   readonly token: string
-  /** `told` if the consent allows the requester to report this node's reliability to others. */
+  /** `told` if the consent allows the requester to report this node's reliability to others, otherwise `kept`. */
   readonly conduct: 'told' | 'kept'
 }
 
@@ -40,7 +40,7 @@ export interface ConsentGate {
   check(consentId: string, question: WorkRequest): ConsentPermissions
   /** Whether the consent is revoked or expired, so that its data must be erased. */
   hasEnded(consentId: string): boolean
-  /** Returns a consent's limits, live or not, by the id of any of its tokens. Undefined for an unknown token. */
+  /** Returns the limits of the consent that this token belongs to, even if it has ended. Undefined for an unknown token. */
   limitsOf(consentId: string): ConsentLimits | undefined
 }
 
@@ -70,7 +70,7 @@ export interface ConsentEndEvents {
 }
 
 export interface ConsentUseRecorder {
-  /** Records a use before its task starts. A campaign's first use is stored at once; later ones are batched. */
+  /** Records that a task is about to start under a consent. A campaign's first use is stored at once, later ones in batches. */
   used(consentId: string, use: { readonly campaign: string; readonly purpose: string }): void
 }
 
@@ -83,7 +83,7 @@ export type TokenVerifier = (
 /** A token that was presented to this node and has since been revoked. */
 export interface RevokedToken {
   readonly id: string
-  /** The node that presented the token. It is needed because issuers choose token ids, so ids are not unique. */
+  /** The node that presented the token. `id` alone does not identify a token, because issuers choose ids freely. */
   readonly subject: NodeId
 }
 

@@ -27,8 +27,8 @@ export interface ConsentChoices extends Partial<Limits> {
 const PROTECTIONS = { userActivityYield: true, auditLogging: true } as const
 
 /**
- * Intersects the requested terms with the user's choices. A choice above the request is capped.
- * @throws AskeeError `consent/limits` if no kind or no purpose remains
+ * Narrows the requested terms by the user's choices. A chosen limit that exceeds the requested one is capped.
+ * @throws AskeeError `consent/limits` if no task kind or no purpose remains
  */
 export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
   const { tasks, monitoring } = asked.permissions
@@ -61,8 +61,8 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
 }
 
 /**
- * Applies the user's choices to terms without capping them, so the result may be wider. The caller must check that.
- * @throws AskeeError `consent/limits` if no kind or no purpose was chosen
+ * Applies the user's choices to terms without capping them. The caller must check that the result is not wider.
+ * @throws AskeeError `consent/limits` if no task kind or no purpose was chosen
  */
 export function applyChoices(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
   const { tasks, monitoring } = held.permissions

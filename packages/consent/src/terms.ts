@@ -2,8 +2,8 @@ import type { Milliseconds } from '@askee/core'
 import { z } from 'zod'
 
 /**
- * The single definition of a consent's terms. Signed documents, the control API, the command line and the window derive from these
- * tables. A new limit needs a row in `LIMITS` and a line in the consent text. This file also loads in a browser.
+ * This file is the single definition of a consent's terms, and also loads in a browser. Signed documents, the control API, the
+ * command line and the dashboard derive from it. A new limit needs a row in `LIMITS` and a line in the consent text.
  */
 
 export const TASK_KINDS = ['ml-training', 'data-processing', 'scientific-compute'] as const
@@ -26,13 +26,13 @@ export const MAX_PURPOSES = 4
 export const MAX_PURPOSE_LENGTH = 500
 
 interface Limit {
-  /** The section of a token or manifest that contains the limit, under the name `claim`. */
+  /** The section of a token or manifest that contains the limit. */
   readonly part: 'resources' | 'tasks'
   readonly claim: string
   readonly schema: z.ZodNumber
   /** Whether the limit is a maximum (`most`) or a minimum (`least`). */
   readonly bound: 'most' | 'least'
-  /** Default of `consent grant` and `consent offer`. Invitations default to {@link INVITATION_LIMITS}. */
+  /** The limit's default in `askee consent grant` and `askee consent offer`. Invitations use {@link INVITATION_LIMITS}. */
   readonly usual: number
   readonly unit: string
   readonly what: string
@@ -111,7 +111,7 @@ export type LimitName = keyof typeof LIMITS
 export type Limits = { readonly [Name in LimitName]: number }
 export const LIMIT_NAMES = Object.keys(LIMITS) as readonly LimitName[]
 
-/** What a new invitation asks for by default. These are ceilings sized for real programs, not reservations. */
+/** The limits that a new invitation asks for by default. They are high enough for real programs, and reserve nothing. */
 export const INVITATION_LIMITS: Limits = {
   ...mapLimits((name) => LIMITS[name].usual),
   cpuPercentMax: 50,
@@ -127,9 +127,9 @@ export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
  * `permission` can be declined.
  */
 export const MONITORING_FLAGS = {
-  /** Work yields to the user, according to the user's rules. */
+  /** Tasks pause while the user needs the machine, according to the user's rules. */
   userActivityYield: { claim: 'user_activity_yield', is: 'protection' },
-  /** The machine's load may be measured for purposes other than yielding. */
+  /** The machine's load may also be measured for purposes other than deciding when to pause for the user. */
   resourceMonitoring: { claim: 'resource_monitoring', is: 'permission' },
   /** Activity is recorded in the audit log. */
   auditLogging: { claim: 'audit_logging', is: 'protection' },

@@ -66,8 +66,8 @@ function wider(before: ConsentTerms, after: ConsentTerms): readonly string[] {
     .map(({ field }) => field)
 }
 
-describe('attenuation', () => {
-  it('CON-3 grants no more than both the requester asked for and the user chose', () => {
+describe('narrowing a consent', () => {
+  it('CON-3 grants only what the requester asked for and the user also chose', () => {
     fc.assert(
       fc.property(arbitraryTerms, anyChoices, (asked, choices) => {
         let terms: ConsentTerms

@@ -145,7 +145,7 @@ describe('the exchange of revocations', () => {
     expect(time.monotonic() - revoked).toBeLessThan(5000)
   })
 
-  it('CON-5 lets a later node find a revocation in the DHT after the revoking node has left', async () => {
+  it('CON-5 lets a node that joins later find a revocation in the DHT after the revoking node has left', async () => {
     const [worker, ...others] = await Promise.all(Array.from({ length: 4 }, node))
     const requester = createIdentity(systemRandom).id
     const { id, token } = grantForTest(worker!.registry, requester)
@@ -190,7 +190,7 @@ describe('the exchange of revocations', () => {
     expect(thrownErrorCode(() => late.book.check(inspectToken(lost)))).toBe('consent/revoked')
   })
 
-  it('CON-5 CON-4 looks up a token once per period, accepting only its issuer’s certificates', async () => {
+  it('CON-5 CON-4 looks up a token’s revocation once per lookup period, and accepts only one signed by its issuer', async () => {
     const clock = new VirtualTime(systemClock.now())
     const { registry, database, volunteer } = testRegistry(createIdentity(systemRandom).id, { clock })
     const subject = registry.statusUri.split('/')[2] as NodeId
@@ -234,7 +234,7 @@ describe('the exchange of revocations', () => {
     await expect(verify(token, parties)).rejects.toMatchObject({ code: 'consent/revoked' })
   })
 
-  it('CON-5 looks up every token of a burst, with bounded concurrency', async () => {
+  it('CON-5 looks up all of many tokens that arrive at once, a limited number at a time', async () => {
     const { registry, database } = testRegistry(createIdentity(systemRandom).id)
     const book = createRevocationStore({ database, clock: systemClock })
     const audience = createIdentity(systemRandom).id

@@ -100,7 +100,7 @@ describe('consent registry on a full disk', () => {
     expect(again.show(id).phase).toBe('revoked')
   })
 
-  it('CON-7 retries failed audit log entries in order, without duplicates', async () => {
+  it('CON-7 retries failed writes to the audit log in order, without duplicates', async () => {
     const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
     const taken: AuditEvent[] = []
     let full = true
@@ -132,7 +132,7 @@ describe('consent registry on a full disk', () => {
     expect(registry.history.entries().every(({ receipt }) => receipt !== null)).toBe(true)
   })
 
-  it('CON-7 loses no use counts when a transaction rolls back', () => {
+  it('CON-7 still counts every task run under a consent when a transaction rolls back', () => {
     const { registry, database } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     for (let i = 0; i < 3; i++) registry.used(id, { campaign: 'folding', purpose: 'counting primes' })

@@ -33,7 +33,7 @@ function setUp() {
   return { clock, book, asked, lookup, settle }
 }
 
-/** Creates a token that the given node presents, which anyone can do without a real consent. */
+/** Creates a token as if the given node had presented it. Any node can make up such tokens. */
 function shownBy(node: NodeId, change: Record<string, unknown> = {}): VerifiedConsent {
   return inspectToken(
     forgeToken({ jti: freshId(), sub: node, cnf: { kid: node }, ...change }, unrelatedIdentity),
@@ -41,7 +41,7 @@ function shownBy(node: NodeId, change: Record<string, unknown> = {}): VerifiedCo
 }
 
 describe('the revocation lookup', () => {
-  it('CON-5 finds a revocation among invalid records', async () => {
+  it('CON-5 finds a valid revocation among invalid DHT records', async () => {
     const { book, asked, lookup, settle } = setUp()
     const own = grantTestConsent()
     const foreign = { id: freshId(), now: NOW, until: NOW + 60_000, consents: [own.claims.id] }

@@ -63,7 +63,7 @@ function manifestOf(
 }
 
 describe('consent registry', () => {
-  it('CON-3 includes yielding to the user and audit logging in every grant, whatever the manifest says', () => {
+  it('CON-3 always grants with audit logging and with pausing for the user, whatever the manifest says', () => {
     const { registry } = setUp()
     const wishes = { userActivityYield: false, resourceMonitoring: true, auditLogging: false }
     const permissions = { ...TERMS.permissions, monitoring: wishes }
@@ -140,7 +140,7 @@ describe('consent registry', () => {
     expect(registry.show(id).phase).toBe('expired')
   })
 
-  it('CON-3 grants the narrowed terms only for the digest of the text that was shown', () => {
+  it('CON-3 grants narrowed terms only if the user agrees to the exact text that was shown for them', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf())
     expect(registry.covering(question)).toBeUndefined()
@@ -174,7 +174,7 @@ describe('consent registry', () => {
     expect(verifyConsent(token as string, parties, new VirtualTime().now()).id).toBe(id)
   })
 
-  it('CON-3 accepts terms signed by the requester or the owner only', () => {
+  it('CON-3 accepts only terms that the requester or the machine’s owner signed', () => {
     const { registry, clock } = setUp()
     expect(thrownErrorCode(() => registry.invite(manifestOf({}, unrelatedIdentity)))).toBe('consent/issuer')
     expect(thrownErrorCode(() => registry.invite(`${manifestOf()}x`))).toMatch(/^consent\//)
@@ -184,7 +184,7 @@ describe('consent registry', () => {
     )
   })
 
-  it('CON-3 GOV-7 states in the consent text whether this machine enforces the CPU share', () => {
+  it('CON-3 GOV-7 states in the consent text whether this machine enforces the CPU limit', () => {
     const { registry } = setUp()
     const { id } = registry.invite(manifestOf())
     const line = (...processor: ['held' | 'not-held'] | []): string | undefined =>
@@ -241,7 +241,7 @@ describe('consent registry', () => {
     expect(registry.invite(first).phase).toBe('invited')
   })
 
-  it('CON-6 compares a new invitation with the live consent, which can be renewed as often as agreed', async () => {
+  it('CON-6 shows how a new invitation differs from the live consent, and renews that consent only as often as agreed', async () => {
     const { registry, clock } = setUp()
     const { id, claims } = grantForTest(registry, requester.id, TERMS)
     const resources = { ...TERMS.permissions.resources, ramMbMax: 128 }
@@ -263,7 +263,7 @@ describe('consent registry', () => {
     expect(thrownErrorCode(() => registry.renew(id))).toBe('consent/phase')
   })
 
-  it('CON-6 refuses a wider renewal without using up a renewal', () => {
+  it('CON-6 refuses a renewal with wider terms, and does not count it against the allowed renewals', () => {
     const { registry } = setUp()
     const before = grantForTest(registry, requester.id, TERMS)
     const { id } = before
@@ -318,7 +318,7 @@ describe('consent registry', () => {
     })
   })
 
-  it('CON-5 revokes all consents even years after the certificate was pre-signed', () => {
+  it('CON-5 revokes all consents with an unexpired certificate, even years after the last grant', () => {
     const { registry, clock } = setUp()
     grantForTest(registry, requester.id, TERMS)
     clock.advance(800 * 24 * 3_600_000)
@@ -396,7 +396,7 @@ describe('consent registry', () => {
     ])
   })
 
-  it('CON-1 blocks work only while a consent is suspended', () => {
+  it('CON-1 blocks work while a consent is suspended, and allows it again on resuming', () => {
     const { registry } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const ended: string[] = []
@@ -446,7 +446,7 @@ describe('consent registry', () => {
     other.database.close()
   })
 
-  it('CON-7 records every event and use count with its audit log position', async () => {
+  it('CON-7 records every event and use of a consent in its history, with the position in the audit log', async () => {
     const { registry, database } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const use = { campaign: 'c1', purpose: 'counting primes' }

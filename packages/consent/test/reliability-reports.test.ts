@@ -15,7 +15,7 @@ const question: WorkRequest = {
   requesterReputation: 0,
 }
 
-describe('reliability reports', () => {
+describe('a requester’s reports on a volunteer’s reliability', () => {
   it('CON-1 CON-3 are allowed only if the owner agreed to a text that mentions them', () => {
     const conducts = [textDigest, digestWithoutReliabilityReports].map((digestOf) => {
       const { registry } = testRegistry(nodeIdentity.id)
@@ -31,7 +31,7 @@ describe('reliability reports', () => {
     expect(conducts).toEqual(['told', 'kept'])
   })
 
-  it('CON-3 are not allowed under a consent from before the text mentioned them', () => {
+  it('CON-3 are not allowed under a consent granted before the consent text mentioned them', () => {
     const { registry } = testRegistry(nodeIdentity.id)
     const { id } = registry.propose(requester.id, TEST_TERMS)
     const { text, textDigest: shown } = registry.review(id, {}, 'contained')

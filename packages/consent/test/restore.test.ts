@@ -80,7 +80,7 @@ function setUp() {
 }
 
 describe('a consent database restored from a backup', () => {
-  it('CON-5 CON-2 grants new tokens above every epoch that peers know, after any number of restores', async () => {
+  it('CON-5 CON-2 gives new tokens an epoch above any that peers know to be revoked, after any number of restores', async () => {
     const { clock, registry, copy, putBack, verdict } = setUp()
     const before = grantForTest(registry, requester.id)
     copy()
@@ -174,7 +174,7 @@ describe('a consent database restored from a backup', () => {
     },
   )
 
-  it('CON-5 marks the block inventory as incomplete until it is checked', () => {
+  it('CON-5 marks its list of stored blocks as incomplete until that list is checked', () => {
     const { registry, copy, putBack } = setUp()
     grantForTest(registry, requester.id)
     copy()
@@ -187,7 +187,7 @@ describe('a consent database restored from a backup', () => {
 })
 
 describe('a revocation missing from a restored database', () => {
-  it('CON-5 takes full effect when received, but only if the owner signed it', () => {
+  it('CON-5 revokes the consent again when a peer sends it, but only if the owner signed it', () => {
     const { clock, registry, copy, putBack } = setUp()
     const [one, two] = ['one', 'two'].map((purpose) =>
       grantForTest(registry, requester.id, { purposes: [purpose] }),

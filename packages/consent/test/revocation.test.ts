@@ -312,7 +312,7 @@ describe('the verifier', () => {
     expect(await verify()).toBeUndefined()
   })
 
-  it('CON-5 decides whether a token is stale only from its data’s risk and the age of its last confirmation', () => {
+  it('CON-5 judges a token stale only by whether it covers personal data and when it was last confirmed valid', () => {
     const MINUTE = 60_000
     const ages = fc.record({
       issued: fc.integer({ min: 0, max: 3000 }),
@@ -338,7 +338,7 @@ describe('the verifier', () => {
     )
   })
 
-  it('CON-5 keeps the highest epoch of an issuer, in any order and across restarts', () => {
+  it('CON-5 keeps an issuer’s highest epoch across restarts, in whatever order the certificates arrive', () => {
     const told = fc.array(fc.tuple(fc.integer({ min: 1, max: 5 }), fc.boolean()), {
       minLength: 1,
       maxLength: 6,

@@ -79,7 +79,7 @@ describe('the status key', () => {
     expect(read(list)).toBe('consent/type')
   })
 
-  it('CON-5 signs lists under one reused delegation, while version 0.1.0 nodes still serve owner-signed lists', async () => {
+  it('CON-5 signs successive lists under the same delegation, and is not required of version 0.1.0 nodes', async () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [asker, worker] = [exchangeOn(network, time), exchangeOn(network, time)]
@@ -120,7 +120,7 @@ describe('the status key', () => {
     expect(read()).toBeUndefined()
   })
 
-  it('CON-5 no longer vouches for cached status lists once it is revoked', async () => {
+  it('CON-5 cached status lists stop confirming tokens once the status key is revoked', async () => {
     const clock = new VirtualTime(NOW)
     const { token, claims } = grantTestConsent({ data: ['personal'], lifetime: 100 * HOUR })
     let list: string | undefined

@@ -101,7 +101,7 @@ describe('the revocation store', () => {
     expect(dead).toHaveLength(1)
   })
 
-  it('CON-5 keeps revocations and epochs of presented tokens during a flood from unknown peers', () => {
+  it('CON-5 keeps the revocations of tokens that peers presented, even when unknown peers flood it with others', () => {
     const { book, dead, database, open, clock } = setUp()
     const [revoked, below, good] = [
       grantTestConsent(),
@@ -208,7 +208,7 @@ describe('the revocation store', () => {
     }
   })
 
-  it('CON-5 notifies listeners of a revocation on a full disk', () => {
+  it('CON-5 notifies listeners of a revocation even when the disk is full', () => {
     const { book, dead, database } = setUp()
     const own = grantTestConsent()
     book.check(inspectToken(own.token))

@@ -2,7 +2,7 @@ import type { Milliseconds } from './ids.ts'
 import type { Clock } from './ports/clock.ts'
 import type { Timers } from './ports/timers.ts'
 
-/** How long work may block the event loop. Pending requests hardly notice this delay. */
+/** How long work may block the event loop. It is short enough not to delay pending requests noticeably. */
 const TIME_SLICE_MS: Milliseconds = 10
 
 /** Lets long-running work yield to the event loop at regular intervals. */

@@ -19,7 +19,7 @@ const FILE_ERRORS: readonly [codes: RegExp, kind: string, text: string][] = [
 /**
  * Converts a file system or SQLite error into one that names the file, the cause and the remedy.
  * @param path the file, if the error does not name it
- * @returns a `file/*` error, or undefined if the error is not recognized or is useless without a path
+ * @returns a `file/*` error, or undefined if the error is not recognized or its message would need a path that is unknown
  */
 export function fileError(error: unknown, path?: string): AskeeError | undefined {
   if (error instanceof AskeeError) return undefined

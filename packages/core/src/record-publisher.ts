@@ -5,7 +5,7 @@ export interface PutNextOptions {
   /** Number of nodes that must acknowledge the record. */
   readonly quorum: number
   readonly signal?: AbortSignal
-  /** Skips the put if it returns true for the record currently in the DHT. Default: always put. */
+  /** Receives the record that is currently in the DHT. If it returns true, nothing is published. Default: always publish. */
   readonly suffices?: (current: SignedRecord) => boolean
 }
 
@@ -16,9 +16,7 @@ export interface PutNextOptions {
 export class RecordPublisher {
   readonly #mesh: Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
   readonly #clock: Clock
-  /**
-   * The latest put of each record. Puts are serialized, because concurrent ones would choose the same sequence number.
-   */
+  /** The most recent write of each record. Writes are serialized, because concurrent ones would get the same sequence number. */
   readonly #queues = new Map<string, Promise<void>>()
 
   constructor(components: {

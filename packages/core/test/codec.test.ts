@@ -23,7 +23,7 @@ describe('decoding', () => {
     expect(decode(bytes('83fb3ff0000000000000fb3fe000000000000001'), z.unknown(), 100)).toEqual([1, 0.5, 1])
   })
 
-  it('NET-6 rejects non-canonical encodings other than a whole number as a float', () => {
+  it('NET-6 rejects every non-canonical encoding, except a whole number that is encoded as a float', () => {
     const forms = {
       'a float of 16 bits': 'f90000',
       'a float of 32 bits': 'fa3f000000',

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock, Timers } from '@askee/core'
 
-/** The most that one gap between two clock readings counts, in milliseconds. */
+/** The clock advances by at most this many milliseconds between two readings, however long the process stalled. */
 const MAX_STEP = 25
 const MAX_DELAY = 2 ** 31 - 1
 

@@ -12,7 +12,10 @@ export function getAddressScope(address: string): AddressScope {
   return LOOPBACK.test(address) ? 'machine' : 'network'
 }
 
-/** Sorts addresses by widest reachability, then by length. Secure WebSockets come first, as they pass firewalls. */
+/**
+ * Sorts addresses: secure WebSockets first, as they pass firewalls, then the others from most to least widely reachable.
+ * Among equals, the shorter address comes first.
+ */
 export function sortByAddressScope(addresses: readonly string[]): string[] {
   const rank = (address: string): number =>
     isNamedWebSocket(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(getAddressScope(address))

@@ -48,7 +48,7 @@ function wholeBody(text: string): string | undefined {
   return peers.length === 0 ? manifest : `${manifest}?${peers.join('&')}`
 }
 
-/** Joins the most fragments that still parse as a short link, because prose after the link also looks like base32. */
+/** Joins the pieces of a wrapped short link. Words after the link also look like base32, so the longest valid join wins. */
 function shortBody(fragments: readonly string[]): string | undefined {
   for (let count = Math.min(fragments.length, MAX_SHORT_LINK_LENGTH); count > 0; count--) {
     const body = /^1\/[a-z2-7]+/i.exec(fragments.slice(0, count).join(''))?.[0]

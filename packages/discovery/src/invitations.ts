@@ -243,7 +243,7 @@ class NodeInvitations implements Invitations {
     }
   }
 
-  /** Dials the pending bootstrap peers. A reached peer is no longer pending, because the mesh then persists it. */
+  /** Dials the bootstrap peers that were not reached yet. Once one is reached, the mesh's peer store remembers it instead. */
   async meet(): Promise<void> {
     const { mesh, clock, logger, answerTo } = this.#components
     const { signal } = this.#abort

@@ -19,7 +19,7 @@ const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const SHORT_LINK_DIGEST_BYTES = 16
 /** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
 const USUAL_CODE_LENGTH = 200
-/** Maximum length of a short link through a relay on port 443, whose DNS name is long but passes firewalls. */
+/** Maximum length of a short link to a secure WebSocket address. Its DNS name needs more room, but it passes firewalls. */
 export const MAX_SHORT_LINK_LENGTH = 320
 /** Maximum length of the text that `readLink` parses. */
 export const MAX_LINK_LENGTH = 16_384

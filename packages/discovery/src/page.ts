@@ -6,7 +6,7 @@ import { invitationError } from './errors.ts'
 /** Maximum size of an invitation page. The page itself has a few kilobytes, but may be embedded in a larger one. */
 const MAX_PAGE_BYTES = 1024 * 1024
 const MAX_REDIRECTS = 3
-/** Matches an https address with the fragment `#askee`. Scanning any other web address must never cause a request. */
+/** Matches an https address with the fragment `#askee`. A QR code with any other web address must never cause a request. */
 const PAGE_ADDRESS = /https:\/\/[^\s#<>"]{1,2048}(?=#askee)/i
 
 /** Returns the address of the invitation page in a text that contains `https://…#askee…`. */

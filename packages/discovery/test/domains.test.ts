@@ -119,7 +119,7 @@ describe('merging DNS and website results', () => {
     expect(found([mine], [mine])).toEqual([[['lab', true, 'dns', 'wellknown']], []])
   })
 
-  it('DIS-2 does not confirm a node that is missing from either the DNS list or the website list', () => {
+  it('DIS-2 when DNS and the website both list nodes, confirms only the nodes that both list', () => {
     expect(found([mine], [theirs])).toEqual([
       [
         ['lab', false, 'dns'],

@@ -109,7 +109,7 @@ describe('QR code images', () => {
     }
   })
 
-  it('DIS-4 NET-5 limits a JPEG’s number of scans without counting an appended video', () => {
+  it('DIS-4 NET-5 rejects a JPEG with too many scans, ignoring a video that is appended to the file', () => {
     const segment = (marker: number, ...content: number[]): number[] => {
       const length = content.length + 2
       return [0xff, marker, length >> 8, length & 255, ...content]

@@ -23,7 +23,7 @@ export class BootstrapPeerTracker {
   readonly #clock: Clock
   /** The latest dial attempt for each bootstrap address. */
   readonly #bootstrap: Map<string, Attempt>
-  /** The latest attempt for each explicitly dialled peer, by peer id, because an invitation lists several addresses. */
+  /** The latest attempt for each explicitly dialled peer. The key is the peer id, because one peer can have several addresses. */
   readonly #dialled = new BoundedMap<string, Attempt>(MAX_DIALLED)
 
   constructor(bootstrap: readonly Multiaddr[], clock: Clock) {

@@ -25,9 +25,8 @@ export function closestInRoutingTable(
 }
 
 /**
- * Returns the responsive nodes closest to `key`, nearest first, using Kademlia over sha256(peer id) and sha256(key).
- * The lookup ends once the nearest `count` candidates have responded. kad-dht's own lookup would query twenty paths
- * until twenty nodes have responded.
+ * Returns the responsive nodes closest to `key`, nearest first, by Kademlia's distance between sha256(peer id) and sha256(key).
+ * It ends once the nearest `count` candidates have responded, whereas kad-dht's own lookup always waits for twenty nodes.
  */
 export async function findClosestPeers(
   { dht, timers, self }: LookupComponents,

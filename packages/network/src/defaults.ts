@@ -34,7 +34,7 @@ export const PEER_RETENTION_MS = 14 * DAY_MS
 export const MAX_STORED_PEERS = 2000
 /** Debounce delay for writing the peer store to disk. */
 export const PEER_STORE_WRITE_DELAY_MS = 2 * SECOND_MS
-/** Delay before the first write of the peer store. It is short, so that an early crash does not lose the peers. */
+/** Delay before the first write of the peer store. It is short, so that a crash soon after start-up loses no known peers. */
 export const PEER_STORE_FIRST_WRITE_DELAY_MS = 300
 
 /** Default listen addresses: a free port on all interfaces. The chosen port is reused after a restart. */
@@ -62,14 +62,14 @@ export const SLEEP_DETECTION_THRESHOLD_MS = 20 * SECOND_MS
 export const WAKE_PING_TIMEOUT_MS = 5 * SECOND_MS
 /** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
 export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND_MS
-/** Interval of yamux's keep-alive pings. It is so long that in practice only the first is sent. */
+/** Interval of yamux's own keep-alive pings. It is long enough to disable them in practice, except for the first ping. */
 export const MUXER_PING_INTERVAL_MS = DAY_MS
 /** Timeout of a connection's ping, long enough to tolerate a stall on a busy machine. */
 export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND_MS
 
 /**
- * Interval of DHT self-queries, long enough to all but disable them. With kad-dht's default (1 s, then 5 min), 294
- * dials grew into 2,014 connections.
+ * Interval at which kad-dht looks up this node's own id, long enough to all but disable that. Each such lookup opens many
+ * connections: at kad-dht's default (1 s, then 5 min), 294 requested connections grew into 2,014.
  */
 export const DHT_SELF_QUERY_INTERVAL_MS = HOUR_MS
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
@@ -93,7 +93,7 @@ export const DHT_PUTS_PER_SECOND = 5
 export const DHT_PUT_BURST = 2 * MAX_RECORDS_PER_OWNER
 /** A record is dropped if its owner has not republished it within this time. kad-dht only checks this on read. */
 export const RECORD_TTL_MS = 48 * HOUR_MS
-/** Minimum age at which a record is republished. The age is random up to `MAX_REPUBLISH_INTERVAL_MS`, to spread the load. */
+/** A record is republished after a random time between this and `MAX_REPUBLISH_INTERVAL_MS`, to spread the load. */
 export const MIN_REPUBLISH_INTERVAL_MS = 12 * HOUR_MS
 export const MAX_REPUBLISH_INTERVAL_MS = 22 * HOUR_MS
 /** Interval at which expired records are removed and due records are republished. */
@@ -115,13 +115,13 @@ export const BULK_THRESHOLD_BYTES = 64 * KIB
 export const MAX_WRITE_BACKLOG_BYTES = 2 * MIB
 /** Maximum concurrent requests handled per stream, across all protocols. */
 export const MAX_CONCURRENT_REQUESTS = 1024
-/** Maximum bytes of one peer's requests being received or handled. A single larger request is still admitted. */
+/** Maximum bytes of one peer's requests being received or handled. A larger request is accepted if it is the only one. */
 export const MAX_PEER_INBOUND_BYTES = 16 * MIB
 /** Maximum bytes of all peers' requests being received or handled, sized for a laptop. */
 export const MAX_INBOUND_BYTES = 256 * MIB
-/** Request bytes that each peer may use even at `MAX_INBOUND_BYTES`, so that a few peers cannot starve the rest. */
+/** Request bytes that each peer may use even when `MAX_INBOUND_BYTES` is reached, so that a few peers cannot starve the rest. */
 export const GUARANTEED_PEER_INBOUND_BYTES = 2 * MIB
-/** A partial frame must complete within this time, plus its transfer time on the slowest supported link. */
+/** A partly received frame of a request stream must arrive within this time plus its transfer time on the slowest link. */
 export const FRAME_TIMEOUT_MS = 20 * SECOND_MS
 /** Bandwidth of the slowest supported link: 128 kbit/s. */
 export const MIN_LINK_BYTES_PER_SECOND = 16 * KIB
@@ -130,7 +130,7 @@ export const MAX_REQUEST_STREAMS = 4
 
 /** Penalty points at which a peer is disconnected and blocked. */
 export const PENALTY_BAN_THRESHOLD = 100
-/** Penalty points forgiven per second: the cost of 20 rate-limited requests, or a sixth of a malformed frame. */
+/** Penalty points forgiven per second. This equals the penalty for 20 requests over the rate limit. */
 export const PENALTY_DECAY_PER_SECOND = 5
 /** Penalty for a malformed frame. Four in quick succession block the peer. */
 export const PENALTY_MALFORMED_FRAME = 30
@@ -138,7 +138,7 @@ export const PENALTY_MALFORMED_FRAME = 30
 export const PENALTY_BAD_RESPONSE = 30
 /** Penalty for a request over the rate limit. A burst of about 400, or a sustained 100 per second, blocks the peer. */
 export const PENALTY_OVER_RATE_LIMIT = 0.25
-/** Penalty for a chunk request over the byte limit. With Askee's 200 ms retry delay, it never accumulates. */
+/** Penalty for a chunk request over the byte limit. A peer that retries every 200 ms, as Askee does, is never blocked. */
 export const PENALTY_OVER_BYTE_LIMIT = 0.05
 /**
  * Penalty for an oversized request or an unsupported protocol. It is low because older versions send a few of these.
@@ -151,8 +151,8 @@ export const MAX_BLOCKED_PEERS = 4096
 /** Largest gossip message; larger bodies travel as blocks. */
 export const MAX_GOSSIP_BYTES = 64 * KIB
 /**
- * Maximum size of one gossipsub RPC. A peer sends all missed messages in one RPC, and this fits 500 of the largest
- * campaign announcements. gossipsub ignores a peer that exceeds it for the rest of the connection.
+ * Maximum size of one gossipsub RPC: enough for 500 of the largest campaign announcements, because a peer sends all missed
+ * messages in one RPC. gossipsub ignores a peer that exceeds this size for the rest of the connection.
  */
 export const MAX_GOSSIP_RPC_BYTES = 4 * MIB
 
@@ -177,20 +177,20 @@ export const MAX_BLOCK_BACKOFF_MS = 4 * SECOND_MS
 export const BLOCK_BYTES_PER_SECOND = 256 * MIB
 /** Burst size for block data served to one peer. */
 export const BLOCK_BURST_BYTES = 256 * MIB
-/** Fixed overhead charged per chunk request, for opening a file and sending a frame. */
+/** Bytes added to each chunk request when it is counted against the rate limit, for the cost of opening a file and replying. */
 export const BLOCK_REQUEST_COST_BYTES = 4 * KIB
 
 /** Number of relays on which a node behind NAT holds a reservation, so that it stays reachable while one restarts. */
 export const RELAY_RESERVATION_COUNT = 2
 /** If a relayed request has no response after this time, the peer is pinged. Most peers respond sooner. */
 export const RELAY_PROBE_DELAY_MS = SECOND_MS
-/** How long to wait for any data after pinging a relayed peer before another relay is tried. No request fails. */
+/** If a pinged peer sends nothing over its relay for this long, another relay is tried. Pending requests keep waiting. */
 export const RELAY_PROBE_TIMEOUT_MS = 2 * SECOND_MS
 /** Maximum reservations on a relay. Each costs about 0.2 MB. */
 export const MAX_RELAY_RESERVATIONS = 64
 /** Data limit of a relayed connection, in both directions together. The peers reconnect when it is reached. */
 export const RELAY_DATA_LIMIT_BYTES = 1024 * MIB
-/** Duration limit of a relayed connection. Without a limit, libp2p would treat the connection as a direct one. */
+/** Duration limit of a relayed connection. One must be set, or libp2p would treat the connection as a direct one. */
 export const RELAY_DURATION_LIMIT_MS = 12 * HOUR_MS
 /** Rate limit for STUN responses, across all clients. A connection attempt needs a few. */
 export const STUN_RATE_LIMIT = { perSecond: 200, burst: 1000 }

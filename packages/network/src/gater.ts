@@ -34,9 +34,9 @@ export class TrustedAddresses {
 }
 
 /**
- * Creates the gater, which denies blocked peers. On the public network it also denies private addresses and DNS names,
- * so that a remote peer cannot make this node probe the home network (js-libp2p's default gater allows everything). A
- * user-supplied `/dnsaddr` must resolve to IP addresses.
+ * Creates the connection gater, which denies blocked peers. On the public network it also denies private addresses and DNS
+ * names, so that a remote peer cannot make this node probe the home network. js-libp2p's default gater allows everything. A
+ * user-supplied `/dnsaddr` must resolve to IP addresses, not to further names.
  */
 export function connectionGater(
   network: 'local' | 'public',

@@ -25,8 +25,8 @@ interface GossipSubInternals {
 }
 
 /**
- * Marks received messages as seen under libp2p's default message ids (author and sequence number) as well as Askee's.
- * Other implementations advertise messages by the default ids. Otherwise gossipsub would request such a message
+ * Marks each received message as seen under libp2p's default message id (author and sequence number) as well as under Askee's
+ * id. Other implementations advertise messages by the default id. Without this, gossipsub would request such a message
  * repeatedly, and lower an honest peer's score for not delivering it.
  */
 export class DefaultMessageIdTracker {
@@ -52,7 +52,7 @@ export class DefaultMessageIdTracker {
   }
 }
 
-/** Length of the prefix that a peer id adds to its public key. go-libp2p's message ids include it; js's do not. */
+/** Length of the prefix that a peer id adds to its public key. Message ids include it in go-libp2p, but not in js-libp2p. */
 const PEER_ID_PREFIX_BYTES = 2
 
 /** Returns the message's default ids in gossipsub's string form: base64 without padding. */
@@ -63,8 +63,8 @@ function defaultIds(from: Uint8Array, seqno: Uint8Array): string[] {
 }
 
 /**
- * Patches gossipsub to interoperate with other implementations and older versions. Large RPCs are split: go-libp2p
- * accepts 1 MiB per RPC, older Askee nodes one maximum-size message, and both ignore a peer that sends more.
+ * Patches gossipsub to interoperate with other implementations and older versions. It splits large RPCs, because go-libp2p
+ * ignores a peer that sends over 1 MiB in one RPC, and older Askee nodes one that sends more than the largest message.
  * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
  */
 export function patchGossipForInterop<T extends GossipSub>(

@@ -6,7 +6,7 @@ import { DefaultMessageIdTracker, patchGossipForInterop } from './gossip-interop
 import { peerScoreOptions } from './scoring.ts'
 
 const MESSAGE_ID_BYTES = 20
-/** Time for a peer to deliver an advertised message before it loses score. It is long, in case this node is slow. */
+/** How long a peer may take to deliver a message that it advertised before its score drops. It allows for delays on this node. */
 const IWANT_TIMEOUT_MS = 30_000
 
 /** Creates the gossipsub service, overriding its unsafe defaults. */

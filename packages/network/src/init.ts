@@ -82,7 +82,7 @@ export interface Libp2pMeshInit {
   readonly relayServer?: OnOff
   /**
    * Selects at most `count` relays. The default prefers relays already in use, then takes the others in order.
-   * @param taken relays already in use for this purpose; the selected ones should not share their network
+   * @param taken relays that were already selected; new ones should be in other IP networks than these
    */
   readonly chooseRelays?: (
     known: readonly RelayCandidate[],

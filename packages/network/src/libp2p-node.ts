@@ -90,8 +90,8 @@ export interface NodeComponents {
 }
 
 /**
- * A filter that disables libp2p's relay discovery, because `RelayReservations` selects relays. libp2p's own attempts
- * would race with ours and can leave a reservation pending forever.
+ * A filter that disables libp2p's relay discovery, because `RelayReservations` selects relays. If both tried to reserve, they
+ * would race and could leave a reservation pending forever.
  */
 const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }
 
@@ -260,7 +260,7 @@ function multicast(found: (peer: PeerInfo) => void, port: number | undefined): D
   }
 }
 
-/** Returns a libp2p private key that signs through the identity, so that the identity's signing policy applies. */
+/** Returns a libp2p private key that delegates to `identity`, so that its restrictions on what may be signed still apply. */
 function signingAs(identity: Identity): PrivateKey {
   // Passing the public key avoids deriving it in JavaScript, which takes a tenth of the agent's start-up time.
   const key = privateKeyFromRaw(concat(identity.exportSeed(), identity.publicKey))

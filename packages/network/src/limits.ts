@@ -52,7 +52,7 @@ export class ProtocolLimiter {
     this.#clock = clock
   }
 
-  /** Admits a request and returns a function that releases its slot. Returns undefined if the peer is over a limit. */
+  /** Starts counting a request, and returns a function to call when it ends. Returns undefined if the peer is over a limit. */
   enter(peer: NodeId): (() => void) | undefined {
     const usage = this.#usages.get(peer) ?? this.#add(peer)
     if (usage.running >= this.#limits.concurrency || !usage.take()) return undefined

@@ -17,8 +17,8 @@ export interface PeerPriority {
 const LOWEST_PRIORITY: PeerPriority = { kept: false, reached: 0 }
 
 /**
- * Tracks the eviction priority of every peer store entry, by datastore key. Peers that were only advertised have the
- * lowest priority, so a flood of new ids evicts only its own entries.
+ * Tracks the eviction priority of every peer store entry, by datastore key. Peers that this node has only heard of from others
+ * have the lowest priority, so a flood of made-up ids evicts no peer that this node has dialled.
  */
 export class PeerEvictionTracker {
   readonly #self: string
@@ -60,7 +60,7 @@ export class PeerEvictionTracker {
     this.#raise(entry, priority)
   }
 
-  /** Returns the entries grouped as pinned, previously dialled, and only advertised. */
+  /** Returns the entries in three groups: pinned peers, peers that were dialled before, and peers only heard of from others. */
   entries(): { kept: string[]; reached: string[]; advertised: string[] } {
     const lists = { kept: [] as string[], reached: [] as string[], advertised: [] as string[] }
     for (const [entry, { kept, reached }] of this.#priorities) {

@@ -181,7 +181,7 @@ export class PeerManager {
     ])
   }
 
-  /** Asks connected peers for more peers to dial. It backs off exponentially, since a small network has no more. */
+  /** Asks connected peers for more peers to dial. It asks less and less often, because a small network may have no more peers. */
   async #askForPeers(): Promise<void> {
     const { clock, discoverPeers, logger } = this.#components
     if (clock.monotonic() < this.#discoveryBackoff.notBefore) return

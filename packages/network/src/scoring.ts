@@ -30,7 +30,7 @@ const DECAY_INTERVAL_MS = 10_000
 /** A score counter that decays below this value is reset to zero. */
 const DECAY_TO_ZERO = 0.01
 const PEERS_BEHIND_ONE_ADDRESS = 50
-/** Advertised but undelivered messages that are tolerated without penalty. A laptop going to sleep causes a few. */
+/** How many messages a peer may advertise and then fail to deliver without penalty. A laptop going to sleep causes a few. */
 const TOLERATED_MISBEHAVIOUR = 6
 
 type ScoreParams = NonNullable<GossipsubOpts['scoreParams']>

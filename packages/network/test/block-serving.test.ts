@@ -70,7 +70,7 @@ describe('serving blocks', () => {
     expect(await server.serve(other, encodeBlockRequest(empty, 0))).toEqual(new Uint8Array(4))
   })
 
-  it('NET-5 limits the bytes served per peer without limiting many small blocks', async () => {
+  it('NET-5 rate-limits each peer by bytes, so that thousands of small blocks are not refused', async () => {
     const { time, store, serving: server } = serving()
     const small = await store.put(new Uint8Array(20 * 1024))
     const chunks = async (from: NodeId, most: number): Promise<number> => {
@@ -120,7 +120,7 @@ describe('serving blocks', () => {
     await expect(waiting).rejects.toMatchObject({ code: 'mesh/not-found' })
   })
 
-  it('NET-5 blocks a peer that retries without backoff, but not one that backs off', async () => {
+  it('NET-5 bans a peer that retries refused requests at once, but not one that backs off', async () => {
     const { time, offences, serving: server } = serving()
     const ask = async (from: NodeId): Promise<boolean> =>
       server.serve(from, encodeBlockRequest(LARGE, 0)).then(

@@ -91,7 +91,7 @@ describe('fetching blocks', () => {
     expect(await decompressChunk(block.subarray(0, 100))).toBeUndefined()
   })
 
-  it('NET-5 blocks a provider that repeatedly sends wrong data', async () => {
+  it('NET-5 bans a provider that repeatedly sends wrong data', async () => {
     const liar = await started(lyingStore(digest, new Uint8Array(10)))
     const client = await started()
     await client.dial(liar.addresses()[0] as string)

@@ -41,7 +41,7 @@ async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[st
   return [await answer.then(String, ({ message }) => message), count]
 }
 
-it('NET-5 a request is redialled once, and only if its connection closed while being opened', async () => {
+it('NET-5 a request dials its peer a second time only if the first connection closed while it was being opened', async () => {
   const refused = new Error('refused')
   const closing = {
     status: 'closing',

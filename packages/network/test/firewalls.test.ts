@@ -116,7 +116,7 @@ describe('WebSockets', () => {
     expect(server.peers()).toEqual([client.self])
   })
 
-  it('NET-1 stops without waiting for a client that has sent nothing', async () => {
+  it('NET-1 a listening node stops without waiting for a client that has sent nothing', async () => {
     const server = await started(WEBSOCKET)
     const { after } = systemTimers
     const withoutDeadline = vi
@@ -185,7 +185,7 @@ describe('an HTTP proxy', () => {
     }
   })
 
-  it('NET-1 is bypassed by a direct TCP connection when it never answers', async () => {
+  it('NET-1 is bypassed with a direct TCP connection if the proxy never answers', async () => {
     const silent = createTcpServer((socket) => socket.resume())
     const asked = once(silent, 'connection')
     const proxy = { url: `127.0.0.1:${await listening(silent)}`, noProxy: '' }

@@ -84,7 +84,7 @@ describe('request stream frames', () => {
     }
   })
 
-  it('NET-5 allocates no memory for a length that a header only claims', () => {
+  it('NET-5 allocates memory for the bytes received, not for the length that a header claims', () => {
     const { reader } = collector()
     const before = process.memoryUsage().arrayBuffers
     reader.push(encodeFrameHead(FRAME_KINDS.answer, 1, new Uint8Array(300), MAX_FRAME_BYTES - 400))

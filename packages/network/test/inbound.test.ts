@@ -152,7 +152,7 @@ describe('resource exhaustion by requests', () => {
     expect(offences.isBlocked(peer)).toBe(true)
   })
 
-  it('NET-5 aborts a stream whose frame takes longer than it would on the slowest supported link', async () => {
+  it('NET-5 aborts a stream on which a message arrives more slowly than on the slowest supported link', async () => {
     const { time, stream } = answering()
     const bytes = 10 * MIN_LINK_BYTES_PER_SECOND
     const [header, body] = [stream(), stream()]
@@ -170,7 +170,7 @@ describe('resource exhaustion by requests', () => {
     expect(body.aborted).toMatch(/still incomplete/)
   })
 
-  it('NET-5 never times out a sequence of frames that each complete in time', async () => {
+  it('NET-5 keeps a stream open as long as each of its messages arrives in time', async () => {
     const { time, stream } = answering()
     const end = stream()
     for (let id = 1; id < 10; id++) {
@@ -206,7 +206,7 @@ describe('resource exhaustion by requests', () => {
     expect(refused(e)).toBe(false)
   })
 
-  it('NET-5 guarantees each peer a minimum share when the total quota is exhausted', () => {
+  it('NET-5 guarantees each peer a minimum of request bytes when the quota for all peers is exhausted', () => {
     const quota = new InboundQuota()
     for (let i = 0; i < MAX_INBOUND_BYTES / MAX_PEER_INBOUND_BYTES; i++) {
       expect(quota.take(`p${i}` as NodeId, MAX_PEER_INBOUND_BYTES)).toBeDefined()

@@ -4,7 +4,7 @@ import { explainBindFailure } from '../src/listen-failures.ts'
 import { loopbackNode } from './nodes.ts'
 
 describe('listen addresses', () => {
-  it('NET-1 fails to start with an error that names every fixed port that cannot be bound', async () => {
+  it('NET-1 start-up fails if fixed ports cannot be bound, and the error names them all', async () => {
     const other = createServer()
     const port = await new Promise<number>((resolve) =>
       other.listen(0, '127.0.0.1', () => resolve((other.address() as { port: number }).port)),
@@ -34,7 +34,7 @@ describe('listen addresses', () => {
     }
   })
 
-  it('NET-1 starts despite unusable addresses without a fixed port, and reports them', async () => {
+  it('NET-1 an unusable address that has no fixed port is reported, but does not prevent start-up', async () => {
     const foreign = '/ip4/192.0.2.1/tcp/0'
     const quic = '/ip4/127.0.0.1/udp/0/quic-v1'
     const node = loopbackNode({ listen: [foreign, '/ip4/127.0.0.1/tcp/0', quic] })
@@ -59,7 +59,7 @@ describe('listen addresses', () => {
     })
   })
 
-  it('NET-1 does not report the IPv6 wildcard on a machine without IPv6', () => {
+  it('NET-1 reports no failure for the default address :: on a machine without IPv6', () => {
     expect(explainBindFailure('/ip6/::/tcp/0', { code: 'EAFNOSUPPORT' })).toBeUndefined()
     expect(explainBindFailure('/ip6/::1/tcp/0', { code: 'EAFNOSUPPORT' })?.cause).toBe('address-not-local')
   })

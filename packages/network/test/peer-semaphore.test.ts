@@ -21,7 +21,7 @@ function work(semaphore: PeerSemaphore) {
 }
 
 describe('the per-peer semaphore', () => {
-  it('NET-5 admits requests over a peer’s concurrency limit in FIFO order', async () => {
+  it('NET-5 queues requests beyond a peer’s concurrency limit and runs them in FIFO order', async () => {
     const { started, run, end } = work(new PeerSemaphore(2))
     const done = [run(a, '1'), run(a, '2'), run(a, '3'), run(a, '4'), run(b, '5')]
     await turn()
@@ -51,7 +51,7 @@ describe('the per-peer semaphore', () => {
     expect(started).toEqual(['1', '3'])
   })
 
-  it('NET-5 loses no slot when a request is aborted just as it is admitted', async () => {
+  it('NET-5 loses no capacity when a waiting request is aborted just as its turn comes', async () => {
     for (let steps = 0; steps < 12; steps++) {
       const semaphore = new PeerSemaphore(1)
       const late = new AbortController()

@@ -174,7 +174,7 @@ describe('reconnecting to peers', () => {
     })
   })
 
-  it('NET-4 aborts a pending dial when it stops', async () => {
+  it('NET-4 aborts a pending dial when the node stops', async () => {
     const time = new VirtualTime()
     const dialled = Promise.withResolvers<AbortSignal>()
     const libp2p = {

@@ -54,12 +54,12 @@ describe('ICE candidates', () => {
       expect(sanitizeIceCandidate(candidate(host)), host).toBeUndefined()
   })
 
-  it('NET-1 strips the private related address from an ICE candidate', () => {
+  it('NET-1 strips the private address behind the NAT (raddr) from an ICE candidate', () => {
     const seen = sanitizeIceCandidate(candidate('8.8.8.8', ' raddr 192.168.1.2 rport 40000'))
     expect(seen).toBe(candidate('8.8.8.8'))
   })
 
-  it('NET-1 removes private candidates from a session description with any whitespace', () => {
+  it('NET-1 removes private candidates from a session description, whatever whitespace it uses', () => {
     const spaces = fc.constantFrom(' ', '  ', '\t')
     const ends = fc.constantFrom('\n', '\r\n', '\r')
     const hosts = fc.constantFrom('192.168.1.2', 'fd00::1', 'printer.local')
@@ -164,7 +164,7 @@ describe('relays', () => {
     expect(found).toEqual(['8.8', '8.8', '8.9', '2a10.b0', '2a10.b0', 'relay.example'])
   })
 
-  it('RTE-1 RTE-3 moves its reservations immediately when the relay selection changes', async () => {
+  it('RTE-1 RTE-3 a node moves its reservations as soon as other relays are selected', async () => {
     // Each relay is in its own /16.
     const relays = [0, 1, 2].map((i) =>
       loopbackNode({ relayServer: 'on', listen: [`/ip4/127.${i}.0.1/tcp/0`] }),
@@ -234,7 +234,7 @@ describe('relay outages', () => {
     expect(node.getMultiaddrs().map(String).join()).not.toContain('/webrtc/')
   })
 
-  it('NET-4 is reachable through a relay again after that relay restarts', async () => {
+  it('NET-4 a node is reachable through a relay again after that relay restarts', async () => {
     const identity = createIdentity(systemRandom)
     const first = loopbackNode({ relayServer: 'on' }, { identity })
     await first.start()

@@ -59,7 +59,7 @@ describe('node reachability', () => {
     await eventually(() => b.peers().includes(a.self))
   })
 
-  it('NET-1 relays more than libp2p’s default limit of 128 KiB', async () => {
+  it('NET-1 a relay forwards more than libp2p’s default limit of 128 KiB', async () => {
     const relay = await started({ relayServer: 'on' })
     const relayAddress = relay.addresses()[0] as string
     const hidden = await started({

@@ -146,7 +146,7 @@ describe('records against hostile peers', () => {
     }
   })
 
-  it('NET-2 counts only peers that echo a stored record toward the quorum', async () => {
+  it('NET-2 counts a peer toward a write’s quorum only if it confirms by sending the record back', async () => {
     const [owner] = await start(1)
     const refusing = new FreezableDatastore()
     refusing.frozen = true

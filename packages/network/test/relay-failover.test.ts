@@ -21,7 +21,7 @@ const TOPICS = new Map<TopicName, TopicRules>([
   [NEWS, { maxBytes: 9, expectedRatePerSecond: 1, answered: true, validate: () => 'accept' }],
 ])
 
-/** Real timers whose dial deadline and longer deadlines never fire, so that a busy machine cannot miss them. */
+/** Real timers, except that timeouts as long as the dial timeout or longer never fire, so that a busy machine fails no test. */
 const timersWithoutDeadlines: Timers = {
   ...systemTimers,
   after: (delay, callback) => (delay >= DIAL_TIMEOUT_MS ? () => {} : systemTimers.after(delay, callback)),

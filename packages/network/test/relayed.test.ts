@@ -98,7 +98,7 @@ describe('relayed connections', () => {
     expect(new Set(connections().map(isDirect))).toEqual(new Set([false]))
   })
 
-  it('RTE-3 a relay forwards over its direct connections when it also has relayed ones to the peers', async () => {
+  it('RTE-3 a relay that has both a direct and a relayed connection to a peer forwards over the direct one', async () => {
     const [relay, other, dialer, dialed] = [
       await started(RELAY),
       await started(RELAY),

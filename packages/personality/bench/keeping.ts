@@ -11,7 +11,7 @@ import {
 } from '../src/index.ts'
 
 export interface RelationshipStoreFigures {
-  /** Number of personalities that map back to the right node. */
+  /** Number of stored personalities for which a lookup by personality id returns the right node. */
   readonly kept: number
   /** CPU milliseconds to create, announce, verify and store one personality. */
   readonly each: number

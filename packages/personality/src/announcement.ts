@@ -23,7 +23,7 @@ export interface Announcement {
   /** The node that the personality runs on. If announcements conflict, the one with the latest `since` wins. */
   readonly node: NodeId
   readonly since: Timestamp
-  /** The recipient, or null if public. A recipient can later show it to prove that it knew the personality. */
+  /** The recipient, or null if the announcement is public. The recipient can show it later to prove that the two have met. */
   readonly to: NodeId | null
   readonly birth: Timestamp | null
   /** The personality's `genesisHash`. */

@@ -90,7 +90,7 @@ export function deriveQuirks(seed: Uint8Array): Quirks {
   return Object.fromEntries(chosen) as Quirks
 }
 
-/** Returns a public commitment to the traits. It does not reveal them, because they have 160 bits of entropy. */
+/** Returns a hash of the personality's traits that can be published. The traits have 160 bits of entropy, so it hides them. */
 export function genesisHash(seed: Uint8Array): string {
   const content = encode({ v: 1, traits: deriveTraits(seed), quirks: deriveQuirks(seed) })
   return createHash('sha256').update(content).digest('hex')

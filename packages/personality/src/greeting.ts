@@ -27,7 +27,7 @@ const LIMITS: ProtocolLimits = {
   burst: 5,
   concurrency: 1,
 }
-/** This agent shares its record of a partner with that partner only if it trusts the partner more than this. */
+/** A partner is told what this agent remembers of it only if this agent's trust in it (0 to 1) is above this value. */
 const MIN_TRUST = 0.5
 /** A refusal is logged at most once per partner in this period, and for at most `MAX_REFUSALS` partners. */
 const REFUSAL_PERIOD: Milliseconds = 3_600_000
@@ -38,12 +38,12 @@ const requestSchema = z.strictObject({ v: z.literal(1), announcement })
 const responseSchema = z.strictObject({
   v: z.literal(1),
   announcement,
-  /** The responder's record of the caller. */
+  /** What the greeted node remembers of the greeting node. */
   known: z
     .strictObject({
       since: z.number().int().min(0),
       interactions: z.number().int().min(0),
-      /** An announcement that the caller signed earlier. */
+      /** An announcement that the greeting node's personality signed earlier, as proof that the two have met. */
       announcement,
     })
     .nullable(),
@@ -56,7 +56,7 @@ const responseSchema = z.strictObject({
     .nullable(),
 })
 
-/** The only behavior data that a requester may see. */
+/** The only data about this agent's behavior that a requester may see. */
 export interface BehaviorSummary {
   /** Number of interactions with all partners in the last 30 seconds. */
   readonly interactions: number
@@ -77,10 +77,10 @@ export interface GreeterComponents {
   readonly clock: Clock
 }
 
-/** A partner's record of this personality. */
+/** What a partner remembers of this agent's personality. */
 export interface RememberedRelationship extends PartnerRecollection {
   readonly since: Timestamp
-  /** This personality's creation time, from an earlier announcement. Null if unproven. */
+  /** This personality's creation time, from an earlier announcement that the partner kept. Null if it has no valid one. */
   readonly birth: Timestamp | null
 }
 
@@ -94,7 +94,7 @@ export interface GreetingResult {
 /** Exchanges announcements with partners, so that they recognize a personality even after a restore. */
 export interface Greeter extends Startable {
   /**
-   * Introduces this agent to a partner. If the relationship was lost here, the partner's record restores it.
+   * Introduces this agent to a partner. If this agent has lost its record of the partner, the partner's reply restores it.
    * @throws AskeeError `mesh/*`, `codec/*`, `signature/*`
    */
   greet(partner: NodeId): Promise<GreetingResult>
@@ -172,7 +172,7 @@ export function createGreeter(components: GreeterComponents): Greeter {
   }
 }
 
-/** Whether this personality signed the announcement `shown` for the same partner, before it moved to this node. */
+/** Whether `shown` is an announcement that this personality made to the same partner before moving to this node. */
 function isEarlierAnnouncement(shown: Announcement, own: Announcement): boolean {
   return shown.personality === own.personality && shown.to === own.to && shown.since < own.since
 }

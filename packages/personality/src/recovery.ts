@@ -9,10 +9,10 @@ export interface PartnerRecollection {
 }
 
 /**
- * The outcome of a personality's recovery:
- * - `new`: partners report too few interactions to confirm the personality
- * - `restored`: nearly all reported interactions are proven
- * - `hybrid`: too few are proven, and the rest are ignored
+ * The outcome of a personality's recovery, by the past interactions that partners report:
+ * - `new`: too few are reported to confirm the personality
+ * - `restored`: nearly all are proven by an announcement that the personality once signed
+ * - `hybrid`: too few are proven for `restored`, and the unproven ones are ignored
  */
 export type RecoveryOutcome = 'new' | 'restored' | 'hybrid'
 
@@ -28,7 +28,7 @@ const CONFIDENCE_THRESHOLD = 0.8
 /** Caps the interactions counted from one partner, so that a single partner cannot outweigh all others. */
 const MAX_PER_PARTNER = 100
 
-/** Rates a recovery. Confidence is the fraction of proven interactions, by Laplace's rule of succession. */
+/** Rates a recovery. Its confidence estimates the fraction of interactions that are proven, as (proven + 1) / (all + 2). */
 export function assessRecovery(observations: readonly PartnerRecollection[]): Recovery {
   const count = (ones: readonly PartnerRecollection[]): number =>
     ones.reduce((sum, { interactions }) => sum + Math.min(interactions, MAX_PER_PARTNER), 0)

@@ -38,12 +38,12 @@ export interface Relationship {
   readonly since: Timestamp
   readonly seen: Timestamp
   readonly counts: InteractionCounts
-  /** Weighted counts of meetings and of good and bad outcomes as of `seen`. They have a half-life of thirty days. */
+  /** Weighted counts of contacts with the partner and of good and bad outcomes, at time `seen`. They halve every thirty days. */
   readonly weight: Weight
 }
 
 const HALF_LIFE: Milliseconds = 30 * 24 * 3_600_000
-/** Number of meetings at which familiarity reaches 0.5. */
+/** Number of recent contacts with a partner at which familiarity reaches 0.5. */
 const HALF_FAMILIARITY = 20
 
 export function newRelationship(partner: NodeId, now: Timestamp): Relationship {
@@ -73,8 +73,8 @@ export function applyInteraction(
 }
 
 /**
- * Scales a penalty by this agent's traits. Paranoia raises the factor for a wrong result from 1 to 2, and patience
- * lowers the factor for a late task from 2 to 0.
+ * Returns the factor by which this agent's traits scale a penalty. For a wrong result it rises from 1 to 2 with paranoia. For a
+ * late task it falls from 2 to 0 with patience.
  */
 function penaltyFactor(interaction: Interaction, { paranoia, patience }: PenaltyTraits): number {
   if (interaction === 'wrong') return 1 + paranoia
@@ -112,7 +112,7 @@ export function restoredRelationship(
   return { ...newRelationship(partner, now), since: Math.min(since, now), weight }
 }
 
-/** Familiarity from 0 to 1, which grows with the number of recent meetings. */
+/** Returns the familiarity with a partner, from 0 to 1. It grows with the number of recent contacts. */
 export function familiarityOf(relationship: Relationship, now: Timestamp): number {
   const met = relationship.weight.met * decayFactor(relationship, now)
   return met / (met + HALF_FAMILIARITY)

@@ -24,7 +24,7 @@ function code(act: () => unknown): string | undefined {
 }
 
 describe('relationships', () => {
-  it('PER-5 derive familiarity from meetings, and trust from right and wrong results', () => {
+  it('PER-5 derive familiarity from the number of contacts, and trust from right and wrong results', () => {
     const { time, relationships } = setupRelationships()
     const anna = toNodeId('anna')
     const now = () => relationships.get(anna) as NonNullable<ReturnType<typeof relationships.get>>
@@ -111,7 +111,7 @@ describe('relationships', () => {
     await relationships.stop()
   })
 
-  it('PER-6 follow a personality to a new node only if it signed the move', () => {
+  it('PER-6 follow a personality to a new node only if the personality signed an announcement of the move', () => {
     const { time, relationships } = setupRelationships()
     const genesis = createGenesis(systemRandom, time.now())
     const [old, next] = [toNodeId('old'), toNodeId('next')]

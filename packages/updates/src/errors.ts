@@ -2,7 +2,7 @@ import { AskeeError } from '@askee/core'
 
 /** Why an update is rejected: the attacks that the TUF specification lists, and other failures. */
 export type UpdateErrorCode =
-  /** Arbitrary software attack: the role's signature threshold is not met. */
+  /** The metadata has fewer valid signatures than its role requires (TUF's arbitrary software attack). */
   | 'update/signatures'
   /** The metadata was signed with the keys of another role. */
   | 'update/wrong-role'

@@ -16,14 +16,16 @@ const ONLINE_ROLES = ['timestamp', 'snapshot'] as const
 
 /** The signed metadata that this computer already trusts. It is stored to prevent rollback to an older release. */
 export interface TrustedMetadata {
-  /** Digests of all root metadata versions up to the current one. A release may bundle any of these roots. */
+  /** Digests of all versions of the root metadata up to the current one. An installed release may ship with any of them. */
   readonly line: readonly string[]
   readonly root: string
   readonly timestamp?: string | undefined
   readonly snapshot?: string | undefined
 }
 
-/** Returns the stored trust state if its root chain contains the bundled root, or else a new one from that root. */
+/**
+ * Returns the stored metadata `known` if it descends from `root`, which ships with this release. Otherwise starts from `root`.
+ */
 export function initialTrustedMetadata(root: string, known: TrustedMetadata | undefined): TrustedMetadata {
   const digest = createHash('sha256').update(root).digest('hex')
   // The stored timestamp and snapshot of another chain are used only if the new root's keys signed them.

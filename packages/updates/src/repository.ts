@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { AskeeError, fileError, type Timers } from '@askee/core'
 import { updateError } from './errors.ts'
 
-/** Minimum bytes that a download must receive per check interval. A slower one would take a day, so it is aborted. */
+/** A download that receives fewer bytes than this in `PROGRESS_INTERVAL_MS` is aborted, because it would take over a day. */
 const MIN_PROGRESS_BYTES = 10_000
 const PROGRESS_INTERVAL_MS = 10_000
 

@@ -238,7 +238,7 @@ describe('attacks from the TUF specification', () => {
     ['timestamp', 'a new release'],
     ['snapshot', 'a new release'],
   ])(
-    'UPD-1 discards the stored timestamp and snapshot when a rotated %s key comes from %s',
+    'UPD-1 discards the stored timestamp and snapshot when it learns of a new %s key from %s',
     async (rotated, source) => {
       // A mirror that is far ahead raises the version numbers in both stored files.
       const mirror = { folder: published.copy(), keys: published.keys, now: published.now }

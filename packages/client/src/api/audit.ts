@@ -35,8 +35,8 @@ export const auditEntrySchema = z.object({
   action: z.string(),
   outcome: z.enum(['done', 'refused', 'failed']),
   /**
-   * Whether the entry's subject and content are available; unless `readable`, both are null. `purged` only means that
-   * the content is missing. Verification reports content that is missing without a logged removal.
+   * Whether the entry's subject and content are available; both are null unless this is `readable`. `purged` is shown for any
+   * missing content: only verifying the log tells whether its removal was logged.
    */
   state: z.enum(['readable', 'erased', 'purged', 'damaged']),
   subject: z.string().nullable(),
@@ -79,7 +79,7 @@ const cosigned = z.object({ size: auditIndexSchema, at: z.number(), by: z.array(
 
 /** A summary of the audit log's health, for `status`. */
 export const auditHealthSchema = z.object({
-  /** The log's health. `held`: an alarm blocks new consents and tasks. `unwitnessed`: no peer has seen the log yet. */
+  /** The log's health. `held`: an alarm blocks new consents and tasks. `unwitnessed`: no witness has cosigned the log yet. */
   state: z.enum(['good', 'unwitnessed', 'held']),
   entries: auditIndexSchema,
   /** When and why the current log was started. */
@@ -100,12 +100,12 @@ export type AuditAcceptRequest = z.input<typeof auditAcceptSchema>
 
 export const auditAcceptResponseSchema = z.object({
   audit: auditHealthSchema,
-  /** The consents that were live in the accepted state. They are suspended because they may have been revoked since. */
+  /** The consents that were live in the accepted state. They are now suspended, because that state may lack later revocations. */
   suspended: z.array(z.string()),
 })
 export type AuditAcceptedView = z.output<typeof auditAcceptResponseSchema>
 
-/** A request to verify the audit log, optionally against an earlier audit key that the user recorded elsewhere. */
+/** A request to verify the audit log, optionally against an earlier public signing key of the log that the user noted down. */
 export const auditVerifySchema = z.strictObject({
   key: z
     .string()
@@ -115,22 +115,22 @@ export const auditVerifySchema = z.strictObject({
 export type AuditVerifyRequest = z.input<typeof auditVerifySchema>
 
 export const auditVerificationSchema = z.object({
-  /** The verification's outcome. `unwitnessed` is not a pass: no witness or recorded key confirms the log. */
+  /** The verification's outcome. `unwitnessed` is not a pass: neither a witness nor a key noted by the user confirms the log. */
   verdict: z.enum(['whole', 'unwitnessed', 'changed']),
   entries: auditIndexSchema,
   checkpoints: auditIndexSchema,
-  /** The number of seals by earlier audit keys that match the log. Agents of version 0.1.0 omit it. */
+  /** The number of valid seals, which are the last signatures of the log's retired keys. Agents of version 0.1.0 omit it. */
   seals: auditIndexSchema.default(0),
   /**
-   * The result of verifying against the user's recorded key, or null if none was given. That key and its successors
-   * sealed the first `size` entries, most recently at time `at`. `next` is the key expected to seal next; if it is not
-   * the current key, later entries are unproven.
+   * The result of checking the log against a key that the user noted earlier, or null if none was given. That key and its
+   * successors signed the first `size` entries, most recently at time `at`. `next` is the key that should sign next; if the
+   * log's current key differs from `next`, the later entries are unproven.
    */
   sealed: z
     .object({ size: auditIndexSchema, at: z.number().nullable(), next: z.string() })
     .nullable()
     .default(null),
-  /** The current audit key. Record it elsewhere to verify the log against it later. */
+  /** The public key that currently signs the log. Note it down elsewhere, to verify the log against it later. */
   key: z.string().nullable().default(null),
   /** Entry counts by the state of their content. `lost`: changed, damaged, or missing without a logged removal. */
   contents: z.object({
@@ -145,7 +145,7 @@ export const auditVerificationSchema = z.object({
   found: auditIndexSchema,
   /** The newest checkpoint, or null if there is none yet. */
   latest: z.object({ size: auditIndexSchema, cosignedBy: z.array(z.string()) }).nullable(),
-  /** The number of connected nodes that were asked for their checkpoints of this log. */
+  /** The number of connected nodes that were asked which checkpoints of this log they store. */
   asked: auditIndexSchema,
   answered: auditIndexSchema,
   /** The nodes that returned checkpoints of this log. */

@@ -37,7 +37,7 @@ export const submitSchema = z.strictObject({
   /** The campaign's purpose. It must equal one of the purposes in a volunteer's consent. */
   purpose: purposeSchema,
   kind: kinds,
-  /** The digest of the module. It and all inputs that are not inline must already be uploaded as blocks. */
+  /** The digest of the module. The module, and every input that is not inline, must already be uploaded as a block. */
   module: digest,
   inputs: z
     .array(z.union([digest, z.strictObject({ base64: z.base64().max(MAX_INLINE_CHARACTERS) })]))
@@ -58,26 +58,29 @@ export const submitSchema = z.strictObject({
   referee: z.boolean().optional(),
   /** The share of the computations that this node may do itself as referee, in percent. Default: 3. */
   refereeBudget: z.number().min(0).max(100).optional(),
-  /** With `adaptive` assurance: the maximum number of unreplicated results that may be unverified at a time. */
+  /** With `adaptive` assurance: how many results that only one node computed may await confirmation at a time. */
   provisional: z.number().int().min(0).max(100_000).default(1000),
   /** The digest of a checker module that runs locally on each result. A result that passes is final. */
   check: digest.optional(),
-  /** Requires each result to prove that the volunteer knows the input number's factors. Not allowed with `check`. */
+  /**
+   * Requires each result to include a proof that the volunteer knows the factors of the task's input, which is a number. It
+   * cannot be combined with `check`.
+   */
   prove: z.enum(['factors']).optional(),
   /** Whether volunteers must sign a claim that they sandbox tasks and run this version or a newer one. */
   claims: z.boolean().default(false),
   /** Time allowed for the whole campaign, at most 90 days. */
   deadlineMs: z.number().int().positive(),
-  /** What `deadlineMs` counts from: `submission` (default), or the last `progress` of any task, up to 90 days. */
+  /** When `deadlineMs` starts: at `submission` (default), or anew at each `progress` of any task, for up to 90 days in all. */
   deadlineFrom: z.enum(['submission', 'progress']).optional(),
   /**
-   * Whether volunteers must allow all of `resources` (`required`, the default). With `ceilings`, those who allow less
-   * memory or time still get the tasks that fit.
+   * How `resources` applies. `required` (default): only volunteers who allow all of it get tasks. `ceilings`: volunteers who
+   * allow less memory or time still get the tasks that fit.
    */
   limits: z.enum(['required', 'ceilings']).optional(),
   /**
-   * With `limits: 'ceilings'`: the fixed limits for volunteers on older versions. The memory limit applies only to WASI
-   * programs. Default: `resources`.
+   * With `limits: 'ceilings'`: the limits used on volunteers whose older version does not support ceilings. The memory limit
+   * applies only to WASI programs. Default: `resources`.
    */
   baseline: resourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
@@ -100,7 +103,7 @@ export const preparedProgramSchema = z.object({
 
 /** Why volunteers could not compute a task. */
 export const taskFailureSchema = z.object({
-  /** Why the task failed. `time`, `memory`: it hit the campaign's limit. `volunteer-*`: a volunteer's lower limit. */
+  /** Why the task failed. `time`, `memory`: it hit the campaign's limit. `volunteer-*`: it hit a volunteer's lower limit. */
   cause: z.enum(['time', 'memory', 'volunteer-time', 'volunteer-memory', 'module', 'engine']),
   /** The error code that a volunteer reported, such as `fault/wall-time`. */
   code: z.string(),
@@ -117,7 +120,7 @@ export type TaskFailureView = z.output<typeof taskFailureSchema>
 const taskProgressSchema = z.object({
   cpuTimeMs: z.number(),
   fuel: decimalStringSchema,
-  /** The number of replicas whose volunteers are connected and not frozen. */
+  /** The number of the task's replicas that are running: their volunteer is connected and has not suspended them. */
   running: z.number().int(),
   /** The checkpoint from which another volunteer would resume. */
   checkpoint: z.object({ cpuTimeMs: z.number(), fuel: decimalStringSchema, bytes: z.number() }).optional(),
@@ -136,9 +139,9 @@ export const taskSchema = z.object({
   /** The number of votes for the accepted result, by the engine that each node reports. */
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()).default({}),
   reason: z.string().nullable(),
-  /** Set if the task has no result and failed on some volunteer. It is final once the task is `undecidable`. */
+  /** Set if the task failed on some volunteer and has no result. The task may still succeed until it is `undecidable`. */
   failure: taskFailureSchema.optional(),
-  /** The task's progress, once it has run for a few seconds and until it is decided. */
+  /** The task's progress. It is present from a few seconds after the task starts until the task has ended. */
   progress: taskProgressSchema.optional(),
   /** Reported CPU time of the accepted result. Omitted if under a second or if the volunteer's version is too old. */
   cpuTimeMs: z.number().optional(),
@@ -182,9 +185,9 @@ const volunteers = z.object({
   /** Volunteers whose consent allows too little disk space. */
   cramped: z.number().int().default(0),
   disreputable: z.number().int(),
-  /** Volunteers that do not claim the software that the campaign requires. */
+  /** Volunteers that have not signed the claim about their sandbox and version that the campaign requires. */
   unattested: z.number().int().default(0),
-  /** How many of the `gone` volunteers are paused by their owners or rules. Omitted if 0. */
+  /** How many of the volunteers counted in `gone` were paused by their owner or by their rules. Omitted if 0. */
   paused: z.number().int().optional(),
   /** How many of the `ready` volunteers have frozen their tasks because the machine is in use. Omitted if 0. */
   frozen: z.number().int().optional(),
@@ -236,9 +239,9 @@ const campaignSummarySchema = z.object({
   undecided: z.number().int(),
   /** How many of the `undecided` tasks ended with a failure. Omitted if 0. */
   failed: z.number().int().optional(),
-  /** The failure of the first task that has failed on any volunteer, even if it may still succeed. */
+  /** The failure of the first task that failed on any volunteer, even if that task may still succeed on another. */
   failure: taskFailureSchema.optional(),
-  /** Progress of the most advanced undecided task. */
+  /** The progress of the unfinished task that has come furthest. */
   progress: taskProgressSchema.optional(),
 })
 export type CampaignSummaryView = z.output<typeof campaignSummarySchema>
@@ -372,8 +375,8 @@ export const campaignRoutes = {
     response: campaignOverviewSchema,
   }),
   /**
-   * Streams the existing results in task order, then new ones.
-   * @throws AskeeError `client/cut` if the agent stops before the end
+   * Streams the existing results in task order, then new results as they arrive.
+   * @throws AskeeError `client/cut` if the agent stops before the campaign ends
    */
   results: get('/v1/campaigns/:id/results', {
     summary: 'Streams each result when its task is decided, until the campaign is over',

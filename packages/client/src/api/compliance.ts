@@ -6,7 +6,7 @@ const region = z.enum(['EU', 'US', 'other'])
 const profile = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, 'expected a profile like gdpr')
 
 export const complianceRequestSchema = z.strictObject({
-  /** The compliance profiles to check against. An empty list selects all. */
+  /** The compliance profiles (sets of legal retention rules) to check the log against. An empty list selects all. */
   profiles: z.array(profile).max(16).default([]),
   /** The region to assume for audit events that do not record one. */
   region: region.default('EU'),
@@ -61,7 +61,7 @@ export const removalsSchema = z.array(
     index: auditIndexSchema,
     at: z.number(),
     kind: z.enum(['purged', 'erased']),
-    /** The profile and rule that required the removal, or the entry that requested it. */
+    /** Why the content was removed: the compliance profile and its rule, or the audit entry that requested the removal. */
     because: z.string(),
     count: auditIndexSchema,
     /** The indexes of the entries whose content was removed, such as `1-4,9`. */

@@ -40,7 +40,7 @@ export type GrantRequest = z.input<typeof grantSchema>
 export const manifestRequestSchema = termsSchema.omit({ requester: true }).extend({
   name: z.string().min(1).max(100).optional(),
   domain: z.string().max(253).optional(),
-  /** How long the manifest stays open for granting. */
+  /** How long volunteers can accept the manifest. */
   validForMs: z.number().int().min(1000),
 })
 export type ManifestRequest = z.input<typeof manifestRequestSchema>
@@ -78,9 +78,9 @@ export const reviewSchema = z.object({
   id: z.string(),
   text: z.string(),
   textDigest: digest,
-  /** Differences from the live consent for the same requester, or null if there is none. */
+  /** How these terms differ from the requester's live consent, or null if the requester has no live consent. */
   differences: z.array(differenceSchema).nullable(),
-  /** Whether the requester's claimed domain has confirmed the requester within the last day. */
+  /** Whether a lookup within the last day showed that the domain that the requester claims really lists the requester. */
   domainConfirmed: z.boolean().default(false),
 })
 export type ReviewView = z.output<typeof reviewSchema>
@@ -184,7 +184,7 @@ export const consentRoutes = {
     summary: 'One consent, and its disk usage',
     response: consentWithUsageSchema,
   }),
-  /** Returns a consent's token. Anybody can verify it, but only its holder can use it. */
+  /** Returns a consent's token. Anybody can verify the token, but only the key that it names as holder can present it. */
   consentToken: get('/v1/consents/:id/token', {
     summary: 'The newest token of a consent',
     response: z.object({ token: z.string() }),

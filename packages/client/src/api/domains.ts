@@ -30,7 +30,7 @@ export const announcementSchema = z.object({
   record: z.object({ name: z.string(), value: z.string() }),
   /** A line for the well-known file on the domain's website. */
   file: z.object({ url: z.string(), line: z.string() }),
-  /** The ID of the linked invitation, which is this node's newest one for the domain. */
+  /** The ID of the invitation that the published line links to: this node's newest invitation for the domain. */
   invitation: z.string().nullable(),
 })
 export type AnnouncementView = z.output<typeof announcementSchema>
@@ -44,7 +44,7 @@ export const domainLookupResultSchema = z.object({
   participants: z.array(
     z.object({
       node: z.string(),
-      /** Whether the domain's website lists this key and DNS does not contradict it. */
+      /** Whether the domain's website lists this node, and the domain's DNS records do not contradict the website. */
       confirmed: z.boolean(),
       sources: z.array(z.enum(['dns', 'wellknown'])),
       capabilities: z.array(z.enum(['volunteer', 'requester'])),
@@ -85,7 +85,7 @@ export const domainRoutes = {
     summary: 'Watched domains',
     response: z.array(watchedDomainSchema),
   }),
-  /** Watches the domain only if it lists a node. Its new, confirmed invitations are added to the open invitations. */
+  /** Starts polling a domain, provided that it lists a node. New invitations of its confirmed nodes are shown to the user. */
   watchDomain: post('/v1/domains/watch', {
     summary: 'Watches a domain: looks it up now and once a day',
     body: discoverSchema,

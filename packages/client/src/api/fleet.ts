@@ -16,7 +16,7 @@ export const fleetSchema = z.object({
       policy: z.object({ number: z.number(), at: z.number() }).nullable(),
       /** When the fleet's server last responded, or null if it never did. */
       seen: z.number().nullable(),
-      /** Messages about parts of the policy that could not be applied, or about why the service is unreachable. */
+      /** Messages about parts of the policy that could not be applied, or about why the fleet's server is unreachable. */
       problems: z.array(z.string()),
     })
     .nullable(),

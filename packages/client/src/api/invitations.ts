@@ -24,7 +24,7 @@ export const ownInvitationSchema = z.object({
   link: z.string(),
   /** The short link for a QR code: digest of the manifest and one address to fetch it from. */
   code: z.string(),
-  /** How widely the address in `code` is reachable. A volunteer outside that range needs another address. */
+  /** How widely the address in `code` is reachable. A volunteer who is farther away cannot use the short link. */
   reach: z.enum(['internet', 'network', 'machine']),
   /** The deadline for accepting the invitation. */
   expires: z.number(),

@@ -53,7 +53,7 @@ const jobSummarySchema = z.object({
 export type JobSummaryView = z.output<typeof jobSummarySchema>
 
 const jobSchema = jobSummarySchema.extend({
-  /** Each task's result name, by campaign ID and task index. A resubmitted task is listed only in its last campaign. */
+  /** The name of each task's result, by campaign ID and task index. A resubmitted task is listed only in its last campaign. */
   names: z.record(z.string(), z.record(z.string(), z.string())),
   /** The last messages of `askee run`. */
   log: z.string(),
@@ -66,14 +66,14 @@ const trialSchema = z.object({
   output: z.string(),
   /** The last part of the program's standard error, with the messages of `askee run`. */
   log: z.string(),
-  /** The first files that the program created. */
+  /** The names of the files that the program created. A long list is cut off. */
   files: z.array(z.string()),
 })
 export type JobTrialRunView = z.output<typeof trialSchema>
 
 /**
- * Routes for jobs, which run `askee run` on uploaded files, for clients that may not name paths on this machine, such
- * as the dashboard. A job's files can be changed until it has submitted a campaign.
+ * Routes for jobs. A job runs `askee run` on uploaded files, and so serves clients such as the dashboard, which may not name
+ * paths on this machine. A job's files can be changed until the job has submitted a campaign.
  */
 export const jobRoutes = {
   createJob: post('/v1/jobs', {

@@ -15,7 +15,7 @@ export type RotateKeysRequest = z.input<typeof rotateKeysSchema>
 export const keyEmergencySchema = z.strictObject({ uses, reason: z.string().min(1).max(500) })
 export type KeyEmergencyRequest = z.input<typeof keyEmergencySchema>
 
-/** A request to switch paranoid mode. The agent signs the alert with the user's key. */
+/** A request to enter or leave paranoid mode. The agent signs the resulting alert with the user's key. */
 export const paranoidRequestSchema = z.strictObject({
   action: z.enum(['enter', 'leave']),
   reason: z.string().min(1).max(200),
@@ -39,7 +39,7 @@ export type CertificateRequest = z.input<typeof certificateRequestSchema>
 
 export const deviceKeySchema = z.object({
   provider: z.string(),
-  /** A description of the threats that the device key's provider protects against. */
+  /** A description of the threats that the device key is protected against where it is stored. */
   protects: z.string(),
 })
 
@@ -147,7 +147,7 @@ export const keyRoutes = {
     client: (send) => async (request: CertificateRequest) =>
       fromBase64((await send({ body: request })).request),
   }),
-  /** Returns this node's signed, permanent authorization for the root to revoke it. */
+  /** Adopts an owner root: returns this node's signed, permanent permission for that root to revoke the node's identity. */
   adoptRoot: post('/v1/keys/root/adoption', {
     summary: 'Lets an owner root declare this node void',
     body: adoptRootSchema,

@@ -47,7 +47,7 @@ export const statusSchema = z.object({
     report: z
       .array(z.object({ name: z.string(), state: z.enum(['enforced', 'missing']), detail: z.string() }))
       .default([]),
-    /** Why no executor with stronger containment is in use. */
+    /** Why tasks do not run with stronger containment. */
     reason: z.string().optional(),
   }),
   worker: z.object({
@@ -92,7 +92,7 @@ export const statusSchema = z.object({
         /** Current resource usage and limits. Older agents omit it. */
         use: z
           .object({
-            /** CPU usage and limit of the consent's busiest task, in percent of one CPU. Memory is also per task. */
+            /** CPU usage and limit of the consent's busiest task, in percent of one CPU. `memory` is also for one task. */
             processor: usageSchema,
             memoryBytes: usageSchema,
             storageBytes: usageSchema,
@@ -126,8 +126,8 @@ export const eventSchema = z.looseObject({
 export type EventView = z.output<typeof eventSchema>
 
 /**
- * A request for a login URL. Set `isSeen` if other users could see the URL, for example in the process list; it then
- * works only in this user's browsers.
+ * A request for a login URL. Set `isSeen` if other users of this machine could see the URL, for example in the process list.
+ * The URL then works only in browsers that run as the agent's user.
  */
 export const loginUrlRequestSchema = z.strictObject({ isSeen: z.boolean().default(false) })
 
@@ -138,7 +138,7 @@ export const nodeRoutes = {
     response: statusSchema,
     client: (send) => (signal?: AbortSignal) => send({ signal }),
   }),
-  /** Streams until the signal aborts or the agent stops. A first event `gap` means that events were missed. */
+  /** Streams events until the signal aborts or the agent stops. If the first event has the type `gap`, some were missed. */
   events: get('/v1/events', {
     summary: 'Streams events from now on, or after the event that `after` or Last-Event-ID names',
     query: z.object({ after: z.string().optional().catch(undefined) }),

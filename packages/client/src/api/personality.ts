@@ -8,7 +8,7 @@ export const personalitySchema = z.object({
   id: z.string(),
   /** The SHA-256 digest of the personality's traits and quirks, as announced to peers. */
   hash: z.string(),
-  /** The personality's creation time in ms since 1970. Null after a restore, until a peer reports the date. */
+  /** The personality's creation time in ms since 1970. Null after a restore, until a peer reports that time. */
   birth: z.number().nullable(),
   /** The node's continent, if the user set one. */
   place: z.string().nullable(),
@@ -19,15 +19,15 @@ export const personalitySchema = z.object({
     formality: trait,
     creativity: trait,
   }),
-  /** The personality's habits by name. Clients display unknown ones unchanged. */
+  /** The personality's habits by name. Clients display a habit that they do not know as it is. */
   quirks: z.record(z.string(), z.string()),
   /** What former partners reported after this agent lost its state, or null if nothing was lost. */
   recovery: z
     .object({
       since: z.number(),
       /**
-       * The result of the recovery. `new`: partners remember fewer than ten interactions. `restored`: the interactions
-       * are proven. `hybrid`: only some are proven.
+       * The result of the recovery. `new`: partners remember fewer than ten interactions with this personality. `restored`:
+       * they can prove nearly all that they remember. `hybrid`: they can prove too few.
        */
       outcome: z.enum(['new', 'restored', 'hybrid']),
       observations: z.number().int(),
@@ -97,9 +97,9 @@ export const announcedPersonalitySchema = personalitySchema
   .pick({ id: true, hash: true, birth: true })
   .extend({
     node: z.string(),
-    /** The node's account of its history with this agent, or null if it has none, is unreachable or declines. */
+    /** What the other node remembers of this agent. Null if it remembers nothing, is unreachable or declines to tell. */
     remembers: z.object({ since: z.number(), interactions: z.number().int() }).nullable(),
-    /** The interaction count and `patience` trait that the node discloses if it works for this agent, or null. */
+    /** The other node's number of recent interactions and its `patience` trait. Null unless it works for this agent. */
     behavior: z.object({ interactions: z.number().int(), patience: z.number() }).nullable(),
   })
 export type AnnouncedPersonalityView = z.output<typeof announcedPersonalitySchema>

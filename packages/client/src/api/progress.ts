@@ -36,7 +36,7 @@ export function mergeThroughput(
 
 const campaignProgressSchema = z.object({
   throughput: throughputSchema,
-  /** Accepted tasks whose program trapped or exited with an error. The first few per cause include stderr's tail. */
+  /** Decided tasks whose program trapped or exited with an error. The first few of each cause include the end of stderr. */
   errors: z.array(
     z.object({ index: z.number().int(), exitCode: z.number().nullable(), stderr: z.string().optional() }),
   ),
@@ -51,9 +51,9 @@ const runningProgressSchema = z.object({
   /** The task's CPU time on this machine. Its limit, `limitMs`, is omitted until the task has run for a second. */
   cpuTimeMs: z.number(),
   limitMs: z.number().optional(),
-  /** The task's work so far relative to the median of the campaign's finished tasks, or null if none has finished. */
+  /** The task's work so far as a fraction of the median work of the campaign's finished tasks. Null if none has finished. */
   estimate: z.number().nullable(),
-  /** The campaign's progress as reported by its requester, or null if that is unreachable or an older version. */
+  /** The campaign's progress as reported by its requester. Null if the requester is unreachable or runs an older version. */
   status: z.object({ tasks: z.number().int(), decided: z.number().int() }).nullable(),
 })
 export type RunningProgressView = z.output<typeof runningProgressSchema>

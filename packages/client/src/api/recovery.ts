@@ -12,7 +12,7 @@ export const backupTargetSchema = z.strictObject({
 
 export const backupHostingSchema = z.strictObject({
   node: z.string().max(64),
-  /** Disk space granted to the node's backups, in bytes. 0 deletes them. */
+  /** Disk space that the other node's backups may use on this machine, in bytes. 0 deletes those backups. */
   maxBytes: z.number().int().min(0),
 })
 
@@ -45,7 +45,7 @@ export const recoverySchema = z.object({
   /** The failover settings, or null if no standby is appointed. */
   standby: z
     .object({
-      /** The backup targets that hold the lease records. */
+      /** The backup targets that record which machine, primary or standby, currently runs the node. */
       places: z.array(z.string()),
       /** How long this machine may fail to reach a majority of the backup targets before it stops all activity. */
       leaseMs: z.number(),

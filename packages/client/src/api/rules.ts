@@ -17,12 +17,15 @@ export const rulesViewSchema = z.object({
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
   contradictions: z.array(z.union([z.enum(CONTRADICTIONS), z.string()])),
-  /** Milliseconds of the last seven days for which signals were `recorded`, and in which these rules `allowed` work. */
+  /** Of the last seven days: the milliseconds for which signals were `recorded`, and those in which the rules `allowed` work. */
   lastWeek: z.object({ allowed: z.number(), recorded: z.number() }),
 })
 export type RulesView = z.output<typeof rulesViewSchema>
 
-/** A forecast of work in the next 24 hours, from the same hours last week or, without records, from the schedule. */
+/**
+ * A forecast of work in the next 24 hours. It is based on the same hours of last week or, if those were not recorded, on the
+ * schedule in the user's rules.
+ */
 export const forecastSchema = z.object({
   basis: z.enum(['last-week', 'hours']),
   stretches: z.array(z.object({ from: z.number(), to: z.number(), reasons: z.array(z.string()) })),
@@ -36,9 +39,11 @@ export const signalsSchema = z.object({
   at,
   /** The time of the user's last input, or `nobody` if no user is logged in at a screen. */
   input: z.union([at, z.literal('nobody')]).nullable(),
-  /** Percent of all CPUs that other programs use, or null if unknown. `network` is in Mbit/s, `memory` in percent. */
+  /** The load from other programs, in percent of all CPUs, or null if unknown. */
   processor: measure,
+  /** The network load in Mbit/s, or null if unknown. */
   network: measure,
+  /** The memory use in percent, or null if unknown. */
   memory: measure,
   /** The remaining charge in percent, or `mains` if the machine is plugged in or has no battery. */
   battery: z.union([z.number(), z.literal('mains')]).nullable(),

@@ -7,8 +7,9 @@ export type ZoneView = z.output<typeof zone>
 const trustedNodeSchema = z.object({
   node: z.string(),
   zone,
-  /** When the node entered its current zone. `until` is when it gets work again, or null if it gets work now. */
+  /** When the node entered its current zone. */
   since: z.number(),
+  /** When the node gets work again, or null if it gets work now. */
   until: z.number().nullable(),
   /** A conservative estimate of the node's reliability, from 0 to 1. */
   reputation: z.number(),
@@ -22,8 +23,8 @@ const trustedNodeSchema = z.object({
     declined: z.number().int(),
   }),
   /**
-   * The median of the trust reports about this node from observers that computed correctly here. Omitted if there are
-   * too few, and by version 0.1.
+   * The median of what other requesters report about this node. Only requesters that have computed correctly for this agent
+   * count. Omitted if there are too few of them, and by agents of version 0.1.
    */
   heard: z.object({ observers: z.number().int(), right: z.number(), wrong: z.number() }).optional(),
   /** Whether there is a fraud proof that anybody can verify. */
@@ -49,10 +50,10 @@ const changeSchema = z.object({
 export type TrustChangeView = z.output<typeof changeSchema>
 
 const rankSchema = z.object({
-  /** How many of the other volunteers (`others` in total) rank below this node when tasks are assigned. */
+  /** How many other volunteers rank below this node when tasks are assigned, out of `others`. */
   before: z.number().int(),
   others: z.number().int(),
-  /** Reasons for the rank, an open set: `reliable`, `unreliable`, `reputable`, `unproven`, `quick`, `slow`. */
+  /** Reasons for the rank: `reliable`, `unreliable`, `reputable`, `unproven`, `quick` or `slow`. More may be added. */
   reasons: z.array(z.string()),
   /** Consecutive unanswered requests. While there are any, the node gets one task at a time. */
   failures: z.number().int(),
@@ -61,7 +62,9 @@ const rankSchema = z.object({
 export const trustHistorySchema = trustedNodeSchema.extend({
   /** Zone changes, oldest first. */
   changes: z.array(changeSchema),
-  /** The node's rank for assignments, or null if it has not volunteered since start-up. Older agents omit it. */
+  /**
+   * The node's rank when tasks are assigned, or null if it has not offered work since this agent started. Older agents omit it.
+   */
   asked: rankSchema.nullish(),
 })
 export type TrustHistoryView = z.output<typeof trustHistorySchema>

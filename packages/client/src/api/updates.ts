@@ -6,7 +6,7 @@ export const updateCheckSchema = z.strictObject({ look: z.enum(['daily', 'never'
 
 /** The result of the last check for updates. */
 export const updateViewSchema = z.object({
-  /** How often the agent checks for updates, or null if this build has no root key to verify releases with. */
+  /** How often the agent checks for updates, or null if this build has no trusted key to verify releases with. */
   look: updateCheckSchema.shape.look.nullable(),
   /** The newest version, if it is newer than the running one. */
   newest: z

@@ -8,10 +8,10 @@ const measure = z.union([z.number(), z.string()]).nullable()
 export const stateReasonSchema = z.object({
   /** The reason's code, such as `consent/none`, `person/paused`, `safety/log-held` or `work/none`. */
   code: z.string(),
-  /** The origin of the reason, in order of precedence: an earlier source overrides a later one. */
+  /** Where the reason comes from. The values are in order of precedence: an earlier one overrides a later one. */
   source: z.enum(['consent', 'stop', 'person', 'safety', 'rules', 'work']),
   since: at,
-  /** When the reason ends automatically, or null if it does not or the time is unknown. */
+  /** When the reason stops applying by itself. Null if it never does, or if the time is unknown. */
   until: at.nullable(),
   /** The measured value that was compared with `threshold`, or null if the reason has none. */
   measured: measure,
@@ -33,8 +33,9 @@ export const runningTaskSchema = z.object({
   purpose: z.string(),
   kind: z.string(),
   since: at,
-  /** The task's time limit. `ends` is when it will be reached, or null until the task runs. Older agents omit both. */
+  /** The task's time limit in milliseconds. Older agents omit it. */
   limitMs: z.number().optional(),
+  /** When the task reaches its time limit, or null until it runs. Older agents omit it. */
   ends: at.nullable().optional(),
   /** The consent's ID for `/v1/consents/:id`. */
   consent: z.string(),
@@ -42,7 +43,7 @@ export const runningTaskSchema = z.object({
 export type RunningTaskView = z.output<typeof runningTaskSchema>
 
 export const stateSchema = z.object({
-  /** What the machine is doing. `unused` means that no consent is live, so nobody may use it. */
+  /** What the machine is doing. `unused`: no consent is live, so no requester may use the machine. */
   state: z.enum(['working', 'waiting', 'paused', 'finishing', 'unused']),
   since: at,
   /** When a pause ends automatically, or null if it does not. */
@@ -58,7 +59,7 @@ export type StateView = z.output<typeof stateSchema>
 /** Maximum duration of a timed pause. To pause for longer, pause until resumed. */
 export const MAX_PAUSE_MS = 31 * 24 * 3_600_000
 
-/** A request to pause for a duration, until 06:00 local time `tomorrow`, or until the user has `resumed` work. */
+/** A request to pause work: for a duration, until 06:00 local time (`tomorrow`), or until the user resumes (`resumed`). */
 export const pauseSchema = z.union([
   z.strictObject({ forMs: z.number().int().min(1000).max(MAX_PAUSE_MS) }),
   z.strictObject({ until: z.enum(['tomorrow', 'resumed']) }),

@@ -63,7 +63,7 @@ export class LocalConsentGate implements ConsentGate {
     }
   }
 
-  /** Checks work against the terms of the consent's newest token, even if the work cites an older token. */
+  /** Checks work against the terms of the consent's newest token, even if the work was assigned under an older token. */
   #check(consent: Consent, question: WorkRequest): ConsentPermissions {
     const { held, state } = consent
     const closed = workRefusalCode(state, this.#clock.now())

@@ -26,7 +26,7 @@ export interface Consent {
   state: ConsentState
   statusIndex: number | null
   changed: Timestamp
-  /** The newest token. Null before the grant, or if the stored token fails verification; no work is then allowed. */
+  /** The newest token. Null, which allows no work, before the grant or if the stored token fails verification. */
   held: StoredToken | null
 }
 

@@ -1,11 +1,11 @@
 /**
- * Replacements that turn a consent text into an earlier wording, so that hashes in scripts (`--accept-terms HASH`) stay
- * valid. Any change of wording in text.ts needs a row here. Each pattern is anchored to the start or end of a line,
- * where text from a requester cannot appear.
+ * Replacements that turn the consent text into the text that an earlier release showed for the same terms, so that hashes in
+ * users' scripts (`--accept-terms HASH`) stay valid. Any change of wording in text.ts needs a row here. Each pattern is
+ * anchored to the start or end of a line, where text from a requester cannot appear.
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
-/** Converts the current wording to the previous one, which did not mention CPU time, saved tasks or shared files. */
+/** Turns the current consent text into its second version, which did not mention CPU time, saved tasks or shared files. */
 const TO_PREVIOUS: Rewording = [
   [/^(Each task: .*) of processor time (and .*)\n +\(the engine .*\n +\(it is saved .*$/m, '$1 $2'],
   [/^(Storage: .*) results, saved tasks and/m, '$1 results and'],
@@ -13,7 +13,7 @@ const TO_PREVIOUS: Rewording = [
   [/^(What leaves: +results) and saved states/m, '$1'],
 ]
 
-/** Converts the previous wording of the consent text to the original one. */
+/** Turns the second version of the consent text into the first version. */
 const TO_FIRST: Rewording = [
   [
     /^(Only the JavaScript engine keeps it from your files: agree only if you trust) the requester/m,
@@ -66,12 +66,12 @@ const TO_FIRST: Rewording = [
   [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
 ]
 
-/** Converts a consent text to its previous wording. */
+/** Rewrites a consent text as it read before it mentioned CPU time, saved tasks and shared files. */
 export function toPreviousWording(text: string): string {
   return reword(text, TO_PREVIOUS)
 }
 
-/** Converts a consent text to its original wording. The part after the empty line is the whole text of version 0.1. */
+/** Rewrites a consent text in its oldest supported phrasing. Askee 0.1 showed only the part after the empty line. */
 export function toOriginalWording(text: string): string {
   return reword(toPreviousWording(text), TO_FIRST)
 }

@@ -20,9 +20,9 @@ import {
   textDigest,
 } from './text.ts'
 
-/** Maximum number of open invitations. Beyond it the oldest is evicted. */
+/** Maximum number of unanswered invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
-/** How long terms that the owner proposed remain open for granting. */
+/** How long the machine's owner has to grant terms that they wrote themselves. */
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
 
 export interface ConsentGranterComponents {
@@ -46,7 +46,7 @@ function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
 /** Opens invitations, and reviews, grants and renews consents. */
 export class ConsentGranter {
   readonly #components: ConsentGranterComponents
-  /** The text shown at each consent's last review, needed to accept the digest of its previous wording. */
+  /** The text shown at each consent's last review. It is kept so that the hash of an older version of it can be accepted. */
   readonly #shownTexts = new WeakMap<Consent, string>()
 
   constructor(components: ConsentGranterComponents) {
@@ -198,7 +198,7 @@ export class ConsentGranter {
       )
   }
 
-  /** Throws if the user has refused this manifest, so that a requester cannot repeat it until the user gives in. */
+  /** Throws if the user has refused this manifest, so that a requester cannot wear the user down by sending it again. */
   #assertNotRefused(digest: string): void {
     for (const { id, state, digest: own } of this.#components.consents.all()) {
       if (own !== digest || state.phase !== 'refused' || state.crowded === true) continue

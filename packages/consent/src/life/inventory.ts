@@ -15,11 +15,10 @@ export interface ConsentInventory {
   /** The tokens under which the block is recorded. */
   holdersOf(digest: Digest): readonly string[]
   /**
-   * Erases the blocks that only these tokens use, continuing past failures. After a crash, the next call finishes the
-   * job.
+   * Erases the blocks that no other token uses, continuing past failures. After a crash, the next call finishes the job.
    * @param forget erases data derived from a block, such as compiled code
-   * @throws AskeeError `consent/not-written` with `ErasureResult` as details if the blocks are gone but the inventory
-   * could not be updated, which the next call repairs; otherwise the first error of a block that could not be erased
+   * @throws the first error from erasing a block; or AskeeError `consent/not-written`, with the `ErasureResult` as details, if
+   *   only updating the inventory failed. The next call repairs the inventory.
    */
   erase(
     tokens: readonly string[],
@@ -30,8 +29,8 @@ export interface ConsentInventory {
   tokens(): readonly string[]
   digests(): readonly Digest[]
   /**
-   * Whether the inventory lists all blocks. It is false after a database restore, because blocks stored since the
-   * backup are unrecorded. Erase those, then call `complete`.
+   * Whether the inventory lists all blocks. It is false after a database restore, because blocks stored since the backup are
+   * not listed. The caller must erase the unlisted blocks and then call `complete`.
    */
   areComplete(): boolean
   complete(): void

@@ -6,13 +6,13 @@ import { MAX_LIFETIME_MS } from '../terms.ts'
 import type { ConsentRecords } from './records.ts'
 
 /**
- * Milliseconds per epoch when the epoch is derived from the clock after a restore. The derived epoch exceeds all
- * earlier ones, provided that the owner revoked all consents less than once per interval on average.
+ * After a database restore, the new epoch is the current time divided by this interval. That exceeds every earlier epoch,
+ * unless the owner raised the epoch more than once per interval on average.
  */
 const EPOCH_MS: Milliseconds = 4000
 /**
- * Cap on an epoch derived from the clock: half of what a certificate can hold, which leaves headroom after a wrong
- * clock. The cap is reached in 2106; after that, a derived epoch may not exceed all earlier ones.
+ * The highest epoch that is derived from the clock after a restore. It is half the maximum, so that the epoch can still be
+ * raised if the clock was far ahead. A correct clock reaches it in 2106; from then on, earlier epochs may be higher.
  */
 const MAX_JUMP = 2 ** 30
 
@@ -46,7 +46,10 @@ export class RevocationEpoch {
     return this.#unwritten?.epoch ?? this.#records.epoch().epoch
   }
 
-  /** Signs the next epoch's certificate in advance, so that everything can be revoked even if the key is lost. */
+  /**
+   * Signs in advance the certificate that raises the epoch, so that all consents can be revoked even if the owner's key is
+   * lost.
+   */
   keepCertificate(): void {
     this.settle()
     const { epoch, certificate, told } = this.#records.epoch()
@@ -56,7 +59,7 @@ export class RevocationEpoch {
 
   /**
    * Raises the epoch in memory; `settle` stores it.
-   * @param record callback that runs in the transaction that stores it
+   * @param record runs inside the transaction that stores the new epoch
    */
   raise(record: (epoch: number) => void): EpochRevocation {
     if (this.#unwritten === null) {
@@ -81,8 +84,8 @@ export class RevocationEpoch {
   }
 
   /**
-   * After a database restore, skips ahead of every earlier epoch for new grants, without revoking anything.
-   * @param record callback that runs in the same transaction
+   * After a database restore, gives new grants an epoch above any that was used before. It revokes nothing.
+   * @param record runs inside the transaction that stores the new epoch
    * @throws if the write fails
    */
   jump(record: () => void): void {
@@ -96,8 +99,8 @@ export class RevocationEpoch {
   }
 
   /**
-   * Adopts a higher epoch that the owner raised but this database lacks; `settle` stores it.
-   * @param record callback that runs in the transaction that stores it
+   * Adopts a higher epoch that is missing from this database because it was restored from a backup; `settle` stores it.
+   * @param record runs inside the transaction that stores the new epoch
    */
   learn(epoch: number, certificate: string, record: (epoch: number) => void): void {
     if (epoch > this.current) this.#unwritten = { epoch, certificate, record }

@@ -81,8 +81,8 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
   /** Creates an invitation from terms that the owner wrote. */
   propose(requester: NodeId, terms: ConsentTerms): ConsentEntry
   /**
-   * Returns the consent text for an invitation, narrowed by the choices. Only reviewed terms can be granted.
-   * @param processor whether this machine enforces the CPU share; default: not enforced
+   * Returns the consent text for an invitation, narrowed by the user's choices. Only reviewed terms can be granted.
+   * @param processor whether this machine enforces the consent's CPU limit; default: not enforced
    * @param domain whether the manifest's domain is confirmed as the requester's; default: unconfirmed
    */
   review(
@@ -109,18 +109,17 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
   /** Revokes all consents and raises the epoch, which also revokes tokens that this database does not know. */
   revokeAll(reason: string): readonly ConsentEntry[]
   /**
-   * Call this after restoring the database from a backup. It suspends all live consents, because they may have been
-   * revoked since, and gives new grants an epoch above any published one. All changes are stored on return.
+   * Call this after restoring the database from a backup. It suspends all live consents, because they may have been revoked
+   * after the backup, and gives new grants an epoch above any published one. All changes are stored on return.
    * @returns the suspended consents
-   * @throws AskeeError `consent/not-written` if a write failed; everything is suspended, and another call completes the
-   * work
+   * @throws AskeeError `consent/not-written` if a write failed; the consents are still suspended, and another call retries
    */
   suspendAfterRestore(reason: string): readonly ConsentEntry[]
   /** @deprecated Use `suspendAfterRestore`. */
   putBack(reason: string): readonly ConsentEntry[]
   /**
-   * Applies a revocation certificate from the mesh, in case a restored database still shows its consents as granted.
-   * Certificates of other owners are ignored.
+   * Applies one of the owner's revocation certificates that a peer sent, because a database restored from a backup may still
+   * show the revoked consents as granted. Certificates of other owners are ignored.
    * @throws AskeeError with a ConsentErrorCode; `consent/not-written` if it took effect but could not be stored
    */
   learn(certificate: string): void
@@ -129,7 +128,7 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
    * @throws AskeeError `consent/not-written`
    */
   settle(id: string): void
-  /** Expires consents, retries failed writes, and stores use counts. */
+  /** Marks overdue consents as expired, retries failed writes, and stores how often each consent was used. */
   sweep(): void
   list(): readonly ConsentEntry[]
   /** Whether this requester holds a live consent. Cheap enough to call for every peer and message. */
@@ -137,7 +136,7 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
   /** Returns the consent with this id or unique id prefix. */
   show(id: string): ConsentEntry
   readonly history: ConsentHistory
-  /** Subscribes to revocations. Each is emitted after the attempt to store it, even if the write failed. */
+  /** Subscribes to revocations. Listeners are called after the attempt to store a revocation, even if that write failed. */
   onRevoked(listener: (revocation: OwnRevocation) => void): () => void
   /** Revocations whose tokens have not expired yet, and which must therefore still be published. */
   revocations(): readonly OwnRevocation[]

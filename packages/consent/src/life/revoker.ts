@@ -98,7 +98,7 @@ export class ConsentRevoker {
     return suspended.map((consent) => toConsentEntry(consent, clock.now()))
   }
 
-  /** Applies one of the owner's revocation certificates that this database lacks because it was restored from a backup. */
+  /** Applies a revocation that the owner made earlier, but that was lost when this database was restored from a backup. */
   learn(text: string): void {
     const { consents, clock, runner, epoch, history, volunteer } = this.#components
     if (readUnverifiedIssuer(text) !== volunteer.id) return
@@ -125,7 +125,7 @@ export class ConsentRevoker {
     ])
   }
 
-  /** Returns the last revocation of all consents, or null if there is none or all its tokens have expired. */
+  /** Returns the latest revocation made by `revokeAll`. Null if there is none, or if every token that it covers has expired. */
   revokedAll(): OwnRevocation | null {
     const { epoch, clock } = this.#components
     if (epoch.told === null) return null

@@ -13,7 +13,10 @@ export interface RequestedTerms {
 export interface ReviewedTerms {
   readonly terms: ConsentTerms
   readonly textDigest: string
-  /** Digest of the consent text without the line that allows reliability reports. Absent in older reviews. */
+  /**
+   * Digest of the same consent text without the line that lets the requester report this node's reliability. Reviews stored by
+   * older versions lack it.
+   */
   readonly untold?: string
 }
 
@@ -36,7 +39,7 @@ export type ConsentState =
   | { readonly phase: 'revoked'; readonly given: GrantedTerms; readonly at: Timestamp }
   /** The consent or invitation has expired. `given` is null for an invitation that was never answered. */
   | { readonly phase: 'expired'; readonly given: GrantedTerms | null; readonly at: Timestamp }
-  /** The user refused permanently or, with `crowded`, the invitation was evicted and can be reopened. */
+  /** The user refused the invitation for good. If `crowded` is set, it was only evicted by newer ones and can be reopened. */
   | { readonly phase: 'refused'; readonly at: Timestamp; readonly crowded?: true }
 
 export type ConsentPhase = ConsentState['phase']
@@ -65,7 +68,7 @@ export type ConsentAction =
   | { readonly type: 'Suspend'; readonly now: Timestamp }
   | { readonly type: 'Resume'; readonly now: Timestamp }
   | { readonly type: 'Revoke'; readonly now: Timestamp }
-  /** Checks whether the consent has expired. */
+  /** Ends the consent or invitation if it has expired by `now`. */
   | { readonly type: 'Expire'; readonly now: Timestamp }
 
 export type ConsentEffect =

@@ -7,12 +7,12 @@ import { STATUS_LIST_ENTRIES } from '../token/claims.ts'
 import type { Consent } from './consents.ts'
 
 const LIST_LIFETIME_MS = 24 * 3_600_000
-/** A list is signed again after this time, because consents for personal data need recent evidence. */
+/** A status list is signed again after this time, because consents for personal data are valid only with a recent list. */
 const RESIGN_MS = 60_000
 /** The owner's delegation to a status key is renewed after this time. */
 const REDELEGATE_MS = 24 * 3_600_000
 
-/** A signed status list with its monotonic signing time, so that setting the clock back does not keep it cached. */
+/** A cached, signed status list. Its age is measured on the monotonic clock, so that setting the clock back has no effect. */
 interface CachedList {
   readonly text: string
   readonly at: Milliseconds

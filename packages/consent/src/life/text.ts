@@ -30,7 +30,7 @@ const UNITS = [
   ['ms', 1],
 ] as const
 
-/** Whether this machine enforces the CPU share that a consent allows. */
+/** Whether this machine enforces a consent's CPU limit (`held`) or not. */
 export type CpuEnforcement = 'held' | 'not-held'
 
 const PROCESSOR_WORDS: Readonly<Record<CpuEnforcement, string>> = {
@@ -39,13 +39,13 @@ const PROCESSOR_WORDS: Readonly<Record<CpuEnforcement, string>> = {
     ' (recorded, but not enforced on this machine: tasks use the processor time that your programs leave)',
 }
 
-/** Whether the manifest's domain has confirmed the requester's key. */
+/** Whether the domain named in a manifest was found to list the requester's key. */
 export type DomainConfirmation = 'confirmed' | 'unconfirmed'
 
 type Requester = Pick<ConsentManifest, 'requester' | 'author' | 'name' | 'domain'>
 type Containment = keyof typeof CONTAINMENT_WORDS
 
-/** The line that allows reliability reports. Volunteers who agreed to a text without it are never reported on. */
+/** The line of the consent text that lets the requester report this node's reliability. Without it, no reports are made. */
 const CONDUCT_LINE = 'The requester may tell others how reliably this computer works.'
 
 /**
@@ -54,7 +54,7 @@ const CONDUCT_LINE = 'The requester may tell others how reliably this computer w
  * earlier-text.ts before you change the wording.
  * @param terms the terms to grant, possibly narrowed
  * @param containment how this machine sandboxes tasks
- * @param processor whether this machine enforces the CPU share
+ * @param processor whether this machine enforces the consent's CPU limit
  * @param domain only a confirmed domain appears in the first line
  */
 export function consentText(
@@ -67,14 +67,14 @@ export function consentText(
   return `${summary(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor)}`
 }
 
-/** Returns the digest of a consent text in the older wording that did not allow reliability reports. */
+/** Returns the digest that a consent text had before it let the requester report this node's reliability to others. */
 export function digestWithoutReliabilityReports(text: string): string {
   return textDigest(toOriginalWording(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
 /**
- * Returns the digest to grant with, given the hash that the user accepted for this text or an earlier wording of it.
- * The oldest wordings did not mention reliability reports, so accepting one of them does not allow reports.
+ * Returns the text digest to put into the token. `accepted` is the hash that the user agreed to: that of `text`, or of an older
+ * version of it. The oldest versions did not mention reports on the node's reliability, so agreeing to one allows none.
  * @returns undefined if `accepted` belongs to other terms
  */
 export function agreedDigest(text: string, accepted: string): string | undefined {
@@ -174,7 +174,7 @@ function oneLine(text: string): string {
   return text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '�')
 }
 
-/** Formats a duration exactly, because a rounded one would differ from what is granted. */
+/** Formats a duration without rounding, so that the text states exactly what is granted. */
 function span(milliseconds: number): string {
   const parts: string[] = []
   let rest = Math.round(milliseconds)

@@ -1,4 +1,4 @@
-/** The number of tasks of one campaign that ran under a consent and are not yet written to the history. */
+/** The number of a campaign's tasks that ran under one consent and that the consent history does not record yet. */
 interface UseCount {
   readonly consent: string
   readonly campaign: string

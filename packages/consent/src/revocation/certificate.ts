@@ -21,7 +21,7 @@ export interface RevocationCertificate {
   readonly issuedAt: Timestamp
   /** The time by which every token that the certificate covers has expired. */
   readonly until: Timestamp
-  /** Ids of the revoked tokens, or null if `minEpoch` selects them. */
+  /** Ids of the revoked tokens, or null if the certificate instead revokes all tokens below `minEpoch`. */
   readonly consents: readonly string[] | null
   readonly minEpoch: number | null
 }

@@ -50,9 +50,9 @@ export interface ExchangeInit {
   readonly requestTimeout?: Milliseconds
 }
 
-/** Delay before publishing a revocation, so that its tasks are killed first. It equals the kill deadline (CON-5). */
+/** Delay before publishing a revocation: the time allowed for killing the consent's tasks, which comes first (CON-5). */
 const PUBLISH_DELAY_MS: Milliseconds = 100
-/** Delays after start-up at which this node looks up its own revocations; twice, in case peers are found late. */
+/** Delays after start-up at which this node looks up its own revocations in the DHT. The second covers peers found late. */
 const OWN_LOOKUP_DELAYS_MS: readonly Milliseconds[] = [15_000, 300_000]
 /** Maximum number of this node's own consents that are checked for a revocation in the DHT. */
 const MAX_OWN_LOOKUPS = 64
@@ -79,7 +79,7 @@ interface Publication {
   cancel: () => void
   /** Whether the requester has acknowledged the revocation. */
   isAcknowledged: boolean
-  /** Whether the revocation had expired at the last check. */
+  /** Whether all revoked tokens had expired, by this node's clock, at the last check. */
   wasOver: boolean
   record: 'to do' | 'under way' | 'done'
 }
@@ -163,7 +163,10 @@ class MeshExchange implements RevocationExchange {
     }
   }
 
-  /** Stores a received certificate and passes it to the registry, which may have lost it in a database restore. */
+  /**
+   * Stores a received revocation certificate. The registry gets it too, in case it is this node's own and was lost in a
+   * restore.
+   */
   #receive(text: string): Verdict {
     const { book, registry, logger } = this.#components
     const verdict = book.take(text)
@@ -178,7 +181,7 @@ class MeshExchange implements RevocationExchange {
     return verdict
   }
 
-  /** Looks up in the DHT whether this node once revoked consents that it shows as granted or suspended. */
+  /** Searches the DHT for revocations of this node's own consents, which a database restored from a backup may lack. */
   async #lookUpOwn(): Promise<void> {
     const { registry, mesh, logger } = this.#components
     const { signal } = this.#abort
@@ -295,7 +298,7 @@ class MeshExchange implements RevocationExchange {
     }
   }
 
-  /** Publishes the status list in the DHT. Unlike a certificate, it needs the owner's key, which may be lost. */
+  /** Publishes the status list in the DHT. This fails if the owner's key is lost, because a list cannot be signed in advance. */
   async #recordList(): Promise<void> {
     await this.#records.putList(this.#components.registry.statusList(), this.#abort.signal)
   }

@@ -3,9 +3,9 @@ import type { ConsentClaims } from '../token/claims.ts'
 
 /** Maximum queued lookups per node. A token whose lookup is dropped is looked up when it is presented again. */
 const MAX_QUEUED_PER_NODE = 64
-/** Maximum length of each queue: that for known tokens, and that for new ones. */
+/** Maximum length of each of the two lookup queues: one for tokens that were looked up before, and one for new tokens. */
 const MAX_QUEUED = 4096
-/** Permits reserved for known tokens, so that new tokens cannot starve them. */
+/** Concurrent lookups reserved for tokens that were looked up before, so that a flood of new tokens cannot starve them. */
 const RESERVED_PERMITS = 2
 /** Maximum nodes whose tokens' lookup times are tracked. After eviction, a token is simply looked up again. */
 const NODES = 4096
@@ -52,7 +52,7 @@ export class FairSemaphore {
     this.#max = max
   }
 
-  /** Resolves when the caller has a permit, which it must `release`. Returns undefined if the queue is full. */
+  /** Resolves when the caller may start its lookup; it must then call `release`. Returns undefined if the queue is full. */
   acquire(node: NodeId, priority: LookupPriority): Promise<void> | undefined {
     const queue = priority === 'known' ? this.#known : this.#new
     let begin = (): void => {}
@@ -82,7 +82,7 @@ export class FairSemaphore {
 
 type TokenKey = Pick<ConsentClaims, 'issuer' | 'id' | 'subject'>
 
-/** The last lookup time of each token. Each node has its own quota and cannot evict another's entries. */
+/** When each token's revocation was last looked up. Each node has its own quota and cannot evict another node's entries. */
 export class LastLookupTimes {
   readonly #byNode = new BoundedMap<NodeId, Map<string, Milliseconds>>(NODES)
 

@@ -7,8 +7,8 @@ import type { StatusList } from './status-list.ts'
 export type DataSensitivity = 'plain' | 'personal'
 
 /**
- * Maximum age of the newest evidence that a consent is not revoked. Work on personal data fails closed after minutes. Other work may
- * continue for a day, because at worst it wastes electricity.
+ * Maximum age of the newest evidence that a consent is not revoked. Without newer evidence, work on personal data stops after
+ * minutes. Other work may continue for a day, because at worst it wastes electricity.
  */
 export const MAX_EVIDENCE_AGE_MS: Readonly<Record<DataSensitivity, Milliseconds>> = {
   personal: 5 * 60_000,
@@ -25,7 +25,7 @@ export function lastConfirmedValidAt(claims: ConsentClaims, list: StatusList | u
   return Math.max(claims.issuedAt, list?.issuedAt ?? 0)
 }
 
-/** Whether to fetch a new status list. It is due at half the maximum age, so that one lost response does not block work. */
+/** Whether to fetch a new status list. That is due at half of `MAX_EVIDENCE_AGE_MS`, so one lost response blocks no work. */
 export function needsRefresh(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): boolean {
   return (
     now - lastConfirmedValidAt(claims, list) > MAX_EVIDENCE_AGE_MS[classifyDataSensitivity(claims.data)] / 2

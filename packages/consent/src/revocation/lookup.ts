@@ -27,7 +27,7 @@ export interface LookupComponents {
   readonly logger: Logger
 }
 
-/** Minimum time between lookups of one token, and so the longest that a token in use can hide a missed revocation. */
+/** Minimum time between lookups of one token. A revocation that gossip missed can go unnoticed for this long. */
 export const LOOKUP_PERIOD_MS: Milliseconds = 5 * 60_000
 /** Maximum concurrent lookups. Each makes two DHT queries. */
 const MAX_CONCURRENT_LOOKUPS = 8

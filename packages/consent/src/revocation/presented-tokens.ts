@@ -19,7 +19,7 @@ const TOUCH_MS: Milliseconds = 3_600_000
 
 export type TokenChainLink = Pick<ConsentClaims, 'issuer' | 'id' | 'epoch'>
 
-/** Returns a token and its ancestors, nearest first. */
+/** Returns a token, its parent, and so on up to the token that the volunteer granted. */
 export function getTokenChain(consent: VerifiedConsent): readonly TokenChainLink[] {
   return [consent, ...consent.ancestors]
 }
@@ -102,7 +102,7 @@ export class PresentedTokenStore {
     return this.#ofToken.all(issuer, token) as PresentedToken[]
   }
 
-  /** Returns the unrevoked tokens that are, or derive from, a token of this issuer below the epoch. */
+  /** Returns the unrevoked tokens that this issuer signed below `epoch`, and those derived from them. */
   belowEpoch(issuer: NodeId, epoch: number): readonly PresentedToken[] {
     return this.#belowEpoch.all(issuer, epoch) as PresentedToken[]
   }

@@ -116,7 +116,7 @@ export class RevocationRecords {
   }
 }
 
-/** Returns a predicate: whether a stored record is readable and has a higher epoch than this certificate. */
+/** Returns a test for whether a DHT record holds a readable certificate with a higher epoch than `certificate`. */
 function hasHigherEpochThan(certificate: string): (stored: SignedRecord) => boolean {
   return ({ value }) => {
     try {

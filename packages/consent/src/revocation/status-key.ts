@@ -6,8 +6,8 @@ import { nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { parseJws, signJws } from '../token/jws.ts'
 
 /**
- * The JWS `typ` of a delegation, by which the owner lets another key sign status lists, as a CA does for its OCSP
- * responder. The owner's key, which can grant consents, then never signs at a peer's request.
+ * The JWS `typ` header of a delegation, by which the owner lets another key sign status lists. That way a peer's request never
+ * triggers a signature with the owner's key, which can also grant consents.
  */
 
 const GRANT_TYPE = 'statuskey+jwt'

@@ -14,7 +14,7 @@ const MAX_AHEAD_MS = 5 * 60_000
 const LIST_TYPE = 'statuslist+jwt'
 /** Maximum size of a status list, to fit in one DHT record. 4,096 entries with 1,000 revoked take about 1 KiB. */
 export const MAX_STATUS_LIST_BYTES = 6144
-/** Maximum size of a list with its key delegation. */
+/** Maximum size of a status list together with the owner's delegation to the key that signed it. */
 export const MAX_DELEGATED_STATUS_LIST_BYTES = MAX_DELEGATION_BYTES + 1 + MAX_STATUS_LIST_BYTES
 /** Maximum inflated size, against decompression bombs: 4 million entries of two bits. */
 const MAX_INFLATED_BYTES = 1024 * 1024

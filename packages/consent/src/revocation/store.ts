@@ -25,9 +25,9 @@ export interface RevocationStore extends RevocationEvents {
 
 /** Capacity limits. Tokens presented to this node have their own quota, so unknown peers cannot evict them. */
 export interface RevocationStoreInit {
-  /** Maximum stored revocations of tokens never presented here (250 bytes each, oldest evicted). Default 50,000. */
+  /** How many revocations of tokens never presented to this node are kept (the newest; 250 bytes each). Default 50,000. */
   readonly tokensOfStrangers?: number
-  /** Maximum stored epochs of issuers with no token here (150 bytes each, oldest evicted). Default 20,000. */
+  /** How many epochs are kept for issuers with no token presented to this node (the newest; 150 bytes each). Default 20,000. */
   readonly epochsOfStrangers?: number
   /** Maximum nodes whose presented tokens are tracked. Default 4,096. */
   readonly nodes?: number
@@ -128,5 +128,5 @@ export function createRevocationStore(
   }
 }
 
-/** How far the number of stored epochs of unknown issuers may exceed its limit before the oldest are deleted. */
+/** The stored epochs of unknown issuers may exceed their limit by this many before the oldest are deleted. */
 const SLACK = 256

@@ -7,7 +7,7 @@ export const REVOCATION_TOPIC: TopicName = '/askee/topic/revocations/1'
 
 /** Protocol that delivers a revocation certificate to one node, which acknowledges it. */
 export const REVOCATION_PROTOCOL: ProtocolName = '/askee/consent/revocation/1'
-/** Protocol that returns a node's status list, signed by its owner. */
+/** Protocol that returns a node's status list, signed by the node's owner. */
 export const STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/1'
 /** Protocol that returns a node's status list, signed by its delegated status key. Version 0.1.0 lacks it. */
 export const STATUS_KEY_PROTOCOL: ProtocolName = '/askee/consent/status/2'

@@ -8,7 +8,7 @@ import type { RevocationLookup } from './lookup.ts'
 import { type StatusList, verifyStatusList } from './status-list.ts'
 import type { RevocationStore } from './store.ts'
 
-/** Source of status lists: the token's subject node, or the DHT. */
+/** Where status lists are fetched from: the volunteer's node, or the DHT. */
 export interface StatusSource {
   /** Returns the newest signed status list at `uri`, or undefined if it is not found. */
   fetch(uri: string, subject: NodeId): Promise<string | undefined>
@@ -18,9 +18,9 @@ export interface VerifierComponents {
   readonly clock: Clock
   readonly revocations?: RevocationStore
   readonly statuses?: StatusSource
-  /** Looks up revocations in the background. One that is found notifies listeners and fails later verifications. */
+  /** Looks up revocations in the background. Once one is found, listeners are notified and the token no longer verifies. */
   readonly lookup?: RevocationLookup
-  /** Subscribes to key revocations. Lists signed by a revoked status key no longer count as evidence. */
+  /** Subscribes to key revocations, so that status lists signed by a revoked status key are no longer trusted. */
   readonly onVoid?: (listener: (node: NodeId, use: string) => void) => void
   readonly logger?: Logger
 }

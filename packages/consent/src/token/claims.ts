@@ -7,17 +7,17 @@ import { decodePermissions, encodePermissions, permissionsShape } from './terms-
 
 /** The JWS `typ` header of a token, so that no other signed document passes as a consent. */
 export const TOKEN_TYPE = 'consent+jwt'
-/** Token format version. Version 1 is refused, because its tokens could be revoked only on their own machine. */
+/** Token format version. Version 1 is refused, because such a token could be revoked only on the machine that issued it. */
 export const TOKEN_VERSION = 2
 /** Maximum size of a token, including its embedded parents. */
 export const MAX_TOKEN_BYTES = 8192
-/** Maximum number of tokens in an attenuation chain, including the root. */
+/** Maximum length of a chain of derived tokens, including the token that the volunteer granted. */
 export const MAX_TOKEN_CHAIN_LENGTH = 3
 /** Number of entries in a status list. */
 export const STATUS_LIST_ENTRIES = 4096
 
 export interface ConsentClaims {
-  /** The token's id: 128 random bits in hexadecimal. Every assignment and receipt cites it. */
+  /** The token's id: 128 random bits in hexadecimal. Every assignment and receipt contains it. */
   readonly id: string
   /** The signer: the volunteer, or for a derived token the holder of its parent. */
   readonly issuer: NodeId

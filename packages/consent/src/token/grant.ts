@@ -72,7 +72,7 @@ export function renewConsent(
 
 /**
  * Derives a narrower token from one that `holder` holds, for the same node and requester.
- * @param until the latest expiry; it is capped at the parent's
+ * @param until when the new token expires; it never outlasts its parent
  * @throws AskeeError `consent/chain` if `holder` does not hold the token, `consent/depth`, `consent/malformed`
  */
 export function attenuateConsent(

@@ -11,19 +11,19 @@ import {
 } from './claims.ts'
 import { parseJws } from './jws.ts'
 
-/** Tolerated clock skew, the same as for sessions: a token is accepted this long before it becomes valid. */
+/** Tolerated clock skew: a token is accepted this long before it becomes valid. */
 export const CLOCK_SKEW_MS = 300_000
 
 export interface ExpectedConsent {
   readonly subject: NodeId
   readonly audience: NodeId
-  /** If set, the chain must start at this volunteer's grant. A node accepts only its own owner's grants. */
+  /** If set, the token must be, or derive from, a grant by this volunteer. A node passes its own owner here. */
   readonly issuer?: NodeId
   /** The authenticated peer that presents the token. It must be the token's holder. Default: the subject. */
   readonly holder?: NodeId
 }
 
-/** A token whose signatures and attenuation chain have been verified. */
+/** A token whose signature is verified, as is each token that it derives from. */
 export interface VerifiedConsent extends ConsentClaims {
   /** The tokens from which this one derives, nearest first. The last is the volunteer's grant. */
   readonly ancestors: readonly ConsentClaims[]
@@ -44,7 +44,7 @@ export function verifyConsent(token: string, expected: ExpectedConsent, now: Tim
 }
 
 /**
- * Verifies signatures and attenuation, and the time if `now` is given, but not the parties.
+ * Verifies a token and its parents, and its validity period if `now` is given. It does not check whom the token names.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
@@ -55,7 +55,8 @@ export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
 }
 
 /**
- * Returns the claims of a token and its parents, nearest first. Checks signatures and attenuation, but not parties or time.
+ * Returns the claims of a token and its parents, nearest first. Checks the signatures, and that no token is wider than its
+ * parent. It checks neither whom the tokens name nor their validity period.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyTokenChain(token: string): readonly ConsentClaims[] {

@@ -105,18 +105,15 @@ export interface TopicRules {
   readonly authorRatePerSecond?: number
   /** Maximum burst of messages from one author. Default: ten seconds' worth, and at least one. */
   readonly authorBurst?: number
-  /**
-   * Whether subscribers send requests to the author. If so, the author's addresses are announced with its messages.
-   * Default: false.
-   */
+  /** Whether subscribers send requests to a message's author. If so, the author also announces its addresses. Default: false. */
   readonly answered?: boolean
   /** Validates a message before it is forwarded. An exception counts as `reject`. */
   validate(message: GossipMessage): GossipVerdict | Promise<GossipVerdict>
 }
 
 /**
- * A value under a key that only its owner can write. Stored on the nodes closest to the key.
- * The owner's signature covers every field.
+ * A value in the DHT under a key that only its owner can write. The nodes closest to the key store it, and the owner's
+ * signature covers every field.
  */
 export interface SignedRecord {
   readonly namespace: string

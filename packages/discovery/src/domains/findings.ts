@@ -12,7 +12,7 @@ export type SourceResult = readonly string[] | AskeeError
 /** A node that a domain lists. */
 export interface Participant extends Omit<Participation, 'domain'> {
   readonly sources: readonly DomainSource[]
-  /** Whether the domain's website, authenticated by TLS, lists this key, and DNS does not contradict it. */
+  /** Whether the domain's website, authenticated by TLS, lists this node, and DNS does not contradict the website. */
   readonly confirmed: boolean
 }
 

@@ -1,10 +1,10 @@
 import { domainToASCII, domainToUnicode } from 'node:url'
 import { domainError } from './errors.ts'
 
-/** Matches a domain name of two or more labels with a letter in the last, so no IP address or local name. */
+/** Matches a domain name of two or more labels whose last label has a letter. This excludes IP addresses and local names. */
 const NAME = /^(?=.{4,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[^.]*[a-z])[a-z0-9-]{2,63}$/
 
-/** Scripts with mutually confusable letters. CJK is omitted, because such names often include Latin letters. */
+/** Alphabets whose letters can be confused with each other. CJK is omitted, because CJK names often include Latin letters. */
 const ALPHABETS = ['Latin', 'Greek', 'Cyrillic', 'Armenian', 'Cherokee', 'Coptic', 'Georgian', 'Hebrew']
 const alphabets = ALPHABETS.map((name) => new RegExp(`\\p{Script=${name}}`, 'u'))
 const OTHER = new RegExp(

@@ -17,7 +17,9 @@ const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 /** At most one domain is queried per interval, however many are due. */
 const POLL_INTERVAL_MS = 60_000
-/** Consecutive empty results after which a domain is dropped. The last backoff is almost three days. */
+/**
+ * A domain is no longer watched after this many consecutive polls that found no node. The last two are almost three days apart.
+ */
 const MAX_MISSES = 8
 const MAX_WATCHED = 256
 
@@ -55,7 +57,7 @@ export interface DomainWatchComponents {
   readonly random: Random
   readonly logger: Logger
   readonly memory: { read(): WatchedDomain[] | undefined; write(all: WatchedDomain[]): void }
-  /** Receives each confirmed invitation with its bootstrap peers, and returns whether it is new. Grants nothing. */
+  /** Receives each invitation of a confirmed node, with its bootstrap peers. Returns whether it is new. It grants no consent. */
   readonly offer: (manifest: string, peers: readonly string[]) => boolean
 }
 

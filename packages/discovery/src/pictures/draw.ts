@@ -1,9 +1,9 @@
 import { PNG } from 'pngjs'
 import encodeQR from 'qr'
 
-/** Width of the quiet zone in modules, as the QR standard requires. */
+/** Width of the blank border, in modules (the squares of a QR code), as the QR standard requires. */
 const BORDER = 4
-/** Pixels per module. At 200 dpi a small code prints about 6 cm wide. */
+/** Pixels per square of the QR code. At 200 dpi a small code prints about 6 cm wide. */
 const SCALE = 12
 
 /**
@@ -19,7 +19,7 @@ export function renderQrText(link: string, style: 'colours' | 'plain'): string {
     .join('\n')
 }
 
-/** Renders a QR code as SVG. The link is also its title, so the file can be opened without decoding the image. */
+/** Renders a QR code as SVG. The link is also the SVG's title, so it can be read from the file without decoding the image. */
 export function renderQrSvg(link: string): string {
   const rows = encodeQR(link, 'raw', { border: BORDER })
   const dark = rows.flatMap((row, y) => row.flatMap((isDark, x) => (isDark ? [`M${x} ${y}h1v1h-1z`] : [])))

@@ -183,9 +183,9 @@ export class BlockFetcher {
   }
 
   /**
-   * Requests a chunk, retrying with exponential backoff while the provider rate-limits it. After the first refusal,
-   * chunks are requested one at a time, because concurrent requests would all time out on a slow link. Each chunk gets
-   * the full retry period, unless the provider does not respond within the chunk timeout.
+   * Requests a chunk, retrying with exponential backoff while the provider rate-limits this node. After the first refusal,
+   * chunks are requested one at a time, because concurrent requests would all time out on a slow link. Retries end after
+   * `BLOCK_RETRY_PERIOD_MS` for each chunk, or as soon as a request times out.
    */
   async #requestChunk(
     from: NodeId,

@@ -7,8 +7,8 @@ interface Queue {
 }
 
 /**
- * Limits a peer to one request at a time until its queue is empty. Resolves when only the caller's request is running.
- * @returns whether the caller had to wait for others
+ * From now until no request to the peer is waiting, allows only one at a time. Resolves when only the caller's is running.
+ * @returns whether the caller had to wait for other requests
  * @throws the signal's reason
  */
 export type RunExclusively = () => Promise<boolean>

@@ -57,7 +57,9 @@ export class AddressAnnouncer {
       )
   }
 
-  /** Returns the addresses to announce. WebRTC addresses are omitted, because they derive from the relayed ones. */
+  /**
+   * Returns the addresses to announce. WebRTC addresses are omitted, because peers can derive them from the relayed addresses.
+   */
   #own(): string[] {
     const { libp2p, network } = this.#components
     return libp2p

@@ -27,8 +27,8 @@ export function isRelayed(address: Multiaddr): boolean {
 }
 
 /**
- * Whether the connection is not relayed. libp2p's own `direct` flag is also true when the relay itself is connected by
- * WebRTC.
+ * Whether the connection is not relayed. libp2p's own `direct` flag is wrongly true for a connection through a relay that is
+ * itself reached by WebRTC.
  */
 export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
   return !CIRCUIT_SUFFIX_PATTERN.test(remoteAddr.toString())
@@ -39,7 +39,7 @@ export function lacksRelayHost(address: Multiaddr): boolean {
   return address.toString().startsWith('/webrtc/')
 }
 
-/** Returns the peer id of the last relay in a relayed address. An earlier relay only did the WebRTC signaling. */
+/** Returns the peer id of the last relay in a relayed address. Any relay before it was used only for WebRTC signaling. */
 export function getRelayPeerId(address: Multiaddr): string | undefined {
   return RELAY.exec(address.toString())?.[1]
 }
@@ -50,9 +50,7 @@ export function getNetworkPrefix(address: Multiaddr): string {
   return kind.startsWith('ip') ? host.split(/[.:]/, 2).join('.') : host
 }
 
-/**
- * Returns the IPv4 `host:port` of each relay in these addresses, where it also serves STUN. ICE needs no STUN for IPv6.
- */
+/** Returns the IPv4 `host:port` of each relay in these addresses, as relays also serve STUN there. IPv6 needs no STUN. */
 export function getStunServers(addresses: readonly Multiaddr[]): string[] {
   const servers = addresses.map((address) =>
     /^\/ip4\/([^/]+)\/tcp\/(\d+)\/p2p\/[^/]+\/p2p-circuit/.exec(`${address}`),

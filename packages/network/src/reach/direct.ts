@@ -8,7 +8,7 @@ import { CIRCUIT_SUFFIX_PATTERN, isDirect } from './addresses.ts'
 /** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
 
-/** Age after which both peers are assumed to have switched to a new direct connection. */
+/** This long after a direct connection opens, both peers are assumed to have moved their requests to it. */
 const SETTLED_MS = 10_000
 
 /** Initial delay before retrying a direct connection. It doubles on each retry. */

@@ -82,7 +82,7 @@ interface ConnectedComponents {
   readonly connectionManager: { getConnections(peer?: PeerId): Connection[] }
 }
 
-/** Wraps circuit relay to list a peer's direct connections first, because it can fail if the first is relayed. */
+/** Wraps the relay service so that it sees a peer's direct connections first. It can fail if it picks a relayed connection. */
 export function withDirectConnectionsFirst<T extends ConnectedComponents, S>(
   service: (components: T) => S,
 ): (components: T) => S {
@@ -101,8 +101,8 @@ interface WebRTCComponents {
 }
 
 /**
- * Wraps the WebRTC transport to reject an inbound connection whose dialer has given up. @libp2p/webrtc mistakes the end
- * of signaling for success, and the dead connection would be preferred to the relay.
+ * Wraps the WebRTC transport to reject an inbound connection whose dialer has given up. @libp2p/webrtc mistakes the end of
+ * signaling for success, and libp2p would then prefer the dead connection to the working relayed one.
  */
 export function withoutFailedWebRTCConnections<T extends WebRTCComponents, S>(
   service: (components: T) => S,

@@ -28,10 +28,7 @@ interface Relay {
 /** Switches a peer to another relay when the current one stalls its traffic or is no longer selected. */
 export class RelayFailover {
   readonly #components: RelayFailoverComponents
-  /**
-   * Number of data events per connection. They prove liveness on a slow link, where a ping may be queued behind other
-   * data.
-   */
+  /** How often each connection has delivered data. Data shows that a slow link is alive even while a ping is still queued. */
   readonly #activity = new WeakMap<Connection, number>()
   /** Connections that stalled and have not answered a ping since. */
   readonly #stalled = new WeakSet<Connection>()
@@ -117,7 +114,9 @@ export class RelayFailover {
     return this.#openOther(connection)
   }
 
-  /** Marks every connection to the peer over this relay (two if both dialled) as stalled until it answers a ping. */
+  /**
+   * Marks each connection to the peer over this relay as stalled until it answers a ping. There are two if both sides dialled.
+   */
   #suspect(connection: Connection): void {
     const { libp2p, ping } = this.#components
     const relay = relayOf(connection)?.node

@@ -54,7 +54,10 @@ export class RecordQuota {
     else this.#counts.delete(stored.owner)
   }
 
-  /** Returns the entry farthest from this node (among `owner`'s, if given) if it is farther than `distance`. */
+  /**
+   * Returns the entry whose key is farthest from this node, if it is beyond `distance`. `owner` limits it to that owner's
+   * entries.
+   */
   #farther(distance: Uint8Array, owner: NodeId | undefined): string | undefined {
     let farthest: string | undefined
     let maxDistance = distance

@@ -23,9 +23,8 @@ import type { RequestDispatcher } from './serving.ts'
 type Kind = typeof REQUEST_PROTOCOL | typeof BULK_REQUEST_PROTOCOL
 
 /**
- * Sends and serves requests. Opening a stream per request costs 0.8 ms of CPU, against 0.09 ms for a frame on an open
- * stream (measured on loopback). Each direction to a peer therefore keeps one stream for small bodies and one for
- * large.
+ * Sends and serves requests. Opening a stream per request costs 0.8 ms of CPU, against 0.09 ms for reusing an open stream
+ * (measured on loopback). So two streams to each peer are kept open: one for small bodies and one for large ones.
  */
 export class RequestService {
   readonly #self: NodeId
@@ -35,9 +34,9 @@ export class RequestService {
   readonly #offences: PeerPenalties
   readonly #timers: Timers
   readonly #channels = new Map<string, Promise<RequestChannel>>()
-  /** The channels that are already open, so that a typical request awaits nothing. */
+  /** The request streams that are already open, so that a typical request need not wait for one. */
   readonly #open = new Map<string, RequestChannel>()
-  /** The connection of each relayed channel. */
+  /** The connection that carries each relayed request stream. */
   readonly #relayed = new WeakMap<RequestChannel, Connection>()
   readonly #inbound = new Set<InboundRequests>()
   readonly #quota = new InboundQuota()
@@ -98,9 +97,7 @@ export class RequestService {
     await this.#libp2p.unhandle([REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL])
   }
 
-  /**
-   * Retires the peer's channels so that new requests use a better connection. Pending requests complete on the old one.
-   */
+  /** Makes new requests to the peer open a stream on the best connection. Pending requests complete on their old stream. */
   move(to: NodeId): void {
     for (const kind of [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL] as const) {
       const name = nameOf(kind, to)
@@ -271,7 +268,7 @@ export class RequestService {
     }
   }
 
-  /** Awaits the channel under the request's own deadline, without cancelling the dial that other requests may share. */
+  /** Waits for a request stream to open until the request's deadline. The dial is not cancelled: other requests may share it. */
   #within(opening: Promise<RequestChannel>, to: NodeId, options: RequestOptions): Promise<RequestChannel> {
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
     const late = Promise.withResolvers<never>()

@@ -26,7 +26,7 @@ export interface PersonalityRecovery extends Startable {
   view(): PersonalityView['recovery']
 }
 
-/** How long a recovery contacts partners. Any that it misses learn of the restore at their next interaction. */
+/** How long partners are contacted after a restore. Partners not reached by then learn of it at their next interaction. */
 const RECOVERY_DURATION: Milliseconds = 24 * 3_600_000
 const RETRY_INTERVAL: Milliseconds = 60_000
 const MAX_OBSERVATIONS = 1000

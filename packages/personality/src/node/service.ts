@@ -47,7 +47,7 @@ export interface PersonalityService extends Startable {
   settle(place: Continent | null): Promise<void>
   /** Records an interaction with another node. */
   observe(partner: NodeId, interaction: Interaction): void
-  /** Sets the source of this node's credit per requester. Each increase counts as a settled interaction. */
+  /** Sets the function that reports the credit earned from each requester. Each increase counts as a `settled` interaction. */
   observeCredit(source: () => ReadonlyMap<NodeId, bigint>): void
   /** Lists partners, most recently seen first. */
   partners(): PartnerView[]
@@ -81,11 +81,11 @@ export interface PersonalityCounts {
 
 /** The interval for checking for new consents and settled work. */
 const POLL_INTERVAL: Milliseconds = 10_000
-/** How long after the start of a task this node keeps polling for the credit. */
+/** How long after a task starts this node keeps checking whether the requester has credited the task. */
 const SETTLEMENT_TIMEOUT: Milliseconds = 3_600_000
 /** The initial delay before retrying a failed greeting. It doubles on each retry. */
 const GREETING_RETRY_DELAY: Milliseconds = 60_000
-/** Once the delay exceeds this, the greeting is retried only at the next interaction. */
+/** Once the retry delay exceeds this, a failed greeting is retried only at the next interaction with the partner. */
 const MAX_GREETING_DELAY: Milliseconds = 12 * 3_600_000
 /** The maximum number of partners that `partners` returns. */
 const MAX_LISTED = 1000

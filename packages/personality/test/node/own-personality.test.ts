@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { createGenesis, type Relationships } from '../../src/index.ts'
 import { createOwnPersonality } from '../../src/node/own-personality.ts'
 
-it('PER-2 keeps publishing new activity after a sleep made earlier activity stale', () => {
+it('PER-2 the behavior summary counts new interactions after the machine slept for an hour', () => {
   let now = 1_800_000_000_000
   const clock: Clock = { now: () => now, monotonic: () => now }
   const genesis = createGenesis(systemRandom, now)
