@@ -36,8 +36,8 @@ export const EMPTY_MODULE = new Uint8Array(
 const EMPTY_MODULE_FUEL = 66n as Fuel
 
 /**
- * An executor that completes every task at once, so that only the cost of coordination is measured. It returns the true result of
- * {@link EMPTY_MODULE}, because a referee would accuse its node of any other.
+ * An executor that completes every task at once, so that only the cost of coordination is measured. It returns the correct
+ * result of {@link EMPTY_MODULE}, because the referee would accuse a node that returned any other result.
  */
 export function createNullExecutor(): Executor {
   const completed: Execution['outcome'] = Promise.resolve({
@@ -61,7 +61,9 @@ export function createNullExecutor(): Executor {
 }
 
 const FAR = Number.MAX_SAFE_INTEGER
-/** Id of the benchmark's consent, which allows everything. Its token is not verified: that is a per-offer cost. */
+/**
+ * Id of the benchmark's consent, which allows everything. Verifying its token is skipped: that is done per offer, not per task.
+ */
 const CONSENT_ID = '0'.repeat(32)
 const PERMISSIONS: ConsentPermissions = {
   resources: { cpuPercentMax: 100, ramMbMax: 1024, storageGbMax: 1, bandwidthMbpsMax: 1000 },
@@ -109,7 +111,7 @@ function claimsOf(subject: string, audience: string): Awaited<ReturnType<TokenVe
 }
 
 export interface MeshFactory {
-  /** Returns a started mesh that is connected to all earlier ones. */
+  /** Creates and starts a mesh node that is connected to all nodes created before it. */
   create(identity: Identity, topics: ReadonlyMap<TopicName, TopicRules>, blocks: BlockStore): Promise<Mesh>
 }
 

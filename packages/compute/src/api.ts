@@ -40,7 +40,7 @@ export interface TaskResources {
   readonly fuel: Fuel
   readonly memoryBytes: number
   readonly outputBytes: number
-  /** CPU time limit. Older nodes apply it to wall-clock time. */
+  /** CPU time limit of one task, despite the name. Only older versions of Askee treat it as a wall-clock limit. */
   readonly wallTime: Milliseconds
 }
 
@@ -64,9 +64,11 @@ export interface CampaignSpec {
   readonly assurance?: Assurance
   /** Whether the requester, rather than a majority, settles disagreements and audits results. Default true. */
   readonly referee?: boolean
-  /** The referee's share of the campaign's computations, in percent. Default 3. */
+  /** The percentage of the campaign's computations that the referee may run itself. Default 3. */
   readonly refereeBudget?: number
-  /** Limit on provisional results at a time with `adaptive`. Default 1,000; with 0 every result needs f+1 nodes. */
+  /**
+   * How many results may be provisional at once in an `adaptive` campaign. Default 1,000; with 0 every result needs f+1 nodes.
+   */
   readonly provisional?: number
   /**
    * A checker module that verifies each result on the requester's machine. One node computes each task, and a result
@@ -91,8 +93,8 @@ export interface CampaignSpec {
    */
   readonly deadlineFrom?: 'submission' | 'progress'
   /**
-   * Whether volunteers must allow all of `resources` (`required`, the default). With `ceilings`, volunteers that allow
-   * less memory or time still get the tasks that fit.
+   * Whether a volunteer must allow all of `resources` to take part (`required`, the default). With `ceilings`, a volunteer that
+   * allows less memory or time still gets the tasks that fit within its limits.
    */
   readonly limits?: 'required' | 'ceilings'
   /**
@@ -102,8 +104,8 @@ export interface CampaignSpec {
    */
   readonly baseline?: Pick<TaskResources, 'memoryBytes' | 'wallTime'>
   /**
-   * Minimum reputation of a volunteer, from 0 to 1: the lower confidence bound of how often its results agreed with
-   * this requester's decisions.
+   * Minimum reputation of a volunteer, from 0 to 1. Reputation is a lower confidence bound on the fraction of the volunteer's
+   * results that matched the accepted result.
    */
   readonly minReputation: number
 }
@@ -133,7 +135,7 @@ export interface TaskReport {
   readonly reason: string | null
   /** Why the task failed on volunteers. Absent once it has a result; final once the task is undecidable. */
   readonly failure?: TaskFailure
-  /** Present once an undecided task has run for some seconds. */
+  /** The task's progress. Present only while the task is undecided and has run for at least a few seconds. */
   readonly progress?: TaskProgress
   /** CPU time of the accepted result, if a volunteer reported it. */
   readonly cpuTimeMs?: Milliseconds
@@ -159,7 +161,7 @@ export interface TaskOverview extends Omit<TaskReport, 'result'> {
   readonly result: (Omit<TaskResult, 'output'> & { readonly output: Digest }) | null
 }
 
-/** Provable misbehavior of a node in this campaign. */
+/** An accusation that a node misbehaved in this campaign, with the signed evidence. */
 export interface Accusation {
   readonly node: NodeId
   readonly task: TaskId
@@ -244,7 +246,7 @@ export interface CampaignSummary
   readonly undecided: number
   /** Number of undecided tasks that ended with a failure. Absent when 0. */
   readonly failed?: number
-  /** The failure of the first task that has one, final or not. */
+  /** The failure of the first task that has failed on a volunteer, even if that task may still be retried. */
   readonly failure?: TaskFailure
   /** Progress of the most advanced undecided task. */
   readonly progress?: TaskProgress
@@ -299,19 +301,19 @@ export interface Requester extends Startable {
   /** Resolves with the report once the campaign has ended. */
   wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport>
   onEvent(listener: (event: CampaignEvent) => void): () => void
-  /** The data that a backup needs besides the journal: blocks of running campaigns, and result files. */
+  /** The data that a backup must include besides the journal: blocks of running campaigns, and result files. */
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
   /**
-   * Whether `peer` may download this block: it must be registered, with a live consent, in a running campaign that uses
-   * the block as its module, shared data, input list or input. Constant time.
+   * Whether `peer` may download this block. The peer must work, under a live consent, for a running campaign that uses the
+   * block as its module, shared data, input list or input. Runs in constant time.
    */
   mayFetch(peer: NodeId, digest: Digest): boolean
 }
 
-/** The volunteer's side: offers itself for campaigns that a consent covers, and does the work. */
+/** The volunteer's side: offers to work for campaigns that a consent covers, and runs their tasks. */
 export interface Worker extends Startable {
   status(): WorkerStatus
-  /** Whether `peer` may download this block: an output for its requester, or shared data for another volunteer. */
+  /** Whether `peer` may download this block: requesters may fetch their tasks' outputs, and other volunteers shared data. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
    * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.
@@ -332,8 +334,8 @@ export interface Worker extends Startable {
   /** Disk use and limit of the consent that a token belongs to, or undefined if the consent is unknown. */
   storageUse(consent: string): Promise<StorageUse | undefined>
   /**
-   * Sets which work is admitted from now on. Leases that are no longer admitted are returned at once, and their
-   * requesters are notified as for a suspended consent. Finished results are kept and revealed on request.
+   * Sets which work is allowed from now on. Leases that are no longer allowed are handed back at once, and their requesters get
+   * the same notice as for a suspended consent. Finished results are kept and revealed on request.
    */
   admit(work: AdmittedWork): void
   /** Limits all tasks together to a percentage of all CPUs (initially 100), if the system can freeze tasks. */
@@ -350,7 +352,7 @@ export interface ConsentUse {
   /** The highest CPU use (in percent of one CPU) and memory use of any single task. */
   readonly processor: number
   readonly memoryBytes: number
-  /** Totals over all tasks of the consent. */
+  /** Disk use and transfer rate of all of the consent's tasks together. */
   readonly storageBytes: number
   readonly bytesPerSecond: number
 }
@@ -390,7 +392,7 @@ export interface WorkerStatus {
     readonly ends: Timestamp | null
   }[]
   readonly completed: number
-  /** Number of tasks that failed here. Excludes tasks ended by their consent and tasks that did not start in time. */
+  /** Number of tasks that failed on this node, not counting those that lost their consent or did not start in time. */
   readonly failed: number
   readonly refused: number
   /** Total CPU time of tasks per requester. Survives restarts. */
@@ -405,7 +407,7 @@ export interface RunningProgress {
   readonly campaign: CampaignId
   readonly cpuTimeMs: Milliseconds
   readonly limitMs: Milliseconds | undefined
-  /** The task's fuel as a multiple of the median of the campaign's finished tasks; null if either is unknown. */
+  /** Estimated fraction done: the task's fuel so far divided by the median fuel of finished tasks; null if either is unknown. */
   readonly estimate: number | null
   readonly status: { readonly tasks: number; readonly decided: number } | null
 }

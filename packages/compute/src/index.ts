@@ -1,6 +1,6 @@
 /**
- * Replicated computation (layer 7). A requester's node coordinates its own campaigns, and volunteers' nodes work for
- * the requesters they consented to help. Results are decided by a vote after commit and reveal, with the requester as referee.
+ * Replicated computation. A requester's node coordinates its own campaigns, and volunteers' nodes work for the requesters they
+ * consented to help. Volunteers commit to their results and then reveal them. A vote decides, with the requester as referee.
  */
 export * from './api.ts'
 export { type Blame, classifyLeaseLoss, incidentOf } from './coordinator/blame.ts'

@@ -71,7 +71,7 @@ describe('adaptive replication', () => {
     )
   })
 
-  it('CMP-5 limits unverified results to the `provisional` option', () => {
+  it('CMP-5 never has more provisional results at once than the `provisional` option allows', () => {
     fc.assert(
       fc.property(crowds(['turncoat', 'sneak'], [1, 7]), (init) => {
         expect(simulateCrowd(init).provisional).toBeLessThanOrEqual(init.provisional as number)
@@ -80,7 +80,7 @@ describe('adaptive replication', () => {
     )
   })
 
-  it('CMP-5 replicates the unverified results of a node that leaves or loses trust', () => {
+  it('CMP-5 recomputes the unreplicated results of a node that leaves or loses trust', () => {
     for (const trusted of [['a'], []]) {
       const driver = answeredAlone(1)
       driver.restart()
@@ -161,7 +161,7 @@ describe('adaptive replication', () => {
       other: undefined,
     },
   ])(
-    'CMP-5 accepts an unreplicated result early, after one confirmed later result, $how',
+    'CMP-5 accepts an unreplicated result early, once a single later result of its node is confirmed, $how',
     ({ end, other }) => {
       const driver = answeredAlone(2, 3)
       driver.assign('a')

@@ -17,7 +17,7 @@ function gated(): { task: TaskFunction; open: () => void } {
   return { task: async (request) => gate.promise.then(() => honestTask(request)), open: gate.resolve }
 }
 
-describe('a worker whose admitted work changes', () => {
+describe('a worker that is paused or limited', () => {
   it('GOV-4 drops its tasks at once when paused, and resumes later without a penalty', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
@@ -50,7 +50,7 @@ describe('a worker whose admitted work changes', () => {
     expect(worker.status()).toMatchObject({ completed: 6, failed: 0 })
   })
 
-  it('GOV-4 finishes started tasks and drops queued ones at the level `begun`', async () => {
+  it('GOV-4 finishes started tasks and drops queued ones when only begun work is allowed', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)

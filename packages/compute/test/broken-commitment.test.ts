@@ -78,7 +78,7 @@ describe('a proof of a broken commitment', () => {
     }
   })
 
-  it('NET-3 fits into one gossip message for the largest batch', () => {
+  it('NET-3 fits into one gossip message, even for the largest batch of commitments', () => {
     const { identity } = { identity: cluster.requesterIdentity }
     const campaign = 'f'.repeat(64) as never
     const digest = digestOf(EMPTY_MODULE)
@@ -108,7 +108,7 @@ describe('a proof of a broken commitment', () => {
     expect(encodeProof('broken-commitment', documents).byteLength).toBeLessThanOrEqual(MAX_PROOF_BYTES)
   })
 
-  it('TRU-3 cannot be provoked by assigning an honest node the same lease twice', async () => {
+  it('TRU-3 cannot be obtained against an honest node by assigning it the same lease twice', async () => {
     const { id, consent, worker } = await cluster.volunteer()
     const mesh = await cluster.node(cluster.requesterIdentity)
     await mesh.putBlock(EMPTY_MODULE)

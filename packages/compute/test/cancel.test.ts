@@ -61,7 +61,7 @@ describe('campaign cancellation', () => {
     expect(Object.values(driver.state.nodes).every(({ inFlight }) => inFlight === 0)).toBe(true)
   })
 
-  it('CMP-4 leaves accepted results and credit unchanged by any later event', () => {
+  it('CMP-4 keeps accepted results and credit, whatever events follow', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 2 })
     driver.join('a')
     driver.sweep(3000)

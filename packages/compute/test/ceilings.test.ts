@@ -60,7 +60,7 @@ beforeEach(() => {
 afterEach(() => cluster.stop())
 
 describe('resource limits as ceilings', () => {
-  it('CON-2 lets a volunteer with lower limits run the tasks that fit within them', async () => {
+  it('CON-2 a volunteer with lower limits than the campaign runs the tasks that fit within its limits', async () => {
     const requester = await cluster.requester()
     const limits: unknown[] = []
     const task: TaskFunction = (request) => {
@@ -75,7 +75,7 @@ describe('resource limits as ceilings', () => {
     expect(limits).toMatchObject([{ wallTime: HOUR, processBytes: 256 * MIB }])
   })
 
-  it("CMP-4 moves a task that exceeds one volunteer's time limit to a volunteer with a higher limit", async () => {
+  it("CMP-4 a task that exceeds one volunteer's time limit moves to a volunteer with a higher limit", async () => {
     const requester = await cluster.requester()
     const small = new SteppingExecutor(40)
     const permissions = { ...TEST_PERMISSIONS, tasks: { ...TEST_PERMISSIONS.tasks, maxDurationHours: 0.005 } }
@@ -93,7 +93,7 @@ describe('resource limits as ceilings', () => {
     expect(small.starts).toEqual([0])
   })
 
-  it('CMP-4 reassigns a task that hits the memory guard on an older volunteer instead of accepting the trap', async () => {
+  it('CMP-4 a task that traps for lack of memory on a volunteer with an older version is reassigned', async () => {
     const requester = await cluster.requester()
     const cramped: TaskFunction = (request) =>
       request.input[0] === 0
@@ -118,7 +118,7 @@ describe('resource limits as ceilings', () => {
     ])
   })
 
-  it('CMP-4 moves a queued task from a busy volunteer to an idle one', async () => {
+  it('CMP-4 a queued task moves from a busy volunteer to an idle one', async () => {
     const requester = await cluster.requester()
     const { worker } = await cluster.volunteer(neverEndingTask, { init: { queueTimeout: 100 } })
     await requester.submit(campaign(2))
@@ -127,7 +127,7 @@ describe('resource limits as ceilings', () => {
     await expect.poll(() => requester.list()[0]?.accepted).toBe(1)
   })
 
-  it('GOV-5 reports a volunteer as paused if it was paused before the campaign started', async () => {
+  it('GOV-5 a volunteer that was paused before the campaign started is reported as paused', async () => {
     const requester = await cluster.requester()
     const { worker } = await cluster.volunteer()
     worker.admit('nothing')
@@ -159,7 +159,7 @@ describe('a manifest extension', () => {
     })
   })
 
-  it('CMP-1 is omitted when the manifest alone expresses the terms', () => {
+  it('CMP-1 is omitted when the terms of the campaign fit into a plain manifest', () => {
     expect(sign(createCampaignSpec(1)).base).toBeUndefined()
   })
 

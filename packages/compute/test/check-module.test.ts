@@ -3,7 +3,7 @@ import { ModuleBuilder } from '@askee/wasm/testing'
 import { expect, it } from 'vitest'
 import { checkModule } from '../src/requester/submit.ts'
 
-it("CMP-3 rejects a module whose memory guard exceeds the campaign's memory limit", async () => {
+it("CMP-3 a module is rejected if its memory guard declares more memory than the campaign's limit", async () => {
   const builder = new ModuleBuilder().memory(1, 16).exportMemory()
   const run = builder.func([], [], [], [])
   const module = builder.exportFunction('run', run).exportFunction('memory_guard_32', run).bytes()

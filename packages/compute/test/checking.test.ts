@@ -76,7 +76,7 @@ describe('a requester with a checker', () => {
     expect(tasks[0]?.result?.trap).toBe('unreachable')
   })
 
-  it('CMP-7 starts no checker after stopping, even if a result was being read', async () => {
+  it('CMP-7 starts no check once it is stopped, even for a result that it was already reading', async () => {
     const [asked, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const store = createMemoryBlockStore()
     const results = overrideMethods(store, {

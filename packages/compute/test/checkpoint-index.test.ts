@@ -40,12 +40,12 @@ describe('checkpoint chunking', () => {
     expect(chunks.filter(({ digest }) => !moved.includes(digest))).toHaveLength(1)
   })
 
-  it('WSM-5 limits the chunk size even in uniform memory', () => {
+  it('WSM-5 limits the chunk size even when all bytes are equal', () => {
     const sizes = [...splitCheckpoint(new Uint8Array(9 * MIB).fill(1))].map(({ byteLength }) => byteLength)
     expect(sizes).toEqual([MAX_CHUNK_BYTES, MAX_CHUNK_BYTES, MIB])
   })
 
-  it('NET-5 round-trips a valid index and rejects any other length with an error code', () => {
+  it('NET-5 decodes a valid chunk index, and rejects one of invalid length with an error code', () => {
     for (let length = 0; length < 200; length++) {
       const bytes = random.bytes(length)
       let outcome: unknown

@@ -128,7 +128,7 @@ describe('local checkpoints', () => {
     expect(executor.starts.slice(0, 3)).toEqual([0, 10, 0])
   })
 
-  it('CON-2 store unchanged chunks once under the consent, until it is revoked', async () => {
+  it('CON-2 store each unchanged chunk only once, and are erased when the consent is revoked', async () => {
     const requester = await cluster.requester()
     const store = createMemoryBlockStore()
     let written = 0
@@ -201,7 +201,7 @@ describe('agreed checkpoints', () => {
     await expect.poll(() => agreedStep(requester, id)).toBe(10)
   })
 
-  it('CMP-3 make the node that resumes from one sign version 2 receipts, which cannot convict it', async () => {
+  it('CMP-3 a node that resumed from one signs version 2 receipts, which cannot be used in a fraud proof', async () => {
     const versions: number[] = []
     const requester = await cluster.requester(':memory:', {}, (mesh) =>
       overrideMethods(mesh, {

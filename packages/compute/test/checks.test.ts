@@ -63,7 +63,7 @@ describe('a campaign with a checker', () => {
     expect(driver.task().outcome).toMatchObject({ kind: 'accepted', checked: true })
   })
 
-  it('CMP-7 accuses a node with a rejected result only after another result for the task passes', () => {
+  it('CMP-7 accuses a node whose result was rejected only after another result for the task passes', () => {
     const driver = campaign('ab')
     const first = next(driver)!
     answer(driver, first, 'a lie', 'wrong')
@@ -75,7 +75,7 @@ describe('a campaign with a checker', () => {
     expect(driver.state.credit).toEqual({ [second.node]: '5' })
   })
 
-  it('CMP-4 CMP-7 assigns a task to a node with a rejected result when all other nodes are quarantined', () => {
+  it('CMP-4 CMP-7 still uses a node whose result was rejected when all other nodes are quarantined', () => {
     const driver = campaign('ab', { count: 2 })
     const [first, second] = driver.assign() as [Lease, Lease]
     answer(driver, first, 'a lie', 'wrong')
@@ -87,7 +87,7 @@ describe('a campaign with a checker', () => {
     expect(given).toMatchObject([{ node: first.node, task: second.task }])
   })
 
-  it('CMP-7 ends the campaign without blame or new tasks if the checker rejects every result', () => {
+  it('CMP-7 starts no new task and ends without blaming any node if the checker rejects every result', () => {
     for (const verdict of ['wrong', 'none'] as const) {
       const driver = campaign('abcd', { f: 0, count: 50 })
       const leases = driver.assign()

@@ -45,7 +45,7 @@ describe('a campaign that requires signed software claims', () => {
     await requester.stop()
   })
 
-  it('UPD-2 CMP-10 counts the volunteers that it turned away for their version', async () => {
+  it('UPD-2 CMP-10 counts the volunteers that it refused because their version of Askee is too old', async () => {
     const small = new Cluster()
     const requester = await small.requester(':memory:', { version: '1.10.0' })
     for (const version of ['1.9.8', '1.9.9']) {

@@ -18,7 +18,7 @@ beforeEach(() => {
 })
 
 describe('the bandwidth limit of a consent', () => {
-  it('CON-2 never exceeds the rate plus one burst, for any sequence of transfers', async () => {
+  it('CON-2 is never exceeded by more than one burst, for any sequence of transfers', async () => {
     const transfer = fc.record({
       at: fc.nat(20_000),
       bytes: fc.integer({ min: 1, max: MIB }),
@@ -68,7 +68,7 @@ describe('the bandwidth limit of a consent', () => {
     ])
   })
 
-  it('CON-2 adjusts later transfers for bytes that were charged or refunded afterwards', async () => {
+  it('CON-2 delays later transfers after an extra charge, and speeds them up after a refund', async () => {
     await share.take(BURST, 'block')
     share.charge(RATE)
     let sent = 0
@@ -118,7 +118,7 @@ describe('the bandwidth limit of a consent', () => {
     expect(sent).toBe(1000)
   })
 
-  it('CON-2 uses one token bucket per consent, shared by all of its tokens', async () => {
+  it('CON-2 uses one token bucket per consent, even across renewals of the consent', async () => {
     const consents = {
       hasEnded: () => false,
       limitsOf: (token: string) => {
@@ -152,7 +152,7 @@ describe('the bandwidth limit of a consent', () => {
     expect(bandwidth.isOpen('x1')).toBe(false)
   })
 
-  it('CON-2 charges received bytes at once, even if the sender gives up or cites another token', async () => {
+  it('CON-2 charges received bytes at once, even if the sender gives up or names another consent', async () => {
     const limits = (token: string) =>
       token === 'unknown'
         ? undefined
@@ -187,7 +187,7 @@ describe('the bandwidth limit of a consent', () => {
     expect(await wait('b')).toBeGreaterThan(3000)
   })
 
-  it('CON-2 drops the token bucket of an ended consent once its debt is paid', async () => {
+  it('CON-2 drops the token bucket of an ended consent only once the traffic charged to it is paid off', async () => {
     const ended = new Set<string>()
     const consents = {
       limitsOf: (consent: string) => ({

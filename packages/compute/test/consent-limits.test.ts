@@ -82,7 +82,7 @@ describe('a volunteer with tight consent limits', () => {
     expect(blocks.size()).toBe(0)
   })
 
-  it('CON-2 is assigned a task only once if its input can never fit on disk', async () => {
+  it('CON-2 is not given a task again whose input can never fit within the disk limit', async () => {
     const requester = await cluster.requester()
     // Enough space for a result, but not for an input as well.
     await volunteerWith({ storageGbMax: 0.0001 })

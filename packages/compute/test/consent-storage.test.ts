@@ -125,7 +125,7 @@ describe('the disk limit of a consent', () => {
     expect(storage.room(token)).toBe(600)
   })
 
-  it('CON-2 is enforced after a restart from file sizes alone, even if it was lowered', async () => {
+  it('CON-2 is enforced after a restart without reading any file, even if the limit was lowered', async () => {
     const init = {
       directory: join(folder, 'blocks'),
       maxBytes: 1e9,

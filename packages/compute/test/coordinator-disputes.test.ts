@@ -38,7 +38,7 @@ function disputesAmong(effects: readonly CoordinatorEffect[]): readonly LeaseId[
   return effects.filter((effect) => effect.type === 'dispute').map(({ leases }) => [...leases])
 }
 
-describe('an adaptive task', () => {
+describe('a task of an adaptive campaign', () => {
   it('CMP-5 is assigned to 2f+1 nodes if none is trusted, and to f+1 nodes otherwise', () => {
     const names = ['a', 'b', 'c', 'd']
     const assigned = (...trusted: string[]): number => {
@@ -51,7 +51,7 @@ describe('an adaptive task', () => {
 })
 
 describe('a dispute between two results', () => {
-  it('CMP-8 does not make the winning result final without a matching vote, even across a restart', () => {
+  it('CMP-8 does not make the winning result final until another node returns the same result, even across a restart', () => {
     const { driver, leases } = startDispute()
     const [first, second] = leases as [Lease, Lease]
     driver.restart()
@@ -80,7 +80,7 @@ describe('a dispute between two results', () => {
     expect(driver.state.accusations).toHaveLength(1)
   })
 
-  it("CMP-8 keeps discarding a proven cheater's votes after it offers again", () => {
+  it("CMP-8 keeps discarding a proven cheater's votes after the cheater offers to work again", () => {
     const { driver, leases } = startDispute(undefined, 2, 1)
     const [first = [], second = []] = [0, 1].map((index) => leases.filter(({ task }) => task === index))
     for (const lease of second) driver.commit(lease, 'the same')
@@ -134,7 +134,7 @@ describe('a dispute between two results', () => {
     expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf('right') } })
   })
 
-  it("CMP-8 starts between two replacement replicas after the task's first voter was convicted elsewhere", () => {
+  it("CMP-8 can start between two new replicas after the task's first voter was proven to cheat on another task", () => {
     const { driver, leases } = startDispute(undefined, 2, 1)
     const first = leases.filter(({ task }) => task === 0)
     const [liar, gone] = leases.filter(({ task }) => task === 1) as [Lease, Lease]
@@ -164,7 +164,7 @@ describe('a dispute between two results', () => {
   })
 })
 
-it('CMP-8 times out when neither node provides a trace, and blocks a queued dispute for at most 20 s', async () => {
+it('CMP-8 holds up the next dispute for at most 20 s when neither node provides a trace', async () => {
   const { driver } = startDispute(undefined, 2)
   // The tasks waited in their queues.
   for (const lease of [...driver.state.leases.values()]) lease.committedAt += 3_600_000

@@ -13,7 +13,6 @@ import {
 } from './support/votes.ts'
 
 type Lease = { lease: LeaseId; node: NodeId; task: number }
-
 let state: CoordinatorState
 let now: number
 let draws: number
@@ -101,7 +100,7 @@ describe('task assignment', () => {
     expect(Math.max(...Object.values(state.nodes).map(({ window }) => window))).toBe(256)
   })
 
-  it('CMP-10 evicts a departed node to register another, but never an accused or present one', () => {
+  it('CMP-10 makes room for a new node only by evicting one that has left and was not accused', () => {
     for (const name of ['a', 'b', 'liar']) join(name)
     state.nodes['liar' as NodeId]!.accused = true
     for (const name of ['b', 'liar']) feed({ type: 'departed', node: name as NodeId, reason: 'disconnected' })
@@ -136,7 +135,7 @@ describe('task assignment', () => {
     expect(state.tasks[0]!.losses).toBe(0)
   })
 
-  it('CON-1 assigns nothing to a node whose consent has ended until it offers again', () => {
+  it('CON-1 assigns nothing to a node whose consent has ended, until the node offers to work again', () => {
     open(10)
     for (const name of ['a', 'b', 'c', 'd']) join(name)
     const lease = assign().find(({ node }) => node === 'a')!
@@ -268,7 +267,7 @@ describe('the coordinator after lost leases', () => {
 })
 
 describe('a node that fails at one task and completes others', () => {
-  it('CMP-4 backs off longer before each retry of that task', () => {
+  it('CMP-4 waits longer before each retry of the failed task', () => {
     open(2)
     const fail = ({ lease, node }: Lease): void => {
       feed({ type: 'lost', losses: [{ lease, node, reason: 'fault/engine' }] })
@@ -432,7 +431,7 @@ describe('deciding a task', () => {
     expect(state.accusations).toEqual([])
   })
 
-  it("CMP-3 accuses no node with f = 0 when results differ after a resume from another node's checkpoint", () => {
+  it("CMP-3 accuses neither node when results differ and one node resumed from the other's checkpoint (f = 0)", () => {
     open(1, 0)
     for (const name of ['a', 'b']) join(name)
     now += 3000

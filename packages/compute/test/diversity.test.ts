@@ -39,7 +39,7 @@ describe('a campaign that asks for engine diversity', () => {
     }
   })
 
-  it('CMP-3 runs each task on the engine that its node offered', async () => {
+  it('CMP-3 runs each task on the engine that the volunteer named in its offer', async () => {
     const requester = await cluster.requester()
     const asked = new Set<unknown>()
     const noting: TaskFunction = (request) => {

@@ -46,7 +46,7 @@ async function assign(mesh: Mesh, { id, consent }: Volunteer, lease: LeaseId): P
   return campaign
 }
 
-/** Exhausts the bandwidth by sending more than a burst. Invalid messages are charged too. */
+/** Exhausts the volunteer's bandwidth limit by sending it more than its burst size. Even invalid messages count. */
 async function spend(mesh: Mesh, { id }: Volunteer): Promise<void> {
   for (let i = 0; i < 2; i++) {
     const sent = mesh.request(id, PROTOCOLS.reveal, new Uint8Array(900_000), { timeout: 500 })

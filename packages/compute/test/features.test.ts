@@ -112,7 +112,7 @@ describe('campaigns that need a feature', () => {
     expect(() => verifyManifest(newer)).toThrow(/needs a newer version of Askee.*from-the-future/)
   })
 
-  it('CMP-1 exclude those with a version 1 manifest', () => {
+  it('CMP-1 a version 1 manifest requires no feature', () => {
     const { bytes } = signManifest(identity, manifest({ v: 1 }) as never)
     expect(requiredFeatures(verifyManifest(bytes).manifest)).toEqual([])
   })

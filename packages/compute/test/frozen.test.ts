@@ -22,7 +22,7 @@ describe('a volunteer who uses the computer', () => {
     { who: 'a current requester', reasons: ['frozen'], known: true },
     { who: 'an older requester', reasons: ['silent'], known: false },
   ])(
-    'GOV-5 CMP-4 keeps a frozen task without being penalized by $who',
+    'GOV-5 CMP-4 keeps a task while it is frozen, and is not penalized by $who',
     async ({ reasons, known }, { onTestFinished }) => {
       const cluster = new Cluster()
       onTestFinished(() => cluster.stop())

@@ -45,7 +45,7 @@ const cited = 'cd'.repeat(16)
 const lease = 'ab'.repeat(16)
 
 describe('bandwidth accounting in the protocol handlers of a worker', () => {
-  it('CON-2 charges a request before waiting to respond, so a short timeout does not avoid the charge', async () => {
+  it('CON-2 counts a request against the limit even if its sender times out before the response', async () => {
     const { received, ask, requester } = await exhaustedHandlers(true)
     const manifest = signTestManifest(requester, cluster.random).bytes
     const bytes = new Uint8Array(10_000)
@@ -62,7 +62,7 @@ describe('bandwidth accounting in the protocol handlers of a worker', () => {
     ])
   })
 
-  it('CON-2 charges a refused request', async () => {
+  it('CON-2 counts a refused request against the limit', async () => {
     const { received, ask, requester } = await exhaustedHandlers(false)
     for (const name of ['assign', 'reveal', 'settle'] as const)
       expect(await ask(name, new Uint8Array(20_000))).toBe('not answered')

@@ -50,7 +50,7 @@ describe('inputs of a campaign', () => {
     expect(await blocks.has(held)).toBe(false)
   })
 
-  it('CMP-10 need the large-inputs feature above 16 MiB, and are rejected above 256 MiB', async () => {
+  it('CMP-10 may be up to 16 MiB, or up to 256 MiB with the feature `large-inputs`', async () => {
     const components = { identity: createIdentity(cluster.random), random: seededRandom(2) }
     const manifestOf = (largest: number, deepStack = false) => {
       const inputs = { list: digestOf(new Uint8Array()), count: 1, largest }

@@ -74,7 +74,7 @@ describe('the lease failure detector', () => {
     expect(findLostLeases(state, 9300)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
   })
 
-  it('CMP-4 distinguishes a node that returned without its lease from one that is away', () => {
+  it('CMP-4 distinguishes a node that came back without its lease from one that is still unreachable', () => {
     const state = initialLiveness(100)
     monitorLease(state, ONE, A, 0, 1000)
     recordHeartbeat(state, A, [ONE], 50)

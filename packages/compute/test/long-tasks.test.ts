@@ -96,7 +96,7 @@ describe('a long task', () => {
     expect(Object.values(driver.state.nodes).map(({ strikes }) => strikes)).toEqual([0, 0, 0, 0, 0])
   })
 
-  it('CMP-4 cancels a replacement replica when the original node returns with more progress', () => {
+  it('CMP-4 has its replacement replica cancelled when the original node returns with more progress', () => {
     const driver = new Driver(['a'], { f: 0 })
     const [first] = driver.assign() as [Lease]
     driver.arrive('b')
@@ -112,7 +112,7 @@ describe('a long task', () => {
     expect(driver.task().leases).toEqual([first.lease])
   })
 
-  it('CMP-4 keeps a replacement replica with an hour of work when the original node returns', () => {
+  it('CMP-4 keeps a replacement replica that has run for an hour, even when the original node returns', () => {
     const driver = new Driver(['a'], { f: 0 })
     const [first] = driver.assign() as [Lease]
     driver.arrive('b')
@@ -125,7 +125,7 @@ describe('a long task', () => {
     expect(driver.task().leases).toEqual([first.lease, second.lease])
   })
 
-  it('CMP-4 gets one backup replica on an idle node after four times the time limit', () => {
+  it('CMP-4 gets one extra replica on an idle node after running for four times its time limit', () => {
     const driver = new Driver(['slow'], { f: 0, wallTime: MINUTE })
     driver.advance(driver.assign()[0] as Lease, 50)
     driver.arrive('b')
@@ -158,7 +158,7 @@ describe('a campaign that expires only when it stalls', () => {
     expect(driver.state.phase).toBe('expired')
   })
 
-  it("CMP-1 assigns no work to older nodes after the base manifest's deadline", () => {
+  it("CMP-1 assigns no work to nodes without manifest extensions once the manifest's own deadline has passed", () => {
     const driver = new Driver([], { f: 0, count: 9, base: { deadline: HOUR, hasLessMemory: false } })
     driver.now = HOUR
     driver.join('older')

@@ -10,7 +10,7 @@ function refuse(driver: CoordinatorDriver, { lease, node }: Lease): void {
 const standing = ({ state, now }: CoordinatorDriver) => countVolunteers(state, now)
 
 describe('a node whose consent allows too little storage for a task', () => {
-  it('CON-2 is not given the task again until it offers under a new consent', () => {
+  it('CON-2 is not given the task again until it offers to work under a new consent', () => {
     const driver = new CoordinatorDriver({ f: 0 })
     driver.join('a', 'v8')
     driver.now += 3000

@@ -28,7 +28,7 @@ function allowing(cpuPercentMax: number): typeof TEST_PERMISSIONS {
 }
 
 describe('the CPU limit of one task', () => {
-  it("GOV-7 keeps the total of all tasks within the consent's limit, but is at least 1 %", () => {
+  it("GOV-7 is low enough for all tasks together to stay within the consent's limit, but never below 1 %", () => {
     expect(taskCpuPercent(25, 1, 2)).toBe(25)
     expect(taskCpuPercent(25.9, 2, 2)).toBe(25)
     expect(taskCpuPercent(50, 4, 2)).toBe(25)
@@ -106,7 +106,7 @@ describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () =>
     return (after.cpuTime - before.cpuTime) / (after.wallTime - before.wallTime)
   }
 
-  it('GOV-7 a task under a 25 % consent uses a quarter of one CPU', async () => {
+  it('GOV-7 a task under a consent with a CPU limit of 25 % uses a quarter of one CPU', async () => {
     let quarter = await measure(25)
     if (quarter >= 0.35 || quarter <= 0.1) {
       // A stall of the warden distorts a measurement, which is then repeated.

@@ -107,7 +107,7 @@ describe('consent enforcement', () => {
     expect(worker.status().completed).toBe(0)
   })
 
-  it("CON-1 refuses work whose purpose differs from the consent's, at offer and at assignment", async () => {
+  it("CON-1 neither offers nor accepts work whose purpose differs from the consent's", async () => {
     const requester = await cluster.requester()
     const { id, consent, worker } = await cluster.volunteer()
     const events: string[] = []
@@ -348,7 +348,7 @@ describe('protocol message validation', () => {
     expect(await answerTo(soon, '0b'.repeat(16))).toMatchObject({ accepted: ['0b'.repeat(16)] })
   })
 
-  it("CMP-1 refuses offers when the requester's clock was set back before the campaign's creation", async () => {
+  it("CMP-1 refuses offers while the requester's clock shows a time before the campaign was created", async () => {
     let behind = 0
     const clock = { now: () => cluster.time.now() - behind, monotonic: () => cluster.time.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })

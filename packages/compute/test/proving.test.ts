@@ -101,7 +101,7 @@ describe('a requester that asks for zero-knowledge proofs', () => {
     expect(accused).toEqual([])
   })
 
-  it('CMP-7 refuses a campaign that cannot be proven, or cannot be verified locally', async () => {
+  it('CMP-7 refuses a campaign whose proofs could not be generated, or not be verified locally', async () => {
     const asking = await requester()
     const other = createFakeProver('o1js is not installed for this agent. To install it: npm install')
     const refusals: readonly (readonly [CampaignSpec, string])[] = [

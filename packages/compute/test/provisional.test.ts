@@ -81,7 +81,7 @@ describe('a requester with adaptive replication', () => {
     expect(new Set(report.accused.map(({ node }) => node))).toEqual(new Set([turncoat.id]))
   })
 
-  it('CMP-5 commits to its spot-check secret in a manifest that every released version accepts', async () => {
+  it('CMP-5 derives the manifest nonce from its spot-check secret, in a format that every released version accepts', async () => {
     const journal = join(directory, 'journal.db')
     const requester = await cluster.requester(journal)
     await requester.submit(createCampaignSpec(1, ADAPTIVE))

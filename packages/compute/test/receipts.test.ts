@@ -17,7 +17,7 @@ afterEach(() => cluster.stop())
 const DOMAIN = 'askee/receipts/1'
 const anything = z.record(z.string(), z.unknown())
 
-/** Wraps a mesh so that revealed receipts cite a different consent than the assignment did. */
+/** Wraps a mesh so that revealed receipts name a different consent than the assignment did. */
 function citing(consent: string, identity: () => Identity): (mesh: Mesh) => Mesh {
   return (mesh) =>
     overrideMethods(mesh, {
@@ -33,7 +33,7 @@ function citing(consent: string, identity: () => Identity): (mesh: Mesh) => Mesh
     })
 }
 
-it('CON-1 CMP-6 rejects a receipt that cites a different consent than its assignment', async () => {
+it('CON-1 CMP-6 the requester rejects a receipt that names a different consent than the assignment did', async () => {
   const requester = await cluster.requester()
   await cluster.volunteers(3)
   let identity: Identity | undefined

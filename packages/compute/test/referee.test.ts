@@ -31,7 +31,7 @@ describe('a disagreement between replicas', () => {
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
   })
 
-  it('CMP-12 is decided by the majority without a referee, even if the honest node loses', () => {
+  it('CMP-12 is decided by the majority in a campaign without a referee, even if the majority is wrong', () => {
     const driver = new CoordinatorDriver()
     for (const node of 'ABc') driver.join(node)
     commitAndReveal(driver, driver.assign())
@@ -71,7 +71,7 @@ describe('a disagreement between replicas', () => {
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
   })
 
-  it('CMP-12 is settled although an audit has used the whole budget of a small campaign', () => {
+  it('CMP-12 is settled even if an audit has used up the referee budget of a small campaign', () => {
     const driver = createRefereedCampaign('Abc', { count: 10 })
     Object.assign(driver.state.referee, { computed: 1, audits: 1, cpuTime: 60_000 })
     runCampaignToEnd(driver, undefined, 60_000)
@@ -138,7 +138,7 @@ describe('colluding nodes', () => {
     expect(accused(driver)).toBe('AB')
   })
 
-  it("CMP-5 must return a result before the task's last replica is assigned", () => {
+  it("CMP-5 cannot learn who will check them, because a task's last replica is assigned only after a result arrives", () => {
     const driver = createRefereedCampaign('ABcd', { audited: true, count: 16 })
     const first = driver.assign()
     expect(new Set(first.map(({ task }) => task)).size).toBe(first.length)
@@ -146,7 +146,7 @@ describe('colluding nodes', () => {
     expect(driver.assign().map(({ task }) => task)).toContain(0)
   })
 
-  it('CMP-5 trigger an audit when an away node and its replacement return the same result', () => {
+  it('CMP-5 trigger an audit when a node that was unreachable and its replacement return the same result', () => {
     const driver = createRefereedCampaign('ABcd', { audited: true, count: 16 })
     const [first] = driver.assign() as [Lease]
     driver.feed({ type: 'lost', losses: [{ ...first, reason: 'frozen' }] })
@@ -162,10 +162,7 @@ describe('colluding nodes', () => {
     expect(driver.task()).toMatchObject({ replicas: 2, outcome: null, needsAuditor: true })
   })
 
-  /**
-   * Sets up a campaign in which two wrong results of colluders A and B were accepted before A is caught on a third
-   * task.
-   */
+  /** Sets up a campaign in which colluders A and B get two wrong results accepted, and A is then caught on a third task. */
   function exposed(): CoordinatorDriver {
     const driver = createRefereedCampaign('AB', { audited: true, count: 3 }, 1 / 6)
     commitAndReveal(driver, driver.assign())
@@ -217,7 +214,7 @@ describe('an audited campaign among honest nodes', () => {
 })
 
 describe('an audit', () => {
-  it('CMP-5 does not wait for a volunteer that another campaign has excluded', () => {
+  it('CMP-5 does not wait for a volunteer that was excluded for misbehavior in another campaign', () => {
     const driver = createRefereedCampaign('abc', { audited: true, count: 100 })
     driver.feed({ type: 'assign', entropy: 'first', stopped: new Set(['c' as NodeId]) })
     commitAndReveal(

@@ -122,7 +122,7 @@ describe('a restarted requester', () => {
     expect((await requester.wait(id)).accused[0]?.evidence.length).toBe(4)
   })
 
-  it('CMP-10 admits only nodes proven reliable in earlier campaigns when a minimum reputation is set', async () => {
+  it('CMP-10 uses only nodes that proved reliable in earlier campaigns when a minimum reputation is set', async () => {
     const requester = await cluster.requester(join(directory, 'journal.db'))
     const known = await cluster.volunteers(3)
     await requester.wait(await requester.submit(createCampaignSpec(30)))
@@ -165,7 +165,7 @@ describe('submitting a campaign', () => {
     expect(await held()).toBeLessThan(3)
   })
 
-  it('CMP-1 rejects out-of-range options and inadmissible modules before anything is sent', async () => {
+  it('CMP-1 rejects out-of-range options and invalid modules before anything is sent', async () => {
     const requester = await cluster.requester()
     const code = (spec: Parameters<typeof createCampaignSpec>[1]): Promise<string> =>
       requester.submit(createCampaignSpec(1, spec)).then(

@@ -43,7 +43,7 @@ beforeAll(async () => {
 })
 afterAll(() => executor.stop())
 
-/** Creates a trace service that holds results for both inputs, and awaits `counted` after each replay. */
+/** Creates a trace service that holds the results of two tasks. The service awaits the callback `counted` after each replay. */
 function volunteer(counted: () => Promise<void>) {
   const leaseData = new LeaseDataStore()
   const manifest = { module: digestOf(module), resources: RESOURCES, requester: IDENTITY.id }
@@ -90,7 +90,7 @@ function volunteer(counted: () => Promise<void>) {
   }
 }
 
-it("CMP-8 a worker signs the right task's trace even if another lease ends during its own replay", async () => {
+it('CMP-8 a worker signs the correct trace for a task even if it has just aborted the replay of another task', async () => {
   const places = [1n, 300_000n] as const
   const honest = await volunteer(async () => {}).ask(1, places)
   const first = Promise.withResolvers<void>()

@@ -118,7 +118,7 @@ describe('large outputs', () => {
     expect(lost).toEqual([])
   })
 
-  it('NET-5 are limited to 16 MiB per reveal response, which always includes at least one', async () => {
+  it('NET-5 are limited to 16 MiB in total per reveal response, unless there is only one output', async () => {
     const { identity, mesh } = await cluster.volunteer()
     const consents = {
       covering: () => undefined,

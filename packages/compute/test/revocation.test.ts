@@ -67,7 +67,7 @@ describe('revoking a consent', () => {
     await expect.poll(() => lost).toEqual(['consent/revoked'])
   })
 
-  it('CON-5 makes the requester refuse later offers with its token', async () => {
+  it('CON-5 makes the requester refuse later offers that carry the revoked token', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer()
     volunteer.registry.revoke(volunteer.consent, 'a test')

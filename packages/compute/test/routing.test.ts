@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const NAMES = Array.from({ length: 20 }, (_, i) => `node ${i}`)
-/** Scores nodes higher the later their name sorts. */
+/** A routing score that rises with the number in a node's name. */
 const route = { worthOf: (node: NodeId) => Number(node.split(' ')[1]) / NAMES.length }
 
 /** Counts the tasks that each of twenty idle nodes gets over 100 single-task campaigns. */
@@ -35,7 +35,7 @@ describe('node selection', () => {
     expect(new Set(nodes).size).toBe(3)
   })
 
-  it('CMP-4 gives less work to a node that failed in other campaigns until it returns a result', () => {
+  it('CMP-4 gives less work to a node that failed in other campaigns, until that node returns a result', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 40 })
     const offer = (name: string, failures?: FailureStreak): void => {
       driver.feed({

@@ -242,7 +242,7 @@ describe('sending shared data', () => {
 
 describe('cached shared data', () => {
   it.each([0, 1])(
-    'CON-1 is not used for a requester that knows its digests but cannot supply block %i',
+    'CON-1 is not used for another requester that knows the digests but cannot supply block %i itself',
     async (lost) => {
       const [requester, shared] = [await cluster.requester(), await store()]
       const digests = [shared.digest, ...(await storedChunks(cluster.blocks, shared))]

@@ -110,7 +110,7 @@ const states = ({ worker }: Volunteer, of: string): string[] =>
     .map(({ state }) => state)
 
 describe('a worker with a slow block download', () => {
-  it('CON-5 stops the work of another revoked consent without waiting for the download', async () => {
+  it('CON-5 stops the work under a different consent, once that is revoked, without waiting for the download', async () => {
     const { volunteer, fetching } = await volunteerOf(4)
     const slow = await requesterOf(volunteer)
     const other = await requesterOf(volunteer)

@@ -33,7 +33,7 @@ describe('the memory guard', () => {
 
 describe('checkpoints that share chunks', () => {
   it.each(['pinned', 'unpinned'])(
-    'WSM-5 keep their shared chunks when one of them is deleted while %s',
+    'WSM-5 deleting one that is %s keeps the chunks that another still needs',
     async (state) => {
       const disk = new Map<Digest, Uint8Array>()
       const gated = {
@@ -70,7 +70,7 @@ describe('a task run', () => {
     cpuTimeTracker: new CpuTimeTracker({ timers: time, logger: silentLogger }),
   })
 
-  /** Starts a task with one checkpoint due every 10 steps, or after 12 steps of CPU time. */
+  /** Starts a task whose checkpoints are due after the fuel of 10 steps or the CPU time of 12 steps. */
   function start(
     executor: Executor,
     time: VirtualTime,
@@ -181,7 +181,7 @@ describe('a task run', () => {
     { bytes: 0, allowance: 1000 },
     { bytes: 1024 * MIB, allowance: 3000 },
   ])(
-    'GOV-4 kills a suspended task of $bytes bytes after $allowance ms of CPU time',
+    'GOV-4 kills an interrupted task of $bytes bytes that saves no checkpoint within $allowance ms of CPU time',
     async ({ bytes, allowance }) => {
       const { time, usage, kill, warnings, ended } = suspendStuckTask(bytes)
       usage.cpuTime += allowance
@@ -194,7 +194,7 @@ describe('a task run', () => {
     },
   )
 
-  it('WSM-5 gives a suspended task of 1 GiB 80 seconds to deliver its checkpoint', async () => {
+  it('WSM-5 waits 80 seconds for the checkpoint of an interrupted task with 1 GiB of memory', async () => {
     const { time, kill, warnings, asked, ended } = suspendStuckTask(1024 * MIB)
     await asked
     await time.advance(79_000)

@@ -30,7 +30,7 @@ describe('a quarantined node', () => {
   })
 })
 
-describe('the reason for an expired campaign', () => {
+describe('the explanation of why a campaign expired', () => {
   it('CMP-3 names the missing engine and the number of volunteers', () => {
     for (const f of [0, 1]) {
       const driver = new CoordinatorDriver({ f, engines: 'diverse' })
@@ -98,7 +98,7 @@ describe('the reason for an expired campaign', () => {
     driver.feed({ type: 'lost', losses })
   }
 
-  it("CON-5 CMP-3 is not set while a volunteer's consent is suspended and it may offer again", () => {
+  it('CON-5 CMP-3 is not given early: tasks keep waiting for a volunteer whose consent is only suspended', () => {
     for (const count of [1, 3]) {
       const driver = new CoordinatorDriver({ f: 0, count })
       driver.join('a')

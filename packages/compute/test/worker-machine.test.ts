@@ -98,7 +98,7 @@ describe('the worker state machine', () => {
     expect(assign(['5', '6']).refused).toEqual([{ lease: '6', code: 'compute/busy' }])
   })
 
-  it('NET-5 caps a requested lease duration at the deadline and at the time that a full queue takes', () => {
+  it('NET-5 caps a requested lease duration at the deadline, and at the time needed to work through a full queue', () => {
     const far = (id: string): { lease: LeaseId; task: number; expiresIn: number; inputBytes: number } => ({
       lease: id as LeaseId,
       task: Number(id),
@@ -139,7 +139,7 @@ describe('the worker state machine', () => {
     expect(state.usage.size).toBe(0)
   })
 
-  it('NET-5 reserves capacity for other requesters', () => {
+  it('NET-5 does not let one requester use all of its capacity', () => {
     state = initialWorkerState({ ...CONFIG, queue: 6, held: 8, share: 0.5 })
     expect(assign(['1', '2', '3', '4']).accepted).toHaveLength(3)
     for (const id of ['1', '2', '3']) compute(id)
@@ -187,7 +187,7 @@ describe('the worker state machine', () => {
     expect(state.leases.size).toBe(0)
   })
 
-  it("CMP-6 accepts credit only if it cites the worker's own receipt and does not exceed the fuel used", () => {
+  it("CMP-6 accepts credit only if the credit refers to the worker's own receipt and does not exceed the fuel used", () => {
     const receipt = digestOf(utf8('receipt'))
     const credited = (
       more: Partial<(WorkerEvent & { type: 'settled' })['settlements'][number]>,

@@ -26,7 +26,7 @@ export type CircuitTask = CircuitOperation & {
   /** URL of the o1js entry file. */
   readonly o1js: string
   readonly number: string
-  /** The hash that binds the proof to its claim, below 2^248. */
+  /** A hash below 2^248 that ties the proof to one campaign, task, node and deadline. */
   readonly binding: string
 }
 

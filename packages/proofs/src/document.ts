@@ -31,7 +31,7 @@ export function encodeProof({ campaign, task, input, node, deadline }: Claim, pr
 type Document = z.output<typeof documentSchema>
 
 /**
- * Reads the claim from a proof document, for a verifier that has only that document.
+ * Reads from a proof document which task and node the proof is for. Meant for a verifier that has only the document.
  * @throws AskeeError `proofs/refused` if it is not a proof document
  */
 export function readProofClaim(answer: Uint8Array): Claim {

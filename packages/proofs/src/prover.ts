@@ -13,10 +13,10 @@ import { decodeProof, encodeProof, MAX_PROOF_DOCUMENT_BYTES } from './document.t
 import { VERIFICATION_KEY } from './key.ts'
 import { type Claim, hashClaimBinding, parseCompositeNumber, parseFactors } from './statement.ts'
 
-/** The o1js version that produces the pinned key. */
+/** The o1js version that produces the verification key in `key.ts`. */
 const O1JS_VERSION = '3.1.0'
 const MIB = 1024 * 1024
-/** Memory that a consent must allow for a task whose answer is proven. */
+/** Memory that a consent must allow for a task that generates a zero-knowledge proof. */
 export const PROVING_MEMORY_BYTES = 1024 * MIB
 const VERIFYING_LIMITS: BuiltinProgramLimits = {
   outputBytes: 16,

@@ -54,7 +54,7 @@ describe('the factoring statement', () => {
 })
 
 describe('a proof document', () => {
-  it('CMP-7 decodes only for its own claim, and reports why it is rejected otherwise', () => {
+  it('CMP-7 is rejected, with a reason, if it was made for a different claim', () => {
     const answer = encodeProof(CLAIM, 'cHJvb2Y=')
     expect(decodeProof(CLAIM, answer)).toBe('cHJvb2Y=')
     expect(readProofClaim(answer)).toEqual({ ...CLAIM, input: utf8(String(NUMBER)) })

@@ -3,7 +3,7 @@ import type { NodeId } from '@askee/core'
 /** A candidate node for reaching a destination: a relay, or one of several providers of a block. */
 export interface Path {
   readonly node: NodeId
-  /** Score from 0 to 1. A path with 0 is used only if there is no other. */
+  /** Score from 0 to 1. A path that scores 0 is used only if there is no other. */
   readonly worth: number
   /** Failure domains that the path may share with others, such as its operator and network. */
   readonly risks: readonly string[]

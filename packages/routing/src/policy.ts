@@ -9,9 +9,9 @@ interface Trials {
 /** The trial count and mean reward of each routing strategy, for one kind of task. */
 export type StrategyStats = Readonly<Partial<Record<Strategy, Trials>>>
 
-/** Factor by which older trials are discounted per new trial. About the last thousand count, so the choice adapts. */
+/** Each new trial multiplies the weight of older ones by this factor, so that about the last thousand trials decide. */
 const DISCOUNT = 0.999
-/** Weight of the exploration term in the UCB1 bound. One strategy's rewards rarely vary by more than this. */
+/** Weight of the exploration term in the UCB1 bound. It is about as large as the variation in one strategy's rewards. */
 const EXPLORATION = 0.2
 
 /**

@@ -8,7 +8,7 @@ import type { Candidate } from './score.ts'
  */
 export type RankReason = 'reliable' | 'unreliable' | 'reputable' | 'unproven' | 'quick' | 'slow'
 
-/** Minimum distance from 0.5 for a factor to be reported. */
+/** A factor of a node's score is reported as a reason only if it differs from the neutral 0.5 by at least this much. */
 const MIN_DEVIATION = 0.15
 
 export function explainRank({

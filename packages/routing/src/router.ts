@@ -24,7 +24,10 @@ export interface Router {
   met(node: NodeId, operator?: NodeId): FailureStreak | undefined
   /** Creates the router for one campaign. `content` is the campaign's task kind. */
   open(content: string): CampaignRouter
-  /** Chooses nearby relays of different operators and networks. Excluded nodes are a last resort. */
+  /**
+   * Chooses low-latency relays with different operators and networks. Nodes excluded from work are chosen only as a last
+   * resort.
+   */
   relays(known: readonly Relay[], count: number, taken?: readonly Relay[]): readonly NodeId[]
   /** Returns the node's rank among all nodes that offered to work, or undefined if it made no offer. */
   placeOf(node: NodeId): Rank | undefined
@@ -39,7 +42,7 @@ export interface Relay {
   readonly isUsed: boolean
 }
 
-/** A node's rank by its score over all task kinds. It scores higher than `before` of the `others` other nodes. */
+/** A node's rank by its score over all task kinds. `others` counts the other nodes, and `before` those with a lower score. */
 export interface Rank {
   readonly before: number
   readonly others: number
@@ -71,7 +74,10 @@ export interface FailureStreak {
 /** A node's reputation and anomaly score. */
 export type TrustScores = Pick<Candidate, 'trust' | 'anomaly'>
 
-/** Strategies that rank single nodes. `redundant` is absent because replicas are always spread over operators. */
+/**
+ * The strategies used to assign tasks. `redundant` is not needed, because a task's replicas always go to different operators if
+ * possible.
+ */
 const WORK_STRATEGIES = [
   'semantic',
   'trust-first',
@@ -83,7 +89,7 @@ const WORK_STRATEGIES = [
 const MAX_NODES = 20_000
 /** Leases that a node loses within this window count as one failure. */
 const FAILURE_WINDOW: Milliseconds = 1000
-/** A relay is replaced only by one that scores this many times higher, because peers must then reconnect. */
+/** A relay is replaced only by one that scores this many times higher, because a change forces peers to reconnect. */
 const RELAY_SWITCH_FACTOR = 4
 /** Weight of the newest sample in the exponential moving averages. */
 const SMOOTHING = 0.125

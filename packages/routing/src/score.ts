@@ -32,7 +32,7 @@ export const STRATEGIES = [
 ] as const
 export type Strategy = (typeof STRATEGIES)[number]
 
-/** Fraction of its score that a node loses at an anomaly of 1. Newcomers, with a high anomaly, keep over half. */
+/** Fraction of its score that a node loses at an anomaly score of 1. Newcomers have a high anomaly score, yet keep over half. */
 export const ANOMALY_PENALTY = 0.5
 /** The latency that scores 0.5, also assumed when none was measured. */
 const REFERENCE_LATENCY: Milliseconds = 100

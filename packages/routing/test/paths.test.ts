@@ -14,7 +14,7 @@ const inCommon = (one: Path, others: readonly Path[]): number =>
   one.risks.filter((risk) => others.some(({ risks }) => risks.includes(risk))).length
 
 describe('path selection', () => {
-  it('RTE-2 RTE-3 prefers paths that share the fewest risks, then those with higher scores', () => {
+  it('RTE-2 RTE-3 prefers paths that share the fewest points of failure, then those with higher scores', () => {
     fc.assert(
       fc.property(paths, fc.nat(4), paths, (all, count, taken) => {
         const useful = all.filter(({ worth }) => worth > 0)

@@ -38,7 +38,7 @@ describe('the router', () => {
   const SLOW = 'slow' as NodeId
   const NEW = 'new' as NodeId
 
-  it('RTE-1 prefers fast nodes for the same kind of content, across campaigns', () => {
+  it('RTE-1 prefers nodes that were fast at the same kind of task in other campaigns', () => {
     const router = createRouter()
     const campaign = router.open('ml-training')
     /** Scores summed over all strategies tried. */

@@ -23,7 +23,7 @@ describe("a node's routing score", () => {
     expect(combinedScore({ ...PERFECT, capability: 0 })).toBeCloseTo(0.8, 12)
   })
 
-  it('RTE-1 is halved by an anomaly of 1, under every strategy', () => {
+  it('RTE-1 is halved by an anomaly score of 1, under every strategy', () => {
     for (const strategy of STRATEGIES)
       expect(scoreByStrategy(strategy, { ...PERFECT, anomaly: 1 })).toBeCloseTo(
         scoreByStrategy(strategy, PERFECT) / 2,
@@ -51,7 +51,7 @@ describe("a node's routing score", () => {
     )
   })
 
-  it('RTE-2 is highest for the node that is best at the factor that the strategy uses', () => {
+  it('RTE-2 depends on the strategy: each single-factor strategy prefers the node that is best at its factor', () => {
     const plain = { ...PERFECT, affinity: 0.5, trust: 0.5, load: 0.5, capability: 0.5, latency: 100 }
     const nodes: Record<string, Candidate> = {
       trusted: { ...plain, trust: 0.9 },

@@ -59,7 +59,7 @@ export interface CampaignOutcome {
   readonly harmed: number
 }
 
-/** A simulated volunteer's identity. A whitewashing attacker's computer gets a new one each time it is caught. */
+/** A simulated volunteer's identity. In the `whitewashing` attack, an attacker takes a new identity each time it is caught. */
 interface Volunteer {
   readonly computer: number
   readonly name: NodeId
@@ -79,7 +79,7 @@ interface Vote {
 const DAY = 24 * 3_600_000
 const REPORT_ATTACKS: readonly Attack[] = ['slander', 'praise', 'praised-names']
 const WHITEWASHING_ATTACKS: readonly Attack[] = ['whitewashing', 'praised-names']
-/** Correct results that an honest observer has seen from each original volunteer, attackers included. */
+/** Number of correct results that each honest observer has already seen from every initial volunteer, attackers included. */
 const SEEN_ELSEWHERE = 20
 
 export function simulateAttackedCampaign(model: CampaignModel, random: Random): CampaignOutcome {
@@ -185,7 +185,7 @@ function answerOf(
   return 'wrong'
 }
 
-/** Picks a random volunteer. Once a newcomer has the task, familiar volunteers are preferred. */
+/** Picks a random volunteer for a task. If a newcomer already has the task, volunteers that are not newcomers are preferred. */
 function draw(eligible: Volunteer[], drawn: readonly Volunteer[], random: Random): Volunteer {
   const isFamiliar = ({ seen }: Volunteer): boolean => seen >= MIN_FAMILIAR_RESULTS
   const familiar = drawn.every(isFamiliar) ? eligible : eligible.filter(isFamiliar)

@@ -9,8 +9,8 @@ export interface ReportMatrix {
 }
 
 /**
- * Observers per node in a mesh of n nodes: about 3·log₂ n. That makes a lying majority rare while the total
- * cost is O(n log n). The count is even, so that half of them are not a majority.
+ * How many observers report on each node in a mesh of n nodes: about 3·log₂ n. That makes a lying majority rare, at a total
+ * cost of O(n log n). The count is even, so that liars need more than half of the observers.
  */
 export function observerCount(nodes: number): number {
   return Math.min(nodes - 1, 2 * Math.ceil(1.5 * Math.log2(nodes)))
@@ -20,9 +20,8 @@ export function observerCount(nodes: number): number {
 const OUTLIER_THRESHOLD = 4.6
 
 /**
- * Computes each node's anomaly score, from 0 to 1. Medians make it robust to a minority that slanders or
- * flatters, and the error rate typical of the whole mesh is tolerated. O(n log n) with `observerCount`
- * observers per node.
+ * Computes each node's anomaly score, from 0 to 1. It uses medians, so a minority of falsely bad or good reports has no effect.
+ * An error rate that is typical of the whole mesh is not anomalous. Takes O(n log n) with `observerCount` observers per node.
  */
 export function detectAnomalies({ from, good, bad }: ReportMatrix): Float64Array {
   const nodes = from.length - 1

@@ -1,4 +1,4 @@
-/** Iteration limit of the continued fraction, enough for all counts in use. */
+/** Iteration limit of the continued fraction in `betaCdf`. It is enough for all observation counts that occur. */
 const MAX_TERMS = 500
 const PRECISION = 1e-13
 /** Bisection steps: the quantile is accurate to 1e-9. */

@@ -1,4 +1,4 @@
-/** Group size in `robustMedian`. If a fifth of all nodes lie, one group in ten million has a lying majority. */
+/** Group size in `robustMedian`. If a fifth of all nodes lie, only one group in ten million has a lying majority. */
 export const COMMITTEE_SIZE = 64
 
 /**

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 
-/** Decayed counts of successes and failures. */
+/** Counts of successes and failures, in which older events weigh less. */
 export interface Tally {
   readonly good: number
   readonly bad: number
@@ -15,7 +15,7 @@ export interface Evidence extends Readonly<Record<Criterion, Tally>> {
   readonly at: Timestamp
 }
 
-/** One action of a node as seen by another node. Self-reports are never observations. */
+/** Something that one node saw another node do. What a node says about itself never counts. */
 export type Observation =
   /** The node finished a task in time. */
   | 'finished'

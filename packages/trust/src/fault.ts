@@ -15,13 +15,13 @@ export interface Fault {
   readonly isRefereed?: boolean
 }
 
-/** Whether anyone can verify the fault without trusting a vote. */
+/** Whether anyone can verify the misbehavior without trusting a vote. */
 export function isProvenFault({ offence, isProven = false }: Fault): boolean {
   return offence === 'broken-commitment' || isProven
 }
 
 /**
- * Returns a node's trust state and accuser after a fault. Each accuser can quarantine only one node at a time, so a
+ * Returns a node's trust state and accuser after the node misbehaved. Each accuser can quarantine only one node at a time, so a
  * group of colluders cannot exclude more honest nodes than it has members.
  * @param hasQuarantined whether a node's vote currently holds another node in quarantine
  */

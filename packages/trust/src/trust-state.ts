@@ -38,7 +38,7 @@ export function trustStateAt(state: TrustState, now: Timestamp): TrustState {
   return later.zone === state.zone ? later : { ...later, since: fadedAt(state, now) }
 }
 
-/** Finds, to the second, when decay moved the node out of its zone. */
+/** Finds the time, to the second, at which the node left its zone because its evidence decayed. */
 function fadedAt({ evidence, zone }: TrustState, now: Timestamp): Timestamp {
   let [before, after] = [evidence.at, now]
   while (after - before > 1000) {
@@ -106,7 +106,10 @@ export function clearSuspicion({ evidence }: TrustState, now: Timestamp): TrustS
   )
 }
 
-/** Discards a node's judged results and makes it `monitored`. Used when the node's accuser is not credible either. */
+/**
+ * Discards a node's record of right and wrong results and makes it `monitored`. Used when neither it nor its accuser is
+ * credible.
+ */
 export function resetAccuracy({ evidence }: TrustState, now: Timestamp): TrustState {
   return {
     evidence: { ...decayEvidence(evidence, now), accuracy: { good: 0, bad: 0 } },

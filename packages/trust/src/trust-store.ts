@@ -41,7 +41,7 @@ import { isolatedUntil } from './zones.ts'
 /** This node's persistent record of how other nodes behaved. */
 export interface TrustStore extends Startable {
   observe(node: NodeId, observation: Exclude<Observation, 'wrong'>): void
-  /** Records a fault. It is written to disk before this returns, unless the disk fails. */
+  /** Records a node's misbehavior. The record is on disk before this returns, unless the disk fails. */
   accuse(node: NodeId, fault: Fault): void
   /** Quarantines a known node because an impostor seems to be using its keys. */
   suspect(node: NodeId): void
@@ -63,15 +63,15 @@ export interface TrustStore extends Startable {
    */
   reputation(node: NodeId, reported?: Evidence): number
   mayWork(node: NodeId): boolean
-  /** Nodes excluded from work. An expired entry remains until `mayWork` is called for it. */
+  /** Nodes excluded from work. A node whose exclusion has expired stays in the set until `mayWork` is called for that node. */
   readonly stopped: ReadonlySet<NodeId>
   /** Registers a listener for nodes that are added to `stopped`. */
   onStopped(listener: (node: NodeId) => void): void
   /** The node's current trust state. An unknown node has the initial state. */
   standing(node: NodeId): TrustState
-  /** Nodes in the `trusted` zone. Decay is applied once a day. */
+  /** Nodes in the `trusted` zone. Nodes whose evidence has decayed too far are removed once a day. */
   readonly trusted: ReadonlySet<NodeId>
-  /** Nodes with at least `MIN_FAMILIAR_RESULTS` judged results. Unlike new identities, these cost work to create. */
+  /** Nodes with at least `MIN_FAMILIAR_RESULTS` judged results. An attacker cannot create such nodes without doing real work. */
   readonly familiar: ReadonlySet<NodeId>
   /** All known nodes, most recently seen first. */
   list(): readonly KnownNode[]
@@ -98,15 +98,15 @@ export interface TrustStoreComponents {
   readonly logger: Logger
 }
 
-/** Number of judged results after which a node is no longer a newcomer. As many correct results make it trusted. */
+/** Number of judged results after which a node is no longer a newcomer. If all of them were correct, the node is trusted. */
 export const MIN_FAMILIAR_RESULTS = 11
-/** Observations are batched for this long. A crash loses at most one batch, and never a fault. */
+/** Observations are written in batches at this interval, so a crash loses at most one batch. Misbehavior is written at once. */
 const WRITE_PERIOD: Milliseconds = 1000
 const MINUTE: Milliseconds = 60_000
 const DAY: Milliseconds = 24 * 3_600_000
-/** How far in the future a proof's timestamp may lie: the longest deadline of a base manifest, plus clock skew. */
+/** How far in the future a proof's timestamp may lie: the longest campaign without a manifest extension, plus clock skew. */
 const MAX_CAMPAIGN_DURATION: Milliseconds = 2 * DAY + 300_000
-/** Retention period. Older evidence has decayed to less than a millionth. */
+/** How long the record of a node that is no longer seen is kept. By then its evidence has decayed to less than a millionth. */
 const RETENTION: Milliseconds = 90 * DAY
 
 export function createTrustStore({ database, ...components }: TrustStoreComponents): TrustStore {

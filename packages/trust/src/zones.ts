@@ -26,7 +26,10 @@ export function anomalyScore({ good, bad }: Tally, tolerated = TOLERATED_ERROR_R
   return 1 - betaCdf(tolerated, 1 + bad, 1 + good)
 }
 
-/** The zone for an anomaly score, with hysteresis between the thresholds. Evidence never ends isolation. */
+/**
+ * Returns a node's next zone for its anomaly score. Between two thresholds the zone stays as it is. An isolated node stays
+ * isolated.
+ */
 export function nextZone(zone: Zone, anomaly: number): Zone {
   if (zone === 'isolated') return zone
   if (anomaly > QUARANTINE_THRESHOLD) return 'quarantined'
@@ -35,19 +38,24 @@ export function nextZone(zone: Zone, anomaly: number): Zone {
   return zone
 }
 
-/** The decayed count of wrong results at which a quarantine ends, because the anomaly score falls to the threshold. */
+/**
+ * A quarantine ends when the time-decayed count of wrong results falls to this value, where the anomaly score meets its
+ * threshold.
+ */
 const RELEASE_WEIGHT = Math.log(1 - QUARANTINE_THRESHOLD) / Math.log(TOLERATED_ERROR_RATE) - 1
 
 const MINUTE = 60_000
 
-/** Returns the quarantine duration for a decayed count of wrong results, rounded up to minutes. One gives a week. */
+/**
+ * Returns the quarantine duration for a time-decayed count of wrong results, rounded up to minutes. A count of 1 gives a week.
+ */
 export function quarantineDuration(bad: number): Milliseconds {
   return Math.ceil((HALF_LIFE * Math.log2(bad / RELEASE_WEIGHT)) / MINUTE) * MINUTE
 }
 
 /**
- * How long a proof isolates a node. It is finite because a broken machine can be repaired, and a liar can
- * take a new identity anyway.
+ * How long a proof of misbehavior isolates a node. Isolation is not permanent, because a broken machine can be repaired and a
+ * liar can take a new identity anyway.
  */
 export const ISOLATION_PERIOD: Milliseconds = 28 * 24 * 3_600_000
 

@@ -57,7 +57,7 @@ describe('the proof exchange', () => {
     return { book: store, mesh, exchange, timers }
   }
 
-  it('TRU-2 TRU-3 isolates a convicted node until the same time on all nodes, including late joiners', async () => {
+  it('TRU-2 TRU-3 makes all nodes, including late joiners, isolate a convicted node until the same time', async () => {
     const [anna, bert] = [await join('anna'), await join('bert')]
     bert.book.observe(LIAR, 'right')
     await anna.exchange.tell('confession', confession(LIAR))
@@ -151,7 +151,7 @@ describe('proofs in the trust store', () => {
     expect([store.mayWork(LIAR), store.wants(proof), store.convicted()]).toEqual([true, false, []])
   })
 
-  it('TRU-5 about unknown nodes do not evict proofs about nodes that worked here', () => {
+  it('TRU-5 a proof about an unknown node never evicts one about a node that worked for this requester', () => {
     const store = createStore()
     store.observe(LIAR, 'finished')
     for (let i = 0; i < MAX_PROOFS; i++) expect(store.isolate(proofOf(`made up ${i}`))).toBe(true)
@@ -160,7 +160,7 @@ describe('proofs in the trust store', () => {
     expect(store.convicted()).toHaveLength(MAX_PROOFS)
   })
 
-  it('TRU-5 about unknown nodes are not kept near or after their expiry', async () => {
+  it('TRU-5 a proof about an unknown node is refused shortly before it expires, and deleted afterwards', async () => {
     const store = createStore()
     await store.start()
     stops.push(() => store.stop())

@@ -73,7 +73,7 @@ describe('reported evidence', () => {
     )
   })
 
-  it('TRU-3 makes a node trusted after six correct results instead of eleven, unless it gave a wrong one', () => {
+  it('TRU-3 makes a node trusted after six correct results instead of eleven, unless the node has returned a wrong result', () => {
     const [alone, withReports, wronged] = [createStore(), createStore(), createStore()]
     addReports(withReports, observers, 20)
     addReports(wronged, observers, 20)
@@ -90,7 +90,7 @@ describe('reported evidence', () => {
     expect([alone, withReports, wronged].map(needed)).toEqual([11, 6, 12])
   })
 
-  it('TRU-1 TRU-5 counts only from trusted observers, and less than direct observations', () => {
+  it('TRU-1 TRU-5 counts only if it comes from trusted observers, and weighs less than direct observations', () => {
     const store = createStore()
     const before = store.reputation(NEWCOMER)
     const strangers = Array.from({ length: 50 }, () => createIdentity(random))

@@ -12,7 +12,7 @@ describe('a pool with many colluding volunteers', () => {
     ...{ slander: 0, praise: 0.001, 'praised-names': 0.01 },
   }
   for (const attack of Object.keys(maxErrorRate) as (keyof typeof maxErrorRate)[]) {
-    it(`TRU-5 limits the rate of wrong results to ${maxErrorRate[attack]} after two weeks of ${attack}, and excludes few honest nodes`, () => {
+    it(`TRU-5 limits the rate of wrong results to ${maxErrorRate[attack]} after two weeks of the attack "${attack}", and excludes few honest nodes`, () => {
       for (const share of SHARES) {
         const { early, late, harmed } = measureAttackResistance(attack, share, SEEDS)
         expect(early).toBeLessThan(0.05)
@@ -22,7 +22,7 @@ describe('a pool with many colluding volunteers', () => {
     })
   }
 
-  it("TRU-5 is not taken over by attackers that cheat only as a task's majority", () => {
+  it("TRU-5 is not taken over by attackers that cheat only when they hold most of a task's replicas", () => {
     for (const share of SHARES) {
       const { late, harmed } = measureAttackResistance('ambush', share, SEEDS)
       // Each attacker can quarantine at most one honest node.

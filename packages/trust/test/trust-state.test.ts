@@ -103,7 +103,7 @@ describe('trust zones', () => {
     expect(after(back, 'right', 14, until).zone).toBe('trusted')
   })
 
-  it('TRU-2 never quarantine a node for being late, absent or declining', () => {
+  it('TRU-2 never quarantine a node for being late or absent, or for declining tasks', () => {
     const harmless = fc.constantFrom<Observation>('finished', 'late', 'absent', 'declined', 'right')
     fc.assert(
       fc.property(fc.array(fc.tuple(harmless, fc.nat(DAY)), { maxLength: 100 }), (seen) => {
@@ -125,7 +125,7 @@ describe('trust zones', () => {
     expect(trustStateAt(state, 28 * DAY).zone).toBe('monitored')
   })
 
-  it('TRU-2 record the same time for a loss of trust by decay, whenever the state is queried', () => {
+  it('TRU-2 date a loss of trust to when the evidence decayed, not to when the state is queried', () => {
     const trusted = after(initialTrustState(0), 'right', 20, 0)
     const [early, late] = [20, 40].map((days) => trustStateAt(trusted, days * DAY))
     expect(early?.zone).toBe('monitored')

@@ -51,7 +51,7 @@ describe('the trust store', () => {
     expect(store.find('Anna').standing.zone).toBe('trusted')
   })
 
-  it('TRU-2 persists a fault at once, and other observations within a second', async () => {
+  it('TRU-2 persists misbehavior at once, and other observations within a second', async () => {
     const crashed = await open()
     crashed.observe(BERT, 'right')
     await time.advance(1000)
@@ -129,7 +129,7 @@ describe('the trust store', () => {
     ])
   })
 
-  it('TRU-2 MON-3 does not shorten a quarantine or record an unknown node on an impostor alarm', async () => {
+  it('TRU-2 MON-3 ignores an impostor alarm about a node that is unknown or already quarantined for longer', async () => {
     const store = await open()
     store.accuse(ANNA, WRONG)
     const { until } = store.find('Anna').standing
@@ -139,7 +139,7 @@ describe('the trust store', () => {
     expect(store.list().map(({ node }) => node)).toEqual([ANNA])
   })
 
-  it('TRU-2 MON-3 lifts the quarantine when an impostor alarm is dismissed, unless results were wrong', async () => {
+  it('TRU-2 MON-3 lifts the quarantine when an impostor alarm is dismissed, unless the node also returned wrong results', async () => {
     const store = await open()
     for (let i = 0; i < 11; i++) store.observe(ANNA, 'right')
     store.accuse(BERT, WRONG)

@@ -20,13 +20,13 @@ import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './st
 import type { EngineName } from './types.ts'
 import { missingReplicas } from './votes.ts'
 
-/** Candidate nodes considered per task. In a larger pool, a random sample is as good and keeps the cost constant. */
+/** Maximum candidate nodes considered per task. Sampling a larger pool keeps the cost of an assignment constant. */
 const SAMPLE_SIZE = 64
 
 /** Routing scores are ignored for one in this many replicas, so that new nodes can earn a score. */
 const EXPLORE_ONE_IN = 8
 
-/** No more accepted tasks are reopened once this many tasks are waiting for a node, which keeps each step short. */
+/** Accepted tasks are not reopened while this many tasks are waiting for a node, which keeps each coordinator step short. */
 const MAX_WAITING_TASKS = 256
 
 type Assign = CoordinatorEvent & { type: 'assign' }
@@ -48,8 +48,8 @@ interface Pool {
 }
 
 /**
- * Assigns leases: first to tasks that need more replicas, then to new tasks in order. A new task gets its
- * replicas at once or waits for capacity, so that no node runs arbitrarily far ahead of the others.
+ * Assigns leases: first to tasks that need more replicas, then to new tasks in order. A new task waits until all its replicas
+ * can be assigned together, so that no node runs arbitrarily far ahead of the others.
  */
 export function assignLeases(ctx: StepContext, event: Assign): void {
   const { state } = ctx
@@ -161,7 +161,7 @@ function poolOf(
   }
 }
 
-/** Spot-checks the last unreplicated results of idle nodes, which will cast no later vote that could confirm them. */
+/** Spot-checks the last unreplicated results of idle nodes, because an idle node returns no later result to confirm them. */
 function replicateLastResults(ctx: StepContext, { unchecked }: UnreplicatedWork): void {
   for (const index of tasksToSpotCheck(ctx.state, ctx.now)) {
     const node = ctx.state.leases.get(ctx.state.tasks[index]?.single as LeaseId)?.node
@@ -176,7 +176,7 @@ function requiredNodes({ state }: StepContext, pool: Pool, task: TaskRecord): nu
   return pool.settled ? Math.min(task.wanted, pool.available.length) : task.wanted
 }
 
-/** Whether the node may be given tasks that have no replica yet. */
+/** Whether the node may get a new task. An untrusted node may not once it has too many undecided tasks. */
 function mayStart({ singles, trusted }: Pool, node: NodeId): boolean {
   return singles === null || !isAtUntrustedLimit(singles, trusted, node)
 }
@@ -280,7 +280,7 @@ function sample(ctx: StepContext, pool: Pool, task: TaskRecord, size: number): N
   return out
 }
 
-/** Whether a node that is not a suspect could take the task later. */
+/** Whether some node that is not suspected of cheating could take the task later. */
 function othersMayTake(ctx: StepContext, { suspects, stopped }: Pool, task: TaskRecord): boolean {
   const { state, now } = ctx
   return someNodeMatches(
@@ -305,8 +305,9 @@ function takeBest(candidates: NodeRecord[], rankOf: (node: NodeRecord) => number
 }
 
 /**
- * Penalty for replicas that may collude: highest for a repeated operator, then for a second unknown node, because
- * identities are free and one person may control all unknown nodes. All other costs sum to less than 3.
+ * Extra cost of choosing a node that might collude with the task's other nodes: 6 if it has the same operator as one of them,
+ * plus 3 if it would be the task's second unknown node, because one person may control all unknown nodes. The penalty outweighs
+ * all other costs, which sum to less than 3.
  */
 function collusionPenalty(
   node: NodeRecord,
@@ -319,8 +320,8 @@ function collusionPenalty(
 }
 
 /**
- * Scheduling cost, below 1 for a node with spare capacity. Nodes with a free slot come first, by routing score; the
- * others follow by load. The pool's random order breaks ties.
+ * Cost of assigning a task to the node; the cheapest node is chosen. Nodes with a free slot are cheapest, ordered by routing
+ * score; the others follow, ordered by load. The cost is below 1 while the node's lease window has room.
  */
 function schedulingCost(node: NodeRecord, route: Assign['route']): number {
   const load = node.inFlight / node.window
@@ -330,8 +331,8 @@ function schedulingCost(node: NodeRecord, route: Assign['route']): number {
 }
 
 /**
- * Cost of using the node as a voter: 0 if its vote also confirms its earlier results, 2 if it is untrusted and has many
- * undecided tasks, otherwise 1.
+ * Cost of giving the node a replica of a task: 0 if the result can also confirm the node's earlier unreplicated results, 2 if
+ * the node is untrusted and has many undecided tasks, otherwise 1.
  */
 function voterCost(pool: Pool, node: NodeId): 0 | 1 | 2 {
   if (pool.singles === null || pool.singles.unchecked.has(node)) return 0

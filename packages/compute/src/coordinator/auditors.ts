@@ -8,9 +8,9 @@ import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 
 /** How many leases an auditor may hold beyond its lease window. Otherwise only the fastest nodes would ever audit. */
 const AUDITOR_OVERLOAD = 2
-/** Candidates considered per draw, which keeps the cost constant in a large pool. */
+/** Maximum candidate nodes considered when picking an auditor, which keeps the cost constant in a large pool. */
 const SAMPLE_SIZE = 64
-/** Minimum tasks per slot for a campaign to defer each task's last replica. Smaller campaigns would be slowed. */
+/** A campaign delays each task's last replica only if it has this many tasks per slot. The delay would slow smaller campaigns. */
 const MIN_TASKS_PER_SLOT = 4
 /** A newcomer gets no new task while its unconfirmed results exceed its slots by more than this number. */
 const MAX_UNCONFIRMED = 1
@@ -47,8 +47,8 @@ export function drawAuditor(
 }
 
 /**
- * Whether new tasks defer their last replica until another replica has returned a result. Colluders then have to lie
- * before they know which node will check them.
+ * Whether a new task's last replica is assigned only after another replica has returned a result. Colluding nodes then have to
+ * lie before they know which node will check them.
  */
 export function shouldDeferLastReplica(
   { config }: CoordinatorState,

@@ -18,17 +18,17 @@ const MAX_VOLUNTEER_RATE = 0.1
 const CONSPIRACY_RATE = 0.2
 /** A result that arrives within this time may be fabricated, so the referee checks how long a task really takes. */
 const QUICK_ANSWER: Milliseconds = 3000
-/** Replaces `QUICK_ANSWER` as the threshold for a suspiciously fast result while another replica is still running. */
+/** While another replica is still running, a result is suspiciously fast within this time, instead of `QUICK_ANSWER`. */
 const EARLY_ANSWER: Milliseconds = 600_000
 
-/** The longest time that any of these leases took to commit. */
+/** The longest time from assignment to commitment among these leases. */
 export function slowestTurnaround(leases: readonly LeaseRecord[]): Milliseconds {
   return Math.max(0, ...leases.map(({ committedAt, issued }) => committedAt - issued))
 }
 
 /**
- * Whether the votes arrived suspiciously fast while the referee has not yet timed any task. The referee then runs this
- * task first: either the task is cheap, or the results were fabricated.
+ * Whether the results arrived suspiciously fast, and the referee does not know yet how long a task really takes. The referee
+ * then runs this task before it is accepted, to learn whether the task is cheap or the results were fabricated.
  */
 export function isSuspiciouslyFast(
   state: CoordinatorState,
@@ -80,8 +80,8 @@ function volunteerRate({ config, referee }: CoordinatorState): number {
 }
 
 /**
- * Whether an accepted result must be recomputed. It must if a node that voted for it is a proven liar. It also must if
- * a voter is suspected or collusion was detected, unless an auditor or a cleared node voted for it.
+ * Whether an accepted result must be recomputed. That is always so if a proven liar voted for the result. It is also so if a
+ * voter is under suspicion or collusion was detected, unless an auditor or a cleared node voted for the result.
  */
 export function needsConfirmation(
   { nodes, referee, accusations, config }: CoordinatorState,

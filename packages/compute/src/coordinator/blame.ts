@@ -66,7 +66,10 @@ export function isBlamelessLoss(reason: string): boolean {
   return BLAMELESS.has(reason) || (classifyFailure(reason) ?? 'engine') !== 'engine'
 }
 
-/** Maps a lease's loss reason to a reliability incident. Ending a consent or using one's computer gives none. */
+/**
+ * Maps the reason for a lost lease to an observation of its node's reliability. Returns undefined for a loss that is not held
+ * against the node, as when the volunteer ends a consent or uses the computer.
+ */
 export function incidentOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
   if (isBlamelessLoss(reason)) return undefined
   switch (classifyLeaseLoss(reason)) {

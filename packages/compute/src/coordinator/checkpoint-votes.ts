@@ -17,7 +17,10 @@ interface Vote extends ReportedCheckpoint {
 
 /** Maximum checkpoint reports stored per node and task. One replica may be almost a day ahead of the others. */
 const MAX_VOTES = 2048
-/** A node's pause after a checkpoint upload, as a multiple of its duration. Uploads then take at most 25 % of time. */
+/**
+ * After uploading a checkpoint, a node pauses for this multiple of the upload's duration, so it uploads 25 % of the time at
+ * most.
+ */
 const UPLOAD_PAUSE = 3
 
 /**
@@ -62,7 +65,9 @@ export class CheckpointVotes {
     return { ...report, cpuTime: Math.min(...equal.map(({ cpuTime }) => cpuTime)) }
   }
 
-  /** Records that a checkpoint download ended, successfully or not, and starts the node's upload pause. */
+  /**
+   * Records that a checkpoint download ended, successfully or not, and starts a pause before the next download from that node.
+   */
   downloaded({ task, node }: Pick<LeaseRecord, 'task' | 'node'>, now: Milliseconds): void {
     this.#busyUntil.set(node, now + UPLOAD_PAUSE * (now - (this.#downloads.get(task) ?? now)))
     this.#downloads.delete(task)

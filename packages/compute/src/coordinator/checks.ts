@@ -53,7 +53,7 @@ function lastRemark(checked: readonly LeaseRecord[]): string {
   return `; ${last.verdict === 'none' ? 'it gave no verdict' : 'its last remark'}: ${last.remark}`
 }
 
-/** Records a verdict. A rejected node gets less work but is not accused yet, because the checker may be faulty. */
+/** Records the checker's verdict. A node whose result failed gets less work but is not accused yet: the checker may be faulty. */
 export function recordVerdict(
   ctx: StepContext,
   lease: LeaseRecord,

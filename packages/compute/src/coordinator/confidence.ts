@@ -23,7 +23,7 @@ export interface VerificationStats {
 
 /** One minus the confidence level. */
 const ALPHA = 0.05
-/** The probability that a volunteer's audit exposes a wrong result, assuming that half of the volunteers collude. */
+/** The probability that an audit by a volunteer exposes a wrong result, assuming that half of the volunteers collude. */
 const HONEST_SHARE = 0.5
 
 /**

@@ -188,8 +188,8 @@ export function markUndecidable(ctx: StepContext, index: number, reason: string)
 }
 
 /**
- * Settles the leases of a decided task. Committed replicas must still reveal, to receive credit or blame. With a referee, a
- * late answer that differs reopens the task.
+ * Settles the leases of a decided task. A replica that has committed must still reveal its result, to be credited or blamed. In
+ * a campaign with a referee, a late result that differs from the accepted one reopens the task.
  */
 function settleDecidedTask(ctx: StepContext, index: number, task: TaskRecord): void {
   const { config, nodes } = ctx.state
@@ -243,8 +243,9 @@ function creditAnswer(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, wr
 }
 
 /**
- * Handles a result that differs from the accepted one. In a campaign with a referee, the node is accused only if the
- * referee ran the task and the node did not resume from another node's checkpoint, which may have been forged.
+ * Handles a result that differs from the accepted one. In a campaign with a referee, the result's node is accused only if the
+ * referee ran the task. A node that resumed from another node's checkpoint is then spared, as the checkpoint may have been
+ * forged.
  */
 function rejectAnswer(
   ctx: StepContext,
@@ -264,7 +265,7 @@ function rejectAnswer(
   accuseNode(ctx, lease, 'wrong-result', lease.task, against)
 }
 
-/** Records a confirmed result, and accepts the node's earlier unreplicated results that are now confirmed enough. */
+/** Records a confirmed result, and accepts the same node's earlier unreplicated results that now have enough confirmations. */
 function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
   recordConfirmation(ctx, right)
@@ -346,7 +347,7 @@ function expel(ctx: StepContext, accused: LeaseRecord): void {
   dropLiveLeases(ctx, accused.node, 'accused')
 }
 
-/** Replicates a task that was assigned to a single trusted node. */
+/** Adds replicas to a task that had been assigned to a single trusted node. */
 export function replicateTask(ctx: StepContext, index: number): void {
   const task = ctx.state.tasks[index]
   if (task === undefined) return
@@ -354,7 +355,7 @@ export function replicateTask(ctx: StepContext, index: number): void {
   evaluateTask(ctx, index)
 }
 
-/** Reassigns a departed or excluded node's uncommitted leases. A disconnected node keeps them in case it returns. */
+/** Reassigns the uncommitted leases of a node that left or was excluded. If it only disconnected, they become away leases. */
 export function dropLiveLeases(ctx: StepContext, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
   for (const lease of [...ctx.state.leases.values()]) {

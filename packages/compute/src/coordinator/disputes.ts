@@ -22,7 +22,7 @@ function disputantsOf(
   return one === undefined || other === undefined ? undefined : [one, other]
 }
 
-/** Whether the task is waiting for a dispute. Starts one if possible when no other replica is outstanding. */
+/** Returns whether the task must wait for a dispute. If no replica is outstanding, first tries to start a dispute. */
 export function awaitOrStartDispute(
   ctx: StepContext,
   index: number,

@@ -24,8 +24,8 @@ export function meetsEnginePolicy(
 }
 
 /**
- * Returns the engine that the task's next replica must not use, or null. An engine is excluded if the referee used it,
- * if it alone produced f+1 equal votes, or if all replicas so far use it and only one remains to be assigned.
+ * Returns the engine that the task's next replica must not use, or null. An engine is excluded if the referee used it, if f+1
+ * equal votes all came from it, or if only one replica is left to assign and all the others use that engine.
  */
 export function excludedEngine(state: CoordinatorState, task: TaskRecord): EngineName | null {
   if (state.config.engines !== 'diverse') return null

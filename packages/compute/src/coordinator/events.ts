@@ -32,7 +32,7 @@ export type CoordinatorEvent =
       readonly features?: readonly Feature[]
       /** The node's consecutive failures in other campaigns; absent if its last task succeeded. */
       readonly failures?: FailureStreak
-      /** A departed node to evict because the campaign is at its node limit. */
+      /** A node that has left and is evicted to make room, if the campaign is at its node limit; otherwise null. */
       readonly replaces: NodeId | null
     }
   /** A worker refused these leases. */
@@ -147,7 +147,7 @@ export type CoordinatorEvent =
       /** Nodes that get no new work, regardless of their record in this campaign. */
       readonly stopped?: ReadonlySet<NodeId>
     }
-  /** Periodic tick that applies deadlines and timeouts. */
+  /** A periodic tick, at which deadlines and timeouts are checked. */
   | { readonly type: 'sweep'; readonly now: Timestamp }
 
 export interface Reveal {

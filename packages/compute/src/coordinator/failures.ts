@@ -26,7 +26,7 @@ export interface TaskFailure {
   readonly volunteers: number
 }
 
-/** Error codes for a task that exceeded the volunteer's own limits, which are lower than the campaign's. */
+/** Error code for a task that exceeded a volunteer's time limit, where that limit is lower than the campaign's. */
 export const VOLUNTEER_TIME_LIMIT_CODE = 'consent/task-time'
 export const VOLUNTEER_MEMORY_LIMIT_CODE = 'consent/task-memory'
 
@@ -77,8 +77,8 @@ export function recordFailure(
 }
 
 /**
- * Whether to give up on a task that no node is computing. It must have failed for 2f+3 operators, or have had no
- * eligible volunteer for a grace period, so that one volunteer cannot fail a task that another can compute.
+ * Whether to give up on a task that no node is computing. The task must have failed on the nodes of 2f+3 different owners, or
+ * have had no eligible volunteer for a grace period. One volunteer thus cannot end a task that another could compute.
  */
 export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord): boolean {
   if (task.failures === undefined) return false
@@ -107,7 +107,9 @@ function hasRunningTasks({ leases }: CoordinatorState): boolean {
   return leases.values().some(({ stage, away }) => stage === 'live' && !away)
 }
 
-/** Returns a task's most frequent failure. Those caused by volunteers' own limits count only if there are no others. */
+/**
+ * Returns a task's most frequent failure. Failures due to a volunteer's own limits are considered only if there are no others.
+ */
 export function summarizeTaskFailure({ failures, outcome }: TaskRecord): TaskFailure | undefined {
   if (failures === undefined || outcome?.kind === 'accepted') return undefined
   const all: FailureRecord[] = Object.values(failures)

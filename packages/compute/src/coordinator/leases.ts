@@ -77,8 +77,8 @@ export function handleLostLease(
 }
 
 /**
- * Marks a node that committed to a result but never revealed it, so that its results are always replicated. A cheater
- * can tell from a delayed reveal request that it is being checked, and would otherwise escape by disappearing.
+ * Marks a node that committed to a result but never revealed it, so that its future tasks are always replicated. Otherwise a
+ * cheater could disappear whenever a delayed reveal request shows that its result is being checked.
  */
 function markWithholder({ state, changes }: StepContext, { node: id, commitment }: LeaseRecord): void {
   const node = state.nodes[id]

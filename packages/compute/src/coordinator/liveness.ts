@@ -16,7 +16,7 @@ interface Contact {
   last: number
 }
 
-/** Failure detector for uncommitted and away leases. It is fed by heartbeats and offers, which are not journaled. */
+/** State of the failure detector for uncommitted and away leases. Heartbeats and offers update it; it is not journaled. */
 export interface LivenessState {
   readonly leases: Map<LeaseId, WatchedLease>
   readonly nodes: Map<NodeId, Contact>
@@ -105,7 +105,7 @@ export function recordHeartbeat(
   }
 }
 
-/** Records that these leases are frozen. Frozen time counts toward neither their expiry nor their silence timeout. */
+/** Records that the tasks of these leases are frozen. While a task is frozen, its lease neither expires nor counts as silent. */
 export function recordFrozen(
   state: LivenessState,
   node: NodeId,
@@ -122,7 +122,7 @@ export function recordFrozen(
   }
 }
 
-/** Discounts a period of length `span` in which this machine was suspended and could not receive heartbeats. */
+/** Extends all timeouts by `span`, the time for which this machine was suspended and could not receive heartbeats. */
 export function discountSuspension(state: LivenessState, span: Milliseconds, now: number): void {
   // A node that sent a message after the wake-up must not get a timestamp in the future.
   const later = (time: number): number => Math.min(now, time + span)
@@ -156,7 +156,7 @@ export function findLostLeases(state: LivenessState, now: number): LivenessLoss[
   return lost
 }
 
-/** Whether the node has been online for a whole silence timeout without listing this lease. */
+/** Whether the lease's node has been online for the whole `silence` timeout without listing the lease in a heartbeat. */
 function isForgotten(
   { nodes, silence }: LivenessState,
   { node, lastSeen: last }: WatchedLease,

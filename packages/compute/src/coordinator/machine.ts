@@ -245,8 +245,8 @@ function returned(ctx: StepContext, event: CoordinatorEvent & { type: 'returned'
 }
 
 /**
- * After a restart, repeats pending reveals, checks, disputes and settlements. Live leases continue: their workers still
- * hold them, and heartbeats expose any that were lost.
+ * After a restart, repeats pending reveal requests, checks, disputes and settlements. Uncommitted leases stay valid, because
+ * their workers still hold them; heartbeats show whether any were lost.
  */
 function resumed(ctx: StepContext): void {
   const { state, now } = ctx

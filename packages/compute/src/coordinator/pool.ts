@@ -9,8 +9,8 @@ const MAX_SLOTS = 64
 /** Maximum uncommitted leases per node, however fast. It limits how many tasks one stalled node can block. */
 const MAX_WINDOW = 256
 /**
- * Minimum remaining lifetime of a node's consent if the campaign's time limit is only a ceiling. The full limit is not
- * required, because most tasks are shorter and longer ones save checkpoints.
+ * How long a node's consent must remain valid for the node to get work in a campaign with ceilings. The consent need not last
+ * for the full time limit, because most tasks finish sooner and longer ones save checkpoints.
  */
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 
@@ -84,7 +84,10 @@ export function isEligible(state: CoordinatorState, node: NodeRecord, now: Times
   )
 }
 
-/** Returns the base manifest's terms if the node does not support the campaign's manifest extension; else undefined. */
+/**
+ * For a node that does not support the campaign's manifest extension, returns the terms of the manifest without the extension.
+ * Returns undefined for other nodes.
+ */
 export function legacyTermsForNode(
   { config, nodes }: CoordinatorState,
   node: NodeId,
@@ -104,7 +107,10 @@ export function someNodeMatches(ctx: StepContext, fits: (node: NodeRecord) => bo
   return false
 }
 
-/** Whether the node may get the task: it has no replica of it, has attempts left, and its consent may allow it. */
+/**
+ * Whether the node may get the task: the node has no replica of the task, has attempts left, and its consent is not known to
+ * rule the task out.
+ */
 export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
   if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS) return false
   const misfit = task.misfits?.[node]
@@ -158,7 +164,7 @@ function backoff({ backoffBase, backoffCap }: CoordinatorPolicy, times: number):
   return Math.min(backoffCap, backoffBase * 2 ** Math.min(times - 1, 30))
 }
 
-/** Clears a node's strikes after a commitment, and adapts its lease window to its turnaround time. */
+/** Clears a node's strikes when it commits to a result, and grows or shrinks its lease window depending on how fast it was. */
 export function adjustLeaseWindow(
   { state, changes }: StepContext,
   node: NodeRecord,

@@ -5,7 +5,7 @@ import { findLeaseHeldBy, settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { leasesByStage, missingReplicas } from './votes.ts'
 
-/** Maximum ratio of wall-clock time to CPU time, because the smallest CPU share that a consent can set is 1 %. */
+/** Maximum ratio of a task's wall-clock time to its CPU time. The lowest CPU limit that a consent can set is 1 %. */
 const MAX_THROTTLING = 100
 /** A replacement replica that has used more CPU time than this is not cancelled when the original node returns. */
 const MAX_DISCARDED_TIME: Milliseconds = 600_000
@@ -29,7 +29,7 @@ export function recordProgress(ctx: StepContext, event: CoordinatorEvent & { typ
   renewCampaign(ctx)
 }
 
-/** Restarts the deadline of a campaign that expires only when it stalls. */
+/** Restarts the stall timeout of a campaign that expires only when no task makes progress. */
 export function renewCampaign({ state, now, changes }: StepContext): void {
   if (state.config.stallTimeout === undefined) return
   state.advancedAt = now
@@ -57,8 +57,8 @@ export function recordCheckpoint(
 }
 
 /**
- * Cancels the least advanced replicas of a task that has too many after an away node returned. That node's progress is
- * unverified, so other nodes' replicas are cancelled only if they have used little CPU time.
+ * Cancels the least advanced replicas of a task that has too many because an unreachable node came back. That node's reported
+ * progress cannot be verified, so another node's replica is cancelled only if the replica has used little CPU time.
  */
 export function cancelSurplusReplicas(ctx: StepContext, task: TaskRecord, returned: LeaseRecord): void {
   const { state } = ctx

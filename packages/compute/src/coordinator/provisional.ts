@@ -10,27 +10,30 @@ import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultOrder, Tas
 export const SPOT_CHECK_ONE_IN = 32
 
 /**
- * Maximum number of results from one spot check of a node to the next. A run of this many wrong results is therefore
- * caught before any of them is accepted.
+ * At least one of this many consecutive results of a node is spot-checked. A node that returns this many wrong results in a row
+ * is therefore caught before any of them is accepted.
  */
 const MAX_SPOT_CHECK_INTERVAL = 10
 
 /**
- * How many of a node's later results other nodes must confirm before its unreplicated result is accepted. Requiring
- * several catches a node that alternates correct and wrong results.
+ * A node's unreplicated result is accepted once other nodes have confirmed this many of the same node's later results.
+ * Requiring several catches a node that alternates correct and wrong results.
  */
 export const REQUIRED_CONFIRMATIONS = 4
 
 /**
- * Maximum undecided tasks of an untrusted node before new tasks go to others. Fabricating results is fast, so a
- * cheating node would otherwise join most votes before the first is decided.
+ * An untrusted node gets no new task while it has this many undecided ones. Fabricating results is fast, so a cheating node
+ * would otherwise vote on most tasks before the first is decided.
  */
 const MAX_UNTRUSTED_TASKS = 3
 
 /** Counts of unreplicated and undecided work, used during assignment. */
 export interface UnreplicatedWork {
   count: number
-  /** Nodes that have unconfirmed unreplicated results. Such a node's next vote also serves to confirm those results. */
+  /**
+   * Nodes that have unconfirmed unreplicated results. Those results gain a confirmation when others agree with the node's next
+   * vote.
+   */
   readonly unchecked: Set<NodeId>
   /** Number of undecided tasks of each node. */
   readonly undecided: Map<NodeId, number>
@@ -113,8 +116,8 @@ export function nextUnreplicatedStep(
 }
 
 /**
- * Whether to keep waiting for an unreplicated task whose node is away, while other nodes can take new tasks. There is
- * no wait for a node that has committed, because it may be a cheater waiting for others to compute the result.
+ * Whether to keep waiting for the unreachable node of an unreplicated task. The wait lasts while unassigned tasks remain, up to
+ * the task's time limit. A node that has already committed is not awaited, because it may be a cheater avoiding a check.
  */
 function isAwaited({ state, now }: StepContext, { stage, issued }: LeaseRecord): boolean {
   const { config, nextFresh } = state
@@ -133,8 +136,9 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
 }
 
 /**
- * Counts an unreplicated result of the node, and returns n such that one in n is spot-checked. With a referee, a node's
- * first results are checked more often, because colluders can behave honestly on tasks that they know to be replicated.
+ * Counts one more unreplicated result of the node, and returns n, where one in n of its results is spot-checked. With a
+ * referee, a node's first unreplicated results are checked more often, because colluding nodes may have earned their trust by
+ * being honest only on tasks that they knew to be replicated.
  */
 function spotCheckInterval({ state, changes }: StepContext, id: NodeId): number {
   const node = state.nodes[id]
@@ -162,8 +166,8 @@ function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease
 }
 
 /**
- * Whether a node committed to `one` before `other`. Results committed together are ordered by assignment, so that one
- * spot check covers the whole batch.
+ * Whether the result `one` was committed before `other`. Results that were committed at the same time are ordered by when they
+ * were assigned, so that one spot check can confirm the whole batch.
  */
 export function isEarlierResult(one: ResultOrder, other: ResultOrder): boolean {
   return orderOf(one, other) < 0
@@ -189,7 +193,7 @@ export function isConfirmed({ confirmed }: CoordinatorState, lease: LeaseRecord,
   return later !== undefined && isEarlierResult(lease, later)
 }
 
-/** Unreplicated results whose node has a later confirmed result and is not accused. */
+/** Returns the unreplicated leases whose node is not accused and has had a later result confirmed by other nodes. */
 export function findConfirmedUnreplicatedLeases(state: CoordinatorState): LeaseRecord[] {
   return unreplicatedLeases(state).filter(
     (lease) =>
@@ -249,8 +253,8 @@ function lastUnreplicated(
 }
 
 /**
- * Picks tasks to spot-check among the last unreplicated results of idle nodes. Each check involves f other nodes and
- * confirms their results too, so only one in f+1 is picked.
+ * Picks tasks to spot-check among the last unreplicated results of idle nodes. Only one in f+1 is picked, because each check
+ * uses f other nodes and also confirms the unreplicated results of those nodes.
  */
 export function tasksToSpotCheck(state: CoordinatorState, now: Timestamp): number[] {
   const due = lastUnreplicated(state, now).filter((lease) => !isConfirmed(state, lease))

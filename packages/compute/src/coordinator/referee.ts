@@ -16,7 +16,10 @@ export function plannedReplicas({ f, adaptive, audited }: CoordinatorConfig): nu
   return audited ? f + 1 : 2 * f + 1
 }
 
-/** Returns how many tasks the referee may compute: its share of the planned or, if larger, actual replica count. */
+/**
+ * Returns how many tasks the referee may compute: a fixed share of the campaign's replicas (planned, or actual if that is
+ * more).
+ */
 export function refereeBudget({ config, referee }: CoordinatorState): number {
   const share = config.referee?.share ?? 0
   if (share === 0) return 0
@@ -27,7 +30,9 @@ export function refereeBudget({ config, referee }: CoordinatorState): number {
 export const AUDIT_BUDGET_FRACTION = 1 / 3
 const MAX_AUDIT_PART = 1 / 2
 
-/** Whether the referee's budget allows another audit. Part of it is reserved, so disputes cannot crowd out audits. */
+/**
+ * Whether the referee's budget allows another audit. Part of the budget is reserved for audits, so disputes cannot use it all.
+ */
 export function canAffordAudit(state: CoordinatorState): boolean {
   const { computed, audits = 0, failures = 0 } = state.referee
   const budget = refereeBudget(state)
@@ -43,7 +48,7 @@ function canAffordDispute(state: CoordinatorState): boolean {
   return budget > 0 && computed + failures - audits - shortRuns < Math.max(state.config.f + 1, allowed)
 }
 
-/** Plans a referee run that is limited to the remaining `MIN_ALLOWANCE` of CPU time; undefined if none remains. */
+/** Plans a referee run with a time limit: the unused part of `MIN_ALLOWANCE`. Returns undefined if that CPU time is used up. */
 export function planTimeLimitedRun(state: CoordinatorState, task: number): RefereeRun | undefined {
   const timeLimit = Math.ceil(MIN_ALLOWANCE - state.referee.cpuTime)
   return refereeBudget(state) > 0 && timeLimit > 0 ? { task, timeLimit } : undefined

@@ -12,12 +12,14 @@ import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import type { RefereeResult } from './types.ts'
 import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey } from './votes.ts'
 
-/** Maximum time for which a task's last replica is deferred, because agreed checkpoints need f+1 running replicas. */
+/**
+ * Maximum delay before a task's last replica is assigned. It is bounded because checkpoints need f+1 running replicas to agree.
+ */
 const MAX_HOLD: Milliseconds = 600_000
 /** Minimum time before a replica that reports no progress is considered late. */
 const MIN_LATENESS: Milliseconds = 30_000
 
-/** Minimum task duration for a dispute to use bisection. Rerunning a shorter task is cheaper. */
+/** Only tasks that take at least this long are disputed by comparing execution traces. Rerunning a shorter task is cheaper. */
 const MIN_BISECTED: Milliseconds = 30_000
 
 export type RefereedStep =
@@ -68,7 +70,7 @@ export function nextRefereedStep(
   return { kind: 'no-quorum' }
 }
 
-/** Returns the task's votes if they are unanimous and reach the quorum, for a campaign that ends early. */
+/** Returns the task's votes if all are equal and there are enough to accept the result. Used when a campaign ends early. */
 export function findUnanimousQuorum(state: CoordinatorState, task: TaskRecord): LeaseRecord[] | undefined {
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
   if (votes === undefined || other !== undefined || task.reference !== undefined) return undefined
@@ -189,7 +191,10 @@ function awaitsReplicas(ctx: StepContext, { index, task, stages }: OpenTask): bo
   return stages.live.some(({ issued }) => now - issued < timeout)
 }
 
-/** Whether all these replicas are far slower than earlier results and report no progress, while no new task is left. */
+/**
+ * Whether these replicas are overdue: all tasks are assigned, and each replica is far slower than usual and reports no
+ * progress.
+ */
 function areLate({ state, now }: StepContext, live: readonly LeaseRecord[]): boolean {
   const { config, nextFresh, slowestRight } = state
   if (live.length === 0 || nextFresh < config.count || slowestRight === undefined) return false

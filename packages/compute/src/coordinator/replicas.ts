@@ -3,7 +3,7 @@ import { findUnconfirmedMajorityEngine } from './engines.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import { type LeasesByStage, missingReplicas } from './votes.ts'
 
-/** Raises the number of nodes that should compute the task, and queues the task if it lacks any. */
+/** Raises the number of nodes that should compute the task, and queues the task for assignment if it now has too few. */
 export function requestReplicas(
   { state, changes }: StepContext,
   index: number,
@@ -44,8 +44,8 @@ export function recordTurnaround({ state, changes }: StepContext, answers: reado
 }
 
 /**
- * Whether the task needs an extra replica because its current ones are far slower than earlier results and no new task
- * is left to start. At most f nodes are assumed to be unresponsive.
+ * Whether the task needs an extra replica: its replicas are taking far longer than earlier tasks did, and all other tasks have
+ * been assigned. At most f nodes are assumed to be unresponsive.
  */
 export function needsBackupReplica(
   { state, now }: StepContext,

@@ -6,12 +6,12 @@ import type { LeaseRecord, TaskRecord } from './state.ts'
 import { type LeasesByStage, missingReplicas } from './votes.ts'
 
 /**
- * CPU time above which a result is revealed without waiting for other replicas, because its machine may be off by the
- * time they finish. Only the requester sees the result, so no replica can copy it.
+ * A result that took more CPU time than this is revealed without waiting for the other replicas, because the volunteer's
+ * machine may be switched off before they finish. Only the requester sees the result, so no replica can copy it.
  */
 const LONG_TASK: Milliseconds = 60_000
 
-/** Requests reveals once all replicas have committed or the straggler timeout has passed. */
+/** Requests reveals once all replicas have committed, or the time to wait for slow replicas is over. */
 export function requestRevealsIfReady(
   ctx: StepContext,
   index: number,

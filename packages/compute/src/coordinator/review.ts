@@ -6,8 +6,8 @@ import type { Vote } from './types.ts'
 import { leasesByStage, voteKey } from './votes.ts'
 
 /**
- * Records a node that voted for the accepted result. If it alone contradicted f+1 wrong results and the referee
- * confirmed its result, it becomes a cleared node.
+ * Records a node that voted for the accepted result. The node becomes a cleared node if it was the only one to contradict at
+ * least f+1 wrong results, and the referee confirmed its result.
  * @param wrong the number of wrong results for the task
  */
 export function recordAcceptedVote(

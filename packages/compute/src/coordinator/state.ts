@@ -14,9 +14,8 @@ import type {
 } from './types.ts'
 
 /**
- * The coordinator's state for one campaign. Each part is plain JSON data (fuel as decimal text). `step` mutates it,
- * because a copy per event would cost more than the work itself, and reports the changed parts for the journal to write
- * (`records.ts`).
+ * The coordinator's state for one campaign. Each part is plain JSON data, with fuel as decimal strings. `step` mutates the
+ * state, because copying it for every event would be too slow, and reports which parts the journal must write (`records.ts`).
  */
 export interface CoordinatorState {
   readonly config: CoordinatorConfig
@@ -24,7 +23,7 @@ export interface CoordinatorState {
   /** The requester's reason for cancelling; absent unless cancelled. */
   cancelled?: string
   readonly tasks: TaskRecord[]
-  /** Unsettled leases. A map, because each step iterates over thousands. */
+  /** Unsettled leases. A `Map` is used for speed, because each step iterates over thousands of them. */
   readonly leases: Map<LeaseId, LeaseRecord>
   readonly nodes: Record<NodeId, NodeRecord>
   /** Tasks below this index have been assigned at least once. */
@@ -35,7 +34,7 @@ export interface CoordinatorState {
   readonly active: Record<string, true>
   /** Number of undecided tasks. */
   open: number
-  /** When the pool last gained a node, or 0. */
+  /** When a node last joined the campaign, or 0. */
   poolChangedAt: Timestamp
   /** The time since which none of the registered nodes has been eligible for the unassigned tasks. */
   stuckSince: Timestamp | null
@@ -63,7 +62,10 @@ export interface CoordinatorConfig {
   readonly deadline: Timestamp
   /** The campaign also expires when no task advances for this long. */
   readonly stallTimeout?: Milliseconds
-  /** The base manifest's terms, which apply to nodes without the feature `long-tasks`. Absent without an extension. */
+  /**
+   * The terms of the manifest without its extension, for nodes that lack the feature `long-tasks`. Absent if there is no
+   * extension.
+   */
   readonly base?: {
     readonly deadline: Timestamp
     /** Whether these terms give the module less memory than it declares. */
@@ -83,7 +85,7 @@ export interface CoordinatorConfig {
   readonly claims?: true
   /** Digest of the checker module that verifies each result locally; absent if votes decide. */
   readonly check?: Digest
-  /** If set, two different results can be bisected. Absent if the module cannot be traced. */
+  /** Set if differing results can be disputed by comparing execution traces. Absent if the module does not support traces. */
   readonly disputes?: true
   readonly policy: CoordinatorPolicy
 }
@@ -92,13 +94,13 @@ export interface CoordinatorConfig {
 export interface CoordinatorPolicy {
   /** Extra time added to each lease for fetching, queueing and network delays. */
   readonly leaseSlack: Milliseconds
-  /** Minimum wait for stragglers once f+1 replicas have committed. */
+  /** Minimum time to wait for the remaining replicas once f+1 have committed. */
   readonly stragglerFloor: Milliseconds
-  /** The wait for stragglers, as a multiple of the slowest committed replica's turnaround. */
+  /** Time to wait for the remaining replicas, as a multiple of the time that the slowest committed replica took. */
   readonly stragglerFactor: number
   /** A reveal that has not arrived within this time, including its outputs, counts as withheld. */
   readonly revealTimeout: Milliseconds
-  /** How long a small pool of nodes must stay unchanged before tasks start on fewer than 2f+1 nodes. */
+  /** If fewer than 2f+1 nodes are available, tasks start on those nodes once no node has joined for this long. */
   readonly poolSettle: Milliseconds
   /** A task's new replicas are delayed with exponential backoff once it has failed `lossFactor` × (2f+1) times. */
   readonly lossFactor: number
@@ -115,9 +117,11 @@ export interface CoordinatorPolicy {
   readonly quickTurnaround: Milliseconds
   /** A commitment that takes longer than this after the assignment shrinks the node's lease window. */
   readonly slowTurnaround: Milliseconds
-  /** How long a task that failed on every volunteer waits for a new one. Older journals lack the grace periods. */
+  /** How long a task that failed on every volunteer waits for a new volunteer. Absent in journals of older versions. */
   readonly failureGrace: Milliseconds
-  /** Replaces `failureGrace` if the task only exceeded the volunteers' own limits, or some volunteer completed it. */
+  /**
+   * Used instead of `failureGrace` if the task failed only on volunteers' own lower limits, or if some volunteer completed it.
+   */
   readonly misfitGrace: Milliseconds
   /** Replaces `failureGrace` while a volunteer that has not failed at the task is offline or paused. */
   readonly absenceGrace: Milliseconds
@@ -164,7 +168,9 @@ export interface TaskRecord {
   outcome: TaskOutcome | null
   /** The leases in an ongoing dispute, or `over` after an inconclusive one. */
   dispute?: Disputants | 'over'
-  /** The only lease of an unreplicated task, kept after acceptance; absent if f+1 votes decide. */
+  /**
+   * The lease of a task that only one trusted node computes. It stays set after acceptance, and is absent for replicated tasks.
+   */
   single?: LeaseId
   /** The newest checkpoint from a node without the feature `long-tasks`. */
   checkpoint?: LegacyCheckpointRef
@@ -176,9 +182,9 @@ export interface TaskRecord {
   cpuTime?: Milliseconds
   /** How many votes for the accepted result came from each engine; missing while there is none. */
   agreed?: Readonly<Partial<Record<EngineName, number>>>
-  /** `held` while the last replica is deferred until another replica returns a result; `released` afterwards. */
+  /** `held` while assigning the last replica waits for another replica's result; `released` afterwards. */
   lastReplica?: 'held' | 'released'
-  /** Who was drawn to audit the result; absent before the draw. */
+  /** Who audits the result, as chosen at random; absent until that choice is made. */
   audit?: 'referee' | 'volunteer' | 'none'
   /** Set if the task had a single replica and was drawn for a spot check. */
   isSpotChecked?: true
@@ -248,11 +254,13 @@ export interface LeaseRecord {
   readonly node: NodeId
   /** The engine that the node reported when the lease was assigned. */
   readonly engine: EngineName | null
-  /** The consent that the assignment cites. The receipt must cite it too. */
+  /** Id of the consent under which the lease was assigned. The receipt must name the same consent. */
   readonly consent: string
   readonly issued: Timestamp
   stage: LeaseStage
-  /** Set while the node is unreachable. The lease is replaced, but still counts if the node returns in time. */
+  /**
+   * Set while the node is unreachable. Another node gets the task, but this lease's result counts if its node returns in time.
+   */
   away?: true
   /** For an away lease, the time before which no replacement is assigned. */
   awaitedUntil?: Timestamp
@@ -263,7 +271,7 @@ export interface LeaseRecord {
     readonly cpuTime: Milliseconds
     /** Fuel used so far, as a decimal string. */
     readonly fuel: string
-    /** The sum of all increases of `cpuTime`. */
+    /** CPU time used under this lease: the sum of all increases in the reported `cpuTime`. */
     readonly spent: Milliseconds
   }
   /** The commitment and the digest of the signed document that holds it. */
@@ -277,7 +285,7 @@ export interface LeaseRecord {
   receipt: Digest | null
   /** Set if the node was offered a checkpoint made by other nodes, and reports that it resumed from it. */
   isResumed?: true
-  /** Set if the node was drawn at random to compute the task from its start, after others had answered. */
+  /** Set if the node is an auditor: it was picked at random after others had answered, and computes the task from the start. */
   isAuditor?: true
   /** Set if the lease was restored for a reopened task. Its node is already credited and no longer holds the result. */
   isSettled?: true
@@ -304,15 +312,15 @@ export interface NodeRecord {
   accused: boolean
   /** Set if a fraud proof shows that the node cheated in this campaign. */
   isProven?: true
-  /** Set if the node alone contradicted f+1 lies, and the referee confirmed its answer. */
+  /** Set if the node was the only one to contradict f+1 wrong results for a task, and the referee confirmed its result. */
   isCleared?: true
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   isDoubted?: true
   /** Set while the node is excluded for misbehavior outside this campaign. Tracked only with a referee. */
   isStopped?: true
-  /** Set while the node computes a task that others have decided. It gets no new work meanwhile. */
+  /** Set while the node is still computing a task that is already decided. The node gets no new work meanwhile. */
   isBehind?: true
-  /** Number of the node's unreplicated results since a trusted node was last caught cheating. Needs a referee. */
+  /** Number of the node's unreplicated results since any trusted node was last caught cheating. Tracked only with a referee. */
   singles?: number
   /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
   isSecretive?: true

@@ -12,7 +12,7 @@ import { leasesByStage, missingReplicas } from './votes.ts'
 /** A replica counts as slow once its lease is older than this multiple of the task's time limit. */
 const SLOW_FACTOR = 4
 
-/** Applies time-based transitions: the deadline, reveal timeouts, stragglers and tasks without an eligible node. */
+/** Handles everything that depends on time: the deadline, overdue reveals, slow replicas and tasks without an eligible node. */
 export function applyTimeouts(ctx: StepContext): void {
   const { state } = ctx
   if (state.advancedAt === undefined) renewCampaign(ctx)
@@ -36,8 +36,8 @@ export function applyTimeouts(ctx: StepContext): void {
 }
 
 /**
- * Adds a replica to a task whose running replicas are all slow, if a node is idle. Progress reports renew a lease and
- * cannot be verified, so one node could otherwise hold a task for months. The slow replicas continue without blame.
+ * Adds a replica on an idle node to a task whose running replicas are all slow. Without this, one node could hold a task for
+ * months by renewing its lease with false progress reports. The slow replicas continue, and their nodes are not blamed.
  */
 function backUpSlowReplicas(ctx: StepContext, index: number): void {
   const { state, now } = ctx

@@ -23,7 +23,7 @@ export type EngineName = EngineDescription['engine']
 
 /** Settings for accepting unreplicated results from trusted nodes. */
 export interface AdaptivePolicy {
-  /** The secret that selects results to spot-check (32 bytes, hexadecimal). The manifest's nonce derives from it. */
+  /** The secret that selects results to spot-check (32 bytes, hexadecimal). The manifest's nonce is derived from this secret. */
   readonly secret: string
   /** Maximum number of unreplicated, undecided tasks at a time. */
   readonly provisional: number
@@ -44,13 +44,13 @@ export interface RefereeState {
   /** Number of referee runs that were audits. */
   audits?: number
   failures?: number
-  /** Number of tasks that the referee computed outside its budget, within its minimum CPU time allowance. */
+  /** Number of tasks that the referee computed beyond its budget, using the CPU time that it is always allowed. */
   shortRuns?: number
-  /** Number of leases that were committed. */
+  /** Number of leases in the campaign whose nodes have committed to a result. */
   answers: number
   /** Number of audits that were given to volunteers. */
   volunteerAudits: number
-  /** The current run. The referee runs one task at a time, because one result often settles other disputes too. */
+  /** The referee's current run. It runs one task at a time, because exposing one liar often settles other disputes too. */
   running?: RefereeRun
   /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
   hasConspiracy?: true

@@ -9,7 +9,7 @@ import type { EngineName } from './types.ts'
 export interface VolunteerCounts {
   /** Nodes that can be given work, now or after a backoff. */
   readonly ready: number
-  /** The ready nodes by reported engine. */
+  /** Number of `ready` nodes per WebAssembly engine. */
   readonly engines: Readonly<Partial<Record<EngineName, number>>>
   /** Nodes that are offline or currently without consent; they may offer again. */
   readonly gone: number
@@ -31,7 +31,7 @@ export interface VolunteerCounts {
   readonly limited?: number
 }
 
-/** Why the offer of a node that could work for other campaigns was refused. */
+/** Why a node's offer was refused: its reputation is too low, it lacks the required software claims, or it is paused. */
 export type OfferRefusal = 'disreputable' | 'unattested' | 'paused'
 
 /**

@@ -22,7 +22,7 @@ import { isSameTracePoint, MAX_TRACE_BYTES, type TracePoint, verifyTrace } from 
 import { finalTracePoint, type ReplayableTask, replay } from './replay.ts'
 
 const ENVELOPE = 1024
-/** Time limit for verifying a proof. A real step is short, but a forged proof could run for long. */
+/** Time limit for verifying a proof. An honest proof replays one short step, but a forged one could run much longer. */
 const MAX_RUN_TIME: Milliseconds = 600_000
 export const MAX_PROOF_BYTES =
   MAX_MODULE_BYTES + BASELINE_MAX_INPUT_BYTES + MAX_STATE_BYTES + MAX_RECEIPTS_BYTES + 64 * 1024
@@ -32,9 +32,9 @@ const proofSchema = z.strictObject({
   manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
   module: blobField(MAX_MODULE_BYTES),
   input: blobField(BASELINE_MAX_INPUT_BYTES),
-  /** A state of the task and the signed trace that contains its digest, or null for the start of the task. */
+  /** The state to replay from, with the signed trace that contains the state's digest. Null to replay from the task's start. */
   from: z.strictObject({ state: blobField(MAX_STATE_BYTES), trace: blobField(MAX_TRACE_BYTES) }).nullable(),
-  /** The same node's signed claim of what follows that state: a trace, or the receipts of its result. */
+  /** What the accused node signed as following the state in `from`: a later trace, or the receipts for its result. */
   said: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('trace'), document: blobField(MAX_TRACE_BYTES) }),
     z.strictObject({ kind: z.literal('receipts'), document: blobField(MAX_RECEIPTS_BYTES) }),

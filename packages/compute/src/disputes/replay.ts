@@ -20,7 +20,10 @@ export interface ReplayableTask {
   readonly input: Uint8Array
   /** Fuel limit of the whole task. */
   readonly fuel: Fuel
-  /** Runs the given module. Unless the task was converted to `step`, it also requests a checkpoint immediately. */
+  /**
+   * Runs the given module. It also requests a checkpoint at once, unless instrumentation converted the module from `run` to
+   * `step`.
+   */
   readonly run: (
     module: Uint8Array,
     range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt'>,
@@ -34,8 +37,8 @@ export interface ReplayedState {
 }
 
 /**
- * Converts the result that a receipt claims into the run's final trace point. Its position is just past the fuel limit,
- * so that it follows every other point.
+ * Converts the result stated in a receipt into the task's final trace point. The point's fuel value is just above the fuel
+ * limit, so that it sorts after every other point.
  */
 export function finalTracePoint(claim: Omit<ResultClaim, 'module'>, module: Digest, limit: Fuel): TracePoint {
   return {

@@ -4,8 +4,8 @@ import { verifyCommitment, verifyReceipts } from './documents.ts'
 import { claimDigest, commitmentOf } from './result.ts'
 
 /**
- * Verifies that a node committed to one result of a task and revealed another. An honest node's commitments and
- * receipts are deterministic, so a requester cannot provoke this evidence against it.
+ * Verifies that a node committed to one result of a task and revealed another. A requester cannot trick an honest node into
+ * producing this evidence, because an honest node's commitments and receipts are deterministic.
  * @param documents a version 2 commitment and receipts, signed by the same node
  * @returns the signer, and the latest time at which the commitment can have been signed
  * @throws AskeeError `compute/no-proof`, `codec/*`, `signature/*`

@@ -18,7 +18,10 @@ const RECEIPTS_DOMAIN = 'askee/receipts/1'
 const SETTLEMENT_DOMAIN = 'askee/settlement/1'
 
 const MAX_COMMITMENT_BYTES = 128 * 1024
-/** Maximum receipts in one signed document. Batching amortizes the signature check, half of a receipt's cost. */
+/**
+ * Maximum receipts in one signed document. Receipts share a signature because verifying it is half the cost of a single
+ * receipt.
+ */
 export const MAX_RECEIPTS = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
 const MAX_SETTLEMENT_BYTES = 128 * 1024
@@ -33,7 +36,7 @@ const plainCommitmentSchema = z.strictObject({
     .max(MAX_BATCH),
 })
 
-/** Maximum commitments in one version 2 document, so that it fits into one gossip message with the receipts. */
+/** Maximum commitments in one version 2 document, so that the document and its receipts fit into one gossip message. */
 export const MAX_PROVABLE_COMMITMENTS = 128
 
 const provableCommitmentSchema = z.strictObject({
@@ -51,8 +54,8 @@ const commitmentSchema = z.discriminatedUnion('v', [plainCommitmentSchema, prova
 
 const receiptsSchema = z.strictObject({
   /**
-   * Version 2 marks tasks that resumed from other nodes' checkpoints. Such receipts cannot serve in a fraud proof,
-   * because the requester could have forged the checkpoints.
+   * Version 2 marks tasks that resumed from other nodes' checkpoints. Such receipts cannot be used in a fraud proof, because
+   * the requester could have forged the checkpoints.
    */
   v: z.literal([1, 2]),
   campaign: campaignField,

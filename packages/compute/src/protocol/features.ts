@@ -14,17 +14,17 @@ export const FEATURES = [
   'checkpoints',
   /** The worker reports tasks that are frozen because the volunteer is using the machine. */
   'frozen-tasks',
-  /** Modules that export `askee_deep_stack` have eight times the stack. */
+  /** A module that exports `askee_deep_stack` gets eight times the default stack limit. */
   'deep-stack',
-  /** Commitments include their input, so that any third party can verify a broken commitment. */
+  /** A commitment names its task's input, so that any third party can verify that a revealed result does not match it. */
   'provable-commitments',
-  /** The worker reports intermediate states of a task when another node returned a different result. */
+  /** In a dispute over a task's result, the worker reports the task's intermediate states. */
   'disputes',
   /** The worker can prove that it knows a number's factors without revealing them. Listed only if it has a prover. */
   FACTORS_STATEMENT,
   /** The worker signs a statement about its software. */
   'claims',
-  /** Campaign extensions, progress reports, and checkpoints that f+1 replicas agree on. */
+  /** Manifest extensions, progress reports, and checkpoints that f+1 replicas agree on. */
   'long-tasks',
   /** Tasks read the campaign's shared data, which volunteers may fetch from each other. */
   'shared-data',
@@ -38,7 +38,7 @@ export const FEATURES = [
 
 export type Feature = (typeof FEATURES)[number]
 
-/** A flag in an offer's feature list, without which the requester shares no reports on the node's reliability. */
+/** A flag in an offer's feature list. It allows the requester to publish reports on the offering node's reliability. */
 export const ALLOWS_REPORTS_FLAG = 'conduct-told'
 
 /** Maximum number of features that a node may list, and maximum length of each name. */

@@ -13,7 +13,10 @@ const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
 const HOUR = 3_600_000
 
-/** Maximum duration in milliseconds of a task, and of a campaign without an extension, by task kind (CMP-1). */
+/**
+ * The maximum time in milliseconds, by task kind, that one task may run. A campaign without a manifest extension has the same
+ * limit (CMP-1).
+ */
 export const MAX_DURATION_BY_KIND: Readonly<Record<TaskKind, number>> = {
   'ml-training': 24 * HOUR,
   'data-processing': 8 * HOUR,
@@ -140,12 +143,12 @@ export function manifestVersion(
   return engines === 'any' ? { v: 1 } : { v: 2, engines }
 }
 
-/** Time limit in milliseconds above which a task may migrate to another node. Shorter tasks restart instead. */
+/** A task may move to another node with its checkpoint only if its time limit exceeds this (in ms). Shorter tasks start over. */
 const LONG_TASK = 300_000
 
 /**
- * Whether a task may resume from a single other node's checkpoint (feature `checkpoints`). This needs f = 0, because a
- * liar's forged checkpoint would otherwise make an honest node vote for a wrong result.
+ * Whether a task may resume from a checkpoint that only one other node reported (feature `checkpoints`). This is allowed only
+ * with f = 0, because a forged checkpoint would make an honest node vote for a wrong result.
  */
 export function allowsUnagreedCheckpoints(manifest: Manifest): boolean {
   const { f, resources } = manifest
@@ -250,7 +253,8 @@ function needsNewerVersion(needs: readonly string[]): AskeeError {
 }
 
 /**
- * Verifies a manifest for forwarding. One that needs unknown features is checked as far as it can be parsed.
+ * Verifies an announced manifest before it is forwarded. If the manifest needs unknown features, only the fields that this
+ * version can read are checked.
  * @throws AskeeError `codec/*`, `signature/*`
  */
 export function verifyAnnouncement(bytes: Uint8Array): z.output<typeof announcedSchema> {

@@ -1,17 +1,17 @@
 import { surveyModule, type TrapCode } from '@askee/wasm'
 
 /**
- * The trap that a module with a memory guard raises when it is refused memory below its declared maximum. A node with
- * less memory thus returns the right result or this trap, never the output of a program whose allocation failed.
+ * The trap that a module with a memory guard raises when it cannot get the memory that it declared. A node with too little
+ * memory therefore returns either the correct result or this trap, never a result distorted by a failed allocation.
  */
 export const MEMORY_GUARD_TRAP: TrapCode = 'integer-overflow'
 
 const PAGE_BYTES = 65_536
 
 /**
- * Returns the memory limit that a module's memory guard declares, or undefined if it has no guard. Guards of stepwise
- * modules are ignored: fraud proofs replay them with the manifest's limit, so any other limit could frame an honest
- * node.
+ * Returns the memory limit that a module's memory guard declares, or undefined if it has no guard. The guard of a stepwise
+ * module is ignored: fraud proofs replay such a module with the manifest's limit, so any other limit could get an honest node
+ * convicted.
  */
 export function guardedMemoryBytes(module: Uint8Array): number | undefined {
   const { exports } = surveyModule(module)

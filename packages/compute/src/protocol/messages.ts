@@ -14,7 +14,7 @@ import { MAX_MANIFEST_BYTES } from './manifest.ts'
 import { INLINE_INPUT_BYTES, INLINE_OUTPUT_BYTES, MAX_BATCH, MAX_STATE_BYTES } from './names.ts'
 import { MAX_TRACE_BYTES, MAX_TRACE_POINTS } from './trace.ts'
 
-/** Allowance in bytes for the envelope of a signed document. */
+/** Bytes allowed for a signed document's signature and wrapping, in addition to its content. */
 const ENVELOPE = 256
 /** Maximum length of a consent token in characters. */
 const MAX_TOKEN_LENGTH = 8192

@@ -51,23 +51,23 @@ export const MAX_BATCH = 512
 export const INLINE_INPUT_BYTES = 16 * 1024
 /** Maximum size in bytes of an output that is sent inline in a reveal. Larger outputs are fetched as blocks. */
 export const INLINE_OUTPUT_BYTES = 64 * 1024
-/** Maximum payload bytes in one batch, so that the framed message stays below `maxRequestBytes`. */
+/** Maximum payload bytes in one batch, so that the whole message, with its headers, stays below `maxRequestBytes`. */
 export const BATCH_PAYLOAD_BYTES = 512 * 1024
 export const MAX_MESSAGE_BYTES = MIB
-/** Maximum size of an assignment from a requester to which no offer was made. It fits a manifest and a few leases. */
+/** Maximum size of an assignment from a requester to which this node made no offer: enough for a manifest and a few leases. */
 export const MAX_UNSOLICITED_ASSIGN_BYTES = 16 * 1024
 /** Maximum total output size in one reveal, inline or not. A single output is always allowed. */
 export const MAX_REVEAL_OUTPUT_BYTES = 16 * MIB
 /** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */
 export const MAX_CHECKPOINT_BYTES = 64 * MIB
-/** Maximum state size of a task that can be disputed. */
+/** Maximum size in bytes of a task's state in a dispute. Tasks with a larger state cannot be disputed. */
 export const MAX_STATE_BYTES = 16 * MIB
 export const MAX_MODULE_BYTES = 256 * MIB
-/** The module size that every node accepts. Larger modules need the feature `large-modules`. */
+/** Maximum module size that every version of Askee accepts. Larger modules need the feature `large-modules`. */
 export const BASELINE_MAX_MODULE_BYTES = 16 * MIB
 export const BASELINE_MAX_OUTPUT_BYTES = 16 * MIB
 export const MAX_INPUT_BYTES = 256 * MIB
-/** The input size that every node accepts. Larger inputs need the feature `large-inputs`. */
+/** Maximum input size that every version of Askee accepts. Larger inputs need the feature `large-inputs`. */
 export const BASELINE_MAX_INPUT_BYTES = 16 * MIB
 
 /**

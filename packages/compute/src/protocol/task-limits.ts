@@ -3,15 +3,15 @@ import { MIN_PROCESS_BYTES } from '@askee/sandbox'
 import type { Manifest } from './manifest.ts'
 import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
-/** The lowest bandwidth that timeouts allow for (1 Mbit/s). */
+/** The slowest connection that transfer timeouts are sized for, in bytes per millisecond (1 Mbit/s). */
 export const MIN_BYTES_PER_MS = 125
 
-/** Bytes reserved for each result if the campaign's limits are only ceilings. */
+/** Bytes reserved for each result in a campaign with ceilings, instead of the maximum output size. */
 const TYPICAL_OUTPUT_BYTES = 256 * 1024
 
 /**
- * Returns the memory and time that a consent must allow for the campaign. If the campaign's limits are only ceilings,
- * these are the minimum needed to run any task.
+ * Returns the memory and time that a consent must allow for the campaign. For a campaign with ceilings, these are only the
+ * minimum that any task needs to start.
  */
 export function requiredLimits({ resources, ceilings }: Manifest): {
   readonly memoryBytes: number

@@ -3,7 +3,7 @@ import { isFromFuture, isPastDeadline, MAX_MANIFEST_BYTES, verifyAnnouncement } 
 
 /** The pubsub topic for signed manifests of versions 1 and 2, which every release supports. */
 export const CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/1'
-/** The topic for manifests of version 3 and above, which first-release nodes would penalize on the old topic. */
+/** The topic for manifests of version 3 and above. On `CAMPAIGN_TOPIC`, first-release nodes would penalize their senders. */
 export const CAMPAIGN_TOPIC_V2: TopicName = '/askee/topic/campaigns/2'
 
 /** The topic on which a manifest of this version is announced. */
@@ -13,8 +13,8 @@ export function topicForManifest({ v }: { readonly v: number }): TopicName {
 
 const ENVELOPE = 256
 /**
- * Maximum announcements per second from one requester, which bounds volunteers' verification cost. A campaign is
- * announced every second at first and later once a minute, so this allows 100 campaigns, 20 of them starting together.
+ * Maximum announcements per second from one requester, which bounds what volunteers spend on verifying them. A campaign is
+ * announced every second at first and later once a minute, so the rate is enough for 100 campaigns, 20 of them just starting.
  */
 const AUTHOR_RATE = 2
 const AUTHOR_BURST = 20

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { campaignField, digestField, fuelField, nodeField } from './fields.ts'
 
 const DOMAIN = 'askee/trace/1'
-/** Maximum trace points per request. Each point starts a process, while fewer points need more round trips. */
+/** Maximum trace points per request. More points would start more processes; fewer would need more round trips. */
 export const MAX_TRACE_POINTS = 4
 export const MAX_TRACE_BYTES = 8 * 1024
 
@@ -41,8 +41,8 @@ export type TracePoint = z.output<typeof tracePointSchema>
 export type Trace = z.output<typeof traceSchema>
 
 /**
- * Whether the trace points can come from one run: they ascend, and if a point's step reaches the next requested fuel
- * value, both points have the same state.
+ * Whether the trace points can come from a single run. Their fuel values must ascend, and two points that fall within the same
+ * step must have the same state.
  */
 function isOneRun(points: readonly TracePoint[]): boolean {
   return points.every((point, index) => {

@@ -102,7 +102,10 @@ export class AgreedCheckpoints {
     }
   }
 
-  /** Returns a new lease's starting checkpoint, or null. Its node may download it until its first progress report. */
+  /**
+   * Returns the checkpoint that a new lease resumes from, or null. The lease's node may download it until it first reports
+   * progress.
+   */
   lend(
     campaign: Campaign,
     { lease, node, task }: { readonly lease: LeaseId; readonly node: NodeId; readonly task: number },
@@ -213,9 +216,8 @@ export class AgreedCheckpoints {
   }
 
   /**
-   * Throws if a checkpoint names a local block that is not checkpoint data, such as another campaign's input, which
-   * would then leak to the next replica. Chunks of other checkpoints are allowed, because tasks often share memory
-   * contents.
+   * Throws if a checkpoint lists a local block that is not checkpoint data, such as another campaign's input, because the block
+   * would leak to the next replica. Chunks of other checkpoints are allowed, because tasks often have equal memory contents.
    */
   async #assertNotPrivate(digest: Digest): Promise<void> {
     if (!(await this.#components.blocks.has(digest))) return

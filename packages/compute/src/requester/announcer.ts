@@ -16,16 +16,19 @@ export interface AnnouncerInit {
 }
 
 export interface Announcement {
-  /** Resets the interval to its minimum. */
+  /** Resets the interval between announcements to its minimum. */
   hurry(): void
-  /** Sets whether the campaign needs more volunteers. The interval resets when it starts to need them. */
+  /** Sets whether the campaign needs more volunteers. When that need begins, the announcement interval drops to its minimum. */
   want(volunteers: 'more' | 'no-more'): void
-  /** Called when a peer connects, possibly after sleeping. Resets the interval if volunteers are needed. */
+  /** Called when a peer connects. If volunteers are needed, the announcement interval drops to its minimum. */
   joined(): void
   end(): void
 }
 
-/** Announces a campaign repeatedly. The interval is a third of the time since the start, within the given bounds. */
+/**
+ * Announces a campaign repeatedly, less and less often. Each interval is a third of the time since the first announcement or
+ * the last reset, but at least `first` and at most `longest`.
+ */
 export function announce(
   { mesh, clock, timers, logger }: AnnouncerComponents,
   { first, longest }: AnnouncerInit,

@@ -31,8 +31,9 @@ import type { Journal, SignedEvidence } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
 /**
- * The time that nodes get to answer trace requests, as a multiple of the slower node's original turnaround, because
- * they rerun parts of the task repeatedly. It is capped at the task's time limit, and a start-up allowance is added.
+ * The time that nodes get to answer trace requests, as a multiple of the time that the slower node took for the task. Answering
+ * takes longer because parts of the task are rerun several times. The timeout is capped at the task's time limit, plus start-up
+ * time.
  */
 const TIMEOUT_FACTOR = 3
 const STARTUP_ALLOWANCE: Milliseconds = 20_000

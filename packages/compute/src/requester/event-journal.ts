@@ -15,9 +15,9 @@ import { verifyReceipts } from '../protocol/documents.ts'
 type Of<Type extends CoordinatorEvent['type']> = CoordinatorEvent & { type: Type }
 
 /**
- * Migrates version 1 of the journal, which stored events and replayed them at every start. The workers' signed receipts
- * map leases to tasks, so every accepted result is recovered regardless of the current assignment rules. Leases without
- * a receipt are reassigned.
+ * Migrates version 1 of the journal, which stored events and replayed them at every start. Every accepted result is recovered,
+ * even if the assignment rules have changed, because the workers' signed receipts say which task each lease was for. Leases
+ * without a receipt are reassigned.
  */
 export function migrateEventJournal(database: Database): void {
   const campaigns = database.prepare('SELECT id, config FROM campaigns WHERE snapshot IS NULL').all()

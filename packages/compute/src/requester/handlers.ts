@@ -42,7 +42,7 @@ import type { Campaign } from './campaign.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { ReputationSource } from './reputation.ts'
 
-/** Called with each accepted offer's consent. `conduct` is `told` if it allows reports on the node's reliability. */
+/** Called with the consent of each accepted offer. `conduct` is `told` if the volunteer allows reports on its reliability. */
 export type ConsentListener = (
   node: NodeId,
   agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },
@@ -272,7 +272,7 @@ async function handleCommit(
   return encode({ drop: leasesNotHeld(campaign, from, named) })
 }
 
-/** Throws unless a commitment names the right deadline and inputs, which a proof of a broken commitment needs. */
+/** Throws unless a commitment names the right deadline and inputs. Without them, a mismatching reveal could not be proven. */
 function assertCommitmentMatches(
   { state, signed, inputs }: Campaign,
   { deadline, commitments }: ProvableCommitment,
@@ -285,7 +285,7 @@ function assertCommitmentMatches(
   throw new AskeeError('compute/campaign', 'the commitment names another deadline or input than its task has')
 }
 
-/** The leases that the worker should drop, from a commit message for an ended or unknown campaign. */
+/** Given a commit message for an ended or unknown campaign, returns the leases that the worker should drop. */
 function leasesToDrop(message: CommitMessage, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
   const failed = message.failed.map(({ lease }) => lease)
   if (message.document === null) return failed

@@ -11,7 +11,9 @@ import {
 import { putPinned } from '../pinned-block.ts'
 import { INLINE_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 
-/** Maximum total size of the small inputs that are journaled and sent inline. Other inputs are fetched as blocks. */
+/**
+ * Maximum total size of a campaign's small inputs that are kept in the journal and sent inline. The rest are fetched as blocks.
+ */
 const JOURNALED_BYTES = 32 * 1024 * 1024
 
 /** A campaign's inputs, stored until it ends. */

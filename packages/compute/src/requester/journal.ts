@@ -37,8 +37,8 @@ type Blob = readonly [Digest, Uint8Array]
 const PAGE_SIZE = 500
 
 /**
- * The requester's durable state: its decisions, written before their effects run, and the data that they refer to.
- * Decisions are stored, not replayed, so they stay valid when a new version changes the rules.
+ * The requester's durable state: its decisions and the data that they refer to. A decision is written before its effects run.
+ * Decisions are stored rather than recomputed from events, so they stay valid when a new version changes the rules.
  */
 export interface Journal {
   /**

@@ -139,7 +139,10 @@ export class CoordinatorLoop {
     if (this.#dirty.size > 0) this.#flushIn(delay)
   }
 
-  /** Syncs a committed transaction to disk, then runs its effects. It retries, because a rollback is impossible. */
+  /**
+   * Syncs a committed transaction to disk, then runs its effects. A failed sync is retried, as the commit cannot be rolled
+   * back.
+   */
   async #syncAndAcknowledge(stepped: readonly Stepped[]): Promise<void> {
     const { log, timers } = this.#components
     const hasBacklog = this.#dirty.size > 0

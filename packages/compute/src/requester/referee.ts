@@ -101,7 +101,9 @@ export class Referee {
     }
   }
 
-  /** Reports a failed run to the coordinator. Retries until it is journaled, because the campaign waits for it. */
+  /**
+   * Reports a failed run to the coordinator. Retries until the report is journaled, because the campaign cannot end without it.
+   */
   async #reportFailure(campaign: Campaign, task: number, signal: AbortSignal): Promise<void> {
     const { loop, clock, timers } = this.#components
     while (!signal.aborted) {

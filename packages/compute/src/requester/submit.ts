@@ -43,7 +43,7 @@ import { MIN_BYTES_PER_MS } from '../protocol/task-limits.ts'
 
 type Spec = Omit<CampaignSpec, 'inputs'>
 
-/** The most memory, in bytes, that a node without the feature `long-tasks` offers. */
+/** The highest memory limit, in bytes, that a node without the feature `long-tasks` accepts. */
 const OLDER_NODE_MEMORY = 1024 ** 3
 
 /** Cache of module admission results. Admitting a language runtime takes seconds, and many campaigns share one. */
@@ -139,8 +139,8 @@ function baselineOf(
 }
 
 /**
- * Derives the manifest's nonce from the spot-check secret, which commits the requester to that secret. It has the usual
- * 16 bytes, so that every Askee version accepts the manifest.
+ * Derives the manifest's nonce from the spot-check secret, so that the requester cannot change the secret later. The nonce has
+ * the usual 16 bytes, so that every Askee version accepts the manifest.
  */
 export function deriveManifestNonce(secret: string): Uint8Array {
   return fromHex(digestOf(fromHex(secret))).subarray(0, 16)
@@ -162,7 +162,8 @@ export function assertCheckable(
 }
 
 /**
- * Converts a request for proofs into a checked campaign, with enough memory for proving and enough output for a proof.
+ * Turns a campaign that asks for zero-knowledge proofs into one whose checker is the proof verifier. Raises the memory and
+ * output limits to what a proof needs.
  * @throws AskeeError `compute/spec`, `proofs/unavailable` if this node cannot verify proofs
  */
 export function withProofChecker(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefined): Spec {
@@ -182,7 +183,7 @@ export function withProofChecker(spec: Spec, prover: Pick<Prover, 'hindrance'> |
 }
 
 /**
- * Checks that every input is a number that proofs support.
+ * Checks that every input is a number whose factors can be the subject of a zero-knowledge proof.
  * @throws AskeeError `proofs/number` naming the first invalid input
  */
 export async function assertProvableInputs(
@@ -200,8 +201,8 @@ export async function assertProvableInputs(
 }
 
 /**
- * Whether the campaign supports disputes by bisection. The task must fit into a fraud proof, which excludes shared
- * data, and the campaign must not be `diverse`, because a proof is checked on only one engine.
+ * Whether the campaign's results can be disputed by comparing execution traces. The campaign must have no shared data, because
+ * a task must fit into a fraud proof. It must not be `diverse` either, because a fraud proof is checked on only one engine.
  */
 export function isDisputable(
   { engines, shared, module }: Pick<CampaignSpec, 'engines' | 'shared' | 'module'>,
@@ -236,7 +237,10 @@ export function createRefereePolicy(
 /** Default limit on provisional results at a time. */
 const DEFAULT_PROVISIONAL = 1000
 
-/** Maximum output size for provisional results. Volunteers store them until accepted, which uses their quota. */
+/**
+ * Maximum output size of a provisional result. Its volunteer must store it, within the consent's disk limit, until it is
+ * accepted.
+ */
 const MAX_PROVISIONAL_OUTPUT_BYTES = 1_048_576
 
 /**

@@ -33,7 +33,10 @@ export class WorkerMonitor {
   readonly #init: WorkerMonitorInit
   readonly #waits = new Set<() => void>()
   #endSweeps: (() => void) | null = null
-  /** Time of the last sweep on both clocks, because on some machines only one of them advances during sleep. */
+  /**
+   * When the last periodic check ran, by wall clock and monotonic clock. On some machines only one of them advances during
+   * sleep.
+   */
   #swept: { readonly wall: number; readonly monotonic: number } | null = null
 
   constructor(components: WorkerMonitorComponents, init: WorkerMonitorInit) {
@@ -41,7 +44,9 @@ export class WorkerMonitor {
     this.#init = init
   }
 
-  /** Starts periodic sweeps. They stop when no campaign is running, so that a node that only volunteers stays idle. */
+  /**
+   * Starts the periodic timeout checks. They stop when no campaign is running, so that a node that only volunteers stays idle.
+   */
   begin(): void {
     this.#endSweeps ??= this.#components.timers.every(this.#init.sweepPeriod, () => {
       if (this.#running().length > 0) this.#sweep()

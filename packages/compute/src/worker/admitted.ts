@@ -3,10 +3,13 @@ import type { AdmittedWork } from '../api.ts'
 import { isUncommitted } from './capacity.ts'
 import type { WorkerLease } from './state.ts'
 
-/** The error code sent to requesters while the worker is paused. They wait for this node and do not penalize it. */
+/**
+ * The error code sent to requesters while the worker is paused. A requester that gets it waits, and does not penalize the
+ * worker.
+ */
 export const WORKER_PAUSED_CODE = 'consent/suspended'
 
-/** For each `AdmittedWork` level, the stages in which a lease may continue. */
+/** For each level of allowed work, the stages in which a lease may continue. */
 const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]>> = {
   all: ['queued', 'fetching', 'running'],
   begun: ['fetching', 'running'],
@@ -14,7 +17,7 @@ const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]
   nothing: [],
 }
 
-/** Returns the leases that must end because this `AdmittedWork` level does not allow their stage. */
+/** Returns the leases that must end because their stage is not permitted at this level of allowed work. */
 export function leasesToEnd(work: AdmittedWork, leases: Iterable<WorkerLease>): LeaseId[] {
   const ended = [...leases].filter(
     (lease) => isUncommitted(lease) && !KEPT_STAGES[work].includes(lease.stage),

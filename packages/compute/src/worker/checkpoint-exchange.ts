@@ -46,11 +46,14 @@ export interface CheckpointExchangeComponents {
   readonly supports: (requester: NodeId, feature: Feature) => boolean
 }
 
-/** Approximate size of a report and its response. */
+/** Approximate size in bytes of a progress report and its response. */
 const MESSAGE_BYTES = 512
 /** Timeout of a progress report. It is short, because a finished task's commitment waits for its last report. */
 const REPORT_TIMEOUT: Milliseconds = 5000
-/** CPU time below which a task's final progress report is rate-limited, because it costs as much as a tiny task. */
+/**
+ * Final progress reports of tasks with less CPU time than this are rate-limited, as a report costs about as much as such a
+ * task.
+ */
 const SHORT_TASK: Milliseconds = 1000
 const SHORT_REPORT_INTERVAL: Milliseconds = 100
 const SHORT_REPORT_BURST = 100
@@ -58,9 +61,12 @@ const SHORT_REPORT_BURST = 100
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
   readonly #components: CheckpointExchangeComponents
-  /** The checkpoints offered under each lease, oldest first, as functions that withdraw them by index digest. */
+  /**
+   * For each lease, the checkpoints offered for download, oldest first: a map from index digest to a function that withdraws
+   * it.
+   */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
-  /** The monotonic time at which the token bucket for short tasks' final reports is full again. */
+  /** The monotonic time at which the rate limiter for short tasks' final reports has its full burst available again. */
   #refilledAt: Milliseconds = 0
 
   constructor(components: CheckpointExchangeComponents) {

@@ -9,17 +9,20 @@ export interface CheckpointPolicy {
 
 /** Checkpoints above this size are made less often, to reduce disk writes. */
 const CHEAP_BYTES = 64 * 1024 ** 2
-/** Maximum factor by which large checkpoints lengthen the fuel interval, so that tasks are saved every few minutes. */
+/**
+ * Maximum factor by which the fuel between checkpoints grows for large checkpoints, so that even those are made every few
+ * minutes.
+ */
 const MAX_FUEL_SCALE = 4
 const MAX_PERIOD_SCALE = 2
 
-/** Minimum unsaved CPU time for which an interrupted task is checkpointed. Less work is as quick to redo as to save. */
+/** An interrupted task is checkpointed only if it has this much unsaved CPU time. Less work is as quick to redo as to save. */
 export const MIN_CPU_TIME_TO_CHECKPOINT: Milliseconds = 500
 
 /**
- * Schedules a task's next checkpoint: at fuel `stopAt` or after `period` of CPU time, whichever comes first. Both
- * intervals grow with the checkpoint's size in powers of two, so that replicas with different intervals still share
- * stopping points.
+ * Schedules a task's next checkpoint: at fuel `stopAt` or after `period` of CPU time, whichever comes first. Both intervals are
+ * longer for larger checkpoints. They grow in powers of two, so that replicas with different intervals still stop at common
+ * points.
  * @param last the checkpoint that the task resumes from
  */
 export function nextCheckpoint(

@@ -5,7 +5,7 @@ import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { WorkerComponents } from './components.ts'
 
 /**
- * Serves signed software claims, only to requesters with a pending offer from this node (CON-1).
+ * Serves this node's signed statement about its software, only to requesters that it is currently making an offer to (CON-1).
  * @returns a function that unregisters the handler
  */
 export function registerClaimsHandler(

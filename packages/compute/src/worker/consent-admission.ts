@@ -20,7 +20,7 @@ export interface ConsentLimiters {
   readonly bandwidth: ConsentBandwidth
 }
 
-/** Decides whether the owner's consents admit an offer or a lease (CON-1). */
+/** Decides whether the owner's consents allow making an offer or accepting a lease (CON-1). */
 export class ConsentAdmission {
   readonly #consents: ConsentGate
   readonly #reputation: (requester: NodeId) => number

@@ -34,7 +34,7 @@ export class ConsentBandwidth {
     return this.#accounts.size
   }
 
-  /** Drops the buckets of ended consents once they have no debt and no waiters. */
+  /** Drops the token buckets of ended consents, once all their traffic is paid off and no transfer is waiting. */
   prune(): void {
     for (const [consent, { bucket, token }] of this.#accounts) {
       const hasEnded = this.#components.consents.hasEnded(token)
@@ -76,7 +76,7 @@ export class ConsentBandwidth {
 
   /**
    * Charges a received message, even one that is rejected, which delays the consent's other traffic.
-   * @param token the consent that the message cites; if it is not for `from`, another consent for `from` is charged
+   * @param token the consent that the message names; if that consent is not for `from`, another one for `from` is charged
    */
   received(from: NodeId, token: string | undefined, bytes: number): void {
     const account = this.#accountFor(from, token)
@@ -97,7 +97,7 @@ export class ConsentBandwidth {
     account?.meter.add(all)
   }
 
-  /** Corrects the charge for a transfer that was paid for as `taken` bytes, once its real size is known. */
+  /** Corrects the bandwidth accounting for a transfer that was charged as `taken` bytes but turned out to be `received` bytes. */
   correct(token: string, taken: number, received: number): void {
     const account = this.#accountOf(token)
     const more = wireBytes(received) - wireBytes(taken)

@@ -51,7 +51,9 @@ export class ConsentStorage {
     return this.resultBytes(outputBytes) + this.#components.blocks.diskBytes(1)
   }
 
-  /** Whether results and shared data of these sizes could ever fit the consent's limit. True if it is unknown. */
+  /**
+   * Whether results and shared data of these sizes could ever fit within the consent's disk limit. True for an unknown consent.
+   */
   couldHold(token: string, outputBytes: number, sharedBytes = 0): boolean {
     const { consents, blocks } = this.#components
     const limits = consents.limitsOf(token)

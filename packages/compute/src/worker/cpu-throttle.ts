@@ -17,7 +17,7 @@ interface TrackedExecution {
 
 /** The highest resource use by any single task of a consent. */
 export interface PeakTaskUsage {
-  /** Percent of one CPU. */
+  /** CPU use, in percent of one CPU. */
   readonly processor: number
   readonly memoryBytes: number
 }

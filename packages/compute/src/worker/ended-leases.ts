@@ -3,8 +3,8 @@ import type { LeaseId, NodeId } from '@askee/core'
 const MAX_ENTRIES = 4096
 
 /**
- * Remembers the leases that ended with their consent, and the reasons. A reveal request may arrive before the requester
- * learns of the end, and answering it with "unknown lease" would count as this node's failure.
+ * Remembers which leases ended because their consent ended, and why. A reveal request for such a lease may still arrive, and
+ * the requester would blame this node if the response were just "unknown lease".
  */
 export class EndedLeases {
   readonly #codes = new Map<LeaseId, { readonly requester: NodeId; readonly code: string }>()

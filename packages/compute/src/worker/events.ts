@@ -49,7 +49,7 @@ export type WorkerEvent =
       readonly outputBytes: number
       readonly fuel: Fuel
     }
-  /** This node could not or may not run the task. `code` is a fault of the node, and is never voted on. */
+  /** This node could not run the task, or was not allowed to. The error `code` is not a result, so it is never voted on. */
   | { readonly type: 'failed'; readonly now: Timestamp; readonly lease: LeaseId; readonly code: string }
   /** The consent of these leases has ended. No result may be sent, even a finished one. */
   | {
@@ -127,7 +127,7 @@ export type WorkerEffect =
       readonly leases: readonly LeaseId[]
       readonly unknown: readonly LeaseId[]
     }
-  /** The requester's settlement added this much credit, as validated against this node's receipts. */
+  /** A settlement added this much credit, after being checked against this node's receipts. */
   | { readonly type: 'credited'; readonly requester: NodeId; readonly credit: Fuel }
   /** Stop the lease's task, if it is running, and drop its data. */
   | { readonly type: 'forget'; readonly lease: LeaseId; readonly reason: string }

@@ -152,8 +152,8 @@ export async function prepareReplay(
 }
 
 /**
- * Replaces a result with a proof that the node knows it. Fuel use and traps would leak information, so every proven
- * task reports its full fuel limit and no trap.
+ * Replaces a result with a zero-knowledge proof that the node knows the result. Fuel use and traps would leak information, so
+ * the task always reports its full fuel limit as used, and no trap.
  * @param wallTime the time that the task has left
  */
 async function proven(

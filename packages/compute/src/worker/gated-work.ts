@@ -31,7 +31,7 @@ import { taskCpuPercent } from './task-cpu-percent.ts'
 
 const MIB = 1024 * 1024
 const HOUR = 3_600_000
-/** Up to this bandwidth, in Mbit/s, compression saves more time than it takes. */
+/** Blocks are compressed only up to this bandwidth, in Mbit/s. On faster links compression takes more time than it saves. */
 const MAX_COMPRESSED_MBPS = 200
 /** Protocol features that imply that a node can serve compressed blocks. */
 const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
@@ -79,7 +79,10 @@ export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId
  */
 export class GatedWork {
   readonly #components: GatedWorkComponents
-  /** Downloads in progress, by requester and digest. Their blocks do not count as the requester's until they arrive. */
+  /**
+   * Downloads in progress, by requester and digest. A requester may not use a stored copy of such a block until its download
+   * ends.
+   */
   readonly #unproven = new Map<string, Set<object>>()
 
   constructor(components: GatedWorkComponents) {

@@ -35,7 +35,7 @@ import {
 export interface WorkerHandlers {
   /** Whether a lease of this requester is held here. Constant time. */
   holdsLeaseOf(requester: NodeId): boolean
-  /** Whether this worker offered itself to the requester. Constant time. */
+  /** Whether this worker has made an offer to the requester. Constant time. */
   offeredTo(requester: NodeId): boolean
   assign(from: NodeId, signed: SignedManifest, message: AssignMessage): AssignAnswer
   reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealAnswer>
@@ -43,7 +43,10 @@ export interface WorkerHandlers {
   settle(from: NodeId, settlement: Settlement, document: Uint8Array): void
   /** The consents under which the requester's leases are held. */
   consentsOf(from: NodeId, leases: readonly LeaseId[]): readonly string[]
-  /** Charges a received request to the consent that it cites, or to another consent for the same requester. */
+  /**
+   * Counts a received request against the bandwidth limit of the consent that it names, or else of another consent for its
+   * sender.
+   */
   received(from: NodeId, consent: string | undefined, bytes: number): void
   /** Resolves when the bandwidth limit allows a response of `bytes` to `from`. */
   pace(from: NodeId, consent: string | undefined, bytes: number, signal: AbortSignal): Promise<void>

@@ -31,8 +31,8 @@ export interface ImageDownloadInit {
 const REQUESTER_REQUESTS = 8
 const PEER_REQUESTS = 4
 /**
- * Target time per chunk from the requester. Concurrency grows while chunks arrive faster and shrinks otherwise, which
- * avoids timeouts on a slow uplink.
+ * Target time to fetch one chunk from the requester. More chunks are requested at once while they arrive faster than this, and
+ * fewer otherwise, which avoids timeouts on a slow uplink.
  */
 const TARGET_LATENCY: Milliseconds = 2000
 /** Interval at which other volunteers are asked which chunks they have. */

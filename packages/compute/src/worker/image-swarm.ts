@@ -29,7 +29,7 @@ export interface ImageSwarmComponents {
   readonly blocks: BlockStore
   readonly gated: GatedWork
   readonly bandwidth: ConsentBandwidth
-  /** Whether the governor admits no new work. */
+  /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean
 }
 
@@ -39,7 +39,9 @@ export type ImageSourcesResponse = z.output<typeof sourcesAnswerSchema>
 interface SeededImage {
   readonly permit: Permit
   readonly chunks: readonly Digest[]
-  /** The chunks that are pinned for this campaign. Only these are served, because others may be another requester's. */
+  /**
+   * The chunks that are pinned for this campaign. Only these are served, because other blocks may belong to another requester.
+   */
   readonly digests: ReadonlySet<Digest>
   /** The monotonic time at which each peer's permission to fetch chunks expires. */
   readonly peers: Map<NodeId, Milliseconds>
@@ -51,7 +53,7 @@ const MAX_PEERS = 16
 /** How long a peer may fetch chunks after its last request for the chunk list. */
 const ACCESS_LIFETIME: Milliseconds = 60_000
 const REQUEST_TIMEOUT: Milliseconds = 10_000
-/** Approximate size of a request and its response, without a bitmap. */
+/** Approximate size in bytes of a request and its response, excluding the bitmap of available chunks. */
 const MESSAGE_BYTES = 1024
 
 /** Finds other volunteers that have a campaign's shared data, and serves it to them within the consent's bandwidth. */

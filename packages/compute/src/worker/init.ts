@@ -25,25 +25,25 @@ export interface WorkerInit {
   readonly memoryBytes?: number
   /** A requester's reputation with this node, from 0 to 1. Default 0, as for an unknown peer. */
   readonly requesterReputation?: (requester: NodeId) => number
-  /** Interval between heartbeats, and between consent checks of running tasks. Default 1,000. */
+  /** Interval between heartbeats, and between consent checks of running tasks. Default 1 s. */
   readonly heartbeatPeriod?: Milliseconds
-  /** Maximum random delay before an offer, which spreads out the offers of many nodes. Default 100. */
+  /** Maximum random delay before an offer, which spreads out the offers of many nodes. Default 100 ms. */
   readonly offerJitter?: Milliseconds
-  /** How long commitments are collected before they are signed and sent as a batch. Default 5. */
+  /** How long commitments are collected before they are signed and sent as a batch. Default 5 ms. */
   readonly commitPeriod?: Milliseconds
-  /** Initial delay before resending a commitment to an unreachable requester. Default 1,000. */
+  /** Initial delay before resending a commitment to an unreachable requester. Default 1 s. */
   readonly retryDelay?: Milliseconds
-  /** Timeout of requests to a requester. Default 5,000. */
+  /** Timeout of requests to a requester. Default 5 s. */
   readonly requestTimeout?: Milliseconds
   /** How long a result is kept for its reveal after the campaign's deadline. Default 10 minutes. */
   readonly retention?: Milliseconds
-  /** Maximum CPU time between checkpoints of a task with a small checkpoint. Default 120,000. */
+  /** Maximum CPU time between two checkpoints of a task. Large checkpoints lengthen it. Default 2 minutes. */
   readonly checkpointPeriod?: Milliseconds
-  /** Fuel between the checkpoints at which replicas compare their states. Default 2^40, about a minute. */
+  /** Fuel between the checkpoints at which replicas compare their states. Default 2^40, about a minute of CPU time. */
   readonly checkpointFuel?: bigint
-  /** Shortest time between two progress reports of a task. Default 5,000. */
+  /** Shortest time between two progress reports of a task. Default 5 s. */
   readonly progressPeriod?: Milliseconds
-  /** How long a lease waits for a slot before it is handed back for an idle node to take. Default 30,000. */
+  /** How long a lease waits for a slot before it is handed back for an idle node to take. Default 30 s. */
   readonly queueTimeout?: Milliseconds
   /** Maximum number and total size of cached instrumented modules. Defaults 16 and 128 MiB. */
   readonly modules?: number

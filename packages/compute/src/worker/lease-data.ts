@@ -3,7 +3,7 @@ import type { TrapCode } from '@askee/wasm'
 import type { SignedManifest } from '../protocol/manifest.ts'
 import type { ChunkedCheckpoint, LegacyCheckpointRef } from '../protocol/messages.ts'
 
-/** The data of a lease that the state machine does not need. */
+/** A lease's data that is kept outside the worker's state machine, such as its input and result. */
 export interface LeaseData {
   readonly signed: SignedManifest
   /** The consent token that the lease was assigned under. */
@@ -16,11 +16,11 @@ export interface LeaseData {
   readonly saved: LegacyCheckpointRef | ChunkedCheckpoint | null
   /** Aborts fetching and execution. */
   readonly abort: AbortController
-  /** Non-null if the task may save a checkpoint when `abort` fires. Aborting this controller kills the task at once. */
+  /** Set if the task may save a checkpoint when `abort` fires. Aborting this second controller kills the task without waiting. */
   suspension: AbortController | null
   /** When the running task will reach its time limit. */
   ends: Timestamp | null
-  /** The running task's fuel and CPU time at the last poll, and its CPU time limit here. */
+  /** The running task's fuel and CPU time at the last poll, and its CPU time limit on this node. */
   position?: { readonly fuel: Fuel; readonly cpuTime: Milliseconds; readonly limit: Milliseconds }
   result: CommittedResult | null
 }

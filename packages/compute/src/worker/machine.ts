@@ -16,7 +16,10 @@ export interface WorkerStep {
   readonly effects: readonly WorkerEffect[]
 }
 
-/** Number of receipt documents remembered per lease. A requester may ask for a reveal twice and cite either. */
+/**
+ * Number of signed receipt documents remembered per lease. Each repeated reveal makes one, and a settlement may refer to any of
+ * them.
+ */
 const KEPT_RECEIPTS = 8
 
 type Of<Type extends WorkerEvent['type']> = WorkerEvent & { type: Type }
@@ -120,7 +123,7 @@ function assigned(state: WorkerState, event: Of<'assigned'>, effects: WorkerEffe
   effects.push({ type: 'answer', accepted, refused })
 }
 
-/** Caps the requested lease duration at the campaign's deadline and at the time that a full queue could take. */
+/** Caps the requested lease duration at the campaign's deadline, and at the longest time needed to work through a full queue. */
 function leaseDuration(state: WorkerState, event: Of<'assigned'>, asked: number): number {
   const { queue, leaseSlack } = state.config
   return Math.min(asked, event.deadline - event.now, event.wallTime * queue + leaseSlack)
@@ -242,7 +245,7 @@ function settled(state: WorkerState, event: Of<'settled'>, effects: WorkerEffect
   effects.push({ type: 'credited', requester: event.from, credit: sum as Fuel })
 }
 
-/** Returns a settlement's credit if it cites this node's receipt and is at most the result's fuel, else 0 (CMP-6). */
+/** Returns a settlement's credit, or 0 unless it refers to this node's receipt and does not exceed the result's fuel (CMP-6). */
 function creditFor(
   lease: WorkerLease,
   { outcome, credit, receipt }: Of<'settled'>['settlements'][number],

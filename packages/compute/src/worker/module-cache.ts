@@ -13,8 +13,8 @@ const LARGE_MODULE_BYTES = 32 * 1024 * 1024
 const CONCURRENT_PASSES = 1
 
 /**
- * Fetches, instruments and caches task modules. Entries are per consent, so that consents do not share storage
- * accounting, cancellation or download delays.
+ * Fetches, instruments and caches task modules. Each consent has its own entries, so that one consent's disk use, cancellation
+ * or slow download does not affect another consent.
  */
 export class ModuleCache {
   readonly #gated: GatedWork

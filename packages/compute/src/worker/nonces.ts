@@ -5,9 +5,9 @@ import type { Identity } from '@askee/keys'
 export type NonceSource = (campaign: CampaignId, lease: LeaseId, input: Digest) => Uint8Array
 
 /**
- * Derives commitment nonces that are secret but deterministic, so that a lease assigned twice gets the same commitment,
- * even across a restart. With random nonces, a requester could frame this node by pairing the first run's commitment
- * with the second run's receipt.
+ * Derives commitment nonces that are secret but deterministic, so that a lease assigned twice gets the same commitment, even
+ * across a restart. With random nonces, a requester could fake a broken commitment by pairing the first run's commitment with
+ * the second run's receipt.
  */
 export function createNonceSource(identity: Identity): NonceSource {
   // The signature is deterministic (RFC 8032) and is never disclosed.

@@ -44,7 +44,7 @@ export interface OfferServiceComponents {
   readonly onOffer: (requester: SignedManifest['manifest']['requester']) => void
   readonly stopping: () => AbortSignal
   readonly slots: () => number
-  /** Whether the governor admits no new work. */
+  /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean
 }
 
@@ -76,13 +76,15 @@ export class OfferService {
     { readonly manifest: Manifest; readonly receivedAt: Timestamp }
   >(MAX_UNCOVERED)
 
-  /** The manifest extension of each covered campaign. It takes precedence when the base manifest is announced alone. */
+  /**
+   * The manifest extension of each campaign that a consent covers. It still applies when the manifest is announced without it.
+   */
   readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
 
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
   readonly #inFlight = new Set<CampaignId>()
 
-  /** The last campaign skipped for lack of a prover, so that repeated announcements log only one warning. */
+  /** The last campaign that was skipped because this node cannot make zero-knowledge proofs. Prevents repeating the warning. */
   #unproven: CampaignId | null = null
 
   constructor(components: OfferServiceComponents, init: OfferServiceInit) {

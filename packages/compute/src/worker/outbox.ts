@@ -43,7 +43,7 @@ const BUSY_PERIOD: Milliseconds = 50
 export interface OutboxTarget {
   readonly requester: NodeId
   readonly campaign: CampaignId
-  /** Whether the requester supports the feature `provable-commitments`. */
+  /** Whether the requester accepts commitments that third parties can verify (feature `provable-commitments`). */
   readonly acceptsProvable: () => boolean
   /** Whether more of the requester's tasks are waiting or under way here. */
   readonly hasMore: () => boolean
@@ -61,7 +61,10 @@ export type OutboxNotice = (
       readonly lease: LeaseId
       readonly input: Digest
       readonly hash: Digest
-      /** The campaign's deadline. Null if the result may depend on another node's checkpoint and is not provable. */
+      /**
+       * The campaign's deadline. Null if the result may depend on another node's checkpoint, and so must not be usable as
+       * evidence.
+       */
       readonly deadline: Timestamp | null
     }
   | { readonly type: 'failure'; readonly lease: LeaseId; readonly code: string }

@@ -27,7 +27,7 @@ export class RateMeter {
     return (1000 * (sum + this.#sum)) / Math.max(MIN_WINDOW, span + elapsed)
   }
 
-  /** Starts a new half window if one is due, and returns the age of the current one. */
+  /** Starts a new measuring interval (half of the averaging window) if one is due, and returns the current interval's age. */
   #rotate(): Milliseconds {
     const now = this.#clock.monotonic()
     const elapsed = now - this.#begun

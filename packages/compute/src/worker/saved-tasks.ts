@@ -82,7 +82,7 @@ export class SavedTasks {
   readonly #entries = new Map<string, Entry>()
   /** Reference count of each block. Tasks of one module often share chunks. */
   readonly #references = new Map<Digest, number>()
-  /** The run of each task that may still write a checkpoint. */
+  /** The running computation of each task, for as long as it may still write a checkpoint. */
   readonly #runs = new Map<string, Promise<unknown>>()
 
   constructor(components: SavedTasksComponents) {

@@ -16,7 +16,7 @@ import type { ImageSwarm } from './image-swarm.ts'
 export interface SharedImagesComponents extends ImageDownloadComponents {
   readonly gated: GatedWork
   readonly swarm: ImageSwarm
-  /** Whether the governor admits no new work. */
+  /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean
 }
 
@@ -76,8 +76,8 @@ export class SharedImages {
   }
 
   /**
-   * Closes and unpins the images of these consents (by default all). This is synchronous, because pinned blocks would
-   * survive the erasure of a consent's data.
+   * Closes and unpins the images of these consents (by default all). It must finish synchronously, because a consent's data is
+   * erased right afterwards and pinned blocks would be left behind.
    */
   close(consents?: readonly string[]): void {
     for (const [key, image] of this.#open)

@@ -42,7 +42,9 @@ const recordSchema = z.strictObject({
  */
 export class StoredModules {
   readonly #components: StoredModulesComponents
-  /** Weak references to the modules in use, because a runner is reused only for the identical byte array. */
+  /**
+   * Weak references to the modules in use. Tasks must share one byte array, because a runner is reused only for the same array.
+   */
   readonly #inUse = new Map<
     string,
     { readonly bytes: WeakRef<Uint8Array> } & Omit<InstrumentedModule, 'bytes'>

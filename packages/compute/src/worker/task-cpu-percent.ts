@@ -1,6 +1,6 @@
 /**
- * The percentage of one CPU that each task may use under a consent (GOV-7). The consent's limit refers to all CPUs, so
- * each task gets that percentage of one CPU, or less if there are more slots than CPUs.
+ * The percentage of one CPU that each task may use under a consent (GOV-7). The consent limits the percentage of all CPUs. Each
+ * task gets the same percentage of one CPU, scaled down if there are more slots than CPUs.
  * @param cpuPercentMax the consent's limit, from 1 to 100
  * @param slots the number of concurrent tasks
  * @param processors the number of CPUs

@@ -62,10 +62,10 @@ const SUSPEND_POLL_PERIOD: Milliseconds = 100
 
 interface Segment {
   readonly execution: Execution
-  /** CPU time that the task had used before this segment. */
+  /** CPU time that the task had used before its current process started. */
   readonly before: Milliseconds
   readonly period: Milliseconds
-  /** The volunteer's resource limits when this segment started. */
+  /** The volunteer's resource limits when the task's current process started. */
   readonly limits: ReturnType<GatedWork['limitsOf']>
 }
 
@@ -155,7 +155,7 @@ export class TaskRun {
     return { ...downloaded, spent, inherited: Math.max(0, remote.cpuTime - spent) }
   }
 
-  /** Starts a process from the newest checkpoint, and releases that checkpoint's bytes. */
+  /** Starts a process from the newest checkpoint, and frees the in-memory copy of that checkpoint. */
   async #startSegment(): Promise<Segment> {
     const { gated, clock } = this.#components
     const { permit, data } = this.#task
@@ -322,7 +322,7 @@ export async function superviseExecution(
   return { outcome, spent: (await countRest()).cpuTime }
 }
 
-/** Whether the machine has memory for the two copies that saving a task of this size needs. */
+/** Whether the machine has enough free memory to checkpoint a task of this size, which takes two copies of the task's state. */
 function hasMemoryToSave(bytes: number): boolean {
   return 2 * bytes < process.availableMemory()
 }

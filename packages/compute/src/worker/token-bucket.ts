@@ -10,7 +10,7 @@ interface Waiter {
 
 /** Size of the largest message or block chunk, including framing. */
 const MIN_BURST_BYTES = 1.25 * 1024 * 1024
-/** Minimum burst size as a duration at the full rate, so that timer jitter does not waste a fast connection. */
+/** The bucket holds at least this many milliseconds of traffic at the full rate, so that late timers do not waste bandwidth. */
 const SLACK_MS = 100
 /** Maximum timer delay before the queue is checked again. Timers overflow after 24 days. */
 const MAX_TIMER_MS = 60_000

@@ -80,7 +80,7 @@ export class TraceService {
     this.#current = now
   }
 
-  /** Sets which work the owner admits. `nothing` aborts the current replay. */
+  /** Sets which work is allowed. The level `nothing` aborts the current replay. */
   admit(work: AdmittedWork): void {
     this.#admitted = work
     if (work === 'nothing')

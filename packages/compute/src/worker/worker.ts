@@ -360,7 +360,7 @@ class VolunteerWorker implements Worker {
       this.#leases.step({ type: 'dropped', now: this.#components.clock.now(), from, leases })
   }
 
-  /** Keeps thawing tasks while they stop, because user input would freeze them before they can save a checkpoint. */
+  /** Keeps unfreezing tasks that are being stopped, because user input would freeze them before they can save a checkpoint. */
   #thawUntilStopped(isStopping: () => boolean): void {
     const { thaw, timers } = this.#components
     if (thaw === undefined) return

@@ -35,8 +35,9 @@ const STREAK = 2
 const RIGHT = 'right'
 
 /**
- * Simulates nodes that respond, withhold, leave, return (also under new identities) and dispute, in random order and
- * with restarts. Validates each accepted result against what the nodes revealed, without using the coordinator's state.
+ * Simulates nodes that return or withhold results, leave, come back (also under new identities) and take part in disputes, in
+ * random order and with restarts. Checks each accepted result against what the nodes revealed, not against the coordinator's
+ * state.
  */
 export class CheaterSimulation {
   readonly #driver: CoordinatorDriver

@@ -76,7 +76,10 @@ export interface Volunteer {
 
 /** A requester and volunteers in one process on the in-memory mesh, with real keys, consents and journal. */
 export class Cluster {
-  /** The clock and timers of all nodes. They share one thread, whose stalls must not trigger the short timeouts. */
+  /**
+   * The clock and timers of all nodes. The clock skips stalls of the shared thread, which would otherwise trigger short
+   * timeouts.
+   */
   readonly time = createStallFreeTime()
   readonly network = createMemoryMeshNetwork({ clock: this.time, timers: this.time })
   readonly random = seededRandom(1)

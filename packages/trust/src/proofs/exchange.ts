@@ -38,10 +38,10 @@ const LIMITS: ProtocolLimits = {
   burst: 2 * MAX_RESPONSES,
   concurrency: 1,
 }
-/** Initial retry delay for a peer that may still be starting. It doubles, for a minute in total. */
+/** Initial delay before retrying a peer that may still be starting. The delay doubles, and retries end after about a minute. */
 const INITIAL_RETRY_DELAY: Milliseconds = 1000
 const MAX_RETRY_DELAY: Milliseconds = 32_000
-/** Proofs per second that one author may publish on average. The burst allows several convictions in a row. */
+/** Average proofs per second that one node may publish. A separate burst allowance lets it publish several in a row. */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
 

@@ -12,8 +12,8 @@ export interface ProofTable {
   /** The encoded proofs against these nodes. */
   read(nodes: readonly NodeId[]): readonly Uint8Array[]
   /**
-   * Whether the table has space left. Proofs about nodes that never worked here must not evict others, because an
-   * attacker can create and convict any number of identities.
+   * Whether the table has space left. If it has none, proofs about nodes that never worked for this node must be dropped: an
+   * attacker could otherwise evict real proofs by creating and convicting any number of identities.
    */
   hasCapacity(now: Timestamp): boolean
   /** Stores a proof. If the table is full, evicts the proof that expires first. */

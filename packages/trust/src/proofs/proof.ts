@@ -11,7 +11,7 @@ const proofSchema = z.strictObject({
   documents: z.array(z.instanceof(Uint8Array)).min(1).max(MAX_DOCUMENTS),
 })
 
-/** The node that a proof convicts, and the latest time at which it can have signed the documents. */
+/** The node that a proof convicts, and the latest time at which that node can have signed the incriminating documents. */
 export interface Conviction {
   readonly node: NodeId
   readonly at: Timestamp

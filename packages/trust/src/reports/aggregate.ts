@@ -3,14 +3,14 @@ import { medianOf } from '../committees.ts'
 import { CRITERIA, decayEvidence, type Evidence, noEvidence, type Tally } from '../evidence.ts'
 import type { Report } from './report.ts'
 
-/** Minimum number of observers for reports to count. With fewer, a single liar would be half of them. */
+/** Reports count only if at least this many observers made one. With two, a single liar would be half of the observers. */
 const MIN_OBSERVERS = 3
 /** Reported evidence counts as at most this many direct observations. */
 export const MAX_REPORTED_WEIGHT = 5
 
 /**
- * Aggregates reports about a node. Each count is the median over all observers, including those that did not
- * see the node, so a minority cannot praise or slander it.
+ * Aggregates reports about a node. Each count is the median over all observers, including those that never saw the node, so a
+ * minority of false reports can neither raise nor lower the node's rating.
  * @param reports one from each trusted observer
  */
 export function reportedEvidence(node: NodeId, reports: readonly Report[], now: Timestamp): Evidence {

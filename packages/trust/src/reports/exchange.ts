@@ -15,7 +15,7 @@ import type { ProofExchange } from '../proofs/exchange.ts'
 import type { TrustStore } from '../trust-store.ts'
 import { MAX_REPORT_BYTES, signReport, verifyReport } from './report.ts'
 
-/** Gossip topic on which requesters report on volunteers that consented to it. */
+/** Gossip topic on which requesters publish reports about volunteers that consented to being reported on. */
 export const REPORTS_TOPIC: TopicName = '/askee/topic/reports/1'
 
 const ENVELOPE_BYTES = 256

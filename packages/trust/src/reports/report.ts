@@ -8,7 +8,7 @@ import type { Conviction } from '../proofs/proof.ts'
 const DOMAIN = 'askee/report/1'
 /** Maximum number of nodes in one report. */
 export const MAX_REPORTED_NODES = 300
-/** Maximum size of a signed report, small enough that two fit in one proof. */
+/** Maximum size of a signed report, small enough that two conflicting reports fit into one proof of misbehavior. */
 export const MAX_REPORT_BYTES = 30 * 1024
 /** Maximum value of a count in a report. Larger counts would add no information. */
 const MAX_COUNT = 65_535
@@ -29,7 +29,7 @@ export interface Report {
   readonly nodes: ReadonlyMap<NodeId, Evidence>
 }
 
-/** Signs a report. Counts are rounded so that their decay does not reveal when each result arrived. */
+/** Signs a report. Counts are rounded, because exact time-decayed counts would reveal when each result arrived. */
 export function signReport(
   identity: Identity,
   at: Timestamp,
