@@ -136,6 +136,22 @@ describe('link-time optimization in askee cc', () => {
     expect(askee('run', 'program.wasm', '--local', '--', 'second').stdout).toBe('6')
   })
 
+  it.for([
+    ['a parameter', 'char up(char c) { return c - 32; }', 'int up(int);'],
+    ['a result', 'short up(int c) { return c - 32; }', ''],
+  ])(
+    'WSM-6 keeps a call working that declares int for %s of a narrower type',
+    ([, definition, declaration]) => {
+      writeFileSync(join(folder, 'up.c'), `${definition}`)
+      writeFileSync(
+        join(folder, 'caller.c'),
+        `#include <stdio.h>\n${declaration}\nint main(int argc, char **argv) { printf("%d", up(96 + argc)); }`,
+      )
+      askee('cc', 'up.c', 'caller.c', '-o', 'narrow.wasm')
+      expect(askee('run', 'narrow.wasm', '--local').stdout).toBe('65')
+    },
+  )
+
   it('WSM-6 writes the dependency file that -MMD asks for', () => {
     askee('cc', '-MMD', '-c', 'triple.c', '-o', 'renamed.o')
     expect(read('renamed.d')).toMatch(/^renamed\.o: triple\.c/)

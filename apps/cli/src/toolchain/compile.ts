@@ -36,8 +36,9 @@ const CXX_FLAGS = [
 class ToolFailure extends Error {}
 
 /** Runs a compiler command line, and returns its exit code. */
-export async function runCompilerCommand(args: readonly string[], driverIsCxx: boolean): Promise<number> {
-  const commandLine = parseCommandLine(await withResponseFiles(args))
+export async function runCompilerCommand(given: readonly string[], driverIsCxx: boolean): Promise<number> {
+  const args = await withResponseFiles(given)
+  const commandLine = parseCommandLine(args)
   const zig = await findZig()
   const zlib = await buildZlib(zig).catch((error: unknown) => {
     if (!(error instanceof AskeeError) || error.code !== 'cli/download') throw error

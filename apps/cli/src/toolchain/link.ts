@@ -49,6 +49,9 @@ const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
 
 const MISMATCH_WARNING = /^wasm-ld: warning: function signature mismatch: (.*)\n(?:>>> .*\n)*\n?/gm
 
+/** Parts of the names that LLVM and its linker give to the trapping functions that replace mismatched calls. */
+const MISMATCH_STUBS = ['_bitcast_invalid', 'signature_mismatch:']
+
 interface LinkOptions {
   readonly isCxx: boolean
   /** Whether to use link-time optimization where possible. */
@@ -124,9 +127,12 @@ export async function linkProgram(
     )
     module = repaired.module
   } else if (wantsLto && bitcode.length > 1) {
-    // Only without mismatches: the optimizer would turn such calls into traps that cannot be repaired.
+    // Only without mismatches: the optimizer would turn such calls into traps that cannot be repaired. It also sees
+    // mismatches that the first link cannot, such as `char` for `int`.
     const { status } = runLinker(await replaceObjectsWithBitcode(args, bitcode, scratch))
-    if (status === 0) module = extractBitcode(await readFile(linked)).module
+    const optimized = await readFile(linked).catch(() => Buffer.alloc(0))
+    if (status === 0 && !MISMATCH_STUBS.some((name) => optimized.includes(name)))
+      module = extractBitcode(optimized).module
     else printNote(`askee: note: ${output} was linked without link-time optimization, and may run slower.`)
   }
   if (hasThreads) module = withFibers(module, FIBERS)
