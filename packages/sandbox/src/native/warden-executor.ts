@@ -30,7 +30,7 @@ export interface WardenExecutorInit {
   readonly mostSpares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
-  /** Start-up timeout for warden and runner. Default: 5 minutes. */
+  /** Start-up timeout for warden and runner. Default: 3 minutes. */
   readonly startTimeout?: Milliseconds
   /** Memory in bytes that the process may use in addition to the task's own. */
   readonly overheadBytes?: number

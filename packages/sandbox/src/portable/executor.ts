@@ -21,7 +21,7 @@ export interface PortableExecutorInit {
   readonly spares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
-  /** Timeout for a runner's HELLO. Default: 5 minutes. */
+  /** Timeout for a runner's HELLO. Default: 3 minutes. */
   readonly startTimeout?: Milliseconds
   /** Resident bytes that a runner may use in addition to its task's memory, input and output. Default 256 MiB. */
   readonly overheadBytes?: number
