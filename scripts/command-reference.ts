@@ -31,7 +31,9 @@ const SHARED_DESCRIPTIONS = [
 /** The Markdown text of the page. */
 export function commandReference(): string {
   const { commands } = createProgram()
-  const contents = commands.map((command) => `[${command.name()}](#askee-${command.name()})`).join(' · ')
+  const contents = commands
+    .map((command) => `[${command.name()}](#askee-${command.name().replaceAll('+', '')})`)
+    .join(' · ')
   const sections = commands.flatMap((command) => sectionsOf(command, ['askee', command.name()]))
   return `${[INTRODUCTION, contents, ...sections].join('\n\n')}\n`
 }

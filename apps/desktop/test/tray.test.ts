@@ -84,7 +84,7 @@ describe('the tray', () => {
     [
       answers({ state: 'unused' }),
       'unasked',
-      'Nobody may use this computer.\nYou have not agreed to any request, so nothing runs.',
+      'Nobody may use this computer.\nNo consent is in force, so nothing runs.',
     ],
     [
       { agent: 'gone', since: tonight, why: 'disk full' },

@@ -40,7 +40,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|simulate|status|submit|trust|ui|update|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|runtime|simulate|status|submit|trust|ui|update|wasm|why)\\b)`,
   'g',
 )
 

@@ -19,7 +19,7 @@ const en = {
   others: 'Installers for other systems',
   computer: 'Continue on your computer',
   mobile:
-    'Askee runs on Windows, macOS and Linux, not on this device. Send the link to your computer, and open it there.',
+    'Askee needs a computer, and does not run on this device. Send the link to your computer, and open it there.',
   share: 'Send the link',
   duration: 'Consent',
   durationNote: 'Then it expires, unless you renew it',
@@ -53,7 +53,7 @@ const de: typeof en = {
   others: 'Für andere Systeme',
   computer: 'Weiter am Computer',
   mobile:
-    'Askee läuft unter Windows, macOS und Linux, nicht auf diesem Gerät. Senden Sie den Link an Ihren Computer und öffnen Sie ihn dort.',
+    'Askee braucht einen Computer und läuft nicht auf diesem Gerät. Senden Sie den Link an Ihren Computer und öffnen Sie ihn dort.',
   share: 'Link senden',
   duration: 'Zustimmung',
   durationNote: 'Dann endet sie, wenn Sie sie nicht verlängern',

@@ -34,7 +34,7 @@ export const volunteerMessages: typeof english = {
     finishing: 'Ihr Computer beendet, was er begonnen hat.',
     finishingWhy: 'Dann hält er an und nimmt nichts Neues an, bis Sie es fortsetzen.',
     unused: 'Niemand darf diesen Computer nutzen.',
-    unusedWhy: 'Sie haben keiner Bitte zugestimmt, darum läuft nichts.',
+    unusedWhy: 'Es gilt keine Zustimmung, darum läuft nichts.',
     stop: 'Anhalten',
     pause: 'Pause',
     pauseFor: 'Pause für',

@@ -31,7 +31,7 @@ export const volunteerMessages = {
     finishing: 'Your computer is finishing its running tasks.',
     finishingWhy: 'Then it stops and takes nothing new until you resume it.',
     unused: 'Nobody may use this computer.',
-    unusedWhy: 'You have not agreed to any request, so nothing runs.',
+    unusedWhy: 'No consent is in force, so nothing runs.',
     stop: 'Stop',
     pause: 'Pause',
     pauseFor: 'Pause for',
