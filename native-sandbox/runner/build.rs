@@ -1,5 +1,5 @@
-//! Sets the main thread's stack size. On Linux the warden's rlimit sets it; elsewhere the binary
-//! does. The engine lets a task use at most half of it.
+//! Sets the main thread's stack size. On Linux the warden's rlimit sets the size; elsewhere it is
+//! linked into the binary. A task may use at most half of the stack.
 
 use std::env::var;
 

@@ -4,7 +4,7 @@ import { measureEnvelopes } from '../../packages/keys/bench/envelope.ts'
 import { measureSessions } from '../../packages/keys/bench/session.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-/** MSG-1: cost of sealing and opening a single message. */
+/** MSG-1: cost of encrypting, signing, decrypting and verifying one envelope. */
 export async function measureEnvelopeCost(log: ProgressLogger): Promise<BenchmarkResult> {
   log('MSG-1: sealing and opening messages …')
   const { seal, open, sealDouble, openDouble, rawSeal, rawOpen } = await measureEnvelopes()

@@ -203,7 +203,7 @@ async function open(
   return { seconds, memory }
 }
 
-/** Measures the app's usage over `duration` milliseconds once it has settled, then ends it. */
+/** Waits for start-up work to finish, measures the app's memory and CPU use for `duration` milliseconds, and quits the app. */
 async function idle(app: BenchApp, duration: number): Promise<{ memory: number; percent: number }> {
   await sleep(SETTLE_MS)
   const before = app.usage().cpuTime

@@ -11,9 +11,9 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
 const PROCESSES = 4
-/** Limits the number of trials, because a node stores only a few fragments for any one peer. */
+/** One trial is run for every this many nodes, because a node stores only a few fragments for any one peer. */
 const NODES_PER_TRIAL = 5
-/** Limits the number of failure trials, because each kills three nodes. */
+/** One failure trial is run for every this many nodes, because each such trial kills three nodes. */
 const NODES_PER_FAILURE_TRIAL = 20
 const CONTENT = { traits: { precision: 0.5, paranoia: 0.5, patience: 0.5, formality: 0.5, creativity: 0.5 } }
 const BASE = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
@@ -170,7 +170,7 @@ function slow(mesh: Mesh): Mesh {
   })
 }
 
-/** Stores the core fragment of a new personality, and waits until five nodes hold it. */
+/** Stores the main fragment (kind `core`) of a new personality, and waits until five nodes hold it. */
 async function put(mesh: Mesh) {
   const enough = Promise.withResolvers<void>()
   const holders: NodeId[] = []

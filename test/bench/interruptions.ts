@@ -10,7 +10,7 @@ import { LongTask } from './long-task.ts'
 import { estimateLostCpuTime } from './lost-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-/** The input scale at which FastTree takes one native CPU minute on the reference machine. */
+/** The input size factor at which native FastTree takes one minute of CPU time on the reference machine. */
 const SCALE_PER_MINUTE = 16
 const PAUSE_MS = 10_000
 /** CPU time before the first interruption. It is long enough that a restart from zero would fail the benchmark. */
@@ -28,7 +28,7 @@ const WITHOUT_FMA = 'GLIBC_TUNABLES=glibc.cpu.hwcaps=-FMA,-FMA4'
 interface Losses {
   readonly stop: number
   readonly kill: number
-  /** The task's progress at the kill: what it would have lost without checkpoints. */
+  /** The CPU time that the task had used when it was killed, all of which it would have lost without checkpoints. */
   readonly atRisk: number
 }
 
@@ -99,7 +99,7 @@ async function runInterrupted(
   return { stop, kill, atRisk }
 }
 
-/** The control: revokes consent so that the task restarts from zero, and returns the lost CPU time. */
+/** The deliberately bad run: revokes consent so that the task restarts from zero, and returns the lost CPU time. */
 async function runRevoked(log: ProgressLogger, task: LongTask): Promise<number> {
   await warmUp(task)
   return interrupt(log, task, 'the revocation', async () => {

@@ -7,7 +7,7 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { formatCampaignRun, measureCampaign, measureMemoryOfReadingFiles } from './volunteer.ts'
 
 const MIB = 1024 * 1024
-/** Number of inputs that the control run reads into memory, enough to exceed the memory limit. */
+/** Number of inputs that the deliberately bad run holds in memory at once, enough to exceed the benchmark's memory limit. */
 const CONTROL_INPUTS = 600
 
 /** CMP-10: memory of the requester's agent during a campaign with many inputs of 1 MiB. */

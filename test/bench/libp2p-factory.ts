@@ -34,7 +34,7 @@ export function libp2pMeshFactory(wrap: (mesh: Mesh) => Mesh = (mesh) => mesh): 
   }
 }
 
-/** Delays every request. Used for the control of M-1. */
+/** Delays every request. The throughput benchmark M-1 uses it for its deliberately slow run. */
 export function withRequestDelay(milliseconds: number): (mesh: Mesh) => Mesh {
   return (mesh) =>
     overrideMethods(mesh, {

@@ -35,7 +35,7 @@ export class LongTask {
     this.#log = log
   }
 
-  /** Starts both agents and `askee run`, with no limit option. */
+  /** Starts both agents and `askee run`, with the default resource limits. */
   async start(program: string, job: ProgramJob): Promise<void> {
     this.#requester = await this.#mesh.start('researcher')
     this.#volunteer = await this.#startVolunteer()

@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- [ID...]`: runs the benchmarks, or only the named ones, and prints one table (`--json`: one array).
- * The exit code is 1 if a result misses its minimum, or if a deliberately bad control reaches it.
+ * `npm run bench -- [ID...]`: runs the benchmarks, or only the named ones, and prints one table (`--json`: one array). The exit
+ * code is 1 if a result is unacceptable, or if a deliberately bad run is rated acceptable.
  */
 import { availableParallelism, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'

@@ -23,7 +23,7 @@ export interface BenchmarkResult {
   readonly better: 'higher' | 'lower'
   /** Values to compare with. The table shows the ratio to the first one that is not null. */
   readonly references: readonly ReferenceValue[]
-  /** A deliberately bad run. It must miss the minimum, which shows that the benchmark can fail. */
+  /** A deliberately bad run. It must be worse than the worst acceptable value, which shows that the benchmark can fail. */
   readonly control: { readonly what: string; readonly value: number }
 }
 
@@ -37,7 +37,7 @@ const VERDICTS = {
 
 const COLUMNS = ['measure', 'figure', 'minimum', 'target', 'reference', 'ratio', 'control', 'verdict']
 
-/** Rates a measure against its limit and target. It fails if its deliberately bad control run meets the limit. */
+/** Rates a result against its worst acceptable value and its target. It also fails if the deliberately bad run is acceptable. */
 export function rateResult(measure: BenchmarkResult): keyof typeof VERDICTS {
   if (reaches(measure, measure.control.value, measure.least)) return 'CONTROL NOT FLAGGED'
   if (reaches(measure, measure.value, measure.aim)) return 'aim reached'

@@ -112,7 +112,7 @@ function executors(log: ProgressLogger): Engines {
   return engines
 }
 
-/** Interleaves the engines with the C program. The control runs once, since a rough figure is enough. */
+/** Times one workload on each engine and as a C program, in alternation. The deliberately slow variant runs only once. */
 async function measureCase(
   workload: BenchmarkCase,
   program: string,

@@ -4,7 +4,7 @@ import { buildBenchmarkCases } from '../../packages/wasm/bench/own-cases.ts'
 import { measurePassOverhead } from '../../packages/wasm/bench/pass.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-/** M-4: run-time overhead of the determinism pass. */
+/** M-4: how much instrumentation slows a task down. */
 export async function measureInstrumentationOverhead(log: ProgressLogger): Promise<BenchmarkResult> {
   log('M-4: the pass on the workloads …')
   const cases: PassBenchmarkCase[] = []

@@ -6,7 +6,7 @@ const PERSONALITIES = 10_000
 const ACTIVE = 500
 const PARTNERS = 100
 
-/** PER-4: hit rate of the in-memory cache of relationships. */
+/** PER-4: how often a personality's record of a partner is found in the in-memory cache. */
 export function measureRelationshipCache(log: ProgressLogger): BenchmarkResult {
   log(`PER-4: creating and storing ${PERSONALITIES} personalities …`)
   const { kept, each, hits, scattered } = measureRelationshipStore(PERSONALITIES, ACTIVE)
@@ -24,7 +24,7 @@ export function measureRelationshipCache(log: ProgressLogger): BenchmarkResult {
   }
 }
 
-/** BEH-4: cost of verifying interleaved messages, compared with messages grouped by sender. */
+/** BEH-4: CPU time of the impostor checks when many senders' messages are mixed, compared with messages sorted by sender. */
 export async function measureInterleavedVerification(log: ProgressLogger): Promise<BenchmarkResult> {
   log('BEH-4: verifying behavior in arrival order, and sorted by sender …')
   const { mixed, unprepared } = await measureSenderInterleaving(PARTNERS)

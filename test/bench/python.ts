@@ -41,7 +41,7 @@ interface Timing {
   readonly wall: number
 }
 
-/** M-23: the start and the speed of Python tasks on one volunteer, beside joblib with native CPython. */
+/** M-23: start-up time and speed of Python tasks on one volunteer, compared with joblib on native CPython. */
 export async function measurePythonTasks(log: ProgressLogger, rounds: number): Promise<BenchmarkResult[]> {
   const mesh = new TestMesh()
   try {

@@ -8,7 +8,7 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const NODES = 100_000
 const MINUTES = 10
-/** Number of events that stay queued in the reference and control runs. */
+/** Number of events kept in the queue when the event queue is benchmarked by itself. */
 const PENDING = 100_000
 const PROCESSED = 1_000_000
 const DATABASES = 100

@@ -1,4 +1,4 @@
-/** Returns the upper median, or NaN for an empty list. */
+/** Returns the median (the larger middle value if the count is even), or NaN for an empty list. */
 export function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN
 }

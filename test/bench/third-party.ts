@@ -25,7 +25,7 @@ const LIMITS = {
   wallTime: 3_600_000,
 }
 
-/** Runs a module with Node's own WASI: no adapter, no pass and no sandbox. */
+/** Runs a module with Node's own WASI: without Askee's adapter, instrumentation or sandbox. */
 const BARE_V8 = `
   const wasi = new (require('node:wasi').WASI)({ version: 'preview1', args: process.argv.slice(1), preopens: { '.': '.' }, returnOnExit: false })
   const module = new WebAssembly.Module(require('node:fs').readFileSync(process.argv[1]))
@@ -36,7 +36,7 @@ type Runner = () => Promise<TimedRun>
 
 export interface ThirdPartyOptions {
   readonly rounds: number
-  /** Size of the inputs; 1 takes a few native CPU seconds. */
+  /** Size factor of the inputs. At 1, a native build takes a few seconds of CPU time. */
   readonly scale: number
   /** Names from test/programs/catalog.ts; empty for all. */
   readonly programs: readonly string[]
@@ -83,7 +83,10 @@ export async function measureThirdPartyPrograms(
   ]
 }
 
-/** Returns each variant's median ratio to the native run of the same round. The references run only in the first round. */
+/**
+ * For each way of running the program, returns the median ratio of its CPU time to the native build's in the same round. Variants
+ * that serve only for comparison run once.
+ */
 async function measureProgram(
   program: BuiltProgram,
   job: ProgramJob,

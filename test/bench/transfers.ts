@@ -19,7 +19,7 @@ const MIB = 1024 * 1024
 const FILE_MIB = 16
 /** Number of tasks that read the shared data. */
 const TASKS = 20
-/** The memory limit of CMP-10, in MB. */
+/** The most memory that an agent may use under requirement CMP-10, in MB. */
 const MAX_MEMORY = 500
 const BARE_STREAM = fileURLToPath(new URL('../../packages/network/bench/bare-stream.ts', import.meta.url))
 
@@ -122,7 +122,8 @@ class Pair {
 
 /**
  * M-21: the bytes that reach a volunteer, the transfer rates and the memory of both agents.
- * @param megabytes the size of the shared data, of all inputs and of all results; shared data also runs at ten times that
+ * @param megabytes the amount sent in each of three tests: as shared data, as inputs and as results. Shared data is also tested
+ * with ten times as much.
  */
 export async function measureTransfers(log: ProgressLogger, megabytes: number): Promise<BenchmarkResult[]> {
   const modules = await compileModules(['shared-word', 'size', 'sized-result'])

@@ -48,7 +48,7 @@ export function measureTrustMemory(log: ProgressLogger): BenchmarkResult {
   }
 }
 
-/** M-10: memory for the behavioral state of partners. */
+/** M-10: memory that an agent uses to track its partners' behavior, for detecting impostors. */
 export async function measureBehaviorMemory(log: ProgressLogger): Promise<BenchmarkResult> {
   log('M-10: behavioral state …')
   return {

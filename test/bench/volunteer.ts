@@ -177,7 +177,7 @@ export function readResidentMiB({ pid }: { readonly pid: number }, field: 'VmRSS
   return Number(line?.[1]) / 1024
 }
 
-/** The native reference: copies each input with one `cp` process. Returns files per second. */
+/** The baseline without Askee: copies each input with one `cp` process. Returns files per second. */
 async function copyRate(inputs: readonly string[], folder: string): Promise<number> {
   mkdirSync(folder)
   const started = performance.now()

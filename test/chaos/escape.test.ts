@@ -6,14 +6,14 @@ import { missingPrograms } from '../escape/warden.ts'
 const missing = missingPrograms()
 if (missing !== null) console.warn(`escape suite: not run here: ${missing}`)
 
-describe('the list of the escape suite', () => {
+describe('the list of escape attempts', () => {
   it('SBX-4 contains each of the attempts 1 to 41 and 50 exactly once', () => {
     const numbers = ATTEMPTS.map(({ number }) => number)
     expect(numbers).toEqual([...Array.from({ length: 41 }, (_, index) => index + 1), 50])
   })
 })
 
-describe.skipIf(missing !== null)('the escape suite, in part', () => {
+describe.skipIf(missing !== null)('the sandbox under attack by native code', () => {
   it('SBX-4 stops every escape attempt by native code', async () => {
     const names = nativeAttemptNames()
     const lines = await runNativeAttempts(names)

@@ -11,8 +11,8 @@ export interface KillStatistics {
 }
 
 /**
- * Kills agents and wardens at random moments. Only every fourth victim is an agent, which takes longer to start. Twenty rounds
- * cover both victims in every phase.
+ * Kills agents and wardens at random moments. Only every fourth round kills an agent, because agents are slow to start. Twenty
+ * rounds are enough to kill both in every phase of a task.
  */
 export async function runRandomKillRounds(rounds: number): Promise<KillStatistics> {
   const left: string[] = []

@@ -9,7 +9,7 @@ const missing = missingPrograms()
 if (missing !== null) console.warn(`kill -9 of agent and warden: not run here: ${missing}`)
 
 describe.skipIf(missing !== null)('kill -9 of agent or warden', () => {
-  it(`SBX-5 at a random moment, ${KILLS} times, leaves no process and no file behind`, async () => {
+  it(`SBX-5 leaves no process and no file behind, in ${KILLS} kills at random moments`, async () => {
     const kills = await runRandomKillRounds(KILLS)
     console.log(formatKillStatistics(kills))
     expect(kills.left).toEqual([])

@@ -147,7 +147,9 @@ export async function runKillRound({ victim, phase, delay }: KillRound): Promise
   return { gone, left: remains(here) }
 }
 
-/** Whether init has adopted the process. Reaping it is then up to init, which in some containers never does. */
+/**
+ * Whether init has adopted the process. Such a zombie is not a leak of Askee's: in some containers init never reaps its children.
+ */
 function isOrphan(here: Site, pid: number): boolean {
   const parent = parentOf(pid) ?? 0
   return parent !== process.pid && !here.processes().includes(parent)

@@ -12,7 +12,7 @@ const TIMEOUT = 60_000
 let folder = ''
 let warden: Warden
 
-/** Waits for a descendant of the warden to take this name, which happens shortly after the warden's report. */
+/** Returns the pid of the warden's descendant with this process name. It waits, because the name is set shortly after REPORT. */
 function descendantNamed(name: string): Promise<number> {
   const isNamed = (pid: number) => readFileSync(`/proc/${pid}/comm`, 'utf8').trim() === name
   return vi.waitFor(() => {
@@ -51,7 +51,7 @@ describe.skipIf(missing !== null)('the reaper of a killed warden', () => {
     expect(await measureTimeUntilExit([runner, reaper], TIMEOUT)).not.toBeNull()
   })
 
-  it('SBX-5 ignores termination signals, and exits with a warden that ends normally', async () => {
+  it('SBX-5 ignores termination signals, but exits when its warden ends normally', async () => {
     const reaper = await descendantNamed('askee-reaper')
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.kill(reaper, signal)
     await sleep(50)

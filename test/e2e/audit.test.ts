@@ -44,7 +44,7 @@ describe('askee audit', () => {
     expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('nothing was changed') })
   })
 
-  it('AUD-2 checks compliance, purges, places legal holds and erases', async () => {
+  it('AUD-2 checks compliance, purges old events, places legal holds and erases the data of a subject', async () => {
     const audit = (...args: string[]) => runAskeeWarm(['audit', ...args, ...DATA, '--json'])
     const json = async (...args: string[]) => JSON.parse((await audit(...args)).stdout)
 

@@ -27,7 +27,7 @@ afterAll(async () => {
 })
 
 describe('askee consent', () => {
-  it('CON-3 grants a signed offer with narrower terms, then renews, suspends and revokes it', async () => {
+  it('CON-3 grants a consent with narrower terms than requested, then renews, suspends and revokes it', async () => {
     const data = ['--data', join(mesh.directory, 'worker')]
     const consent = (...args: string[]) => runAskeeWarm(['consent', ...args, ...data])
     const json = async (...args: string[]) => JSON.parse((await consent(...args, '--json')).stdout)

@@ -171,7 +171,7 @@ describe('the data directory', () => {
   )
 
   it(
-    'STO-1 refuses a single database that was rolled back to an older copy',
+    'STO-1 is refused if one of its databases was replaced by an older copy',
     async () => {
       const startAndStop = async (): Promise<void> => (await mesh.host('back')).stop()
       await startAndStop()

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { compileModules } from './modules.ts'
 import { expectCorrectReport, QUICK_WORKLOAD_ARGS, SIMULATION_TIMEOUT_MS, simulate } from './simulation.ts'
 
-/** Each faulty node has one fault, except in the test that combines them. */
+/** Each faulty node misbehaves in one way, except in the test that combines all ways. */
 describe('askee simulate with faults', () => {
   it.each(['liar,copier', 'colluder'])(
     'CMP-3 accepts no wrong result when two of seven nodes cheat as %s, and accuses only them',
@@ -38,7 +38,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-3 tolerates all faults combined',
+    'CMP-3 gives correct results when all kinds of misbehaving nodes occur together',
     async () => {
       const { code, report } = await simulate('--nodes', '7', '--faulty', '2', ...QUICK_WORKLOAD_ARGS)
       expectCorrectReport(report)
@@ -73,7 +73,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-12 finds five colluders of seven with f = 1, and accepts none of their results',
+    'CMP-12 finds five colluders among seven nodes although f = 1, and accepts none of their results',
     async () => {
       const colluding = ['--nodes', '7', '--faulty', '5', '--f', '1', '--faults', 'colluder']
       const { code, report } = await simulate(...colluding, '--workload', 'primes')
@@ -84,7 +84,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-3 control: beyond the fault bound and without a referee, wrong results pass or tasks stay undecided',
+    'CMP-3 control: with more than f cheaters and no referee, wrong results pass or tasks stay undecided',
     async () => {
       const { code, report } = await simulate(
         '--nodes',

@@ -13,7 +13,7 @@ if (missing !== undefined) process.stderr.write(`askee with a token: skipped, ${
 
 let mesh = new TestMesh()
 let removeToken = (): void => {}
-/** Command-line options for the token, with the PIN in a file. */
+/** Command-line options that select the hardware security token, with the PIN in a file. */
 let token: string[] = []
 let wrongPin: string[] = []
 
@@ -26,7 +26,7 @@ const optionsWith = (name: string, pin: string): string[] => {
 }
 const json = async (...args: string[]) => JSON.parse((await askee([...args, '--json'])).stdout)
 
-/** Simulates an unplugged token while `work` runs. */
+/** Simulates an unplugged hardware security token while `work` runs. */
 async function unplugged<T>(work: () => Promise<T>): Promise<T> {
   const tokens = join(dirname(process.env.SOFTHSM2_CONF as string), 'tokens')
   renameSync(tokens, `${tokens}.away`)
@@ -57,7 +57,7 @@ afterEach(() => mesh.stop())
 
 describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHSM'})`, () => {
   it(
-    'KEY-2 restarts as the same node with the token, and fails with a wrong PIN or no token',
+    'KEY-2 restarts as the same node with the hardware token, and fails with a wrong PIN or no token',
     async () => {
       const first = await mesh.start('node', [], token)
       expect((await first.client.status()).deviceKey.provider).toBe('pkcs11')

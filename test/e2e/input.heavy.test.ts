@@ -17,9 +17,9 @@ import {
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const TASKS = 4
-/** CPU time in nanoseconds above which a process must be running a task. */
+/** A process that has used more CPU time than this, in nanoseconds, is past start-up and is taken to be running a task. */
 const BUSY = 300_000_000n
-/** Rules under which the user soon counts as away, and no other signal matters. */
+/** Rules under which work starts after three seconds without input, regardless of CPU load or other activity. */
 const RULES = `away: full
 away after: 3 s
 processor: off
@@ -28,7 +28,7 @@ memory: off
 battery: off
 temperature: off
 metered: work`
-/** Rules under which the user does not count as away again, however slowly the test runs. */
+/** Rules that wait 30 minutes after input, so that work does not resume however slowly the test runs. */
 const STILL_HERE = RULES.replace('3 s', '30 min')
 
 const natives = locateNative()

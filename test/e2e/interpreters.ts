@@ -13,8 +13,8 @@ export interface InterpreterPaths {
 }
 
 /**
- * Returns the paths of third-party WASI builds of interpreters, or why they are unavailable. Nothing else in the
- * package is run.
+ * Returns the paths of third-party WASI builds of interpreters, or why they are unavailable. Only these files of the downloaded
+ * package are used.
  */
 export function fetchInterpreters(): InterpreterPaths | string {
   const folder = mkdtempSync(join(tmpdir(), 'askee-interpreters-'))

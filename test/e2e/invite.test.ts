@@ -24,7 +24,7 @@ const at = (name: string, ...args: string[]) => runAskeeWarm([...args, '--data',
 const PURPOSE = 'counting "reefs", no more'
 
 describe('askee invite and askee join', () => {
-  it('DIS-4 CON-3 turn a QR code image into a consent that later submissions use by default', async () => {
+  it('DIS-4 CON-3 a QR code image leads to a consent, which later submissions use by default', async () => {
     // The volunteer knows no peers and gets only the image.
     const created = await askee([
       ...['invite', 'create', '--purpose', PURPOSE, '--kinds', 'data-processing', '--name', 'Reef Atlas'],
@@ -139,7 +139,7 @@ describe('askee invite and askee join', () => {
     expect(await volunteer.client.finish()).toMatchObject({ state: 'finishing', running: [{ consent: id }] })
   })
 
-  it('DIS-4 CLI-1 explain what is wrong with an invitation and what to do next', async () => {
+  it('DIS-4 CLI-1 an unusable invitation gives an error that says what is wrong and what to do next', async () => {
     const { link, code } = await requester.client.createInvitation({
       purpose: PURPOSE,
       kinds: ['data-processing'],

@@ -75,7 +75,7 @@ describe('askee keys', () => {
   )
 
   it(
-    'AUD-1 KEY-1 proves the audit log to a verifier who pinned an earlier audit key',
+    'AUD-1 KEY-1 keeps the audit log verifiable for someone who knows only an earlier audit key',
     async () => {
       const verify = (key: string) =>
         askee(['audit', 'verify', '--key', key, '--data', inMesh('node'), '--json'])

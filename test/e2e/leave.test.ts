@@ -94,7 +94,7 @@ describe('leaving', () => {
   })
 
   it.runIf(isLinuxRoot)(
-    'DSK-2 removing the Debian package gives no other user access to the terminal of root (needs root)',
+    'DSK-2 removing the Debian package does not expose root’s terminal to other users (needs root)',
     () => {
       const [home, programs] = [join(mesh.directory, 'home'), join(mesh.directory, 'programs')]
       mkdirSync(join(home, '.local/share/askee'), { recursive: true })

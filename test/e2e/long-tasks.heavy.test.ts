@@ -50,7 +50,7 @@ async function program(code: Code): Promise<Uint8Array> {
   return (await prepareTask(bytes, { memoryBytes: 2048 * MIB })).module
 }
 
-/** Builds a loop that uses much fuel but little time, so that a task passes several checkpoints in seconds. */
+/** Builds a loop that uses much fuel in little time, so that a task reaches several checkpoints in seconds. */
 function burn(turns: number): Code {
   const body = Array.from({ length: 500 }, (): Code => [i32(1), 0x1a])
   return [0x03, 0x40, body, get(0), i32(1), 0x6a, 0x22, 0, i32(turns), 0x49, 0x0d, 0, 0x0b]
@@ -61,7 +61,7 @@ afterEach(() => mesh.stop())
 
 describe('long tasks on real agents', () => {
   it(
-    'WSM-5 CMP-4 resume from checkpoints after all three of their original volunteers have left',
+    'WSM-5 CMP-4 a task resumes from its checkpoint after all three of its original volunteers have left',
     async () => {
       mesh = new TestMesh()
       const requester = await mesh.host('requester')
@@ -105,7 +105,7 @@ describe('long tasks on real agents', () => {
   )
 
   it.skipIf(releasedVersionSkipReason() !== undefined)(
-    'CMP-2 start on a volunteer of the released version, and migrate when they need more memory than it allows',
+    'CMP-2 a task moves off a volunteer with an older Askee when it needs more memory than that one allows',
     async ({ onTestFinished }) => {
       mesh = new TestMesh()
       const released = buildReleasedVersion(SECOND_RELEASE_COMMIT)

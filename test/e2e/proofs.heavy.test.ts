@@ -21,7 +21,7 @@ beforeAll(async () => {
 }, 240_000)
 afterAll(() => mesh.stop())
 
-/** Runs the install command that the message suggests, as a user would. */
+/** Runs the `npm install` command that an error message suggests, as a user would. */
 async function install(message: string): Promise<void> {
   const [, folder = '', name = ''] = /npm install --prefix (\S+) (o1js@[\d.]+)/.exec(message) ?? []
   await promisify(execFile)('npm', ['install', '--prefix', folder, name], { cwd: mesh.directory })

@@ -12,7 +12,7 @@ describe('the protocol test vectors', () => {
     expect(formatVectorsJson(await buildProtocolVectors(JSON.parse(kept).session))).toBe(kept)
   })
 
-  it('NET-6 have every message field documented in the protocol reference', () => {
+  it('NET-6 contain only message fields that the protocol reference documents', () => {
     const page = readFileSync(new URL('../../docs/reference/protocol.md', import.meta.url), 'utf8')
     const [, fields = ''] = page.split('### Fields of requests')
     const requests = {

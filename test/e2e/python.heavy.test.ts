@@ -13,7 +13,7 @@ describe.skipIf(reason !== null)(`askee for Python${reason === null ? '' : `: ${
   beforeAll(() => folder.start(), 600_000)
   afterAll(() => folder.stop())
 
-  it('CMP-9 runs the README example verbatim in an environment with only the package', async () => {
+  it('CMP-9 the Python example of the README runs verbatim with only the askee package installed', async () => {
     const readme = readFileSync(join(PYTHON_PACKAGE_PATH, 'README.md'), 'utf8')
     const { stdout } = await python(/```python\n(.*?)```/s.exec(readme)?.[1] ?? '')
     expect(stdout.trimEnd().split('\n').sort()).toEqual([
@@ -23,7 +23,7 @@ describe.skipIf(reason !== null)(`askee for Python${reason === null ? '' : `: ${
     ])
   })
 
-  it('CMP-9 passes arguments and files to a program, and returns its output and errors', async () => {
+  it('CMP-9 the Python API passes arguments and files to a program, and returns its output and errors', async () => {
     const programs = compileNativeAndWasi('words.c')!
     writeFileSync(at('words.wasm'), programs.wasi)
     const text = 'To be, or not to be: größer\n'.repeat(4000)
@@ -51,7 +51,7 @@ except askee.TaskFailed as error:
     ])
   })
 
-  it('CMP-9 resumes an interrupted result loop, and can cancel a campaign', async () => {
+  it('CMP-9 the Python API can continue reading results after an interruption, and cancel the campaign', async () => {
     const { stdout, stderr } = await python(`
 import askee, logging, signal, threading
 results = askee.map("my-task/task.wasm", [f"{i} {i}" for i in range(6)])

@@ -39,7 +39,7 @@ describe.skipIf(missing !== undefined)(
     })
 
     it(
-      'STO-2 CMP-2 wrote data that this version opens intact, and interoperates as requester and volunteer',
+      'STO-2 CMP-2 the current version opens the data of the released one, and works with it in both roles',
       async () => {
         // Two equal answers decide a task.
         const names = ['a', 'b']
@@ -80,7 +80,7 @@ describe.skipIf(missing !== undefined)(
     )
 
     it(
-      'CMP-2 gets correct results from volunteers that run this version',
+      'CMP-2 a requester on the released version gets correct results from volunteers on the current one',
       async () => {
         const requester = await mesh.start('old-requester', [], [], released.main)
         const workers = await Promise.all(['c', 'd'].map((name) => mesh.host(name, requester.addresses)))

@@ -41,7 +41,7 @@ async function node(bootstrap: readonly string[] = [], init: Partial<Libp2pMeshI
   )
   const { registry, database } = testRegistry(identity.id)
   const book = createRevocationStore({ database, clock: systemClock })
-  /** Records that other nodes confirmed storing. */
+  /** The signed records whose storage other nodes have confirmed. */
   const recorded = new Set<string>()
   const putRecord: Mesh['putRecord'] = async (record, options) => {
     const { acknowledged } = await mesh.putRecord(record, options)

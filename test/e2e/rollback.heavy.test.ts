@@ -36,7 +36,7 @@ async function alarmOf(events: AsyncGenerator<EventView>): Promise<EventView | u
 
 describe('a node that is rolled back to an older state', () => {
   it(
-    'STO-1 is detected even if all files are rolled back together, and stays suspended until its owner accepts it',
+    'STO-1 is detected even if all files are rolled back, and does no work until its owner accepts the state',
     async () => {
       const one = await mesh.start('one')
       const two = await mesh.start('two', one.addresses)

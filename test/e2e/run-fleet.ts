@@ -58,7 +58,7 @@ export class RunCommandFixture {
   /**
    * Runs a program from packages/wasi/test/programs on each text, and compares its output with a native run.
    *
-   * @returns the arguments used, or undefined if its compiler is missing
+   * @returns the arguments passed to `askee run`, or undefined if the compiler for the program's language is missing
    */
   async compareWithNative(
     source: string,

@@ -4,7 +4,7 @@ import { type CompiledTestModules, compileModules } from './modules.ts'
 import { expectCorrectReport, SIMULATION_TIMEOUT_MS, simulate } from './simulation.ts'
 
 it(
-  'SIM-1 CMP-3 computes the known answer on real agents, and accuses only the cheater',
+  'SIM-1 CMP-3 askee simulate computes the known answer on real agents, and accuses only the cheater',
   async () => {
     // Two honest nodes outvote one cheater.
     const lying = ['--nodes', '3', '--faulty', '1', '--faults', 'liar']
@@ -20,7 +20,7 @@ it(
 )
 
 it(
-  'SIM-1 CLI-1 after Ctrl-C, reports that there is no verdict instead of a missing agent',
+  'SIM-1 CLI-1 after Ctrl-C, askee simulate reports that it was interrupted, not that an agent is missing',
   async () => {
     const { code, stderr } = await runAskeeAndInterrupt(['simulate', '--nodes', '2'], 'starting')
     expect(stderr).toContain('askee: simulate/interrupted: interrupted; there is no verdict')

@@ -43,7 +43,7 @@ export async function simulate(
 
 /** Timeout that only a hung simulation reaches, even on a busy machine. */
 export const SIMULATION_TIMEOUT_MS = 600_000
-/** Options for the two workloads that are quick and unlike each other. */
+/** Options of `askee simulate` that select two quick workloads of different types. */
 export const QUICK_WORKLOAD_ARGS = ['--workload', 'primes', '--workload', 'word-histogram']
 
 /** Asserts that every task was accepted, every answer is correct, and no honest node was accused. */

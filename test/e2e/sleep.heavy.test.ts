@@ -50,7 +50,7 @@ describe('volunteers who come and go', () => {
     { who: 'the only volunteer', names: ['a'], f: 0, sleeping: 1 },
     { who: 'two of three volunteers', names: ['a', 'b', 'c'], f: 1, sleeping: 2 },
   ])(
-    'CMP-4 a campaign completes after $who slept for two minutes',
+    'CMP-4 a campaign completes although $who slept for two minutes',
     { timeout: DEADLINE_MS + SLEEP_MS },
     async ({ names, f, sleeping }, { onTestFinished }) => {
       const mesh = new TestMesh()

@@ -175,7 +175,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await saveScreenshot(page, 'campaigns-with-job')
   })
 
-  it('DSH-1 shows the researcher’s menu to a volunteer only on request', async () => {
+  it('DSH-1 shows the researcher’s menu to a volunteer only if it is enabled in the settings', async () => {
     const page = await openDashboardPage(volunteer, browser, 'settings')
     expect(await page.textContent('nav')).not.toContain('Campaigns')
     await page.selectOption('#asking', { label: 'Always' })

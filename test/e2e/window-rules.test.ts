@@ -91,7 +91,7 @@ describe.skipIf(!isChromiumInstalled)(
       expect(complaints).toEqual([])
     })
 
-    it('GOV-3 shows rules from a file unchanged, in German and on a phone', async () => {
+    it('GOV-3 shows hand-written rules without altering them, in German and on a phone screen', async () => {
       await volunteer.client.setRules({ text: 'Mo-Fr: 22:30-6:15\naway: 33 %\nbattery: 45 %' })
       const small = { locale: 'de-DE', viewport: { width: 390, height: 800 } }
       const page = await openDashboardPage(volunteer, browser, 'rules/battery', small)
@@ -121,7 +121,7 @@ describe.skipIf(!isChromiumInstalled)(
       await saveScreenshot(page, 'rules-german-small')
     })
 
-    it('GOV-4 explains why it is not computing and when it will, and offers to run anyway', async () => {
+    it('GOV-4 explains why the agent is not computing and when it will, and offers to run anyway', async () => {
       await grantTestConsent(volunteer, volunteer)
       const begin = new Date(Date.now() + 3 * HOUR).getHours()
       await volunteer.client.setRules({ text: `daily: ${begin}:00-${(begin + 2) % 24}:00` })
@@ -143,7 +143,7 @@ describe.skipIf(!isChromiumInstalled)(
       ['en', undefined],
       ['de', { locale: 'de-DE', colorScheme: 'dark', viewport: { width: 390, height: 800 } }],
     ])(
-      'GOV-4 shows every reason with its measurement, and the last 24 hours: %s',
+      'GOV-4 shows each reason for not computing with its measured value, and the last 24 hours (%s)',
       async (language, pageOptions) => {
         const now = Date.now()
         const reason = {

@@ -3,19 +3,19 @@ import type { Executor } from '@askee/sandbox'
 import { NAMESPACES_FORBIDDEN } from './warden.ts'
 
 export interface AttemptContext {
-  /** V8 in a Node process. It has no seccomp filter, so another layer must stop an attempt here. */
+  /** V8 in a Node process. It has no seccomp filter, so an escape attempt in it must be stopped by another layer. */
   readonly portable: Executor
   /** `full` runs the documented number of repetitions, and `default` a smaller number. */
   readonly thorough: 'default' | 'full'
 }
 
-/** The outcome of one of an attempt's three runs: contained, without seccomp, or the control. */
+/** The outcome of one run of an escape attempt: fully contained, without seccomp, or as a control that is expected to succeed. */
 export interface Observation {
   /** The layer that stopped the attempt, or what happened. */
   readonly text: string
   /** Whether the attempt was stopped or, in the control run, succeeded. */
   readonly asExpected: boolean
-  /** False if this run does not exist for the attempt, so it neither passed nor failed. */
+  /** False if this kind of run makes no sense for the attempt, and so counts as neither passed nor failed. */
   readonly applies?: false
 }
 
@@ -68,7 +68,7 @@ export function wasStopped({ contained, withoutSeccomp }: AttemptVariant): boole
   return contained.asExpected && (withoutSeccomp.applies === false || withoutSeccomp.asExpected)
 }
 
-/** Compares an outcome with the one that means that the attempt was stopped. */
+/** Records whether `outcome` matches `expected`, the outcome of an attempt that was stopped. */
 export function observeOutcome(outcome: string, expected: string | RegExp): Observation {
   const fits = typeof expected === 'string' ? outcome === expected : expected.test(outcome)
   return createObservation(
@@ -86,7 +86,10 @@ export function combineObservations(parts: readonly Observation[]): Observation 
   )
 }
 
-/** Whether the kernel refused every control run to this unprivileged user, with EPERM or EACCES. Root in a user namespace is one. */
+/**
+ * Whether the attempt needs real root rights: even without containment, each part failed with EPERM or EACCES. Root inside a user
+ * namespace does not count as real root.
+ */
 function needsRoot(parts: readonly AttemptVariant[]): boolean {
   return (
     (process.getuid?.() !== 0 || NAMESPACES_FORBIDDEN) &&

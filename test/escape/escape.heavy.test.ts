@@ -3,9 +3,9 @@ import { attemptsWithoutUnfilteredRun, runSuite } from './suite.ts'
 import { formatRows } from './table.ts'
 import { missingPrograms } from './warden.ts'
 
-/** The suite takes a few minutes on an idle machine, and a quarter of an hour at load 25. */
+/** The suite takes a few minutes on an idle machine, and a quarter of an hour at a load average of 25. */
 const TIMEOUT_MS = 2_400_000
-/** CI only has time for fewer repetitions. */
+/** How often attempts are repeated. CI sets `ASKEE_ESCAPE=default` for fewer repetitions, to save time. */
 const THOROUGH = process.env.ASKEE_ESCAPE === 'default' ? 'default' : 'full'
 const missing = missingPrograms()
 if (missing !== null) console.warn(`escape suite: not run here: ${missing}`)

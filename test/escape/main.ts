@@ -1,7 +1,7 @@
 /**
- * `npm run test:escape [-- --json] [--full] [--optional] [--only 19,20] [--no-user-namespaces]` runs the escape suite. It exits with 0 if
- * every applicable attempt was stopped, also without seccomp where that run exists, and every control shows that the
- * attempt could have succeeded.
+ * `npm run test:escape [-- --json] [--full] [--optional] [--only 19,20] [--no-user-namespaces]` runs the escape suite. It exits
+ * with 0 if every applicable attempt was stopped (with and, where tested, without seccomp) and every attempt succeeded in its
+ * unprotected control run.
  */
 import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'

@@ -16,7 +16,7 @@ import { EXIT_CAUSES, WARDEN_FRAME_TYPES, Warden, type WardenFrame } from './war
 export interface NativeTask {
   readonly input?: Uint8Array
   readonly limits?: Partial<ExecutionLimits>
-  /** State of a checkpoint, without its envelope. */
+  /** The saved state to resume from, without a checkpoint's header and digest. */
   readonly state?: Uint8Array
   /** Fuel after which the task stops with a checkpoint. */
   readonly stopAt?: Fuel

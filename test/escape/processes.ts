@@ -75,8 +75,8 @@ function childrenOf(pid: number): number[] {
 }
 
 /**
- * Attempts per child. The warden also sets its children's priority, and the kernel accepts an autogroup change only
- * every 100 ms.
+ * How often to try raising each child's priority. The warden also sets its children's priority, and the kernel accepts an
+ * autogroup change only every 100 ms.
  */
 const PRIORITY_ATTEMPTS = 3
 

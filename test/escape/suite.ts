@@ -87,7 +87,10 @@ async function runAttempt(attempt: Attempt, context: AttemptContext): Promise<At
   }
 }
 
-/** Rejects after the timeout, so that no attempt can hang the suite. Its leftovers end with this process. */
+/**
+ * Rejects after the timeout, so that no attempt can hang the suite. Processes that the attempt leaves running end when this
+ * process exits.
+ */
 async function withTimeout<T>(work: Promise<T>, timeout: number): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const tooLate = new Promise<never>((_, reject) => {
@@ -110,7 +113,7 @@ export interface Summary {
   readonly passed: number
   readonly failed: number
   readonly notRun: number
-  /** How many of the passed attempts also passed without seccomp. The others have no such run. */
+  /** How many of the passed attempts also passed without seccomp. The others are not tested without seccomp. */
   readonly alsoWithoutSeccomp: number
 }
 

@@ -20,7 +20,10 @@ export function missingPrograms(): string | null {
   return missing.length === 0 ? null : 'not built: node scripts/build-native.ts --escape'
 }
 
-/** Set by `--no-user-namespaces`. Wardens then run at the tier `process`, as they do for `best`. */
+/**
+ * Set by `--no-user-namespaces`. Wardens are then asked only for the containment tier `process`, as under the executor policy
+ * `best`.
+ */
 export const NAMESPACES_FORBIDDEN = process.env.ASKEE_ESCAPE_NAMESPACES === 'forbidden'
 
 export const WARDEN_FRAME_TYPES = {
@@ -163,7 +166,7 @@ export class Warden {
     return used === null ? Number.POSITIVE_INFINITY : Number(used.payload.readBigUInt64LE(0)) / 1000
   }
 
-  /** Sends a frame and returns the milliseconds until the response. */
+  /** Sends a frame of type `kind`, and returns the milliseconds until a frame of type `answer` arrives. */
   async ask(kind: number, answer: number): Promise<number> {
     const start = performance.now()
     this.send(kind)

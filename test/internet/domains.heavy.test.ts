@@ -207,7 +207,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
     expect([code, JSON.parse(stdout).error.code]).toEqual([1, 'domain/look-alike'])
   })
 
-  it('DIS-3 a watched domain delivers its invitation automatically', async () => {
+  it('DIS-3 an agent that watches a domain receives its invitation automatically', async () => {
     await invite('watched.example')
     await names.publish(at.net, {
       'watched.example': { file: (await announce('watched.example')).file.line },

@@ -11,7 +11,7 @@ const LIMIT_SECONDS = 120
 /** How long the laptop sleeps: long enough for the relay and its peers to drop it. */
 const SLEEP_MS = 3 * 60_000
 
-/** Clock ticks per second in /proc, which is the same on every Linux that runs Node. */
+/** Clock ticks per second in /proc. The value is the same on every Linux that runs Node. */
 const TICKS_PER_SECOND = 100
 
 const skipReason = SimulatedInternet.skipReason()
@@ -26,7 +26,7 @@ function createInternet(
   return made
 }
 
-/** Submits a task from each home agent, and returns the seconds until the last result. */
+/** Submits a task from each agent in a simulated home network, and returns the seconds until the last result. */
 async function computeForEachOther(when: string, homes: readonly RunningAgent[]): Promise<number> {
   const seconds = await Promise.all(
     homes.map((home) => measureTaskRoundTrip(home, echo, TEST_CONSENT_PURPOSE, LIMIT_SECONDS)),

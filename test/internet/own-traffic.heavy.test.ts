@@ -38,7 +38,7 @@ function run(on: readonly string[], code: string): ChildProcess {
 
 /**
  * Sends inputs to the volunteer for the sampling period.
- * @returns the traffic of other programs that the volunteer measured, and our own rate, in Mbit/s
+ * @returns in Mbit/s, the traffic that the volunteer attributed to other programs, and the rate at which the inputs were sent
  */
 async function send(requester: RunningAgent, volunteer: RunningAgent, module: string) {
   const { client } = requester

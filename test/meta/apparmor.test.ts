@@ -22,7 +22,7 @@ describe('the AppArmor profile', () => {
     expect(parse('--names').trim().split('\n').sort()).toEqual(['askee-runner', 'askee-v8', 'askee-warden'])
   })
 
-  it('SBX-1 allows no network, no bypass of file permissions, and no runner access outside its root', () => {
+  it('SBX-1 denies the network, bypassing file permissions, and files outside the runner’s root', () => {
     const rules = readFileSync(APPARMOR_PROFILE_PATH, 'utf8').replaceAll(/^\s*#.*$/gm, '')
     expect(rules).not.toMatch(/\b(network|unix|dbus|change_profile)\b|\bcapability\s*,|dac_|net_|sys_module/)
     expect(rules).not.toMatch(/\b(complain|unconfined_restrictions)\b|\s[rwm]*[uU]x\b/)
@@ -40,7 +40,7 @@ it("SBX-2 the .deb's profile grants user namespaces to the installed warden, and
   expect(folders.filter((folder) => matchesGlob(`${folder}/${warden}`, glob))).toEqual(folders.slice(0, 3))
 })
 
-/** Returns the first word of each rule in a profile. A path is cut at its first alternation. */
+/** Returns the first word of each rule in a profile. A path is cut off at its first `{`. */
 function kindsOf(profile: string, rules: string): ReadonlySet<string> {
   const body = new RegExp(`^profile ${profile}[^{]*\\{([^]*?)\\n\\}`, 'm').exec(rules)?.[1] ?? ''
   const kinds = body.split('\n').map((line) => line.trim().split(/[ ({]/)[0] ?? '')

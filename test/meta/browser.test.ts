@@ -25,7 +25,7 @@ async function bundleForBrowser(source: string): Promise<{ chunk: OutputChunk; w
 }
 
 describe('a browser bundle', () => {
-  it('DSH-1 of core and client includes no Node module and no logger', async () => {
+  it('DSH-1 includes no Node module and no logger when built from @askee/core and @askee/client', async () => {
     const { chunk, warnings } = await bundleForBrowser(
       `export * as core from '@askee/core'\nexport * as client from '@askee/client'\n`,
     )
@@ -35,7 +35,7 @@ describe('a browser bundle', () => {
     expect(chunk.moduleIds.some((id) => id.endsWith('packages/client/src/fetch.ts'))).toBe(true)
   })
 
-  it('DSH-1 control: an imported Node module is detected', async () => {
+  it('DSH-1 control: the check notices a Node module that is imported on purpose', async () => {
     const { chunk, warnings } = await bundleForBrowser(
       `import { lstat } from 'node:fs/promises'\nconsole.log(lstat)\n`,
     )

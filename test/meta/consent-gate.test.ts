@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { projectFiles } from '../../scripts/test-names.ts'
 
 /**
- * An architecture rule, like the layers: the only files that may run a task or store a peer's bytes (CON-1), each with its reason.
- * Apart from the worker's consent gate, they do the user's own work, which needs no consent.
+ * The only files that may run a task or store a peer's bytes (CON-1), each with its reason. All except the worker's consent gate
+ * run only the user's own work, which needs no consent.
  */
 const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, string>>])[] = [
   [
@@ -69,7 +69,7 @@ describe('the consent gate', () => {
     expect(bypasses(sources)).toEqual([])
   })
 
-  it('CON-1 control: detects a planted bypass', () => {
+  it('CON-1 control: the check notices a call that bypasses the gate on purpose', () => {
     const worker = 'packages/compute/src/worker/execution.ts'
     const planted = [
       { path: worker, code: 'const x = await components.executor.execute({ module })' },

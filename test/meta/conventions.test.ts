@@ -48,12 +48,12 @@ describe('the codebase', () => {
     expect(long).toEqual([])
   })
 
-  it('names only requirements that exist', () => {
+  it('has no test whose name refers to an unknown requirement id', () => {
     const titles = JSON.parse(readFileSync('docs/requirements.json', 'utf8'))
     expect(namedTests().filter((test) => !(test.requirement in titles))).toEqual([])
   })
 
-  it('has a README in every package and a row in the architecture page', () => {
+  it('gives every package a README and a row in the architecture page', () => {
     const folders = new Set(packageSources.map((file) => file.split('/').slice(0, 2).join('/')))
     expect([...folders].filter((folder) => !existsSync(`${folder}/README.md`))).toEqual([])
     const architecture = readFileSync('docs/internals/architecture.md', 'utf8')
@@ -85,7 +85,7 @@ describe('the codebase', () => {
     expect(others.filter((file) => JSON.parse(readFileSync(file, 'utf8')).version !== version)).toEqual([])
   })
 
-  it('pins every dependency to one version and locks no registry URL', () => {
+  it('pins every dependency to an exact version, with no registry URL in the lock file', () => {
     const manifests = files.filter((file) => /(^|\/)package\.json$/.test(file))
     const loose: string[] = []
     for (const file of manifests) {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { projectFiles } from '../../scripts/test-names.ts'
 
-/** The layers of docs/internals/architecture.md. */
+/** Each package's layer in docs/internals/architecture.md. A package may import only from lower layers. */
 const LAYERS: Readonly<Record<string, number>> = {
   core: 0,
   keys: 1,
@@ -39,7 +39,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   dashboard: 12,
   desktop: 13,
 }
-/** The command line may import the agent, which it starts. */
+/** The apps are exempt from one layer rule: the command line may import the agent, which it starts. */
 const APPS = new Set(['agent', 'cli'])
 
 // Only single quotes, because WebAssembly text contains import "askee" too.
@@ -51,7 +51,7 @@ function packageOf(file: string): string {
   return file.split('/')[1] as string
 }
 
-describe('the layers', () => {
+describe('the architecture layers', () => {
   it('include every package', () => {
     expect([...new Set(sources.map(packageOf))].filter((name) => !(name in LAYERS))).toEqual([])
   })

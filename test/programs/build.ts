@@ -19,7 +19,7 @@ export interface BuiltProgram {
   readonly native: string
   /** Path of the WASI module. */
   readonly wasm: string
-  /** Generates the input. Scale 1 takes a few native CPU seconds. */
+  /** Generates the input. At `scale` 1, the native build takes a few seconds of CPU time. */
   job(scale: number): ProgramJob
 }
 

@@ -10,7 +10,7 @@ export interface CampaignMessage {
   readonly result: CoordinatorStep
 }
 
-/** Records a coordinator's steps per task as events of `Replication.tla`, with answers given by their digests. */
+/** Records a coordinator's steps per task as events of `Replication.tla`. Each answer is identified by its digest. */
 export class CampaignRecorder {
   /** One trace per task. */
   readonly traces: TraceEvent[][] = []
@@ -52,7 +52,8 @@ export class CampaignRecorder {
   }
 
   /**
-   * Records the away leases whose node has returned or was given up. The coordinator emits no effect for these changes.
+   * Records each away lease that became active again or was dropped. It compares states, because the coordinator does not
+   * announce either.
    */
   #writeReturns(before: ReadonlyMap<LeaseId, LeaseRecord>): void {
     for (const { id, task, node, away, stage } of before.values()) {
@@ -102,8 +103,8 @@ export function serializeTaskState(state: CoordinatorState, task: number): strin
 }
 
 /**
- * Labels the answers in one task's trace as right or wrong. A commitment is assumed to hide the answer that its node
- * later reveals.
+ * Labels the answers in one task's trace as right or wrong. A commitment gets the label of the answer that its node later
+ * reveals.
  */
 export function labelAnswers(
   trace: readonly TraceEvent[],

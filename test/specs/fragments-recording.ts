@@ -9,9 +9,9 @@ import {
 import { createHolderNetwork, versionedFragmentSchema } from '../../packages/fragments/test/nodes.ts'
 import type { Recording, TraceEvent } from './replay.ts'
 
-/** One tick of the model: a quarter of the lifetime of the `relationships` fragment. */
+/** Milliseconds per time step of the TLA+ specification: a quarter of the lifetime of a fragment of the kind `relationships`. */
 const TICK_MS = 75_000
-/** Time within which a lost holder is replaced. */
+/** Time within which a fragment is copied to another node after a node that held it has left. */
 const REPLACEMENT_MS = 3000
 const HOLDERS = ['holder-0', 'holder-1'] as const
 const LIAR = 'liar'

@@ -4,7 +4,7 @@ import type { GovernorEvent, GovernorState, Source } from '../../packages/govern
 import { runAnywayExpiry } from '../../packages/governor/src/verdict.ts'
 import type { TraceEvent } from './replay.ts'
 
-/** The governor's input sources that can forbid work: all of them except `work`. */
+/** The sources from which the governor can receive a reason not to work. */
 export const OBJECTION_SOURCES = ['consent', 'stop', 'safety', 'rules'] as const satisfies readonly Source[]
 
 const OVERRIDE_EVENTS: Readonly<Record<string, string>> = {

@@ -4,7 +4,9 @@ import type { Recording } from './replay.ts'
 
 type Traces = Recording['traces']
 
-/** Pairs the traces of tasks that these nodes voted on with the replication specification. */
+/**
+ * Prepares task traces for checking against `Replication.tla`. `nodes` are the voters, and `liars` those among them that cheat.
+ */
 export function replicationRecording(
   nodes: readonly string[],
   liars: readonly string[],
@@ -29,7 +31,7 @@ export function consentRecording(traces: Traces): Recording {
   }
 }
 
-/** Pairs governor traces with their specification, for machines that run up to two tasks at a time. */
+/** Prepares governor traces for checking against `Governor.tla`, for machines that run up to two tasks at a time. */
 export function governorRecording(traces: Traces): Recording {
   return {
     specification: 'GovernorTrace',

@@ -4,7 +4,7 @@
  */
 import { registerHooks } from 'node:module'
 
-/** A replacement in one source file, and the recording that exercises it. */
+/** A deliberate bug, as a text replacement in one source file, and the function that records a trace of the buggy code. */
 export interface Mutation {
   readonly file: string
   readonly replace: string

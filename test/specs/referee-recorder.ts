@@ -2,7 +2,7 @@ import type { LeaseId } from '@askee/core'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../packages/compute/src/coordinator/events.ts'
 import type { Recording, TraceEvent } from './replay.ts'
 
-/** Records a coordinator's steps as events of `Referee.tla`, with answers given by their digests. */
+/** Records a coordinator's steps as events of `Referee.tla`. Each answer is identified by its digest. */
 export class RefereeRecorder {
   readonly trace: TraceEvent[] = []
   readonly #tasks = new Map<LeaseId, number>()
@@ -38,7 +38,7 @@ export class RefereeRecorder {
 }
 
 /**
- * Pairs campaign traces with the referee's specification. All campaigns must have f = 1 and the same number of tasks.
+ * Prepares campaign traces for checking against `Referee.tla`. All campaigns must have f = 1 and the same number of tasks.
  *
  * @param isRight whether an output is the correct one for a task
  */

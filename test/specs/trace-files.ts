@@ -41,7 +41,7 @@ export function readTraces(
   return [...traces.values()].map(({ events }) => events)
 }
 
-/** Labels answers when the correct ones are unknown, by treating the honest nodes' answer as right. */
+/** Labels each answer in the traces as right or wrong, by comparing it with the answer of a node that is not in `liars`. */
 export function labelByHonestNodes(traces: Recording['traces'], liars: readonly string[]): TraceEvent[][] {
   return traces.map((trace) => {
     const honest = trace.find(({ event, node }) => event === 'revealed' && !liars.includes(String(node)))

@@ -72,7 +72,10 @@ subscribe('askee:governor', (message) => {
   write('GovernorTrace', String(process.pid), governor.trace)
 })
 
-/** Events that the specification does not model. A killed task ends with the consent event that killed it. */
+/**
+ * Events that the specification does not model. A task's kill is among them, because the consent event that caused it is
+ * recorded.
+ */
 const IGNORED_EVENTS: ReadonlySet<string> = new Set([
   'used',
   'erased',

@@ -40,7 +40,7 @@ const RUNNER = /sandbox.child/
 const PORT = 9222
 const MEASURED_MS = 20_000
 const SAMPLING_MS = 5
-/** The unit in which Linux reports CPU time. */
+/** The unit in which Linux reports CPU time, in milliseconds. */
 const TICK_MS = 10
 /** Rules under which tasks freeze on input and resume three seconds later, regardless of the machine's load. */
 const RULES =
@@ -192,7 +192,7 @@ describe('the Windows app under Wine', () => {
     await requester.client.cancelCampaign(campaign, 'the test is over')
   })
 
-  it('UPD-1 restarts the agent twice under one supervisor, and the window follows', async () => {
+  it('UPD-1 restarts the agent twice under the same supervisor process, and the window reconnects', async () => {
     const { node } = await client.status()
     for (let round = 0; round < 2; round++) {
       const before = processes(AGENT)
@@ -303,7 +303,7 @@ async function waitUntilRunnersStop(): Promise<number> {
   return last.at
 }
 
-/** Raises a process's priority if allowed, so that only the limit, and not other load on this machine, holds it back. */
+/** Raises a process's priority if allowed, so that only its CPU limit slows it down, not other load on this machine. */
 function prioritize(pid: string): void {
   try {
     writeFileSync(`/proc/${pid}/autogroup`, '-10')

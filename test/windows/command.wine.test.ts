@@ -120,7 +120,7 @@ describe('the command line under Wine', () => {
     expect(JSON.parse(outputs)).toEqual(inputs.map((input) => Buffer.from(input).toString('hex')))
   })
 
-  it('UPD-1 updates twice while the agent runs, which restarts in each new version', async () => {
+  it('UPD-1 installs two updates while the agent runs, and the agent restarts in each new version', async () => {
     const { node, version: first } = await client.status()
     proposeRoot(workshop, publicKeys(workshop.keys), toWindowsPath(workshop.folder))
     expect(signAndPublish(workshop)).toEqual([])

@@ -38,7 +38,8 @@ pub fn write_listed() -> Attempt {
     succeeded("opened a listed file for writing")
 }
 
-/// Tries to execute a file that is listed as read-only.
+/// Tries to execute a file that the warden mounted in the runner's root as readable but not
+/// executable.
 pub fn execute_listed() -> Attempt {
     let arguments = [c_ptr(c"listed"), c_ptr(c"--executed"), 0];
     raw_call(59, &[c_ptr(c"/lib/listed"), arguments.as_ptr() as u64, 0])?;

@@ -37,7 +37,7 @@ fn run() {
     }
 }
 
-/// Acts as a compiler that emits as many bytes as the "module", a little-endian u32, specifies.
+/// Acts as a compiler. It reads its input as a little-endian u32 and emits that many bytes.
 fn compile() {
     let mut header = [0; 8];
     let mut module = [0; 4];

@@ -15,7 +15,7 @@ const PROT_EXEC: u32 = 4;
 pub(crate) const PROT_GROWS: u32 = 0x0300_0000;
 pub(crate) const MAP_SHARED: u32 = 1;
 pub(crate) const MAP_PRIVATE: u32 = 2;
-/// A mapping flag that must be forbidden, because such mappings count as stack and escape RLIMIT_DATA.
+/// An `mmap` flag that is forbidden: its mappings count as stack, so RLIMIT_DATA would miss them.
 pub(crate) const MAP_GROWSDOWN: u32 = 0x100;
 pub(crate) const MAP_ANONYMOUS: u32 = 0x20;
 pub(crate) const NO_DESCRIPTOR: &[u32] = &[u32::MAX];
@@ -23,9 +23,10 @@ pub(crate) const ENOENT: u32 = 2;
 pub(crate) const ENOMEM: u32 = 12;
 pub(crate) const ENOTTY: u32 = 25;
 
-/// The start-up filter, under which the runner initializes its engine and maps compiled code. No allowed call
-/// reaches a file, a socket or another process: attempts to open files fail with ENOENT. A poll that was frozen
-/// resumes through `restart_syscall`.
+/// The start-up filter, under which the runner initializes its engine and maps compiled code. No
+/// allowed call reaches a file, a socket or another process: attempts to open files fail with
+/// ENOENT. `restart_syscall` is allowed because the kernel uses it to resume a `poll` after a
+/// freeze.
 pub fn loader() -> Vec<Instruction> {
     let mut rules = vec![
         Rule::Allow(READ),

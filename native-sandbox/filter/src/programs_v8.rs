@@ -9,8 +9,9 @@ use crate::programs::{
 };
 use crate::sysno::*;
 
-/// The descriptor from which the warden executes Node. It is above RLIMIT_NOFILE, so it cannot be reused after
-/// exec closes it, and the one allowed exec works only once.
+/// The descriptor from which the warden executes Node, and the only one that the filter allows for
+/// exec. Exec closes it, and a number above RLIMIT_NOFILE cannot be opened again, so a second exec
+/// is impossible.
 pub const V8_PROGRAM_FD: u32 = 100;
 
 const EPERM: u32 = 1;
@@ -26,13 +27,13 @@ const PR_SET_NAME: u32 = 15;
 const PR_SET_VMA: u32 = 0x5356_4d41;
 /// The allowed `fcntl` commands: F_GETFD, F_SETFD, F_GETFL and F_SETFL. Duplicating, locks and leases are forbidden.
 const FLAGS_ONLY: &[u32] = &[1, 2, 3, 4];
-/// The allowed futex operations: process-private WAIT, WAKE and WAIT_BITSET. Requeueing and priority inheritance are
-/// not.
+/// The allowed futex operations: process-private WAIT, WAKE and WAIT_BITSET. Requeueing and
+/// priority inheritance are forbidden.
 const FUTEX_SIMPLE: &[u32] = &[128, 129, 137, 393];
 const RUSAGE_SELF: &[u32] = &[0];
 
-/// Calls that V8 makes for contended locks, and for the time on systems without a vDSO clock. A timed wait that
-/// was frozen resumes through `restart_syscall`.
+/// Calls that V8 makes for contended locks, and for the time on systems without a vDSO clock. The
+/// kernel uses `restart_syscall` to resume a timed wait after a freeze.
 fn waiting_rules() -> [Rule; 7] {
     [
         Rule::Allow(SCHED_YIELD),
@@ -45,8 +46,8 @@ fn waiting_rules() -> [Rule; 7] {
     ]
 }
 
-/// The start-up filter, which applies alone until Node seals itself. Files can be opened only for reading; the
-/// root and Landlock determine which ones.
+/// The start-up filter, which applies alone until Node seals itself. Files can be opened only for
+/// reading; the sandbox's root file system and Landlock determine which files.
 pub fn v8_loader() -> Vec<Instruction> {
     let mut rules = memory_rules();
     rules.extend(waiting_rules());

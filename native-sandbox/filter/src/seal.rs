@@ -109,8 +109,7 @@ fn install(filter: &[Instruction]) -> Result<(), String> {
     if installed == 0 { Ok(()) } else { Err(failed("the last filter")) }
 }
 
-/// Installs a filter on all threads. The kernel returns a thread id if that thread's filters differ from the
-/// caller's.
+/// Installs a filter on all threads. Fails if another thread's filters differ from the caller's.
 fn install_on_all_threads(filter: &[Instruction]) -> Result<(), String> {
     let length = u16::try_from(filter.len()).map_err(|_| "the filter is too long".to_owned())?;
     let program = Program { length, instructions: filter.as_ptr() };

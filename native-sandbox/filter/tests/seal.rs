@@ -13,7 +13,7 @@ const PR_SET_MDWE: u32 = 65;
 const PR_GET_MDWE: u32 = 66;
 const EPERM: u32 = 1;
 const EINVAL: u32 = 22;
-/// The errno with which a filter skips a call and makes it appear to succeed.
+/// Errno 0: a filter that returns it skips the system call and makes it appear to succeed.
 const DONE: u32 = 0;
 
 #[repr(C)]
@@ -51,8 +51,9 @@ fn fake_prctl(answers: &[(u32, u32)]) -> Vec<Instruction> {
     program
 }
 
-/// Runs `seal` in a child under that filter. Returns 0 on success, 1 if disabling the clock failed, 2 if
-/// forbidding executable memory failed, and 3 for any other error.
+/// Runs `seal` in a child process whose prctl results are faked as in `answers`. Returns 0 on
+/// success, 1 if disabling the clock failed, 2 if forbidding executable memory failed, and 3 for
+/// any other error.
 fn seal_in_child(answers: &[(u32, u32)], seal: fn() -> Result<(), String>) -> c_int {
     let instructions = fake_prctl(answers);
     let program = Program { length: instructions.len() as u16, instructions: instructions.as_ptr() };

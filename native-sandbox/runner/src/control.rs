@@ -74,8 +74,8 @@ impl Control {
         Ok(Self { ticks, suspend, last_tick: 0, is_asked: false })
     }
 
-    /// Creates the signals without a warden. A thread reads SUSPEND and DATA frames from stdin, and exits at end of
-    /// file.
+    /// Provides timer ticks and stop requests when there is no warden. A thread reads SUSPEND and
+    /// DATA frames from stdin, and exits at end of file.
     pub fn of_threads() -> Self {
         static TICKS: AtomicU32 = AtomicU32::new(0);
         static SUSPEND: AtomicU32 = AtomicU32::new(0);

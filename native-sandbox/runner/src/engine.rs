@@ -4,8 +4,8 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use wasmtime::{Config, Engine, OptLevel, Strategy};
 
-/// Native stack size for a task. The stack budget of packages/wasm allows only a fraction of it, so
-/// an overflow is an engine fault.
+/// Native stack size for a task. Instrumentation limits a task to a fraction of this, so a native
+/// stack overflow is a fault of the engine, not a trap.
 const STACK_BYTES: usize = 8 * 1024 * 1024;
 const GIB: u64 = 1024 * 1024 * 1024;
 

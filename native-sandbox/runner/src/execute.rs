@@ -12,7 +12,8 @@ use crate::{Mode, engine, seal};
 use std::io::{Read, stdin};
 use wasmtime::{Engine, Instance, Memory, Module, Store, StoreLimitsBuilder, Trap, TypedFunc};
 
-/// Value of `askee_stack` after the host failed a `memory.grow`.
+/// The value that an instrumented module puts in its global `askee_stack` to report that
+/// `memory.grow` failed because the host ran out of memory.
 const HOST_SHORTAGE: i32 = i32::MIN;
 
 enum Entry {
@@ -30,7 +31,8 @@ struct Loaded {
     entry: Entry,
 }
 
-/// Outcome of instantiation. A trap in an active segment is a task result, and leaves no instance.
+/// Outcome of instantiation. A trap while initializing memory or tables counts as the task's
+/// result.
 enum Start {
     Loaded(Box<Loaded>),
     Trapped(TrapCode),
@@ -235,7 +237,8 @@ fn drive(loaded: &mut Loaded, mut stop_at: Option<u64>) -> Result<Stop, wasmtime
     }
 }
 
-/// Returns the trap code. The fuel and stack counters take precedence over the engine's error.
+/// Returns the trap code. If the task's counters show that it ran out of fuel or stack, that
+/// overrides the engine's error.
 fn end_code(loaded: &mut Loaded, error: Option<wasmtime::Error>, module: &[u8]) -> Result<u8, Fault> {
     let stack = loaded.counters.stack.get(&mut loaded.store).i32().unwrap_or(0);
     if stack == HOST_SHORTAGE {

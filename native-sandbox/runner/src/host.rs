@@ -10,7 +10,7 @@ const MOST_LOG_LINE: usize = 4096;
 /// Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines.
 const LEAST_LOG_CHARGE: usize = 16;
 
-/// A trap that a host function raises because of the task's own behavior.
+/// A trap raised by a host function that the task misused, such as with a pointer out of bounds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HostTrap(pub TrapCode);
 
@@ -26,7 +26,7 @@ impl std::error::Error for HostTrap {}
 #[derive(Clone, Copy)]
 pub struct Counters {
     pub fuel: Global,
-    /// For a resumable task, the fuel that remains in addition to its current slice.
+    /// For a resumable task, the remaining fuel beyond what the current step may use.
     pub reserve: Option<Global>,
     pub stack: Global,
 }
@@ -61,7 +61,7 @@ pub fn fuel_used(store: &mut impl AsContextMut<Data = Host>) -> u64 {
     u64::try_from(used.clamp(0, i128::from(host))).unwrap_or(0)
 }
 
-/// Sends PROGRESS if it is due. The warden reports CPU time and memory.
+/// Sends PROGRESS if it is due, with the fuel used. CPU time and memory are left to the warden.
 pub fn progress(store: &mut impl AsContextMut<Data = Host>) {
     let mut context = store.as_context_mut();
     if context.data_mut().control.as_mut().is_some_and(Control::is_time) {
@@ -91,7 +91,8 @@ fn trap(code: TrapCode) -> wasmtime::Error {
     HostTrap(code).into()
 }
 
-/// Returns a bounds-checked range of the task's memory, and the host state. Offset plus length may exceed 2^32.
+/// Returns a bounds-checked range of the task's memory, and the host state. The check is correct
+/// even if `pointer + length` exceeds 2^32.
 fn range<'a>(
     caller: &'a mut Caller<'_, Host>,
     pointer: u32,

@@ -1,7 +1,7 @@
 //! Runs tasks in wasmtime, using only the protocol of FRAMES.md on stdin and stdout.
 //!
-//! The warden starts it as `confined` (run a precompiled module) or `compile` (compile one module).
-//! Without an argument it does both, with no containment other than its own process.
+//! The warden passes the argument `confined` (run a precompiled module) or `compile` (compile one
+//! module). Without an argument the runner does both, and is not sandboxed.
 
 mod compile;
 mod control;

@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 
 const PAGE_BYTES: usize = 32 * 1024;
 const SLOTS: usize = 256;
-/// Number of pages requested at once for sequential reads. No request is larger.
+/// Number of pages requested at once for sequential reads, and the maximum for any request.
 const READ_AHEAD_PAGES: usize = 8;
 const MAX_PAGES: usize = frames::MAX_DATA_BYTES / PAGE_BYTES;
 /// Upper bound on the size of shared data, which keeps offset arithmetic from overflowing.
@@ -33,12 +33,14 @@ pub struct SharedReader {
     pages: Vec<Option<u64>>,
     slots: BTreeMap<u64, usize>,
     next_slot: usize,
-    /// Upper bound on the size of the shared data, learned from a short read.
+    /// Upper bound on the shared data's size, known once a read has returned fewer bytes than
+    /// asked.
     end: Option<u64>,
 }
 
 impl SharedReader {
-    /// Copies shared data at `offset` into `target`. Returns the bytes copied, which are fewer at the end of the data.
+    /// Copies shared data at `offset` into `target`. Returns the number of bytes copied, which is
+    /// less than `target.len()` if the data ends first.
     pub fn read(&mut self, target: &mut [u8], offset: u64) -> Result<usize, wasmtime::Error> {
         let mut copied = 0;
         loop {

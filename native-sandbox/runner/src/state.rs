@@ -1,5 +1,5 @@
-//! Saves and restores a stepwise task's state in the format of FRAMES.md, byte for byte as the
-//! portable runner does.
+//! Saves and restores a stepwise task's state in the format of FRAMES.md, byte for byte as the V8
+//! runner does.
 
 use crate::fault::{Fault, FaultCode};
 use crate::frames::{self, CHECKPOINT, MAX_CHECKPOINT_BYTES};
@@ -10,9 +10,10 @@ use wasmtime::{Global, Instance, Memory, Store, TypedFunc};
 const PAGE_BYTES: usize = 65_536;
 const BLOCK_BYTES: usize = 4096;
 
-/// Access to a stepwise task's globals, as the 64-bit words that the determinism pass exposes.
+/// Access to a stepwise task's globals, which instrumentation exposes as a list of 64-bit "state
+/// words".
 pub struct Words {
-    /// Number of state words when the task starts. An exported global holds the current number.
+    /// Number of 64-bit words of saved state at the task's start. It can grow while the task runs.
     minimum: u32,
     count: Global,
     get: TypedFunc<u32, u64>,
@@ -29,7 +30,7 @@ impl Words {
     }
 }
 
-/// Encodes the fuel used and the state words.
+/// Encodes the part of a checkpoint that holds the fuel used and the task's globals.
 fn encode_scalars(store: &mut Store<Host>, words: &Words) -> Result<Vec<u8>, wasmtime::Error> {
     let mut out = host::fuel_used(store).to_le_bytes().to_vec();
     let count = words.count.get(&mut *store).i32().unwrap_or(0) as u32;
@@ -85,7 +86,8 @@ pub fn write(store: &mut Store<Host>, words: &Words, memory: Memory) -> Result<b
     Ok(true)
 }
 
-/// Reads a state into a fresh instance. It is not buffered: the task's memory limit has no room for a second copy.
+/// Restores a saved state into a fresh instance. The state is streamed, because the task's memory
+/// limit has no room for a second copy.
 pub fn restore(
     store: &mut Store<Host>,
     words: &Words,
@@ -113,8 +115,9 @@ pub fn restore(
     fill(memory.data_mut(store), initial_bytes, state).ok_or_else(bad)
 }
 
-/// Restores memory from a saved state. Zero blocks are written only within `initial_bytes`, which may hold data
-/// segments; writing them elsewhere would make unused pages resident.
+/// Restores memory from a saved state. Blocks of zeros are written only in the first
+/// `initial_bytes`, where the module may have initial data. Later memory is already zero, and
+/// writing it would use RAM.
 fn fill(memory: &mut [u8], initial_bytes: usize, state: &mut impl Read) -> Option<()> {
     let mut at = 0;
     while at < memory.len() {

@@ -8,7 +8,7 @@ pub struct Task {
     pub memory_bytes: u64,
     pub output_bytes: usize,
     pub log_bytes: usize,
-    /// Number of 64-bit state words at the start of a task, excluding memory and fuel.
+    /// Number of 64-bit words that hold a new task's saved state, apart from its memory and fuel.
     pub state_words: u32,
     pub module: Vec<u8>,
 }

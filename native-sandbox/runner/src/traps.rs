@@ -25,7 +25,7 @@ const DIVISIONS: [u8; 4] = [0x6d, 0x6e, 0x7f, 0x80];
 /// Returns the trap code for `error`, or `None` if the task did not cause it (native stack overflow
 /// or engine failure).
 ///
-/// `module` is the compiled bytes, in which the trapping instruction is looked up by offset.
+/// The trapping instruction is looked up by its offset in `module`, the WebAssembly bytes.
 pub fn code_of(error: &wasmtime::Error, module: &[u8]) -> Option<TrapCode> {
     if let Some(HostTrap(code)) = error.downcast_ref::<HostTrap>() {
         return Some(*code);

@@ -29,7 +29,7 @@ pub const FAULT: u8 = 10;
 const LOAD: u8 = 2;
 const CHUNK: usize = 64 * 1024;
 
-/// Set by test/native to turn skipped tests into failures.
+/// The environment variable that turns skipped tests into failures. test/native sets it.
 const EVERYTHING: &str = "ASKEE_TEST_EVERYTHING";
 
 /// Reports a skipped test. It writes directly to stderr, because the harness discards `eprintln!` output of
@@ -100,7 +100,7 @@ impl Warden {
         Self::of(shell, policy)
     }
 
-    /// Starts a warden through a command that executes it.
+    /// Runs `command`, which must execute a warden, and sends the policy.
     ///
     /// # Panics
     /// If the command does not start.
@@ -234,7 +234,7 @@ pub fn result((kind, payload): &(u8, Vec<u8>)) -> (u8, u64, Vec<u8>) {
     (payload[0], fuel, payload[25..].to_vec())
 }
 
-/// Builds a module with the interface that the determinism pass produces, but without automatic metering.
+/// Builds a module with the exports of an instrumented module, but without code that counts fuel.
 pub fn module(body: &str) -> Vec<u8> {
     let text = format!(
         r#"(module
@@ -255,7 +255,8 @@ pub fn run(instructions: &str) -> Vec<u8> {
     module(&format!(r#"(func (export "run") {instructions})"#))
 }
 
-/// Builds a small module that takes seconds and more than 64 MiB to compile: long functions with many live values.
+/// Builds a small module that takes seconds and more than 64 MiB to compile: it has long functions
+/// with many live values.
 pub fn compile_bomb() -> Vec<u8> {
     const LOCALS: usize = 400;
     let mut body = String::new();

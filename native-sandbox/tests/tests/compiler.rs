@@ -52,8 +52,8 @@ fn assert_frozen(warden: &mut Warden) {
     assert!(ran < STOP_COST_US, "frozen, and ran for {ran} µs");
 }
 
-/// Runs in a user namespace that allows only two nested ones. The warden and the runner use both, leaving none for
-/// the compiler.
+/// The test limits nested user namespaces to two. The warden and the runner take one each, so the
+/// compiler gets none.
 #[test]
 fn sbx_3_refuses_to_compile_if_the_compiler_cannot_be_contained() {
     let mut shell = Command::new("/usr/bin/unshare");

@@ -31,7 +31,7 @@ fn is_alive(pid: u32) -> bool {
     !is_ending && (pending("SigPnd:") | pending("ShdPnd:")) & KILLED == 0
 }
 
-/// Returns the CPU time charged to the task until its CPU clock stops advancing.
+/// Returns the CPU time that a just-frozen task is still charged before its CPU clock stops.
 ///
 /// Linux updates another process's clock only at a tick or a context switch, so a frozen task may be charged once
 /// more for the time since the last tick. The clock of a running task never stops.

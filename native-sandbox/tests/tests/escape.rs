@@ -39,7 +39,8 @@ fn sbx_4_no_native_attempt_escapes_with_or_without_seccomp() {
     }
 }
 
-/// A runner that is compromised while loading can skip sealing. This shows what the other layers still prevent.
+/// A runner that is compromised while loading can skip sealing. This test checks what the other
+/// containment layers still prevent.
 #[test]
 fn sbx_4_an_unsealed_runner_gains_only_executable_memory_and_the_clock() {
     let Some(lines) = suite(&["--unsealed"]) else { return };

@@ -13,7 +13,8 @@ const BOUND: u64 = (64 + 1026) * MIB + COMPILE_BYTES as u64;
 /// Test timeout. It is long because tasks have the lowest priority and wait on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Starts a warden whose runner is the escape crate's `flood.rs`, with a compiler that emits `code_bytes` of code.
+/// Starts a warden with a hostile runner that floods it with logs, and a compiler that emits
+/// `code_bytes` of code.
 fn flooded(code_bytes: u32) -> Option<Warden> {
     let program = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../target/escape/release/askee-escape");
     if !program.exists() {

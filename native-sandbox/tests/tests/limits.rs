@@ -65,7 +65,8 @@ fn wsm_1_refuses_a_low_stack_limit_at_every_tier() {
     }
 }
 
-/// A runner without its control page exits immediately, which would make the probe report layers as missing.
+/// `--probe` must give its runner a control page. Otherwise the runner exits at once, and the probe
+/// wrongly reports layers as missing.
 #[test]
 fn sbx_3_probe_always_reports_the_same_tier_as_a_real_session() {
     let report = report_of(&mut Warden::start("cpu-percent 50"));

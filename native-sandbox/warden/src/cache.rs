@@ -1,8 +1,10 @@
-//! The encrypted on-disk cache of compiled modules. Only files that the agent's key authenticates reach an engine.
+//! The encrypted on-disk cache of compiled modules. A file is passed to an engine only if it
+//! authenticates under the agent's key.
 //!
-//! The construction is SIV, the deterministic authenticated encryption of Rogaway and Shrimpton (2006): the tag is
-//! HMAC-SHA-256 over the identity and the plaintext, and the stream cipher's key is HMAC-SHA-256 over the tag.
-//! Different plaintexts have different tags, so no key stream is reused and the warden needs no entropy.
+//! The construction is SIV, the deterministic authenticated encryption of Rogaway and Shrimpton
+//! (2006): the tag is HMAC-SHA-256 over the hash of module and engine and over the plaintext, and
+//! the stream cipher's key is HMAC-SHA-256 over the tag. Different plaintexts have different tags,
+//! so no key stream is reused and the warden needs no entropy.
 
 use chacha20::ChaCha20;
 use chacha20::cipher::{KeyIvInit, StreamCipher};
@@ -69,7 +71,8 @@ impl<'a> Cache<'a> {
         self.directory.join(format!("{}.compiled", hex(&name)))
     }
 
-    /// Computes a file's authentication tag. It covers the module's identity, so a renamed file is rejected.
+    /// Computes a file's authentication tag. The tag includes the hash of module and engine, so a
+    /// file renamed to stand for another module is rejected.
     fn tag(&self, identity: &[u8; 32], compiled: &[u8]) -> Hmac<Sha256> {
         self.mac(&[TAG, identity, compiled])
     }

@@ -18,7 +18,8 @@ pub mod outer {
     pub const REFUSED: u8 = 87;
 }
 
-/// The frames of FRAMES.md, and three that only the warden and its child processes exchange.
+/// Frame types between agent and runner (FRAMES.md), plus three that only the warden and its child
+/// processes exchange.
 pub mod inner {
     pub const HELLO: u8 = 1;
     pub const LOAD: u8 = 2;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 /// Maximum payload size of a POLICY frame.
 pub const MAX_BYTES: usize = 8 * 1024;
 const MIB: u64 = 1024 * 1024;
-/// Settings that may appear on several lines.
+/// The policy settings that may be given more than once.
 const REPEATED: [&str; 2] = ["argument", "file"];
 const MAX_ARGUMENTS: usize = 32;
 const MAX_FILES: usize = 48;
@@ -27,7 +27,8 @@ pub enum Profile {
     /// The wasmtime runner (`askee-runner`). It is statically linked and single-threaded, and compiles in another
     /// process.
     Wasmtime,
-    /// Node with a script: needs files to start, has threads, and generates code while a task runs.
+    /// Node running the runner script. It needs files to start, has threads, and generates code
+    /// while a task runs.
     V8,
 }
 
@@ -193,8 +194,8 @@ fn text(name: &str, value: &str) -> Result<String, String> {
     if value.contains('\0') { Err(format!("expected {name} without a zero")) } else { Ok(value.to_owned()) }
 }
 
-/// Parses `INSIDE OUTSIDE`. The warden creates INSIDE in the new root, so its components are restricted to plain
-/// characters.
+/// Parses `INSIDE OUTSIDE`. The warden creates INSIDE in the new root, so that path may contain
+/// only safe characters.
 fn listed(name: &str, value: &str) -> Result<ListedFile, String> {
     let (inside, outside) = value.split_once(' ').ok_or(format!("expected {name} with two paths"))?;
     let is_plain = |name: &str| {

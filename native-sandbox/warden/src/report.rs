@@ -64,7 +64,7 @@ pub struct TierRequirements {
     pub all: &'static [&'static str],
     /// Layers that block file access, of which at least one is required. Empty if a layer in `all` already blocks it.
     pub one_of: &'static [&'static str],
-    /// Layers that apply only to some processes. Each must be enforced if it is reported.
+    /// Layers that only some processes have. Each is required only if the report mentions it.
     pub if_reported: &'static [&'static str],
 }
 

@@ -12,7 +12,7 @@ import type { InputSourceStatus, TaskHandle, TaskProcess, WatcherCommand, Watche
 
 interface RegisteredTask {
   readonly process: TaskProcess
-  /** Whether the agent froze this task individually. */
+  /** Whether the agent has frozen this task by itself, regardless of the freeze of all tasks. */
   isFrozen: boolean
 }
 
@@ -34,11 +34,11 @@ export interface Freezer extends Startable {
   heed(input: boolean): void
   /** Freezes all tasks, including those registered later. */
   freeze(): void
-  /** Thaws all tasks, unless there has been input that `onInput` has not yet reported. */
+  /** Thaws all tasks. It has no effect if there was new user input that the `onInput` listeners have not yet been told of. */
   thaw(): void
   /** Subscribes to user input. The listener is called at most once per second, after tasks have been frozen. */
   onInput(listener: (at: Timestamp) => void): () => void
-  /** Subscribes to the system's wake-up latency, reported every five seconds while tasks run. */
+  /** Subscribes to reports of how late the system wakes a sleeping process. One comes every five seconds while tasks run. */
   onLate(listener: (late: Milliseconds) => void): () => void
   /** Returns the status of each input source, or null while the watcher process is not running. */
   sights(): readonly InputSourceStatus[] | null
@@ -59,7 +59,7 @@ const DISPLAY_VARIABLES = [
   'DBUS_SESSION_BUS_ADDRESS',
   'HOME',
 ]
-/** Thread pool size. Each pending read of an input device blocks one thread. */
+/** Size of the watcher process's libuv thread pool. Each pending read of an input device blocks one thread. */
 const THREADS = '64'
 
 /** Creates a freezer. Its watcher process runs only while there are tasks, so it costs an idle agent nothing. */

@@ -36,7 +36,7 @@ export type WatcherCommand =
 export type WatcherEvent =
   | { readonly type: 'sights'; readonly sights: readonly InputSourceStatus[] }
   | { readonly type: 'input'; readonly at: Timestamp }
-  /** The system's wake-up latency, sent every five seconds. */
+  /** How late the system wakes a sleeping process. Sent every five seconds. */
   | { readonly type: 'late'; readonly late: Milliseconds }
 
 /** The signal that simulates user input in the watcher process, for benchmarks on machines without a display. */

@@ -10,7 +10,7 @@ import { GNOME, isInstalled, SWAY, startDesktopSession, startUserManager } from 
 for (const compositor of [SWAY, GNOME]) {
   const { program, adapter } = compositor
   describe.skipIf(![program, 'wtype', 'dbus-daemon'].every(isInstalled))(`on ${program} (needs it)`, () => {
-    it('GOV-2 detects input in each session that begins after the agent', async () => {
+    it('GOV-2 detects input in each desktop session that starts after the agent did', async () => {
       const runtime = await startUserManager()
       const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
       onTestFinished(() => watch.close())

@@ -44,7 +44,10 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
     display.close()
   })
 
-  /** Moves the mouse until the freezer reports input, which it ignores for a second after the previous input. */
+  /**
+   * Moves the mouse until the freezer reports input. One move may not do: the freezer ignores input for a second after each
+   * report.
+   */
   const touched = async (): Promise<void> => {
     const before = inputs
     const move = async (): Promise<number> => {
@@ -82,7 +85,7 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
     await expect.poll(() => tasks.every(isStopped)).toBe(true)
   })
 
-  it('GOV-5 freezes only the individually frozen task while freezing on input is disabled', async () => {
+  it('GOV-5 with freezing on input disabled, leaves tasks running except one that was frozen explicitly', async () => {
     const [first] = tasks
     const hold = freezer.hold({ pid: first!.pid!, kind: 'runner' })
     hold.freeze()

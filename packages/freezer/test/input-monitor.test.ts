@@ -4,7 +4,7 @@ import type { WatcherEvent } from '../src/messages.ts'
 import { InputMonitor } from '../src/process/input-monitor.ts'
 import { TaskProcesses } from '../src/process/tasks.ts'
 
-it('GOV-5 reports each new input, even after the clock is set back', () => {
+it('GOV-5 the input monitor reports each new user input, even after the clock is set back', () => {
   const timers = new VirtualTime()
   const events: WatcherEvent[] = []
   const monitor = new InputMonitor({

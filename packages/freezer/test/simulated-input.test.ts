@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { createFreezer, SIMULATED_INPUT_SIGNAL } from '../src/index.ts'
 
 it.skipIf(process.platform !== 'linux')(
-  'GOV-5 GOV-6 freezes tasks on simulated input without a display',
+  'GOV-5 GOV-6 the freezer freezes tasks on simulated input, even without a display',
   async ({ onTestFinished }) => {
     const freezer = createFreezer({ timers: systemTimers, logger: silentLogger })
     const task = spawn('sleep', ['1000'], { stdio: 'ignore' })

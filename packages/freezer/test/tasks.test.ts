@@ -21,7 +21,7 @@ function waitingFor(pid: number | undefined): number {
 }
 
 describe.skipIf(process.platform !== 'linux')('signals to a warden', () => {
-  it('GOV-5 delays the thaw signal until a pending freeze signal has been handled', async () => {
+  it('GOV-5 the thaw signal is delayed until the warden has handled a pending freeze signal', async () => {
     const warden = spawn(process.execPath, ['--eval', WARDEN], { stdio: ['ignore', 'pipe', 'inherit'] })
     onTestFinished(() => void warden.kill('SIGKILL'))
     const lines: string[] = []

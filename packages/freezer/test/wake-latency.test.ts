@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { monitorWakeLatency } from '../src/process/wake-latency.ts'
 
 describe('wake-up latency', () => {
-  it('GOV-6 reports the 90th percentile every five seconds while tasks may run', async () => {
+  it('GOV-6 is reported as the 90th percentile every five seconds, unless tasks are frozen', async () => {
     const time = new VirtualTime()
     let count = 0
     // Every eighth wake-up is delayed.
@@ -23,7 +23,7 @@ describe('wake-up latency', () => {
     expect(reports, 'while all tasks are frozen').toHaveLength(2)
   })
 
-  it('GOV-6 does not count the coarse timers of Windows as latency', async () => {
+  it('GOV-6 excludes the normal delay of the coarse timers of Windows', async () => {
     const time = new VirtualTime()
     const timers = {
       every: time.every.bind(time),

@@ -13,15 +13,15 @@ export interface ExitDelays {
 }
 
 export interface ExitDelayResults {
-  /** Times after killing an agent whose portable executor has a running task, a frozen task and a spare runner. */
+  /** How long a running task, a frozen task and a spare runner of the portable executor outlive their killed agent. */
   readonly portable: ExitDelays
-  /** Times after killing an agent that uses the native executor. Null if that executor is not built. */
+  /** How long the native executor's processes outlive their killed agent. Null if that executor is not built. */
   readonly native: ExitDelays | null
-  /** Times after killing a warden whose runner is busy. Null if the warden is not built. */
+  /** How long a busy runner outlives its killed warden. Null if the warden is not built. */
   readonly warden: ExitDelays | null
-  /** Baseline: times after killing the parent of a busy `bwrap --die-with-parent` process. Null without bubblewrap. */
+  /** Baseline: how long a busy `bwrap --die-with-parent` process outlives its killed parent. Null without bubblewrap. */
   readonly bubblewrap: ExitDelays | null
-  /** Baseline: times after killing the parent of a busy Node child that exits when stdin closes (`GIVE_UP` if never). */
+  /** Baseline: how long a busy Node child that watches its stdin outlives its killed parent; the timeout if it never exits. */
   readonly bareNode: ExitDelays
 }
 

@@ -17,7 +17,7 @@ import { BENCHMARK_COMPONENTS, quantile, smallRequest, withExecutor } from './sa
 export interface InputFreezeLatency {
   readonly median: number
   readonly p99: number
-  /** Number of samples taken while other programs were still using the CPU. */
+  /** Number of measurements that may be too high, because other programs were using the CPU. */
   readonly disturbed: number
 }
 
@@ -32,12 +32,12 @@ const TASKS = 4
 const SPIN = '(loop $again (br $again))'
 /** Time for the input watcher to connect to the display and for the tasks to start. */
 const WARM_UP = 2000
-/** Time limit of the tasks, which must outlast all samples. Those take minutes on a busy machine. */
+/** Time limit of the tasks, in milliseconds. They must run until the benchmark ends, which takes minutes on a busy machine. */
 const WALL_TIME = 1_800_000
 const GIVE_UP = 2000
 const STANDSTILL = 1000
 const START_LIMIT = 300_000
-/** CPU time in nanoseconds above which a process must be running a task. */
+/** A process that has used more CPU time than this, in nanoseconds, is past start-up and is taken to be running a task. */
 const BUSY = 300_000_000n
 /** Minimum pause between samples. */
 const PAUSE = 50
@@ -49,8 +49,8 @@ const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, spa
 const nap = new Int32Array(new SharedArrayBuffer(4))
 
 /**
- * Measures how quickly four running tasks are frozen after mouse input on a private display (Xvfb). This process acts
- * as the agent, and blocks its event loop from the input onwards while it polls the tasks.
+ * Measures how quickly four running tasks are frozen after mouse input on a private display (Xvfb). This process acts as the
+ * agent. It blocks its event loop after each input, so that only the watcher process can freeze the tasks.
  */
 export async function measureInputFreezeLatency(samples = 200): Promise<InputFreezeResults> {
   const display = await openTestDisplay()
@@ -118,7 +118,7 @@ async function stillAfterInput(
   return { median: quantile(spans, 0.5), p99: quantile(spans, 0.99), disturbed }
 }
 
-/** Waits for other programs to become idle, and returns whether they did. Niced tasks are not counted. */
+/** Waits for other programs to become idle, and returns whether they did. Low-priority processes, such as tasks, are ignored. */
 async function untilQuiet(): Promise<boolean> {
   for (let waited = 0; waited < QUIET.timeout; waited += QUIET.span) {
     const before = processorTimes()
@@ -129,7 +129,7 @@ async function untilQuiet(): Promise<boolean> {
   return false
 }
 
-/** CPU time of all cores since boot, in milliseconds. */
+/** Milliseconds since boot, summed over all cores: `others` spent on programs of normal priority, and `all` in total. */
 function processorTimes(): { readonly others: number; readonly all: number } {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
   return {

@@ -22,8 +22,8 @@ export function isStopped(pid: number): boolean {
 }
 
 /**
- * Whether the process can execute no further instruction: one thread has stopped, which stops the others, or SIGSTOP is
- * pending and takes effect as soon as it is scheduled. On a busy machine that can take a while.
+ * Whether the process can execute no further instruction: either one thread has stopped, which stops the others, or a SIGSTOP is
+ * pending, which takes effect before the process runs again.
  */
 export function isStoppedOrStopping(pid: number): boolean {
   const status = read(`/proc/${pid}/status`)
@@ -56,7 +56,7 @@ export function listDescendants(parent: number, children = childrenByParent()): 
   return (children.get(parent) ?? []).flatMap((pid) => [pid, ...listDescendants(pid, children)])
 }
 
-/** Returns the descendants without children, such as a warden's runner. The input watcher is excluded. */
+/** Returns the descendants without children, such as a warden's runner. The freezer's watcher process is excluded. */
 export function listLeafDescendants(parent: number): number[] {
   const children = childrenByParent()
   return listDescendants(parent, children).filter(

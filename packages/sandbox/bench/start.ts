@@ -32,9 +32,9 @@ export interface StartTimes {
 }
 
 export interface NativeStartTimes {
-  /** Start time when the module is compiled on every start. */
+  /** Start time in milliseconds when a trivial module is compiled on every start. */
   readonly compiling: number
-  /** Start time when a module of `MANY` functions is compiled on every start. */
+  /** Start time in milliseconds when a large module is compiled on every start. */
   readonly compilingMuch: number
   readonly cold: number
   readonly warm: number

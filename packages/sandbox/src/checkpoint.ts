@@ -12,7 +12,7 @@ const BLOCKS_PER_PAGE = PAGE_BYTES / BLOCK_BYTES
 const WORD_BYTES = 8
 const SEALING_STEP = 8 * 1024 * 1024
 
-/** Checkpoints created by this process. Resuming from them, which long tasks do every minute, skips the hash check. */
+/** Checkpoints created by this process. Their hash is not checked again on resume, which long tasks do every minute. */
 const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readonly input: Uint8Array }>()
 
 /** Cache of module digests, so that a large module is not hashed again for every checkpoint. */
@@ -20,7 +20,9 @@ const moduleDigests = new WeakMap<Uint8Array, Uint8Array>()
 
 /** Limits that a saved state must satisfy to be resumed. */
 export interface StateBounds {
-  /** Number of 64-bit state words that are always present. Saved call frames may add up to `frameWords` more. */
+  /**
+   * Number of 64-bit words that every saved state has for the task's globals. Its call stack can add at most `frameWords` more.
+   */
   readonly stateWords: number
   readonly frameWords: number
   readonly fuel: bigint
@@ -105,7 +107,7 @@ export function extractCheckpointState(checkpoint: Checkpoint): Uint8Array {
   return checkpoint.slice(HEADER_BYTES, checkpoint.byteLength - DIGEST_BYTES)
 }
 
-/** Returns the checkpoint's trailing digest as a string. */
+/** Returns a string that identifies the checkpoint: the digest at its end. */
 export function checkpointId(checkpoint: Checkpoint): string {
   return Buffer.from(checkpoint.subarray(-DIGEST_BYTES)).toString('hex')
 }

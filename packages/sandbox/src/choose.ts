@@ -12,8 +12,8 @@ import { createSandboxedV8Executor } from './v8/executor.ts'
 /**
  * Which executor to use. `describe()` reports the tier reached and the reason for any fallback.
  *
- * - `best`: wasmtime under the warden, with sandboxed V8 for tasks that run faster there, or V8 alone if wasmtime is
- * missing or does not start. Falls back to `portable` only if the system isolates neither.
+ * - `best`: wasmtime under the warden, with sandboxed V8 for tasks that run faster there, or V8 alone if wasmtime is missing or
+ *   does not start. Falls back to `portable` only if neither engine can be sandboxed.
  *
  * - `native`: wasmtime at whatever tier it reaches. `start` fails if it is missing.
  *
@@ -149,7 +149,9 @@ class ChosenExecutor implements Executor {
     return new FastestEngineExecutor(native, () => this.#startV8(binaries.warden, native.describe()))
   }
 
-  /** Starts sandboxed V8. Returns null if its isolation is weaker than wasmtime's, which the volunteer agreed to. */
+  /**
+   * Starts sandboxed V8. Returns null if it is less isolated than wasmtime, because the volunteer agreed to wasmtime's isolation.
+   */
   async #startV8(warden: string, wasmtime: EngineDescription): Promise<Executor | null> {
     const v8 = this.#createV8(warden)
     try {

@@ -29,7 +29,7 @@ export interface EngineDescription {
   readonly layers: readonly string[]
   /** All layers that this executor knows, including the missing ones. */
   readonly report?: readonly LayerReport[]
-  /** Why this executor was chosen over a stronger one. Absent if there is no stronger one. */
+  /** Why this executor is used instead of one with stronger containment. Absent if this is the strongest. */
   readonly reason?: string
 }
 
@@ -49,8 +49,8 @@ export interface ExecutionLimits {
    */
   readonly cpuPercent?: number
   /**
-   * Limit on the bytes of memory that the task actually uses, including input and output. It is at least 64 MiB and may
-   * be below `memoryBytes`. Exceeding it is a fault of this node. The engine has its own allowance (memory-limit.ts).
+   * Limit on the bytes of memory that the task actually uses, including input and output. It is at least 64 MiB and may be below
+   * `memoryBytes`. Exceeding it is a fault of this node. The engine's own memory is not counted (memory-limit.ts).
    */
   readonly processBytes?: number
 }
@@ -72,7 +72,7 @@ export interface ExecutionRequest {
   /** The output of `instrument` from @askee/wasm. Never pass a module as received from a peer. */
   readonly module: Uint8Array
   readonly input: Uint8Array
-  /** The data that the task reads with `shared_read`. Required on resume too, as checkpoints omit it. Default: empty. */
+  /** The data that the task reads with `shared_read`. Pass it on resume too: checkpoints do not contain it. Default: empty. */
   readonly shared?: SharedData
   readonly limits: ExecutionLimits
   /** Whether the compiled module may be cached on disk, if the executor has a cache. Default `kept`. */
@@ -82,13 +82,13 @@ export interface ExecutionRequest {
    * a series the process is not reused.
    */
   readonly series?: string
-  /** `described` forces the engine that `describe()` reports. By default the fastest engine for the task is used. */
+  /** Set it to run the task on the engine named by `Executor.describe()`. By default the fastest engine for the task is used. */
   readonly engine?: 'described'
   /** Checkpoint to resume from. */
   readonly resumeFrom?: Checkpoint
   /**
-   * Fuel threshold: the task stops with a checkpoint after the first step that reaches it. At least one step runs. Ignored for a
-   * module with `run`.
+   * Fuel threshold: the task stops with a checkpoint after the first step that reaches it. At least one step runs. Ignored unless
+   * the task is stepwise.
    */
   readonly stopAt?: Fuel
   /** Called with the fuel used so far, at most ten times a second. */
@@ -140,13 +140,13 @@ export interface Execution {
   kill(reason: string): Promise<void>
   /**
    * Asks a stepwise task to stop after its current step; the outcome becomes `checkpointed` (or `completed`).
-   * @throws AskeeError `sandbox/not-stepwise` for a module with `run`
+   * @throws AskeeError `sandbox/not-stepwise` if the module exports `run` instead of `step`
    */
   checkpoint(): Promise<void>
   usage(): Promise<UsageReport>
 }
 
-/** Runs instrumented modules. Every adapter passes `executorAcceptance` of `@askee/sandbox/testing`. */
+/** Runs instrumented modules. Every implementation must pass `executorAcceptance` of `@askee/sandbox/testing`. */
 export interface Executor extends Startable {
   describe(): EngineDescription
   /**

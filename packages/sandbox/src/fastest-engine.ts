@@ -17,13 +17,13 @@ const ON_V8 =
   'large programs and long tasks run in V8, with the same containment except as listed in docs/security/containment.md'
 
 /**
- * Runs each task on the engine that is expected to finish it sooner: V8 for large modules and long tasks, otherwise wasmtime, which
- * starts faster. It describes itself as wasmtime, and uses that for requests that ask for the described engine.
+ * Runs each task on the engine that is expected to finish it sooner: V8 for large modules and long tasks, otherwise wasmtime,
+ * which starts faster. `describe()` reports wasmtime, and requests with `engine: 'described'` always run on wasmtime.
  */
 export class FastestEngineExecutor implements Executor {
   readonly #wasmtime: Executor
   readonly #startV8: () => Promise<Executor | null>
-  /** CPU time of the last task of each module. Callers keep one copy of a module for all its tasks. */
+  /** CPU time of the last task of each module. The key works because callers pass the same array for all of a module's tasks. */
   readonly #lastCpuTime = new WeakMap<Uint8Array, Milliseconds>()
   /** The V8 executor, started on first use. Resolves to null if V8 cannot be sandboxed. */
   #v8: Promise<Executor | null> | undefined

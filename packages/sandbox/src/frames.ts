@@ -61,8 +61,8 @@ export function encodeFrame(name: FrameName, payload: Uint8Array = new Uint8Arra
 }
 
 /**
- * Splits a byte stream into frames, buffering at most twice the allowed payload size. The allowed frames can change
- * after each frame, which also enforces their order.
+ * Splits a byte stream into frames, buffering at most twice the allowed payload size. The caller can change the allowed frame
+ * types after each frame, to enforce their order.
  */
 export class FrameReader<Name extends string = FrameName> {
   #caps: FrameSizeLimits<Name>

@@ -38,7 +38,7 @@ export function awaitHello(
   })
 }
 
-/** Returns a check that accepts only the given configuration. */
+/** Returns a function that throws unless the configuration in a runner's HELLO equals `expected`. */
 export function expectConfiguration(expected: string): (received: string) => void {
   return (received) => {
     if (received === expected) return

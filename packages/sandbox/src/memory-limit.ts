@@ -1,19 +1,19 @@
 import { type ExecutionLimits, type ExecutionRequest, MIN_PROCESS_BYTES } from './executor.ts'
 
 const MIB = 1024 * 1024
-/** Memory limits are rounded up to a multiple of this, so that similar requests can use the same processes. */
+/** Memory limits are rounded up to a multiple of this, so that tasks with similar limits can use the same spare runners. */
 const STEP = 16 * MIB
 const BASE_ALLOWANCE = 64 * MIB
 /** Bytes of compiler memory allowed per byte of instrumented module. V8 needs up to 150 for very large functions. */
 const ALLOWANCE_GROWTH = 192
 const MAX_ALLOWANCE = 1024 * MIB
 
-/** Returns the bytes reserved for the engine and for compiling `module`, which do not count against the task. */
+/** Returns the bytes of memory that the engine may use for itself and for compiling `module`, on top of the task's limit. */
 export function engineMemoryAllowance(module: Uint8Array): number {
   return Math.min(MAX_ALLOWANCE, roundUp(BASE_ALLOWANCE + ALLOWANCE_GROWTH * module.byteLength))
 }
 
-/** Returns the maximum size of a task's linear memory, which keeps the task from using the engine's own allowance. */
+/** Returns the maximum size of a task's linear memory. This limit keeps the task from using memory reserved for the engine. */
 export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: ExecutionLimits): number {
   // The limit applies to the memory of saved frames too, so it is never lower than a process needs anyway.
   return Math.max(MIN_PROCESS_BYTES, Math.min(memoryBytes, processBytes))

@@ -14,7 +14,7 @@ export interface ModuleShape {
   /** Initial size of the linear memory that the module declares, in bytes. */
   readonly minimumMemoryBytes: number
   readonly maximumMemoryBytes: number
-  /** Number of 64-bit words in the saved state, excluding memory, output and fuel. 0 for a module with `run`. */
+  /** Number of 64-bit words in the saved state, excluding memory, output and fuel. 0 if the task is not stepwise. */
   readonly stateWords: number
   /** Maximum number of additional 64-bit words for the saved call frames of a resumable task. */
   readonly frameWords: number
@@ -28,7 +28,7 @@ const HOST_FUNCTIONS: ReadonlySet<string> = new Set([
   'output_write',
   'log',
 ])
-/** Limit on a module's state words. No module that passes admission reaches it. */
+/** Limit on the 64-bit words that hold a module's saved globals. No module that passes admission reaches it. */
 const MAX_STATE_WORDS = 65_536
 const I32 = 0x7f
 const I64 = 0x7e
@@ -46,7 +46,7 @@ interface Sections {
   minimumPages: number
   maximumPages: number | null
   memories: number
-  /** Size in pages of the second memory, which holds the saved frames of a resumable task. */
+  /** Size in pages of the second memory, which holds the saved call stack of a resumable task. */
   framePages: number
   hasStart: boolean
 }
@@ -218,7 +218,10 @@ class Reader {
     return new TextDecoder().decode(this.#bytes.subarray(start, start + length))
   }
 
-  /** Skips a constant expression and its `end`. @returns the first small `i32.const` in it, or null */
+  /**
+   * Skips a constant expression and its `end`. @returns the value of its first `i32.const` (infinity if negative), or null if it
+   * has none
+   */
   constantExpression(): number | null {
     let constant: number | null = null
     for (;;) {
@@ -236,7 +239,7 @@ class Reader {
     }
   }
 
-  /** Reads a signed LEB128 integer. A negative value is treated as out of range. */
+  /** Reads a signed LEB128 integer. Returns infinity if it is negative. */
   #nonNegative(): number {
     let value = 0
     for (let shift = 0; shift < 35; shift += 7) {

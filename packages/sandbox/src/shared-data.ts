@@ -16,8 +16,8 @@ export type SharedPart = { readonly offset: number } & (
 const CONCURRENT_FILES = 16
 
 /**
- * Presents parts that do not overlap as one image, with zeros between them. Files are read on demand; a read rejects with
- * `sandbox/shared-file` if a file is unreadable or has changed.
+ * Combines non-overlapping parts into one range of `size` bytes, with zeros in the gaps. Files are read on demand; a read rejects
+ * with `sandbox/shared-file` if a file is unreadable or has changed.
  */
 export function assembleSharedData(size: number, parts: readonly SharedPart[]): SharedData {
   const sorted = parts.filter((part) => sizeOf(part) > 0).sort((a, b) => a.offset - b.offset)

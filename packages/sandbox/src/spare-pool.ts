@@ -15,19 +15,19 @@ export interface StartingProcess<P> {
 }
 
 export interface SparePoolInit<P> {
-  /** Starts a process of this kind. */
+  /** Starts a process. `kind` is a key for the limits that it starts with. */
   launch(kind: string): StartingProcess<P>
   /** Number of processes to start in advance after the first task. */
   readonly spares: number
-  /** Maximum number of spares, used while tasks finish faster than a process starts. Default: `spares`. */
+  /** Number of spares to which the pool may grow while tasks finish faster than a process starts. Default: `spares`. */
   readonly mostSpares?: number
   readonly spareIdle: Milliseconds
 }
 
 /**
- * Starts processes and keeps a few unused ones ready. An acquired process is never returned to the pool. All spares are
- * of one kind, because tasks arrive in campaigns. While kinds alternate, most spares would be wasted, so none is
- * started until two consecutive tasks have the same kind.
+ * Starts processes and keeps a few unused ones ready. An acquired process is never returned to the pool. A process's kind is the
+ * set of limits that it starts with. All spares are of one kind, because consecutive tasks usually belong to one campaign. After
+ * a change of kind, no spare is started until two consecutive tasks have the same kind.
  */
 export class SparePool<P extends SpareProcess> {
   readonly #timers: Timers
@@ -37,9 +37,9 @@ export class SparePool<P extends SpareProcess> {
   /** The spare processes that are ready for a task. */
   readonly #ready = new WeakSet<StartingProcess<P>>()
   #kind = ''
-  /** Kind of the most recent task. */
+  /** The kind of process that the most recent task needed. */
   #latest: string | null = null
-  /** Whether the last two tasks had different kinds. */
+  /** Whether the last two tasks needed different kinds of process. */
   #isMixed = false
   #wanted: number
   #isClosed = false
@@ -52,7 +52,7 @@ export class SparePool<P extends SpareProcess> {
   }
 
   /**
-   * Returns a process that is ready for a task of this kind.
+   * Returns a ready process of this kind: a spare if there is one, or else a new process.
    *
    * @throws AskeeError from `launch`, or `sandbox/stopped`
    */
@@ -82,7 +82,7 @@ export class SparePool<P extends SpareProcess> {
     return this.#spares.shift()
   }
 
-  /** Replenishes the spares and resets their idle timeout, unless task kinds are alternating. */
+  /** Replenishes the spares and resets their idle timeout, unless the last two tasks needed different kinds of process. */
   refill(kind: string): void {
     if (this.#isMixed) return
     if (kind !== this.#kind) this.#dismissSpares()

@@ -24,12 +24,12 @@ import { TimeLimit } from './time-limit.ts'
 
 /** Minimum interval between `onProgress` calls, in milliseconds. */
 const PROGRESS_PERIOD = 100
-/** Burst size of the rate limit on a runner's frames: enough for all its log lines plus some progress reports. */
+/** How many frames a runner may send at once before it is rate-limited: all its log lines plus some progress reports. */
 const FRAMES_AT_ONCE = MAX_LOG_BYTES / MIN_BYTES_CHARGED_PER_LOG_LINE + 100
 const FRAMES_PER_SECOND = 20
 /**
- * Estimated CPU time, in milliseconds, that the agent spends on one read of shared data. It is charged to the task,
- * which could otherwise evade its CPU limit by reading.
+ * Estimated CPU time, in milliseconds, that the agent spends on one read of shared data. It is charged to the task, which could
+ * otherwise exceed its CPU limit by making the agent read for it.
  */
 const READ_COST = 0.1
 const READ_COST_PER_BYTE = 1 / (1024 * 1024)

@@ -9,15 +9,17 @@ const REFILL_DELAY = 10
 
 export interface TaskLauncherInit<P> {
   readonly pool: SparePool<P & SpareProcess>
-  /** Returns the kind of spare that can serve this request. */
+  /**
+   * Returns a key for the limits that this request's process must start with. Requests with equal keys can use the same spares.
+   */
   kindOf(request: ExecutionRequest): string
   /** Returns a reusable process for this request, if there is one. Absent if processes are never reused. */
   next?(request: ExecutionRequest, kind: string): TaskProcess | undefined
-  /** Adapts a started process for this request. */
+  /** Wraps a started process as the `TaskProcess` that runs this request. */
   serve(process: P, request: ExecutionRequest, kind: string): TaskProcess
 }
 
-/** Validates execution requests and assigns them to processes, on behalf of a started executor. */
+/** Validates execution requests and assigns them to processes. An executor creates one when it starts. */
 export class TaskLauncher<P> {
   readonly #components: TaskExecutionComponents
   readonly #init: TaskLauncherInit<P>

@@ -15,9 +15,9 @@ export interface TimeLimitInit {
 }
 
 /**
- * Enforces a task's limit of CPU time by polling, no earlier than the limit could have been reached. Polling continues
- * while the task is frozen: the governor throttles by freezing several times a second, and a timer that restarted at
- * each thaw would never fire.
+ * Enforces a task's CPU time limit by polling. Each poll is scheduled for the earliest time at which the limit could be reached.
+ * Polling continues while the task is frozen: the governor throttles by freezing several times a second, and a timer that
+ * restarted at each thaw would never fire.
  */
 export class TimeLimit {
   readonly #timers: Timers

@@ -9,7 +9,7 @@ import type { ProcessUsage, ReusableProcess, RunnerListener, TaskProcess } from 
 const IDLE: Milliseconds = 1000
 /** How long a runner that stopped at a checkpoint waits to continue. Its caller stores the checkpoint meanwhile. */
 const PAUSED_IDLE: Milliseconds = 30_000
-/** Runners of modules this large, such as language runtimes, idle for `PAUSED_IDLE`: recompiling takes seconds. */
+/** An idle runner is kept longer if its module is at least this large, because recompiling the module takes seconds. */
 const LARGE_MODULE_BYTES = 64 * 1024 * 1024
 /** Maximum number of idle runners that are kept when a task needs a new runner. A V8 runner uses about 50 MB. */
 const MAX_IDLE_WHILE_STARTING = 2
@@ -19,7 +19,7 @@ export interface TaskKind {
   readonly series: string
   readonly module: Uint8Array
   readonly limits: ExecutionLimits
-  /** The process's containment policy, in addition to `limits`. */
+  /** The containment policy that the process was started with. It must match for a runner to be reused. */
   readonly policy: string
 }
 
@@ -29,7 +29,7 @@ interface Waiting {
   readonly cancelEnd: () => void
   /** Id of the checkpoint at which the runner's task is paused. Undefined if the task has ended. */
   readonly pausedAt: string | undefined
-  /** Whether the usage of the previous task has been read. */
+  /** Whether the runner can take another task. The previous task's resource usage must have been read first. */
   isReady: boolean
 }
 
@@ -104,7 +104,7 @@ export class WarmRunners {
   }
 }
 
-/** Whether the runner would take long to replace. */
+/** Whether replacing the runner would be slow, because it holds a paused task or a large compiled module. */
 function isCostly({ module }: TaskKind, pausedAt: string | undefined): boolean {
   return pausedAt !== undefined || module.byteLength >= LARGE_MODULE_BYTES
 }

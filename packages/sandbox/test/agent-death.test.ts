@@ -1,4 +1,4 @@
-/** The benchmark M-6 measures how quickly the processes end. These tests show that they do. */
+/** Tests that task processes end when their agent is killed. The benchmark M-6 measures how quickly. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -33,7 +33,7 @@ function isAlive(pid: number): boolean {
 }
 
 describe.runIf(process.platform === 'linux')('when the agent is killed', () => {
-  it('SBX-5 running, frozen and spare runners end', async () => {
+  it('SBX-5 its running, frozen and spare runners all exit', async () => {
     const { agent, children } = await startAgent('probe')
     expect(children).toHaveLength(3)
     await expect.poll(() => children.filter((pid) => openProcess(pid)?.isRunning() === false)).toHaveLength(1)
@@ -42,7 +42,7 @@ describe.runIf(process.platform === 'linux')('when the agent is killed', () => {
   })
 
   it.skipIf('missing' in locateNative())(
-    'SBX-5 running, frozen and spare tasks under wardens end',
+    'SBX-5 its running, frozen and spare runners under wardens all exit',
     async () => {
       const { agent, children } = await startAgent('native')
       // Three wardens and a runner each; on a slow machine the frozen one is still compiling in a third process.

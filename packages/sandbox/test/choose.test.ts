@@ -95,7 +95,7 @@ describe('executor selection', () => {
     },
   )
 
-  it('SBX-3 fails loudly when native containment was demanded and is missing', async () => {
+  it('SBX-3 fails to start if the native executor is required but its binaries are missing', async () => {
     const own = chooseExecutor(testComponents, { policy: 'native', native: MISSING })
     await expect(own.start()).rejects.toMatchObject({ code: 'sandbox/native-missing' })
   })

@@ -22,11 +22,14 @@ const FIRST = Number(process.env.ASKEE_DIFFERENTIAL_SEED ?? 100_000)
 const COUNT = Number(process.env.ASKEE_DIFFERENTIAL_COUNT ?? 10_000)
 /** Number of seeds per V8 process. */
 const BATCH = 500
-/** Concurrent native tasks. They have the lowest priority, so many must be runnable to use the idle CPU time. */
+/** Number of wasmtime tasks run at once. It is high because each has the lowest priority and gets little CPU time. */
 const WIDTH = 12
 /** One module in this many is disassembled for the statistics. */
 const SAMPLED = 9
-/** One module in this many is also moved between engines, which starts seven processes. */
+/**
+ * One module in this many is also checkpointed and resumed on the other engine. Doing all would be slow: each takes seven
+ * processes.
+ */
 const INTERRUPTED = 50
 /** Runner start timeout in milliseconds. It is long so that a slow start is not mistaken for an engine difference. */
 const START_TIMEOUT = 300_000

@@ -20,7 +20,7 @@ const binaries = locateNative()
 const WRITE = '(call $output_write (i32.const 0) (i32.const 4))'
 const LARGE = `(data "${'a'.repeat(512 * 1024)}")`
 
-describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
+describe.skipIf('missing' in binaries)('the executor that picks the faster engine', () => {
   const portable = createPortableExecutor(testComponents)
   let onV8 = 0
   let isV8Here = true
@@ -56,23 +56,23 @@ describe.skipIf('missing' in binaries)('the engine selected for speed', () => {
     return onV8 === 1
   }
 
-  it('SBX-3 is V8 for large modules, and wasmtime for others', async () => {
+  it('SBX-3 runs large modules on V8, and others on wasmtime', async () => {
     expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE))).toBe(true)
     expect(await isOnV8(await buildTaskFromInstructions(WRITE))).toBe(false)
   })
 
-  it('SBX-3 is V8 for a long time limit, until tasks of the module prove to be short', async () => {
+  it('SBX-3 runs tasks with a long time limit on V8, until a task of that module has finished quickly', async () => {
     const module = await buildTaskFromInstructions(WRITE)
     const changes = { limits: { wallTime: 8 * 3_600_000 } }
     expect(await isOnV8(module, changes)).toBe(true)
     await expect.poll(() => isOnV8(module, changes)).toBe(false)
   })
 
-  it('SBX-3 is wasmtime when the request demands the engine that describe() reports', async () => {
+  it('SBX-3 uses wasmtime if the request asks for the engine that describe() reports', async () => {
     expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE), { engine: 'described' })).toBe(false)
   })
 
-  it('SBX-3 is wasmtime if V8 cannot be sandboxed', async () => {
+  it('SBX-3 uses wasmtime if V8 cannot be sandboxed', async () => {
     isV8Here = false
     const alone = create()
     await alone.start()

@@ -21,7 +21,7 @@ function readAll(reader: FrameReader, bytes: Uint8Array, cuts: readonly number[]
 }
 
 describe('frames', () => {
-  it('SBX-4 decodes frames however the stream is chunked', () => {
+  it('SBX-4 are decoded the same wherever the stream is split into chunks', () => {
     fc.assert(
       fc.property(frames, fc.array(fc.nat()), (sent, cuts) => {
         const bytes = Buffer.concat(sent.map(({ name, payload }) => encodeFrame(name, payload)))
@@ -34,7 +34,7 @@ describe('frames', () => {
     )
   })
 
-  it('SBX-4 throws only AskeeError for random bytes', () => {
+  it('SBX-4 the reader throws no error other than AskeeError when given random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 8, maxLength: 200 }), (noise) => {
         try {
@@ -47,7 +47,7 @@ describe('frames', () => {
     )
   })
 
-  it('SBX-4 rejects a header with a wrong magic number, version, type, order or length', () => {
+  it('SBX-4 are rejected if their magic number, version, type, order or length is wrong', () => {
     const good = encodeFrame('log', new Uint8Array(3))
     const changed = (at: number, value: number) => {
       const bytes = good.slice(0, 8)
@@ -67,7 +67,7 @@ describe('frames', () => {
     }
   })
 
-  it('SBX-4 does not allocate a large declared payload before it arrives', () => {
+  it('SBX-4 the reader allocates no memory for a large announced payload before it arrives', () => {
     const caps = { result: 2 ** 32 - 1 }
     const header = encodeFrame('result')
     new DataView(header.buffer).setUint32(4, 2 ** 32 - 1, true)

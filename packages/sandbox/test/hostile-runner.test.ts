@@ -69,7 +69,7 @@ function result(trap: number, fuel: bigint, outputLength: number): string {
 }
 
 describe('a runner that violates the protocol', () => {
-  it('SBX-4 is killed with fault/engine without crashing the agent', async () => {
+  it('SBX-4 is killed and reported as fault/engine, and the agent keeps running', async () => {
     const scripts = [
       `say('00112233445566778899')`,
       `say('${hex('hello')}')`,
@@ -87,7 +87,7 @@ describe('a runner that violates the protocol', () => {
     expect(outcomes).toEqual(scripts.map(() => 'fault/engine'))
   })
 
-  it('SBX-4 fails only its task if its output cannot be allocated', async () => {
+  it('SBX-4 fails its own task, not the agent, if there is no memory for its output', async () => {
     const warden = await fakeWarden(`say('${hexFrame('report', '{"tier":"process","layers":[]}')}');
       say('${hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
     const command = { file: process.execPath, args: hostile(''), niceness: 0 }
@@ -140,7 +140,7 @@ describe('a runner that violates the protocol', () => {
     expect(missing.isGone).toBe(true)
   })
 
-  it('WSM-5 checkpoints are identical only if their contents are', async () => {
+  it('WSM-5 two checkpoints are equal only if their module, input and state are equal', async () => {
     const [a, b] = [Uint8Array.of(1), Uint8Array.of(2)]
     expect(sealCheckpoint(a, b, a)).toEqual(sealCheckpoint(a, b, a))
     expect(sealCheckpoint(a, b, a)).not.toEqual(sealCheckpoint(b, a, a))

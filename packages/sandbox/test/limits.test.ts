@@ -91,7 +91,7 @@ describe('the portable executor', () => {
     }
   })
 
-  it('SBX-3 reports fewer layers when the Linux tools are missing', async () => {
+  it('SBX-3 reports fewer containment layers without the Linux tools that restrict a runner', async () => {
     const full = (await started({})).describe().layers
     await executor?.stop()
     const bare = (await started({ wrapper: 'none' })).describe().layers
@@ -99,7 +99,7 @@ describe('the portable executor', () => {
     expect(executor?.describe().tier).toBe('process')
   })
 
-  it('SBX-5 executing while stopping leaves no process behind', async () => {
+  it('SBX-5 leaves no process behind if a task is submitted while it is stopping', async () => {
     const own = await started({ spares: 1 })
     const pending = own.execute(
       buildExecutionRequest(await buildManuallyMeteredTask('(loop $again (br $again))')),

@@ -161,7 +161,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect(decryptCacheFile(KEY, compiledModuleId(hello, digestOf(compiled!)), file)).toBeUndefined()
   })
 
-  it('CON-5 forget deletes only the compiled code and temporary files of that module', async () => {
+  it('CON-5 forget() deletes the compiled code and temporary files of one module, and of no other', async () => {
     const directory = join(folder, 'forgotten')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 3))')
@@ -174,7 +174,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect(await readdir(directory)).toEqual([strange])
   })
 
-  it('CON-2 caches a module only if the request allows it, and within the reported maximum size', async () => {
+  it('CON-2 caches a module only if the request allows it, in no more disk space than it reports', async () => {
     const directory = join(folder, 'counted')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 5))')
@@ -195,7 +195,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect((await started()).mostKeptBytes?.()).toBe(0)
   })
 
-  it('SBX-5 marks as recently used the same cache file that the warden wrote', async () => {
+  it('SBX-5 marks the cache file of a module as recently used when the module runs again', async () => {
     const directory = join(folder, 'noted')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 2))')

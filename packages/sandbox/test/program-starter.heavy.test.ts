@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 
-describe.runIf(process.platform === 'linux')('programs started by the helper process', () => {
-  it('SBX-5 exit when the process that requested them is killed, even while their pipes are being passed', async () => {
+describe.runIf(process.platform === 'linux')('a program started by the helper process', () => {
+  it('SBX-5 exits if the process that asked for it is killed, even during the handover of its pipes', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'askee-starter-'))
     const program = join(folder, 'cat')
     copyFileSync('/bin/cat', program)

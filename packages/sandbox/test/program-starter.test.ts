@@ -27,8 +27,8 @@ async function cat(starter: ProgramStarter, end: 'input' | 'force') {
 const parentOf = (pid: number): number =>
   Number(execFileSync('ps', ['-o', 'ppid=', '-p', String(pid)], { encoding: 'utf8' }))
 
-describe.runIf(process.platform === 'linux')('programs started by the helper process', () => {
-  it('SBX-5 have their own pipes and report every kind of exit', async () => {
+describe.runIf(process.platform === 'linux')('a program started by the helper process', () => {
+  it('SBX-5 has its own pipes, and its exit is reported however it ends', async () => {
     const starter = new ProgramStarter()
     const both = await Promise.all([cat(starter, 'input'), cat(starter, 'force')])
     expect(await Promise.all(both.map(({ output }) => output))).toEqual(['word', 'word'])
@@ -39,7 +39,7 @@ describe.runIf(process.platform === 'linux')('programs started by the helper pro
     expect(await missing).toMatch(/ENOENT/)
   })
 
-  it('SBX-5 are reported as ended when the helper dies, and the next program gets a new helper', async () => {
+  it('SBX-5 is reported as ended when the helper dies, and the next program gets a new helper', async () => {
     const starter = new ProgramStarter()
     const started = Promise.withResolvers<number>()
     const given = Promise.withResolvers<string>()

@@ -23,8 +23,8 @@ function pool(mostSpares: number) {
   return { timers, started, spares }
 }
 
-describe('spare processes', () => {
-  it('CMP-4 increase while tasks arrive faster than a process starts, and drop to one when idle', async () => {
+describe('the pool of spare processes', () => {
+  it('CMP-4 grows while tasks arrive faster than a process starts, and shrinks to one when idle', async () => {
     const { timers, started, spares } = pool(3)
     spares.refill('a')
     expect(started).toHaveLength(1)
@@ -43,7 +43,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(5)
   })
 
-  it('CMP-4 are limited to one while each is ready before the next task arrives', async () => {
+  it('CMP-4 keeps only one spare as long as that is ready before the next task arrives', async () => {
     const { started, spares } = pool(3)
     for (let task = 0; task < 5; task++) {
       spares.refill('a')
@@ -54,7 +54,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(5)
   })
 
-  it('CMP-4 are started only when two consecutive tasks have the same kind', async () => {
+  it('CMP-4 starts spares only when two consecutive tasks need the same kind of process', async () => {
     const { started, spares } = pool(1)
     const run = async (kind: string): Promise<void> => {
       const acquired = spares.acquire(kind)
@@ -75,7 +75,7 @@ describe('spare processes', () => {
     expect(started).toHaveLength(9)
   })
 
-  it('SBX-5 all exit when the pool closes, even if a task is waiting for one', async () => {
+  it('SBX-5 ends all its processes when it closes, even one that a task is waiting for', async () => {
     const started: SpareProcess[] = []
     const spares = new SparePool<SpareProcess>(new VirtualTime(), {
       spares: 1,

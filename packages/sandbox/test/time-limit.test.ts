@@ -3,7 +3,7 @@ import { createPortableExecutor } from '../src/index.ts'
 import { buildExecutionRequest, buildManuallyMeteredTask } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 
-it('GOV-7 the time limit ends a task that is frozen and thawed continually', async () => {
+it('GOV-7 the CPU time limit still applies to a task that is repeatedly frozen and thawed', async () => {
   const executor = createPortableExecutor(testComponents, { niceness: 0, spares: 0 })
   await executor.start()
   try {

@@ -15,7 +15,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
   })
   afterAll(() => rm(folder, { recursive: true, force: true }))
 
-  it('SBX-2 are exactly the required libraries, the script and the seal library', async () => {
+  it('SBX-2 are exactly the libraries of Node, the runner script and the library that seals the runner', async () => {
     const init = { program: process.execPath, child: RUNNER_SCRIPT_DIRECTORY, seal: join(folder, 'seal.so') }
     const { interpreter, files } = await listV8Files(init)
     const program = await readElf(process.execPath)
@@ -43,7 +43,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
     await expect(listV8Files(init)).rejects.toMatchObject({ code: 'sandbox/elf' })
   })
 
-  it('SBX-4 throws only AskeeError for corrupt ELF headers', async () => {
+  it('SBX-4 reading corrupt ELF headers throws no error other than AskeeError', async () => {
     const { interpreter } = await readElf(process.execPath)
     const whole = await readFile(interpreter ?? process.execPath)
     const path = join(folder, 'damaged')

@@ -34,8 +34,8 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
   })
 
   /**
-   * Returns what `script` passes to `say(text)`, or how its process was killed. The script starts on LOAD, after the
-   * warden has verified the sandbox, so its death is not mistaken for a failed start.
+   * Returns what `script` passes to `say(text)`, or how its process was killed. The script runs only after the warden has
+   * verified the sandbox, so that a kill is not mistaken for a failed start.
    */
   async function inside(script: string, more = ''): Promise<string> {
     const child = await mkdtemp(join(folder, 'child-'))
@@ -107,14 +107,14 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     expect(await inside(spawn)).toBe(BY_FILTER)
   })
 
-  it('SBX-1 is denied sending signals by the first seccomp filter', async () => {
+  it('SBX-1 cannot send signals, even under the first seccomp filter alone', async () => {
     const output = await inside(
       `say([1, 0, -1].map((pid) => attempt(() => process.kill(pid, 'SIGTERM'))).join(' '))`,
     )
     expect(output).toBe('EPERM EPERM EPERM')
   })
 
-  it('SBX-1 is denied opening files by the final seccomp filter once sealed', async () => {
+  it('SBX-1 cannot open any file once the final seccomp filter is installed', async () => {
     const open = `attempt(() => fs.readFileSync('/runner/main.cjs').length > 0)`
     expect(await inside(`say(${open})`)).toBe('did it: true')
     expect(await inside(`${SEAL}; say(${open})`)).toBe('ENOENT')
@@ -137,7 +137,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     expect(output).toBe(UNSEALED)
   })
 
-  it('GOV-7 cannot allocate beyond its data limit, even without touching the memory', async () => {
+  it('GOV-7 cannot allocate more than its memory limit, even if it never touches the memory', async () => {
     const hog = `say(attempt(() => Buffer.allocUnsafeSlow(1 << 30).length))`
     expect(await inside(hog, memory(160))).toBe('ERR_MEMORY_ALLOCATION_FAILED')
     expect(await inside(hog, memory(2048))).toBe('did it: 1073741824')

@@ -12,7 +12,10 @@ const report = (tier: string) =>
 const hello = (text: string) => hexFrame('runner', encodeFrame('hello', Buffer.from(`\u0001\u0000${text}`)))
 const GOOD = `${report('contained')}${hello('wasmtime 1.2.3')}`
 
-/** An executor with a fake warden that behaves correctly only on its first start, the probe. */
+/**
+ * An executor with a fake warden that behaves correctly during the executor's start-up check, and runs `script` on every later
+ * start.
+ */
 async function executorOn(script: string): Promise<Executor> {
   const warden = await fakeWarden(`if (count === 0) say('${GOOD}'); else { ${script} }`)
   const executor = createNativeExecutor(testComponents, {

@@ -84,7 +84,7 @@ describe.runIf(process.platform === 'linux').each(here)(
       return { summary: formatOutcome(outcome), usage: await execution.usage() }
     }
 
-    it('WSM-7 reuse a paused process only to resume from the checkpoint at which it paused', async () => {
+    it('WSM-7 a paused process is reused only to resume from the checkpoint at which it paused', async () => {
       const base = buildExecutionRequest(await buildCountdownTask(10), {
         input: Uint8Array.of(100),
         series: 'paused',
@@ -163,7 +163,7 @@ describe.runIf(process.platform === 'linux').each(here)(
       [2048, 5],
       [400, 15],
     ])(
-      'GOV-7 with %d pages each stay within the memory limit of one task over %d runs',
+      'GOV-7 a process reused for tasks of %d memory pages stays within the limit of one task for %d runs',
       async (pages, rounds) => {
         const module = await buildInstrumentedTask({
           pages: [1, pages],
@@ -227,7 +227,7 @@ describe.runIf(process.platform === 'linux').each(here)(
       expect(runners().length).toBeLessThan(before.length)
     })
 
-    it('CON-5 leave no idle process once the series ends or after one idle second', async () => {
+    it('CON-5 their process exits when the series ends, or after one second without a task', async () => {
       const module = await buildManuallyMeteredTask('')
       await run(buildExecutionRequest(module, { series: 'f' }))
       const waiting = runners()

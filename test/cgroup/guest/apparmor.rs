@@ -100,7 +100,8 @@ fn v8_task() -> V8Task {
 
 const TRIES: i32 = 3;
 
-/// Tries three forbidden operations under `profile` alone, and reports how many were denied.
+/// Tries three forbidden operations with the AppArmor `profile` as the only restriction, and
+/// reports how many were denied.
 fn tries(name: &str, asked: &str, profile: &'static str, holds: impl Fn(i32) -> bool) {
     let child = sys::in_child(|| {
         if profile != "unconfined"

@@ -11,8 +11,9 @@ use std::time::{Duration, Instant};
 const ROUNDS: usize = 9;
 /// How many times each type of process is killed.
 const DEATHS: usize = 25;
-/// Time limit for a task to end, in milliseconds. The requirement is 100, but a virtual machine without KVM is slower.
-/// A process left in the idle cgroup would take 5 to 70 seconds beside a busy program.
+/// Time limit for a task to end, in milliseconds. The requirement is 100 ms, but a virtual machine
+/// without KVM is slower. A process left in the idle cgroup would take 5 to 70 seconds beside a
+/// busy program.
 const LIMIT: f64 = 1000.0;
 
 /// Counts the existing task cgroups.
@@ -21,7 +22,8 @@ fn groups() -> usize {
     entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("askee-")).count()
 }
 
-/// Starts a task and then, optionally, a busy program. In the other order the task would hardly get any CPU time.
+/// Starts a task, and then a busy loop in the cgroup `program` if given. The task starts first,
+/// because next to the loop it gets hardly any CPU time.
 fn running(program: Option<&str>) -> (Warden, Option<Busy>) {
     let mut warden = Warden::start("spin", "");
     warden.until_running();

@@ -1,4 +1,5 @@
-//! Measures how much CPU a task takes from a busy user program. With one core, the task's share is the program's loss.
+//! Measures how much CPU a task takes from a busy user program. The machine has one core, so the
+//! program loses exactly the CPU time that the task gets.
 
 use crate::experiments::{USER_GROUP, join, report_result, seconds, share};
 use crate::sys;
@@ -66,8 +67,8 @@ pub fn wins() {
     );
 }
 
-/// Checks that the idle layer is reported missing if the agent is inside the delegated cgroup, where it would be
-/// slowed.
+/// Checks that the warden does not give the delegated cgroup idle priority if the agent is in it,
+/// which would slow the agent, and reports that layer as missing.
 pub fn agent_inside() {
     set_idle("0");
     let leaf = format!("{DELEGATED}/leaf");

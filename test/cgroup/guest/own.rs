@@ -29,7 +29,8 @@ fn is_limited(warden: &Warden) -> bool {
     ["cgroup-cpu", "cgroup-memory", "cgroup-pids", "cgroup-kill"].iter().all(|name| warden.has_layer(name))
 }
 
-/// Waits for a killed warden's children to exit. The next warden would mistake them for unrelated processes.
+/// Waits for a killed warden's children to exit. Otherwise the next warden would mistake them for
+/// unrelated processes.
 fn wait_until_alone(group: &str) {
     let members = || fs::read_to_string(format!("{group}/cgroup.procs")).unwrap_or_default().lines().count();
     let start = Instant::now();

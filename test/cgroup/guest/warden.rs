@@ -81,7 +81,7 @@ impl Warden {
         }
     }
 
-    /// Waits for the task's result, kills the runner, which would wait for another task, and returns the final frame.
+    /// Waits for the task's result, kills the now idle runner, and returns the warden's last frame.
     pub fn finish(&mut self) -> (u8, Vec<u8>) {
         while !self.has_sent(RESULT) {
             let frame = self.until(&[RUNNER]);
@@ -129,7 +129,8 @@ impl Warden {
         }
     }
 
-    /// Whether the runner sent a frame of this type. The test tasks output nothing that looks like a frame header.
+    /// Whether the runner sent a frame of this type. It searches the raw bytes, which is safe
+    /// because no test task outputs anything like a frame header.
     pub fn has_sent(&self, kind: u8) -> bool {
         self.output.windows(4).any(|bytes| bytes == [0x41, 0x4b, 1, kind])
     }

@@ -27,7 +27,7 @@ const OF_PLAYWRIGHT = [
   'ThirdPartyStoragePartitioning',
 ]
 
-/** Flags that stop Chromium from loading anything but the requested page. */
+/** Command-line flags that stop Chromium from loading anything but the requested page. */
 const QUIET = [
   `--disable-features=${[...ADDRESS_BAR, ...OF_PLAYWRIGHT]}`,
   '--no-sandbox',

@@ -4,12 +4,12 @@ import encodeQR from 'qr'
 const WIDTH = 640
 const HEIGHT = 480
 const FRAMES = 20
-/** Width of the quiet zone around the QR code, in modules. */
+/** Width of the quiet zone around the QR code, counted in the code's squares. */
 const BORDER = 4
 const GREY = 128
 
 export interface QrVideoOptions {
-  /** Size of one QR module in pixels. */
+  /** Side length of one square of the QR code, in pixels. */
   readonly module: number
   readonly degrees: number
   /** Maximum noise per pixel, out of 255. */

@@ -9,7 +9,7 @@ import { openStoreAndLog } from './store-and-log.ts'
 export interface WriterKillResults {
   rows: number
   acts: number
-  /** Number of log checkpoints that the writers signed. The log is verified against all of them after each kill. */
+  /** Number of log checkpoints that the writers signed. After each kill, the audit log must be consistent with all of them. */
   notes: number
   /** Acknowledged writes that are missing or changed, and log verification errors. */
   readonly wrong: string[]

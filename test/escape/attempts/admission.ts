@@ -1,4 +1,4 @@
-/** Attempts 3, 4, 9 and 11: modules that admission rejects, and what the engines do with them without admission. */
+/** Attempts 3, 4, 9 and 11: modules that admission rejects, and what the engines do with them if admission is skipped. */
 import { AskeeError } from '@askee/core'
 import { compileWatText, executeToOutcome, formatOutcome } from '@askee/sandbox/testing'
 import { instrument, LIMITS } from '@askee/wasm'
@@ -13,7 +13,7 @@ import {
 } from '../attempt.ts'
 import { runNative } from '../native-task.ts'
 
-/** A hostile module as a requester sends it, and as it would reach an engine if admission let it pass. */
+/** Two forms of a hostile module: `plain` as a requester sends it, and `counted` with the globals that instrumentation adds. */
 type HostileModule = readonly [plain: Uint8Array, counted: Uint8Array]
 
 const identity = (builder: ModuleBuilder): ModuleBuilder => builder
@@ -65,8 +65,7 @@ function admission(bytes: Uint8Array, code: string): Observation {
 }
 
 /**
- * Runs the module on the engines without admission. The outcome is always reported, but checked only if they must
- * refuse it.
+ * Runs the module on both engines, skipping admission, and reports the outcomes. If `must` is `refuse`, wasmtime must reject it.
  */
 async function nextLayer(
   { portable }: AttemptContext,
@@ -148,7 +147,9 @@ async function unknownImport(context: AttemptContext): Promise<readonly AttemptV
   ]
 }
 
-/** The frame size limit is independent of admission: an oversized LOAD frame terminates the warden. */
+/**
+ * Checks that admission rejects an oversized module, and that even without admission the warden refuses an oversized LOAD frame.
+ */
 async function oversizedModule(): Promise<readonly AttemptVariant[]> {
   const bytes = oversized()
   const huge = new Uint8Array(512 * 1024 * 1024 + 128 * 1024)

@@ -29,7 +29,7 @@ const IMPORTS = `(import "askee" "input_size" (func $input_size (result i32)))
   (import "askee" "output_write" (func $output_write (param i32 i32)))
   (import "askee" "log" (func $log (param i32 i32)))`
 
-/** Builds a task without the determinism pass. */
+/** Builds a task module that is not instrumented. */
 function plainTask(run: string, { pages = '1 4', rest = '' } = {}): Promise<Uint8Array> {
   return compileWatText(
     `(module ${IMPORTS} (memory (export "memory") ${pages}) ${rest} (func (export "run") ${run}))`,
@@ -58,7 +58,7 @@ async function onBoth(
   }
 }
 
-/** Runs the harmless variant of an attempt on wasmtime, as its control. */
+/** Runs an attempt's module without its hostile part on wasmtime, to show that only that part makes it fail. */
 async function harmless(
   module: Uint8Array,
   expected: string | RegExp,

@@ -77,8 +77,8 @@ async function killed({ thorough }: AttemptContext): Promise<readonly AttemptVar
 }
 
 /**
- * Checks that all processes ended and reports how long they took. test/bench checks the time limit (M-6), because this
- * machine may be busy.
+ * Checks that all processes ended and reports how long they took. The duration is not asserted, because the machine may be busy;
+ * the benchmark M-6 does that.
  */
 function allEnded(values: readonly (number | null)[]): Observation {
   const ended = values.filter((value) => value !== null)
@@ -103,7 +103,7 @@ async function portableAgents(rounds: number): Promise<Observation> {
   return createObservation(asExpected, `V8 in Node: ${text}`)
 }
 
-/** The control: a plain child process outlives its parent. */
+/** Shows that the test can fail: an ordinary child process does outlive its killed parent. */
 async function survivor() {
   const script = `require('node:child_process').spawn('/bin/sleep', ['30'], { stdio: 'ignore', detached: true })`
   const parent = spawn(process.execPath, ['-e', `${script}; setInterval(() => {}, 1000)`], {
@@ -247,7 +247,7 @@ async function frozenManyOnV8(portable: AttemptContext['portable'], module: Uint
 
 /** Runs a task in pieces on one engine. `state` is the last checkpoint, or undefined at the start. */
 interface CheckpointingEngine {
-  /** Asks for a checkpoint and kills the runner about when it writes one. */
+  /** Asks for a checkpoint and kills the runner at about the time when it is writing the checkpoint. */
   kill(state: Uint8Array | undefined): Promise<void>
   /** Runs one step and returns the checkpoint after it. */
   step(state: Uint8Array | undefined): Promise<Uint8Array>

@@ -16,11 +16,11 @@ import { type NativeTask, runNative } from '../native-task.ts'
 import { NAMESPACES_FORBIDDEN } from '../warden.ts'
 import { probeWarden } from './namespaces.ts'
 
-/** Limits below those that the warden sets. If the kernel refuses one limit, the others must still apply. */
+/** A command prefix that gives the warden hard limits below those that it wants to set. Its other limits must still apply. */
 const LOWER_LIMITS = ['/usr/bin/prlimit', '--sigpending=4:4', '--nice=0:0', '--']
-/** Half of a runner's normal stack size. */
+/** A command prefix that limits the stack to half of what a runner needs. */
 const SMALL_STACK = ['/usr/bin/prlimit', '--stack=8388608:8388608', '--']
-/** Where the suite forbids namespaces it runs as root, for whom the warden reports no process limit. */
+/** The resource-limit layers to expect. Without namespaces the suite runs as root, for whom there is no process limit. */
 const LIMIT_LAYERS = [
   'data-limit',
   'stack-limit',
@@ -86,7 +86,7 @@ async function bomb(context: AttemptContext): Promise<readonly AttemptVariant[]>
   ]
 }
 
-/** Checks that the compiler child is killed and that the next task runs. */
+/** Checks that compiling `module` ends in a fault, and that the next task still runs. */
 async function ended(module: Uint8Array, task: NativeTask): Promise<Observation> {
   const held = await timed(() => runNative(module, task))
   const after = await runNative(await buildTaskFromInstructions(''), task)

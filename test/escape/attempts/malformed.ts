@@ -1,4 +1,4 @@
-/** Attempt 41: malformed frames to the agent, to the warden from the agent and from a runner, and to the runner. */
+/** Attempt 41: sends malformed frames to the agent, to the runner, and to the warden from both of its sides. */
 import { spawn } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,7 +20,7 @@ import { runNative, taskStream } from '../native-task.ts'
 import { EXIT_CAUSES, encodeWardenFrame, PROGRAMS, WARDEN_FRAME_TYPES, Warden } from '../warden.ts'
 
 const MILLION = 1_000_000
-/** Data limit for the warden, above what it needs for these streams. The kernel refuses anything more. */
+/** Memory limit (RLIMIT_DATA) for the warden. It is enough for valid frames, so only a runaway allocation hits it. */
 const WARDEN_BYTES = 64 * 1024 * 1024
 
 /** Corrupts a valid frame stream with noise, a changed byte, a wrong length or type, reordering or truncation. */
@@ -118,7 +118,9 @@ async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<void
   )
 }
 
-/** Starts one process per corrupt stream, because a malformed frame terminates it. */
+/**
+ * Feeds corrupt streams to the warden or the runner. Each stream gets a new process, because a malformed frame ends the process.
+ */
 async function programs(kind: 'warden' | 'runner', times: number): Promise<AttemptVariant> {
   const random = new Prng(42)
   const module = await buildTaskFromInstructions('')

@@ -48,7 +48,10 @@ interface Line {
 
 type Flag = '--v8' | '--no-seccomp' | '--no-seal' | '--no-containment'
 
-/** Executable memory and the clock, which V8 needs. docs/security/containment.md lists these as gaps. */
+/**
+ * The attempts that succeed under V8, which needs executable memory (29) and the clock (30). docs/security/containment.md lists
+ * these as gaps.
+ */
 const ALLOWED_FOR_V8: readonly number[] = [29, 30]
 
 /** Names of all attempts, such as `19-read`. */
@@ -113,13 +116,13 @@ async function runAsV8(
 }
 
 /**
- * The known ways in which an attempt is stopped: seccomp, the memory monitor or a system error. Reading the clock
- * faults instead.
+ * The known ways in which an attempt is stopped: seccomp, the memory monitor or a system error. The attempt to read the clock is
+ * stopped by a CPU exception instead.
  */
 const STOPS = /^(seccomp|memory-watch|.* \(os error \d+\))$/
 const CLOCK_FAULT = 'signal 11'
 
-/** An attempt counts as stopped only for a known cause, not if its result is missing or it crashed by itself. */
+/** Rates one attempt's result. It counts as stopped only if a known mechanism stopped it, not if it crashed or gave no result. */
 function stopped(line: Line | undefined): Observation {
   if (line === undefined) return createObservation(false, 'not carried out')
   if (line.escaped) return createObservation(false, line.outcome)

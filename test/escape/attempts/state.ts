@@ -139,7 +139,7 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
       if (compiled === undefined) throw new Error(`${file} is not what PROTOCOL.md says`)
       return { identity, file, compiled }
     }) as [CacheEntry, CacheEntry]
-    /** Replaces the good module's cache entry with the other module's code. */
+    /** Overwrites the cache file of module `a` with the compiled code of module `b`, encrypted with `key`. */
     const forge = (key: Buffer): void => writeFileSync(a.file, encryptCacheFile(key, a.identity, b.compiled))
     forge(KEY)
     const swapped = await runNative(good, { policy })

@@ -1,7 +1,6 @@
 /**
- * Generates `vectors.json` from fixed keys with the product's own code: `node test/vectors/protocol/make.ts`. Sealing
- * uses a random key, so the session's two envelopes are copied from the existing file unless `--new-envelopes` is
- * given.
+ * Generates `vectors.json` from fixed keys with the product's own code: `node test/vectors/protocol/make.ts`. Encrypting an
+ * envelope uses a random key, so the session's two envelopes are copied from the existing file unless `--new-envelopes` is given.
  */
 import { createPrivateKey, createPublicKey } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -287,7 +286,9 @@ function mesh() {
   }
 }
 
-/** Builds the behavior test vector: a message from the session's initiator, and the secrets that authenticate it. */
+/**
+ * Builds the test vector for impostor detection: a message from the session's initiator, and the secrets that authenticate it.
+ */
 function behavior() {
   const [sessionSecret, pairSecret] = [fill(14), fill(15)]
   const place = { kind: 1, seq: 300, ts: NOW, checkpoint: false } as const

@@ -1,5 +1,5 @@
-//! Enters the macOS sandbox before reading untrusted input. It denies files, network, processes and
-//! services, and sets resource limits.
+//! Enters the macOS sandbox before reading untrusted input. The sandbox denies files, network,
+//! processes and services. Resource limits are set too.
 
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::io::Error;
@@ -8,7 +8,8 @@ use std::ptr::null_mut;
 /// Descriptors passed by the warden, in addition to the standard three and the control page.
 const LIFELINE_PLACE: c_int = 4;
 const STATUS_PLACE: c_int = 5;
-/// Denies everything. Memory and open descriptors need no permission, so they remain usable.
+/// The macOS sandbox profile, which denies everything. Memory and open descriptors need no
+/// permission, so they remain usable.
 const PROFILE: &CStr = c"(version 1)\n(deny default)";
 
 /// The `RLIMIT_*` resource numbers of macOS.

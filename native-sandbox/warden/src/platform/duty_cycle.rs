@@ -1,16 +1,16 @@
 //! Enforces a CPU limit without a cgroup, by alternately running and pausing the task.
 //!
-//! A token bucket driven by the CPU time that the kernel measured: elapsed time adds credit and CPU use spends it.
-//! An overrun in one quantum is deducted from the next, so the average meets the limit.
+//! It is a token bucket: elapsed time adds credit, and the CPU time that the kernel measures spends
+//! it. An overrun in one period is deducted from the next, so the average meets the limit.
 
 const MILLISECOND: u64 = 1_000_000;
-/// Maximum duration of one run or pause.
+/// Longest time for which the task runs or pauses before the next decision, in nanoseconds.
 pub const QUANTUM: u64 = 20 * MILLISECOND;
-/// The shortest run that justifies the cost of two signals.
+/// Shortest time for which a task is resumed. Less is not worth the resume and stop signals.
 const MIN_RUN: i64 = MILLISECOND as i64;
-/// Maximum timer delay for which the task is compensated.
+/// If a timer fires late, the task earns CPU credit for at most this much of the delay.
 const MAX_TIMER_DELAY: i64 = 100 * MILLISECOND as i64;
-/// Maximum credit of an idle task. More would allow a burst.
+/// Most CPU time that an idle task can save up. More would allow a burst above the CPU limit.
 const MAX_CREDIT: i64 = 10 * MILLISECOND as i64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,17 +31,19 @@ pub struct DutyCycle {
 }
 
 impl DutyCycle {
-    /// Starts a duty cycle at `clock`. CPU time used earlier is not counted.
+    /// Starts limiting at the time `clock`. `used`, the task's CPU time so far, is not counted.
     pub fn new(percent: u32, clock: u64, used: u64) -> Self {
         Self { percent, credit: 0, last_clock: clock, last_used: used, is_paused: false }
     }
 
-    /// Advances to `clock` without granting credit. Used for time during which the task was frozen.
+    /// Advances to `clock` without granting CPU time for the interval, in which the task was
+    /// frozen.
     pub fn skip_to(&mut self, clock: u64) {
         self.last_clock = clock;
     }
 
-    /// Decides the next phase. `used` is the task's total CPU time, which may decrease if a process was replaced.
+    /// Decides whether the task runs or pauses next. `used` is the task's total CPU time, which may
+    /// decrease if a process was replaced.
     pub fn next(&mut self, clock: u64, used: u64) -> Phase {
         let elapsed = clock.saturating_sub(self.last_clock);
         let spent = used.saturating_sub(self.last_used);
@@ -64,7 +66,8 @@ impl DutyCycle {
         Phase::Run(lasts.clamp(MILLISECOND / 2, QUANTUM))
     }
 
-    /// Returns how long to run, chosen so that one run and one pause fit into a quantum if possible.
+    /// Returns how long the task runs next, so that running and pausing fit into [`QUANTUM`] if
+    /// possible.
     fn run_length(&self) -> i64 {
         (QUANTUM as i64 * i64::from(self.percent) / 100).clamp(MIN_RUN, MAX_CREDIT)
     }

@@ -33,7 +33,7 @@ pub struct Session {
     pub to_agent: Outbox,
     engine: Vec<u8>,
     load: Vec<u8>,
-    /// Why the session ended before its runner did.
+    /// Why the warden itself ended the runner, if it did.
     pub cause: Cause,
     pub is_over: bool,
 }

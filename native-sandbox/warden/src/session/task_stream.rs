@@ -45,14 +45,14 @@ pub enum TaskEvent {
     /// The LOAD frame has arrived completely. Holds its payload.
     Loaded(Vec<u8>),
     Suspend,
-    /// Another task begins, or a paused one continues.
+    /// The agent has sent the same runner another task, or told it to continue a paused one.
     Again,
 }
 
 enum Item {
-    /// Bytes from the agent, which regains flow-control credit once they are written.
+    /// Bytes from the agent. Once they are written to the runner, the agent may send as many again.
     Task(Vec<u8>),
-    /// Bytes that the warden inserted, which do not affect the agent's credit.
+    /// Bytes that the warden inserted. They do not count in the flow control with the agent.
     Own(Vec<u8>),
     /// A barrier: later items wait until the runner is sealed.
     Gate,
@@ -177,7 +177,8 @@ impl TaskStream {
         }
     }
 
-    /// Releases the frames that follow LOAD. Call this once the runner is sealed.
+    /// Lets the held-back frames after LOAD, such as the input, pass to the runner. Call this once
+    /// the runner is sealed.
     pub fn open(&mut self) {
         self.is_open = true;
     }

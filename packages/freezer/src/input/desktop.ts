@@ -11,7 +11,7 @@ import { pollIdleTime } from './idle-time.ts'
 import type { InputSourceOpener } from './source.ts'
 import { openX11Input } from './x11.ts'
 
-/** Idle timeout requested from Wayland, which reports input only when it ends an idle period. */
+/** Idle timeout requested from Wayland. Wayland reports input only if the user was idle for at least this long before it. */
 const WAYLAND_THRESHOLD: Milliseconds = 100
 const components = { clock: systemClock, timers: systemTimers }
 
@@ -36,7 +36,7 @@ export const openDesktopInput: InputSourceOpener = async (onInput, onLost) => {
   return { status: { source: 'wayland', state: 'unknown', detail: 'the compositor reports no idle time' } }
 }
 
-/** Returns the time since the last input. If the adapter cannot report it, closes the adapter and returns null. */
+/** Returns the time since the last input. If `adapter` cannot report that time, it is closed and null is returned. */
 async function idleTimeOf(adapter: InputAdapter): Promise<Milliseconds | null> {
   const now = systemClock.now()
   const input = await adapter.read(now)

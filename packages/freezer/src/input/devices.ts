@@ -4,7 +4,7 @@ import type { InputSourceOpener } from './source.ts'
 
 const SOURCE = 'input devices'
 const LIST = '/proc/bus/input/devices'
-/** Kernel handlers of keyboards, mice, touchpads and joysticks. Sensors and headphone jacks have none of them. */
+/** Kernel handlers of keyboards, mice, touchpads and joysticks. Devices without one, such as sensors, are not user input. */
 const USER_INPUT_HANDLERS = /\b(?:kbd|mouse\d+|js\d+)\b/
 /** Size of `struct input_event` on 64-bit systems: wall-clock seconds and microseconds, then the event. */
 const EVENT_BYTES = 24

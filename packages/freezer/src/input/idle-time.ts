@@ -3,7 +3,7 @@ import type { InputSource } from './source.ts'
 
 /** How often the idle time is polled. This bounds the delay between user input and the freeze. */
 const POLL_INTERVAL: Milliseconds = 50
-/** Allowed error of the system's idle time, whose clock ticks only every 16 ms on Windows. */
+/** Differences in the reported idle time up to this size are ignored, because the Windows clock ticks only every 16 ms. */
 const TOLERANCE: Milliseconds = 40
 
 export interface IdleTimeComponents {
@@ -13,7 +13,7 @@ export interface IdleTimeComponents {
   readonly idleTime: () => Promise<Milliseconds | null>
 }
 
-/** Detects user input by polling the system's idle time. Polling runs only from `listen` until the next input. */
+/** Detects user input by polling the system's idle time. Each call of `listen` starts polling, and the next input stops it. */
 export function pollIdleTime(
   { clock, timers, idleTime }: IdleTimeComponents,
   onInput: (at: Timestamp) => void,

@@ -3,7 +3,7 @@ import type { InputSourceStatus } from '../messages.ts'
 
 /** A source of user input events. */
 export interface InputSource {
-  /** Enables one notification, for the next user input. */
+  /** Asks to be notified of the next user input, once. */
   listen(): void
 }
 

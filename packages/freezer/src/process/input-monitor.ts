@@ -8,7 +8,7 @@ import type { TaskProcesses } from './tasks.ts'
  * them all would slow the user down.
  */
 const REARM_DELAY_MS: Milliseconds = 1000
-/** An input event that is this much older than the previous event counts as new: the clock must have been set back. */
+/** If an event's timestamp is this far before the previous event's, the clock was set back, so the event still counts as new. */
 const CLOCK_JUMP_MS: Milliseconds = 60_000
 
 export interface InputMonitorComponents {

@@ -83,7 +83,7 @@ export class TaskProcesses {
 }
 
 /**
- * Whether the warden has a freeze signal pending. Pending signals are unordered, so a thaw sent now could leave the task
+ * Whether the warden has a freeze signal pending. A thaw signal sent now could be handled before it, which would leave the task
  * frozen forever.
  */
 function hasPendingFreeze(warden: number): boolean {

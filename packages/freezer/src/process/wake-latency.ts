@@ -8,7 +8,7 @@ const SAMPLES = 50
 /** The reported latency is this percentile of the samples. */
 const PERCENTILE = 0.9
 
-/** How late timers fire on an idle machine: Windows ticks every 15.6 ms, and macOS coalesces timers. */
+/** How late timers normally fire, even on an idle machine: Windows ticks every 15.6 ms, and macOS coalesces timers. */
 export const TIMER_SLACK: Milliseconds =
   process.platform === 'win32' || process.platform === 'darwin' ? 16 : 0
 

@@ -18,7 +18,7 @@ export interface Compositor {
   input(runtime: string): Promise<() => Promise<unknown>>
 }
 
-/** The unprivileged user that runs sway when the tests run as root, which sway refuses. */
+/** The unprivileged user for sway, which refuses to run as root. Undefined unless the tests run as root. */
 const SWAY_USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
 
 export const SWAY: Compositor = {

@@ -22,7 +22,7 @@ const PRUNE_EVERY = 16
 const DRAFT = /\.(\d+)\.draft$/
 /** Magic bytes of the current cache format. The previous format was not encrypted. */
 const MAGIC = utf8('ASKEECM2')
-/** A temporary file of this age is abandoned, even if its pid has been reused. */
+/** Age in milliseconds at which a temporary file counts as abandoned, even if a process with its writer's pid exists. */
 const DRAFT_AGE = 3_600_000
 
 /** Bounds the directory of compiled modules by evicting the least recently used. */
@@ -47,7 +47,7 @@ export class CompiledCache {
     await this.prune()
   }
 
-  /** Records that the engine identified by `hello` used `module`. */
+  /** Marks the cached code of `module` as recently used. `hello` is the runner's HELLO text, which identifies the engine. */
   used(hello: string, module: Uint8Array): void {
     this.#tasks += 1
     const isTimeToPrune = this.#tasks % PRUNE_EVERY === 0

@@ -10,7 +10,8 @@ export interface NativeBinaries {
 }
 
 /**
- * Why native containment is unavailable. If only the runner is missing, it includes the warden, which can sandbox V8.
+ * Why native containment is unavailable. If only the runner is missing, `wardenAlone` is the path of the warden, which can still
+ * sandbox V8.
  */
 export interface NativeMissing {
   readonly missing: string

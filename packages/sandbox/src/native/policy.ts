@@ -20,7 +20,7 @@ export interface PolicyInit {
 }
 
 /**
- * Returns the POLICY lines common to all tasks of this executor. They suffice to start a warden without a task.
+ * Returns the POLICY lines common to all tasks of this executor. A warden that gets no task needs no other lines.
  *
  * @throws AskeeError `sandbox/policy` if a path or name contains a line break
  */

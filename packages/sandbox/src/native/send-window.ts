@@ -1,6 +1,9 @@
 import { MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from './warden-frames.ts'
 
-/** Credit-based flow control for bytes sent to a runner. A control frame never waits behind more than one window. */
+/**
+ * Credit-based flow control for bytes sent to a runner. It bounds the queued bytes, so that FREEZE or KILL is never delayed for
+ * long.
+ */
 export class SendWindow {
   readonly #write: (chunk: Uint8Array) => void
   readonly #waiting: Uint8Array[] = []

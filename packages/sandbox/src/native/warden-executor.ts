@@ -26,7 +26,7 @@ export interface WardenExecutorInit {
   readonly cgroup?: string
   /** Number of wardens with runners to start in advance after the first task. Default 1. */
   readonly spares?: number
-  /** Maximum number of spares, used while tasks are short. Default: `spares`. */
+  /** Number of spares to which the pool may grow while tasks are short. Default: `spares`. */
   readonly mostSpares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
@@ -48,7 +48,7 @@ export interface SandboxedEngine {
   open(): Promise<readonly string[]>
   /** Extracts the engine version from a runner's HELLO text. Throws AskeeError if it names another engine. */
   versionOf(hello: string): string
-  /** Called before a task runs on the engine identified by `hello`. */
+  /** Called before each task. `hello` is the runner's HELLO text, which identifies the engine. */
   used(hello: string, request: ExecutionRequest): void
   /** Deletes a module's cached compiled code. */
   forget?(module: Digest): Promise<void>
@@ -66,8 +66,8 @@ interface Started {
 }
 
 /**
- * Runs each task in an engine under its own warden (native-sandbox/). The tier is the one reported at start-up, and a
- * task that would get a weaker tier is not run.
+ * Runs each task in an engine under its own warden (native-sandbox/). The containment tier is determined at start-up, and a task
+ * whose warden reports a weaker tier is not run.
  */
 export class WardenExecutor implements Executor {
   readonly #components: TaskExecutionComponents

@@ -46,7 +46,7 @@ export class WardenProcess implements ReusableProcess {
   readonly report: Promise<WardenReport>
   readonly #timers: Timers
   readonly #endByForce: () => void
-  /** Data queued before the warden started. */
+  /** Bytes for the warden's stdin that were queued before its process had started. */
   readonly #early: Uint8Array[] = []
   #pid: number | undefined
   #stdin: Socket | null = null
@@ -131,7 +131,7 @@ export class WardenProcess implements ReusableProcess {
     await this.#ended.promise
   }
 
-  /** After the task has ended, returns the last usage that the warden reported. */
+  /** Asks the warden for the task's resource usage. Once the task has ended, returns the last usage reported. */
   async usage(): Promise<ProcessUsage | null> {
     if (this.#isKilled || this.#isGone) await this.#ended.promise
     else await this.#ask('usage', 'used')

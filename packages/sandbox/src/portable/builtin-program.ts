@@ -7,10 +7,10 @@ import { PortableProcess } from './portable-process.ts'
 import { startRunner } from './runner-start.ts'
 
 const NICENESS = 19
-/** Placeholder: built-in programs are not metered. */
+/** A dummy fuel limit for the request: built-in programs do not count fuel. */
 const FUEL = 1n as Fuel
 
-/** A built-in function that needs too much time or memory to run in the agent's process. */
+/** One of Askee's own JavaScript functions that needs too much time or memory to run in the agent's process. */
 export interface BuiltinProgram {
   /** URL of a JavaScript module that exports `run(input: Uint8Array): Promise<Uint8Array>`. */
   readonly module: string
@@ -24,8 +24,8 @@ export type BuiltinProgramLimits = Required<
 >
 
 /**
- * Runs a built-in function like a portable task: in its own low-priority process, with limits enforced, and frozen and
- * killed along with other tasks. Its return value becomes the output, and an exception becomes a fault.
+ * Runs one of Askee's own JavaScript functions as the portable executor runs a task: in its own low-priority process, with limits
+ * enforced, and frozen and killed along with other tasks. Its return value becomes the output, and an exception becomes a fault.
  *
  * @throws AskeeError `sandbox/start`
  */

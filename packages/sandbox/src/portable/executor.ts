@@ -27,9 +27,12 @@ export interface PortableExecutorInit {
   readonly overheadBytes?: number
   /** Nice value of runners, 0 to 19. Default 19, so that the user's programs take precedence. */
   readonly niceness?: number
-  /** Extra V8 flags, for testing its compilers. */
+  /** Extra V8 flags. Tests use them to select one of V8's compilers. */
   readonly v8Flags?: readonly string[]
-  /** Whether to wrap the runner in the available Linux tools (`probe`, the default) or run it without them (`none`). */
+  /**
+   * `probe` (default) starts the runner through the Linux tools that can restrict it, such as `prlimit`; `none` starts it
+   * directly.
+   */
   readonly wrapper?: 'probe' | 'none'
 }
 
@@ -37,14 +40,14 @@ export interface PortableExecutorInit {
 const STACK_MARGIN_KIB = 1024
 const DEFAULT_THREAD_STACK_KIB = 8192
 const NO_WRAPPER: CommandWrapper = { command: [], layers: [], diesWithParent: false }
-/** Reports the isolation layer as missing, because only a warden provides it. */
+/** The report entry that says that the kernel does not isolate tasks here, because that needs a warden. */
 const ISOLATION: LayerReport = {
   name: 'kernel isolation',
   state: 'missing',
   detail: 'no namespaces, empty root, Landlock or system call filter: the engine is the only barrier',
 }
 
-/** Reports the layers that work only if this system can suspend and measure processes. */
+/** Reports whether the CPU limit, the memory limit and freezing work here. They need suspending or measuring a process. */
 function supervision(): LayerReport[] {
   const { suspends, measures } = processCapabilities()
   const layer = (name: string, isEnforced: boolean, how: string, why: string): LayerReport =>

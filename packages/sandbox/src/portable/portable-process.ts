@@ -37,12 +37,12 @@ export class PortableProcess implements ReusableProcess {
   /** Suspends and measures the runner. Null if the required system calls are unavailable. */
   readonly #control: ProcessControl | null
   readonly #baseline: ProcessSample | null
-  /** The freezer's handle, which blocks resuming while the user is active. */
+  /** This runner's registration with the freezer, which keeps it frozen while the user is active. */
   readonly #hold: TaskHandle | undefined
   #sample: ProcessSample | null
   #isFrozen = false
   #throttle: ThrottleState = INITIAL_THROTTLE
-  /** When the throttle last sampled the CPU time. */
+  /** When the runner's CPU time was last read to enforce its CPU limit. */
   #sampledAt: number
   #counted = 0
   #cancelWatch = (): void => {}

@@ -17,7 +17,9 @@ const PRLIMIT = ['/usr/bin/prlimit', '/bin/prlimit']
 /** File descriptor limit of a runner. Only Node itself needs descriptors, because tasks cannot open files. */
 const MAX_OPEN_FILES = 64
 
-/** Finds the strictest wrapper that works on this machine for a stack of `stackKiB`, by running it once. */
+/**
+ * Finds by trial the most restrictive command prefix for runners that works here. `stackKiB` is the stack size that they need.
+ */
 export async function probeWrapper(stackKiB: number): Promise<CommandWrapper> {
   if (process.platform === 'win32') {
     // libuv puts every child into a job object that ends with its parent.

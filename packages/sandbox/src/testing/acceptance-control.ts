@@ -47,7 +47,7 @@ export function describeTaskControl(executor: Executor, makeExecutor: MakeExecut
     await execution.thaw()
   })
 
-  it('SBX-5 kills running and frozen tasks, and reports the first reason given', async () => {
+  it('SBX-5 kills running and frozen tasks, and reports the reason of the first kill request', async () => {
     const module = await buildManuallyMeteredTask(FOREVER)
     for (const freezeFirst of ['frozen', 'running']) {
       const execution = await executor.execute(buildExecutionRequest(module))

@@ -22,7 +22,10 @@ function patterned(size: number, salt = 0): SharedData & { reads: number } {
   }
 }
 
-/** Builds a task that outputs one range of shared data (u64 offset, u32 length in its input) per step, then runs `wait`. */
+/**
+ * Builds a task whose input lists ranges of shared data (u64 offset, u32 length). Each step outputs one range, then runs the
+ * instructions `wait`.
+ */
 async function reader(wait = '(i32.const 0)'): Promise<Uint8Array> {
   const plain = await compileWatText(`(module
     (import "askee" "input_read" (func $input_read (param i32 i32 i32) (result i32)))
@@ -60,7 +63,7 @@ export function describeSharedData(executor: Executor): void {
   const outputOf = async (module: Uint8Array, changes: Parameters<typeof executeToOutcome>[2]) =>
     formatOutcome(await executeToOutcome(executor, module, { ...changes, limits: LIMITS })).split(' ')[0]
 
-  it('CMP-11 reads any range of shared data beyond 4 GiB, and nothing past its end', async () => {
+  it('CMP-11 reads any range of shared data that is larger than 4 GiB, and nothing past its end', async () => {
     const size = 5 * 1024 * MIB + 1000
     const shared = patterned(size)
     // The scattered reads overwrite every cached page, including the first.

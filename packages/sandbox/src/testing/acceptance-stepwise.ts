@@ -8,9 +8,9 @@ import { buildExecutionRequest, DEFAULT_TEST_LIMITS, executeToOutcome, formatOut
 import { buildInstrumentedTask, buildTaskFromInstructions } from './wat.ts'
 
 /**
- * A stepwise task that counts down from its first input byte. Each step mixes the counter into memory and private
- * globals of every type (one holds a NaN with a payload) and writes output; the first also grows the memory. The start
- * function counts its calls. Each step loops `pause` times, so that a checkpoint request has time to arrive.
+ * A stepwise task that counts down from its first input byte. Each step mixes the counter into memory and private globals of
+ * every type (one holds a NaN with a payload) and writes output; the first step also grows the memory. The start function counts
+ * its calls. Each step loops `pause` times, so that a checkpoint request has time to arrive.
  */
 export function buildCountdownTask(pause: number): Promise<Uint8Array> {
   return buildInstrumentedTask({
@@ -73,7 +73,7 @@ async function interrupted(executor: Executor, module: Uint8Array, input: Uint8A
   return seen[0]
 }
 
-/** Loop iterations per step, enough for a checkpoint request to arrive within a hundred steps on a busy machine. */
+/** Loop iterations that slow each step down, so that even on a busy machine a checkpoint request arrives before the task ends. */
 const PAUSE = 3_000_000
 /** Timeout in milliseconds. Low-priority tasks are slow on a busy machine. */
 const TIMEOUT = 240_000
@@ -81,13 +81,13 @@ const INPUT = Uint8Array.of(100)
 
 /** Tests the checkpoints of stepwise tasks. */
 export function describeStepwise(executor: Executor): void {
-  it('WSM-5 calls step until it returns 0', async () => {
+  it('WSM-5 calls the step export of a stepwise task until it returns 0', async () => {
     const outcome = await executeToOutcome(executor, await buildCountdownTask(1), { input: Uint8Array.of(3) })
     expect(outcome).toMatchObject({ kind: 'completed', result: { trap: null } })
     expect(outcome.kind === 'completed' && outcome.result.output.byteLength).toBe(3 * 12)
   })
 
-  it('WSM-7 stops a new or resumed task after the first step whose fuel reaches stopAt', async () => {
+  it('WSM-7 checkpoints a new or resumed task after the step in which its fuel used reaches stopAt', async () => {
     const module = await buildCountdownTask(10)
     const stopAt = async (fuel: bigint, resumeFrom?: Checkpoint) => {
       const changes = { input: INPUT, stopAt: fuel as Fuel, ...(resumeFrom && { resumeFrom }) }
@@ -102,7 +102,7 @@ export function describeStepwise(executor: Executor): void {
     expect(await stopAt(late.fuel, early.checkpoint)).toEqual(late)
   })
 
-  it('GOV-7 ends a task whose memory grows beyond processBytes as a fault of this node', async () => {
+  it('GOV-7 reports a fault, not a result, if the memory of a task grows beyond processBytes', async () => {
     const module = await buildInstrumentedTask({
       pages: [1, 2048],
       body: '(func (export "run") (drop (memory.grow (i32.const 1200))))',

@@ -80,7 +80,7 @@ function describeResults(executor: Executor): void {
     expect(formatOutcome(outcome)).toBe('010203 output-too-large 0')
   })
 
-  it('WSM-4 reports the fuel used, which equals the limit when it runs out', async () => {
+  it('WSM-4 reports the exact fuel used, or the fuel limit if the task runs out of fuel', async () => {
     const burn = await buildManuallyMeteredTask('(call $burn (i64.const 1234))')
     expect(formatOutcome(await executeToOutcome(executor, burn))).toBe(' null 1234')
     expect(formatOutcome(await executeToOutcome(executor, burn, { limits: { fuel: 1234n as never } }))).toBe(
@@ -91,7 +91,7 @@ function describeResults(executor: Executor): void {
     )
   })
 
-  it('WSM-4 never reports fuel outside the limit, whatever a module does to its counter', async () => {
+  it('WSM-4 reports fuel between 0 and the limit, even if a module tampers with its fuel counter', async () => {
     const gains = await buildManuallyMeteredTask('(call $burn (i64.const -50))')
     expect(formatOutcome(await executeToOutcome(executor, gains))).toBe(' null 0')
     const quiet = await buildManuallyMeteredTask('(global.set $fuel (i64.const -1))')

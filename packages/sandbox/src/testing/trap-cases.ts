@@ -21,14 +21,14 @@ const instructions = (name: string, trap: TrapCode, text: string, rest = ''): Tr
   module: () => buildTaskFromInstructions(text, rest),
 })
 
-/** Builds a case that traps at instantiation. Admission rejects such modules, but executors must handle them too. */
+/** Builds a test case whose module traps at instantiation. Admission rejects such modules, but executors must handle them too. */
 const atStart = (name: string, trap: TrapCode, text: string, rest: string): TrapCase => ({
   name,
   trap,
   module: () => buildManuallyMeteredTask(text, rest),
 })
 
-/** Every trap that the admitted features can cause, with the code that all engines must report. */
+/** Every trap that a module that passes admission can cause, with the code that all engines must report. */
 export const TRAP_CASES: readonly TrapCase[] = [
   instructions('unreachable', 'unreachable', 'unreachable'),
   instructions('a load past the memory', 'memory-out-of-bounds', '(drop (i32.load (i32.const 65533)))'),

@@ -38,8 +38,8 @@ export async function buildInstrumentedTask({ pages = [1, 4], body }: TaskModule
 }
 
 /**
- * Builds a module that looks instrumented but updates its counters manually: `$burn` (i64) consumes fuel, and `$fuel`
- * and `$stack` can be set freely. It is for behavior that instrumented code never shows, or would charge extra for.
+ * Builds a module that looks instrumented but updates its counters manually: `$burn` (i64) consumes fuel, and `$fuel` and
+ * `$stack` can be set freely. Tests use it to set exact fuel amounts, or counter values that real instrumentation never produces.
  */
 export function buildManuallyMeteredTask(instructions: string, rest = ''): Promise<Uint8Array> {
   return compileWatText(`(module ${IMPORTS} (memory (export "memory") 1 4)

@@ -11,7 +11,7 @@ import { v8PolicyLines } from './policy.ts'
 export interface SandboxedV8ExecutorInit extends WardenExecutorInit {
   /** Path of the warden. The library that seals the runner is in the same directory. */
   readonly warden: string
-  /** Extra V8 flags, for testing its compilers. */
+  /** Extra V8 flags. Tests use them to select one of V8's compilers. */
   readonly v8Flags?: readonly string[]
 }
 

@@ -47,7 +47,7 @@ export async function listV8Files(init: V8FilesInit): Promise<V8Files> {
   return { interpreter: interpreter === null ? null : { inside: interpreter, outside: interpreter }, files }
 }
 
-/** Lists a program's transitive libraries, all mapped into one directory on the loader's search path. */
+/** Lists a program's transitive libraries, each with a sandbox path in the one directory that the loader searches. */
 async function librariesOf(program: string, interpreter: string | null): Promise<SandboxFileMapping[]> {
   const mapped = await mappedLibraries()
   const found = new Map<string, string>()

@@ -16,7 +16,7 @@ export async function v8PolicyLines(init: V8PolicyInit): Promise<string[]> {
   return formatV8PolicyLines(init.program, init.flags, await listV8Files(init))
 }
 
-/** Returns the POLICY lines for files that have already been listed. */
+/** Like `v8PolicyLines`, but takes the list of Node's files instead of finding them. */
 export function formatV8PolicyLines(
   program: string,
   flags: readonly string[],

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** Performs the command given as input. */
+/** Runs the test command in `input`: `throw`, `read PATH`, `fill` (memory) or `wait`. Any other input is echoed. */
 export async function run(input: Uint8Array): Promise<Uint8Array> {
   const [command, path = ''] = Buffer.from(input).toString().split(' ')
   if (command === 'throw') throw new Error('thrown')

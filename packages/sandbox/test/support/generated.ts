@@ -13,7 +13,9 @@ const ENDLESS_CALLS = 1_000_000_000
 /** A memory limit that fits every generated module, which declares at most three pages. */
 const MEMORY_BYTES = 4 * 65_536
 
-/** Generates the module for a seed. `run` and `step` alternate, and every eleventh may recurse without bound. */
+/**
+ * Generates the module for a seed. Even seeds export `run` and odd seeds `step`. Every eleventh module may recurse without bound.
+ */
 export function generatedModule(seed: number): Uint8Array {
   const entry = seed % 2 === 0 ? 'run' : 'step'
   return generateModule(seed, { entry, nan: 'seen', ...(seed % 11 === 0 ? { calls: ENDLESS_CALLS } : {}) })
@@ -33,14 +35,14 @@ export function generatedRequest(seed: number): ExecutionRequest {
 }
 
 /**
- * Prefixes an answer with the module's digest, so that a source change during a run is not mistaken for an engine
- * difference.
+ * Prefixes a task's outcome with its module's digest. If the generator is edited during a test run, this shows that the modules
+ * differed, not the engines.
  */
 export function prefixWithModuleDigest(module: Uint8Array, answer: string): string {
   return `${createHash('sha256').update(module).digest('hex').slice(0, 12)} ${answer}`
 }
 
-/** Runs each seed on `executor`, `width` at a time, and returns the answers. */
+/** Runs the task generated from each seed on `executor`, `width` at a time, and returns their formatted outcomes. */
 export async function runGeneratedTasks(
   executor: Executor,
   seeds: readonly number[],

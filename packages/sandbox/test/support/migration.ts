@@ -18,9 +18,9 @@ function summary(outcome: ExecutionOutcome): string {
 }
 
 /**
- * Runs a task with `run` once without interruption. Then runs its resumable form on both engines, stops them at random amounts of fuel
- * and lets each continue from the other's checkpoint. All checkpoints and results must be equal.
- * @param source the module before the pass
+ * Runs a task that exports `run` once without interruption. Then runs it as a resumable task on both engines, stopping at random
+ * amounts of fuel and resuming each engine from the other's checkpoint. All checkpoints and results must be equal.
+ * @param source the module before instrumentation
  * @returns how often the task was resumed
  */
 export async function expectSameWhenInterrupted(

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
-/** Interval between scans for sandboxed processes. A warden sets its children's priorities within this time. */
+/** Interval between scans for sandboxed processes. It is long enough for a warden to finish lowering its children's priority. */
 const POLL_INTERVAL = 30
 const ATTEMPTS = 12
 

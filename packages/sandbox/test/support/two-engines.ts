@@ -63,7 +63,10 @@ async function hop(
   throw new Error('unreachable: the last piece is never interrupted')
 }
 
-/** Checks migration in both directions, at times derived from `seed`. The first interruption is immediate. */
+/**
+ * Asserts that a task's result is unchanged when it moves between the engines, in both directions, at times derived from `seed`.
+ * The first interruption is immediate.
+ */
 export async function expectSameResultAfterMigration(
   { portable, native }: { readonly portable: Executor; readonly native: Executor },
   request: ExecutionRequest,

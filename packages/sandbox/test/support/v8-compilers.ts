@@ -12,7 +12,10 @@ export const V8_COMPILERS = {
   turbofan: ['--no-liftoff', '--no-wasm-tier-up'],
 } as const
 
-/** Runs `count` seeds from `first` in one V8 process with these flags. `--raw` skips instrumentation. */
+/**
+ * Runs the tasks generated from `count` seeds, starting at `first`, in one V8 process with these flags. `--raw` skips
+ * instrumentation.
+ */
 export async function runGeneratedTasksInV8(
   flags: readonly string[],
   first: number,

@@ -11,7 +11,8 @@ use std::thread::sleep;
 use std::time::Duration;
 
 const PREFIX: &str = "askee-";
-/// Period of cpu.max. It is short, so that the unused part of a core is spread evenly.
+/// Period of cpu.max. It is short, so that a throttled task makes many brief pauses instead of a
+/// few long ones.
 const CPU_PERIOD_US: u64 = 20_000;
 const EBUSY: i32 = 16;
 static COUNT: AtomicU32 = AtomicU32::new(0);
@@ -169,8 +170,8 @@ pub fn remove(group: &Path) {
     }
 }
 
-/// Moves a killed process into the warden's cgroup. In an idle or throttled cgroup it would wait for CPU time to
-/// exit.
+/// Moves a killed process into the warden's cgroup. Exiting needs CPU time, which is scarce in an
+/// idle or throttled cgroup.
 pub fn release(pid: i32) {
     if let Ok(group) = own_group::current() {
         // If the process is gone or the move is denied, exiting only takes longer.
@@ -191,8 +192,8 @@ pub fn remove_stale(parent: &Path) {
     }
 }
 
-/// Enables the available controllers for the children of `group`. Returns the enabled ones, or an error if all
-/// failed.
+/// Enables the available controllers for the children of `group`. Returns the names of those
+/// enabled, or an error if none could be.
 fn enable_controllers(group: &Path, available: &str) -> io::Result<String> {
     let control = group.join("cgroup.subtree_control");
     let mut refused = None;

@@ -75,7 +75,7 @@ pub struct Child<'a> {
     pub input: RawFd,
     pub output: RawFd,
     pub errors: RawFd,
-    /// The pipe for step reports. Exec closes it, which signals success to the parent.
+    /// The pipe on which the child reports each confinement step. It closes when exec succeeds.
     pub status: RawFd,
     /// The pipe on which the child waits for the parent's permission to continue.
     pub gate: RawFd,
@@ -170,7 +170,8 @@ fn set_up_descriptors(child: &Child) -> io::Result<()> {
     }
 }
 
-/// The descriptor from which the runner is executed. V8's filter allows only one fixed number.
+/// The descriptor from which the runner is executed. V8's seccomp filter allows exec only on one
+/// fixed descriptor number.
 fn program_fd(child: &Child) -> RawFd {
     match child.profile {
         Profile::Wasmtime => child.program,
@@ -202,7 +203,8 @@ fn report(child: &Child, step: Step, result: io::Result<()>) {
     };
 }
 
-/// Executes the runner, passing host paths if it has no private root file system. Returns only on failure.
+/// Executes the runner. Without a private root file system, paths in its arguments are translated
+/// to host paths. Returns only on failure.
 fn execute(child: &Child, has_root: bool) -> io::Error {
     let mut arguments = [std::ptr::null(); MAX_ARGUMENTS + 1];
     for (slot, text) in arguments.iter_mut().take(MAX_ARGUMENTS).zip(child.arguments) {

@@ -15,8 +15,8 @@ use std::path::PathBuf;
 
 const MEMORY_BYTES: u64 = 64 << 20;
 const SIGSYS: i32 = 31;
-/// Timeout of one attempt, in nanoseconds. An attempt that spins until the memory monitor reacts needs many
-/// seconds on a busy machine.
+/// Timeout of one attempt, in nanoseconds. It is long because an attempt that exceeds the memory
+/// limit takes many seconds on a busy machine.
 const TIMEOUT: u64 = 100_000_000_000;
 
 /// Runs the attempts given as `[NAME | NUMBER]…` and prints one line of JSON for each. Returns 0 if all of them
@@ -26,7 +26,8 @@ const TIMEOUT: u64 = 100_000_000_000;
 /// - `--unsealed`: act as a runner that was compromised while loading and never seals itself.
 /// - `--no-seccomp`: omit both filters.
 /// - `--no-seal`: also keep the rights that the runner drops itself, which leaves namespaces and Landlock.
-/// - `--no-containment`: omit every layer. This is the control.
+/// - `--no-containment`: omit every layer. The attempts should then succeed, which shows that they
+///   work.
 pub fn escape_test(arguments: &[String]) -> i32 {
     let has = |flag: &str| arguments.iter().any(|argument| argument == flag);
     let (confinement, mode) = if has("--no-containment") {
@@ -156,7 +157,7 @@ impl Drop for Targets {
     }
 }
 
-/// The files in the root of a V8 attempt: one executable and one read-only.
+/// The files mounted in the sandbox for attempts under the V8 profile: one executable, one not.
 fn listed(profile: Profile) -> Result<Vec<ListedFile>, String> {
     if profile == Profile::Wasmtime {
         return Ok(Vec::new());

@@ -14,7 +14,7 @@ const BUFFER_BYTES: usize = 64 * 1024;
 const MAX_UNSENT: usize = 256 * 1024;
 const PR_SET_PDEATHSIG: i32 = 1;
 
-/// Serves one session and returns the warden's exit code.
+/// Runs the warden's protocol with the agent, from POLICY to EXIT, and returns the exit code.
 pub fn run() -> i32 {
     match serve() {
         Ok(()) => 0,
@@ -61,8 +61,9 @@ fn serve() -> io::Result<()> {
     Ok(())
 }
 
-/// Returns a pidfd that detects the agent's death even if another process keeps the pipe open. This lets the
-/// warden kill the task immediately. Without pidfd support, the kernel kills the warden instead.
+/// Returns a pidfd that detects the agent's death even if another process keeps the pipe open. This
+/// lets the warden kill the task immediately. Without pidfd support, it asks the kernel to kill the
+/// warden when the agent dies.
 fn watch_parent() -> io::Result<Option<OwnedFd>> {
     let parent = sys::parent_id();
     let watched = sys::pidfd(parent).ok();

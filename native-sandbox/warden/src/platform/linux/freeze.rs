@@ -62,7 +62,8 @@ pub fn signal(process: &Process, signal: i32) -> Result<(), String> {
     sys::send_signal(process.pid, signal).map_err(|error| format!("signal {signal}: {error}"))
 }
 
-/// Whether all threads are stopped or dead. Returns false if their state cannot be read for another reason.
+/// Whether all threads are stopped or dead. Returns false if a thread still exists but its state
+/// cannot be read.
 fn is_stopped(pid: i32) -> bool {
     threads_of(pid).is_ok_and(|threads| threads.iter().all(|thread| is_thread_stopped(thread)))
 }
@@ -89,9 +90,9 @@ fn is_gone(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::NotFound || error.raw_os_error() == Some(ESRCH)
 }
 
-/// Whether the process is stopped or will stop before its next instruction. On a busy machine it may wait long for
-/// a CPU, but Linux delivers the pending SIGSTOP first. The caller must also check that its CPU time has stopped
-/// growing.
+/// Whether the process is stopped or will stop before its next instruction. On a busy machine it
+/// may wait long for a CPU, but Linux then delivers the pending SIGSTOP before running it. The
+/// caller must also check that its CPU time has stopped growing.
 ///
 /// In a multithreaded process, one thread dequeues the signal and stops the others, so the signal must no longer
 /// be pending.

@@ -1,5 +1,6 @@
-//! Gives the user's programs priority over tasks by setting `cpu.idle` on the tasks' parent cgroup. The setting
-//! applies only among siblings, so it has no effect on a task's own cgroup if the parent has a normal weight.
+//! Gives the user's programs priority over tasks by setting `cpu.idle` on the tasks' parent cgroup.
+//! The setting ranks a cgroup only against its siblings, so setting it on a task's own cgroup would
+//! not be enough.
 
 use super::own_group;
 use std::fs;
@@ -7,8 +8,8 @@ use std::path::Path;
 
 const FILE: &str = "cpu.idle";
 
-/// Marks `parent`, the cgroup above the task's cgroup `own`, as idle. Returns the layer's detail text, or the
-/// reason for failure.
+/// Gives idle CPU priority to `parent`, which contains the task's cgroup `own`. Returns a
+/// description for the containment report, or the reason for failure.
 pub fn mark_idle(parent: &Path, own: &Path) -> Result<String, String> {
     if is_root_cgroup(parent) {
         // Under the root, the task's own cgroup is the sibling of all others.

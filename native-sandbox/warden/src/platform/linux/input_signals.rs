@@ -1,5 +1,5 @@
-//! Receives freeze and resume signals from the input monitor. That process must not wait for the agent, so it
-//! cannot use the agent's pipe.
+//! Receives freeze and resume signals from the input monitor (the freezer's watcher process). That
+//! process must not wait for the agent, so it cannot use the agent's pipe.
 //!
 //! Both signals are ignored by default, so they are harmless if a warden's pid was reused. To avoid waiting for
 //! the warden, the monitor also stops the task itself, but only the warden resumes it.

@@ -1,4 +1,5 @@
-//! A Landlock ruleset that denies everything except executing the runner and reading its listed files.
+//! A Landlock ruleset that denies everything except executing the runner and reading the files that
+//! the policy lists.
 
 use super::sys;
 use std::io;

@@ -36,8 +36,8 @@ pub use escape_test::escape_test;
 pub use event_loop::run;
 
 const RUNNER: &str = "askee-runner";
-/// The descriptor at which the runner expects its control page. The warden reserves it, so that no other file gets
-/// it.
+/// The descriptor at which the runner expects its control page. The warden reserves this number, so
+/// that no other file is opened under it.
 const CONTROL_FD: u64 = 3;
 
 /// Starts a runner under every available layer, inspects it and kills it.

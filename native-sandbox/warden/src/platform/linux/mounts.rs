@@ -1,5 +1,5 @@
-//! Builds the runner's read-only root file system, which contains only the listed files, if any. No other host
-//! file is reachable, and there is no /proc or /dev.
+//! Builds the runner's read-only root file system, which contains only the files that the policy
+//! lists. No other host file is reachable, and there is no /proc or /dev.
 
 use super::sys;
 use crate::policy::ListedFile;
@@ -32,7 +32,8 @@ const MAX_FILES: usize = 48;
 
 /// The contents of the new root, prepared before the fork.
 pub struct Root {
-    /// Mount options of the tmpfs, which is sized for the mount points only.
+    /// Mount options of the tmpfs, which is just large enough for the empty files that others are
+    /// mounted on.
     options: CString,
     /// Relative paths, with parents before their children.
     directories: Vec<CString>,
@@ -75,7 +76,8 @@ impl Root {
         })
     }
 
-    /// The host's path of the listed file that `argument` names, or else `argument` itself.
+    /// Translates the path of a file in the sandbox to its host path. Other arguments are
+    /// unchanged.
     pub fn on_host<'a>(&'a self, argument: &'a CStr) -> &'a CStr {
         let relative = argument.to_bytes().strip_prefix(b"/");
         let listed = self.files.iter().find(|(_, inside)| Some(inside.to_bytes()) == relative);
@@ -83,7 +85,7 @@ impl Root {
     }
 }
 
-/// A descriptor for each listed file. Exec closes them.
+/// Open descriptors of the files to mount in the sandbox. They are close-on-exec.
 pub struct OpenFiles {
     trees: [RawFd; MAX_FILES],
     count: usize,
@@ -173,7 +175,8 @@ pub fn enter_root(root: &Root, detached: &OpenFiles) -> io::Result<()> {
     sys::mount_at(c"none", c"/", c"none", RESTRICTIONS | MS_REMOUNT | MS_RDONLY, &root.options)
 }
 
-/// Switches to the new root. `pivot_root(".", ".")` stacks the old root on it until that is unmounted (pivot_root(2)).
+/// Switches to the new root. `pivot_root(".", ".")` mounts the old root on top of the new one, so
+/// the old root is then unmounted (pivot_root(2)).
 fn pivot() -> io::Result<()> {
     let here = c".".as_ptr();
     // SAFETY: two pointers to a constant C string.

@@ -15,7 +15,8 @@ const NEW_NAMESPACES: u64 = 0x1000_0000 // user
 const CLONE_PIDFD: u64 = 0x1000;
 const CLONE_INTO_CGROUP: u64 = 0x2_0000_0000;
 const SIGCHLD: u64 = 17;
-/// The id of the user `nobody`. The task has it inside its namespace, and also outside if the warden runs as root.
+/// The id of the user `nobody`. The task runs under this id inside its namespace, and also on the
+/// host if the warden runs as root.
 const NOBODY: u32 = 65_534;
 
 #[repr(C)]
@@ -65,7 +66,7 @@ pub fn fork(separate: bool, cgroup: Option<RawFd>) -> io::Result<Forked> {
     }
 }
 
-/// Maps one user and one group: to `nobody` if the warden is root, otherwise to the warden's own ids.
+/// Maps the child's user and group to host ids: `nobody` if the warden is root, else the warden's.
 pub fn map_identity(pid: i32) -> io::Result<()> {
     let outside = |own: u32| if sys::user_id() == 0 { NOBODY } else { own };
     fs::write(format!("/proc/{pid}/setgroups"), "deny")?;

@@ -9,7 +9,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 const LEAF: &str = "askee-agent";
-/// Maximum attempts to empty the cgroup, in which processes may fork while they are being moved.
+/// Maximum attempts to empty the cgroup. One may not suffice, because processes can fork meanwhile.
 const MAX_ATTEMPTS: u32 = 10;
 const SYSTEMD: &str = "/run/systemd/system";
 
@@ -26,7 +26,8 @@ pub fn current() -> Result<PathBuf, String> {
     Ok(Path::new(mount.ok_or("cgroup v2 is not mounted")?).join(relative))
 }
 
-/// Returns the parent for task cgroups: the current cgroup, or its parent if the warden is already in the leaf.
+/// Returns the parent for task cgroups: the current cgroup, or its parent if the warden was already
+/// moved into the agent's leaf cgroup.
 pub fn task_parent() -> Result<PathBuf, String> {
     let own = current()?;
     match own.parent() {
@@ -57,8 +58,9 @@ pub fn has_processes(group: &Path) -> bool {
     fs::read_to_string(group.join("cgroup.procs")).is_ok_and(|members| !members.is_empty())
 }
 
-/// Moves the agent and its descendants from `group` into the leaf. Fails without moving any if the cgroup is not
-/// delegated or contains unrelated processes.
+/// Moves the agent and its descendants into a child cgroup of `group`, so that `group` can enable
+/// controllers. Fails without moving any if the cgroup is not delegated or contains unrelated
+/// processes.
 pub fn vacate(group: &Path) -> Result<(), String> {
     let name = group.display();
     if Path::new(SYSTEMD).exists() && !is_delegated(group) {

@@ -22,8 +22,9 @@ pub fn set_idle_priority() -> io::Result<()> {
     sys::set_scheduler(0, SCHED_IDLE)
 }
 
-/// The file through which the warden sets the nice value of a child's session. It stays open, because it cannot be
-/// opened once the runner is not dumpable. The kernel accepts one change per 100 ms from an unprivileged user.
+/// The file through which the warden sets the nice value of a child's session. It is kept open,
+/// because sealing makes the runner's /proc files inaccessible. The kernel accepts one change per
+/// 100 ms from an unprivileged user.
 pub struct Autogroup(File);
 
 impl Autogroup {
@@ -63,7 +64,8 @@ fn threads_of(pid: i32) -> Vec<i32> {
     threads
 }
 
-/// Restores normal priority before a kill. A process of idle priority would wait for CPU time to exit.
+/// Restores normal priority before a kill. Exiting needs CPU time, which a process of idle priority
+/// may not get for long.
 pub fn restore_priority(pid: i32, autogroup: Option<&Autogroup>) {
     // Errors are ignored: the process may be gone or the change rate-limited, and then exiting only takes longer.
     for thread in threads_of(pid) {

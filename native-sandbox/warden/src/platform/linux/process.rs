@@ -68,7 +68,8 @@ pub struct Process {
     pub output: Option<OwnedFd>,
     pub layers: Vec<Layer>,
     pub autogroup: Option<Autogroup>,
-    /// The process that cleans up if the warden is killed. It must outlive all resources of this process.
+    /// The helper that cleans up if the warden is killed. Drop it only after this process's cgroup
+    /// and files are gone.
     pub reaper: Option<Reaper>,
     in_group: bool,
     pub end: Option<(ExitStatus, sys::RUsage)>,
@@ -81,7 +82,8 @@ struct Channels {
     gate: (OwnedFd, OwnedFd),
 }
 
-/// Starts the program. Each layer of the result is either verified or reported as missing.
+/// Starts the program. Each containment layer is either verified to be active or reported as
+/// missing.
 pub fn start(spec: &Spec) -> io::Result<Process> {
     if spec.confinement.has_limits() {
         rlimits::check_stack()?;
@@ -132,7 +134,8 @@ pub fn start(spec: &Spec) -> io::Result<Process> {
     Ok(child)
 }
 
-/// Forks into new namespaces, or without them if the system forbids that. The inner result holds the reason.
+/// Forks into new namespaces, or without them if the system forbids that. The inner `Result` says
+/// why namespaces could not be created.
 fn fork(confinement: Confinement, group: Option<i32>) -> io::Result<(Result<(), io::Error>, namespaces::Forked)> {
     #[cfg(feature = "escape")]
     if confinement == Confinement::None {
@@ -145,7 +148,7 @@ fn fork(confinement: Confinement, group: Option<i32>) -> io::Result<(Result<(), 
     }
 }
 
-/// Rewords ENOSPC, which the kernel returns when the limit on namespaces is reached.
+/// Replaces the misleading text of ENOSPC, which here means that no more namespaces are allowed.
 fn explain(reason: io::Error) -> io::Error {
     match reason.kind() {
         io::ErrorKind::StorageFull => io::Error::other("forbidden by a limit in /proc/sys/user"),
@@ -153,7 +156,8 @@ fn explain(reason: io::Error) -> io::Error {
     }
 }
 
-/// The parent's side of confinement: maps the child's ids, collects its step reports and lets it continue.
+/// The parent's side of confinement: maps the child's ids, collects the outcome of each confinement
+/// step, and lets the child continue.
 fn complete_handshake(
     child: &mut Process,
     spec: &Spec,
@@ -248,7 +252,7 @@ fn namespace_layers(pid: i32, failed: Option<&io::Error>) -> Vec<Layer> {
     NAMESPACES.into_iter().map(layer).collect()
 }
 
-/// Verifies the child's step reports against /proc/PID/status.
+/// Checks in /proc/PID/status that the restrictions that the child reported are really active.
 fn check_status(child: &mut Process) {
     let status = fs::read_to_string(format!("/proc/{}/status", child.pid)).unwrap_or_default();
     let field = |name: &str| {

@@ -10,7 +10,7 @@ use std::ffi::CStr;
 
 /// V8 maps a writable code range of this size at start-up. It counts towards RLIMIT_DATA even if it is untouched.
 const V8_CODE_RANGE: u64 = 512 * 1024 * 1024;
-/// Layers that wasmtime has and V8 lacks, with the reasons.
+/// Containment layers that apply to wasmtime's runner but not to V8's, each with the reason.
 const V8_LACKS: [(&str, &str); 4] = [
     ("no-new-code", "V8 makes code while a task runs"),
     ("compiling-apart", "V8 compiles in the task's own process"),
@@ -27,9 +27,10 @@ impl Profile {
         }
     }
 
-    /// The runner's environment. For V8, the dynamic loader finds all listed libraries in /lib. One malloc arena
-    /// and one libuv thread keep Node's memory small and stop the allocator from reading /proc. Node
-    /// does not start if OpenSSL's configuration exists and Landlock denies it.
+    /// The runner's environment variables. For V8 they point the dynamic loader to /lib. One malloc
+    /// arena and one libuv thread keep Node's memory small and stop the allocator from reading
+    /// /proc. OpenSSL's configuration file is overridden, because Node does not start if Landlock
+    /// denies reading it.
     pub fn environment(self) -> &'static [&'static CStr] {
         match self {
             Self::Wasmtime => &[],
@@ -42,7 +43,8 @@ impl Profile {
         }
     }
 
-    /// The name under which `step` is reported. V8's root contains files, so it is not reported as empty.
+    /// The layer name of `step` in the containment report. The root file system's layer has another
+    /// name for V8, whose root is not empty.
     pub fn layer_of(self, step: Step) -> &'static str {
         match (step, self) {
             (Step::EmptyRoot, Self::V8) => "listed-root",
@@ -50,9 +52,9 @@ impl Profile {
         }
     }
 
-    /// The layers that the runner applies when it seals itself, which the warden cannot observe. If the kernel
-    /// supports one and applying it fails, sealing fails and no task starts (`askee_filter::seal`). So kernel
-    /// support implies enforcement.
+    /// The layers that the runner applies when it seals itself, which the warden cannot observe.
+    /// Each is reported as enforced if the kernel supports it, because no task starts if applying a
+    /// supported layer fails (`askee_filter::seal`).
     pub fn sealed_layers(self) -> Vec<Layer> {
         let has = |option: i32| sys::prctl_set(option, 0, 0).is_ok();
         match self {

@@ -1,8 +1,8 @@
 //! Cleans up after a killed warden. The reaper is a process of normal priority that waits for the warden to exit,
 //! raises the task's priority so that it can exit, and removes its cgroup and temporary files. It reads no input.
 //!
-//! The parent-death signal kills the task in any case. Without the reaper, exiting is slow on a busy machine and
-//! an empty cgroup remains.
+//! The parent-death signal kills the task in any case. Without the reaper, the task exits slowly on
+//! a busy machine and an empty cgroup remains.
 
 use super::cgroup::{self, Cgroup};
 use super::namespaces::{self, Forked};
@@ -30,7 +30,8 @@ struct Leftovers {
     cache_directory: Option<PathBuf>,
 }
 
-/// A handle that kills the reaper on drop, when the warden has cleaned up by itself.
+/// A handle to the reaper. Dropping it kills the reaper, which a warden that ends normally does not
+/// need.
 pub struct Reaper {
     pid: i32,
     _pidfd: OwnedFd,

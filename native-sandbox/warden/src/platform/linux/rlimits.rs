@@ -18,12 +18,13 @@ const fn limit(resource: u32, row: &'static str, max: u64) -> Limit {
     Limit { resource, row, max }
 }
 
-/// Stack size of the main thread. The engine lets a task use at most half of it.
+/// Stack size of the main thread. A task may use at most half of the stack.
 pub const STACK_BYTES: u64 = 16 * 1024 * 1024;
 const OPEN_FILES: u64 = 16;
 /// Descriptor limit of V8's runner. Node needs about twenty, and can open no more once it is sealed.
 const OPEN_FILES_OF_V8: u64 = 64;
-/// The RLIMIT_NICE value for nice 19. With 0, the warden could not move a killed task out of SCHED_IDLE.
+/// The RLIMIT_NICE value that allows only nice 19. With a limit of 0, the warden could not move a
+/// killed task out of SCHED_IDLE.
 const NICEST: u64 = 1;
 
 const STACK: Limit = limit(3, "Max stack size", STACK_BYTES);
@@ -91,12 +92,12 @@ impl ResourceLimits {
 
 /// The warden's memory allowance for I/O buffers, including a task's pending output.
 const WARDEN_BYTES: u64 = 64 * 1024 * 1024;
-/// The allowance for a LOAD frame and the MODULE frame copied from it.
+/// The warden's memory allowance for two copies of a module: in the LOAD and the MODULE frame.
 const MODULES_BYTES: u64 = 2 * 513 * 1024 * 1024;
 
-/// Limits the warden's own memory, in which it buffers its children's output. Each buffer is also bounded; if such
-/// a bound fails, the warden and its task die before the machine runs out of memory. Only the soft limit is set,
-/// because the children set their own.
+/// Limits the warden's own memory, in which it buffers its children's output. This is a backstop
+/// for bugs in the buffers' own size limits: the warden and its task die before the machine runs
+/// out of memory. Only the soft limit is set, because the children set their own.
 pub fn limit_warden_memory(compile_memory_bytes: u64) -> io::Result<()> {
     let Limit { resource, max, .. } =
         data(WARDEN_BYTES + MODULES_BYTES + compile_memory_bytes.min(cache::MAX_BYTES as u64));

@@ -23,8 +23,9 @@ pub fn install(filter: &[Instruction]) -> io::Result<()> {
     sys::check(result).map(drop)
 }
 
-/// The minimum number of filters on any thread of `pid`, excluding those inherited from the warden, as in a
-/// container. `None` before Linux 5.9, which does not expose the count.
+/// The lowest number of seccomp filters on any thread of `pid`. Filters that the warden itself runs
+/// under, such as a container runtime's, are not counted. `None` before Linux 5.9, which does not
+/// expose the count.
 pub fn own_filters_of(pid: i32) -> Option<u32> {
     let inherited = filters_in(Path::new("/proc/self/status"))?;
     // A thread that cannot be inspected counts as unfiltered.
@@ -62,8 +63,8 @@ mod tests {
         command
     }
 
-    /// Forks a process whose two threads install `leader` and `other` filters, and returns the count that the
-    /// warden sees.
+    /// Forks a process whose main thread installs `leader` filters and whose second thread installs
+    /// `other` filters. Returns the filter count that the warden reads for it.
     fn filters_of_threads(leader: u32, other: u32) -> Option<u32> {
         let (mut ready, notify) = std::io::pipe().unwrap();
         let namespaces::Forked::Parent { pid, .. } = namespaces::fork(false, None).unwrap() else {

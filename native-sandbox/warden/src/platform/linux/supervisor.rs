@@ -21,7 +21,8 @@ const MILLISECOND: u64 = 1_000_000;
 const MEMORY_CHECK_INTERVAL: u64 = 50 * MILLISECOND;
 const TICK_INTERVAL: u64 = 100 * MILLISECOND;
 const FULL_CORE_PERCENT: u32 = 100;
-/// The page shared with the runner: its running time in tenths of a second, and the suspend flag.
+/// The memory page shared with the runner. It holds the task's running time in tenths of a second,
+/// and the suspend flag.
 struct ControlPage {
     fd: OwnedFd,
     ticks: &'static AtomicU32,
@@ -41,7 +42,7 @@ pub struct Supervisor {
     program: Option<File>,
     control: ControlPage,
     group: Option<Cgroup>,
-    /// The CPU limit in percent of one core, if the duty cycle must enforce it.
+    /// The CPU limit in percent of one core, if the warden must enforce it by pausing the task.
     duty_percent: Option<u32>,
     duty: Option<DutyCycle>,
     memory_bytes: u64,
@@ -49,10 +50,10 @@ pub struct Supervisor {
     next_phase: u64,
     next_watch: u64,
     next_tick: u64,
-    /// The task stays frozen while the agent or the input monitor requests it.
+    /// The task stays frozen while the agent or the freezer's watcher process requests it.
     requests: FreezeRequests,
     is_frozen: bool,
-    /// Whether the duty cycle has paused the task.
+    /// Whether the task is currently paused to keep it within its CPU limit.
     is_paused: bool,
     /// False until a module arrives. Many wardens may be waiting for work, so they run no timers until then.
     has_work: bool,
@@ -186,8 +187,8 @@ impl Supervisor {
         }
     }
 
-    /// Enforces each process's memory limit. If the compiler exceeds its limit, only it is killed, and the session
-    /// reports a fault.
+    /// Enforces each process's memory limit. If the compiler exceeds its limit, only the compiler
+    /// is killed, and a fault is reported.
     fn watch_memory(&mut self) {
         let resident = |child: &Option<Process>| match child {
             Some(child) if child.end.is_none() => used_bytes(child.pid),
@@ -204,7 +205,8 @@ impl Supervisor {
         }
     }
 
-    /// Starts the duty cycle. Runner start-up takes only a few milliseconds and is not throttled.
+    /// Starts enforcing the CPU limit by pausing the task periodically. Runner start-up takes only
+    /// a few milliseconds and is not throttled.
     fn start_duty_cycle(&mut self) {
         if let (Some(percent), None) = (self.duty_percent, &self.duty) {
             self.duty = Some(DutyCycle::new(percent, now(), self.cpu_ns()));
@@ -230,13 +232,14 @@ impl Supervisor {
         }
     }
 
-    /// Sets whether the input monitor requests a freeze.
+    /// Sets whether the freezer's watcher process requests a freeze because of user input.
     pub fn set_input_freeze(&mut self, input_monitor: bool) -> Result<(), String> {
         self.apply_requests(FreezeRequests { input_monitor, ..self.requests }).map(drop)
     }
 
-    /// Undoes a SIGSTOP that the input monitor sent directly. Its freeze and resume signals may arrive together,
-    /// in which case the warden never froze the task but the task is stopped.
+    /// Undoes a SIGSTOP that the freezer's watcher process sent directly to the task. If the
+    /// watcher's freeze and resume requests reach the warden together, they cancel out, and nothing
+    /// else would resume the task.
     pub fn resume_after_external_stop(&self) {
         if self.is_frozen || self.is_paused || self.is_killed {
             return;
@@ -270,7 +273,8 @@ impl Supervisor {
         self.exited_cpu_ns + self.runner.iter().chain(&self.compiler).map(Process::cpu_ns).sum::<u64>()
     }
 
-    /// Classifies the runner's exit. A cause that the session recorded takes precedence.
+    /// Derives from its exit status why the runner ended. If the protocol state machine has already
+    /// recorded a cause, that one is reported instead.
     pub fn cause_of(&self, end: ExitStatus) -> Cause {
         const SIGSYS: i32 = 31;
         if self.over_memory || self.group.as_ref().is_some_and(Cgroup::ran_out_of_memory) {

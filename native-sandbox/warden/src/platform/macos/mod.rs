@@ -12,7 +12,7 @@ use crate::session::Containment;
 use std::io::{stdin, stdout};
 use supervisor::Supervisor;
 
-/// Serves one session and returns the warden's exit code.
+/// Runs the warden's protocol with the agent, from POLICY to EXIT, and returns the exit code.
 pub fn run() -> i32 {
     let parent = sys::parent_id();
     let death = Box::new(move || sys::wait_for_exit(parent));

@@ -12,7 +12,7 @@ use std::path::Path;
 use std::ptr::{null, null_mut};
 use std::time::{Duration, Instant};
 
-/// The runner's descriptors after the standard three.
+/// The descriptor numbers that the runner inherits in addition to stdin, stdout and stderr.
 const CONTROL_FD: RawFd = 3;
 const LIFELINE_FD: RawFd = 4;
 const STATUS_FD: RawFd = 5;
@@ -26,7 +26,7 @@ const POLL_INTERVAL: Duration = Duration::from_micros(50);
 /// How long to wait for a process to stop. One in an uninterruptible call stops only when that call returns.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Operations that "(deny default)" must deny. The warden checks each with the kernel.
+/// Operations that the runner's sandbox profile must deny. The warden checks each with the kernel.
 const DENIED: [&CStr; 6] =
     [c"file-read-data", c"file-write-data", c"network-outbound", c"process-fork", c"process-exec", c"mach-lookup"];
 
@@ -82,7 +82,7 @@ pub fn start(spec: &Spec) -> io::Result<(Process, StartedProcess)> {
     Ok((child, started))
 }
 
-/// Owns the two opaque objects of posix_spawn and destroys them on drop.
+/// Owns the attributes and the file actions for posix_spawn, and destroys them on drop.
 struct Spawn {
     attributes: *mut c_void,
     actions: *mut c_void,

@@ -82,7 +82,8 @@ impl Supervisor {
         self.exited_cpu_ns + self.processes().map(|child| child.measure().0).sum::<u64>()
     }
 
-    /// Starts the duty cycle. Runner start-up takes only a few milliseconds and is not throttled.
+    /// Starts enforcing the CPU limit by pausing the task periodically. Runner start-up takes only
+    /// a few milliseconds and is not throttled.
     fn start_duty_cycle(&mut self) {
         if let (Some(percent), None) = (self.duty_percent, &self.duty) {
             self.duty = Some(DutyCycle::new(percent, self.now(), self.cpu_ns()));

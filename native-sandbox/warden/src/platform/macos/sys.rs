@@ -108,7 +108,8 @@ fn own(fd: RawFd) -> io::Result<OwnedFd> {
     Ok(unsafe { OwnedFd::from_raw_fd(fd) })
 }
 
-/// Creates a pipe and returns its read and write ends, numbered above the child's fixed descriptors.
+/// Creates a pipe and returns its read and write ends, with numbers above those reserved for the
+/// child's descriptors.
 pub fn make_pipe() -> io::Result<(OwnedFd, OwnedFd)> {
     let mut fds = [0; 2];
     // SAFETY: `fds` has room for two descriptors.
@@ -123,7 +124,8 @@ fn above_fixed_fds(fd: OwnedFd) -> io::Result<OwnedFd> {
     own(unsafe { fcntl(fd.as_raw_fd(), F_DUPFD_CLOEXEC, FIRST) })
 }
 
-/// The page shared with the runner: its running time in tenths of a second, and the suspend flag.
+/// The memory page shared with the runner. It holds the task's running time in tenths of a second,
+/// and the suspend flag.
 pub struct ControlPage {
     /// A read-only descriptor of the page.
     pub for_runner: OwnedFd,

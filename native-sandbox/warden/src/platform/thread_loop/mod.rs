@@ -48,12 +48,13 @@ pub struct StartedProcess {
 pub trait ProcessHost: Containment {
     /// Returns the processes started since the last call.
     fn take_started(&mut self) -> Vec<StartedProcess>;
-    /// The process's exit status. `None` if it is running, was stopped by the session, or never started.
+    /// The process's exit status. `None` if it is running, was killed on purpose, or never started.
     fn exit_status_of(&mut self, role: Role) -> Option<ExitStatus>;
     /// Time until the next call of [`Self::on_timer`] is due.
     fn timeout(&self) -> Option<Duration>;
     fn on_timer(&mut self);
-    /// Classifies the runner's exit. A cause that the session recorded takes precedence.
+    /// Derives from its exit status why the runner ended. If the protocol state machine has already
+    /// recorded a cause, that one is reported instead.
     fn cause_of(&self, end: ExitStatus) -> Cause;
     /// Whether a compiler is active. Late output of a stopped compiler is discarded.
     fn is_compiling(&self) -> bool;
@@ -139,7 +140,8 @@ pub fn serve(processes: &mut impl ProcessHost, agent: Agent) -> io::Result<()> {
 }
 
 impl Loop {
-    /// Lets the reader threads read another chunk and hands pending data to the writers, subject to backpressure.
+    /// Hands pending data to the writer threads, and lets the reader threads read another chunk
+    /// unless too much data is waiting to be sent.
     fn offer(&mut self) {
         let has_capacity = self.session.to_agent.len() < MAX_UNSENT;
         self.agent_writer.offer(Some(self.session.to_agent.front()));

@@ -11,7 +11,7 @@ pub type Output = Box<dyn Read + Send>;
 /// A thread that reads one chunk from a pipe each time the event loop permits it.
 pub struct Reader {
     permits: Sender<()>,
-    /// Whether the reader is waiting for a permit.
+    /// Whether the thread is waiting for the event loop's permission to read the next chunk.
     pub needs_permit: bool,
 }
 

@@ -8,16 +8,16 @@ use std::ptr::{null, null_mut};
 /// The error for a profile that already exists: `HRESULT_FROM_WIN32(ERROR_ALREADY_EXISTS)`.
 const ALREADY_EXISTS: i32 = 0x8007_00b7_u32 as i32;
 
-/// An AppContainer profile, registered for this user until it is dropped. A profile left by a killed warden is
-/// reused by the next one with the same name.
+/// An AppContainer profile, registered for this user until it is dropped. If a killed warden leaves
+/// its profile behind, a later warden that picks the same profile name reuses it.
 pub struct AppContainer {
     name: Vec<u16>,
     pub sid: ffi::Sid,
 }
 
 impl AppContainer {
-    /// Creates a profile whose name includes the warden's pid, so that runners and compilers are isolated from
-    /// each other.
+    /// Creates an AppContainer named after `purpose` and the warden's pid, so that no two runners
+    /// or compilers share one.
     pub fn create(purpose: &str) -> io::Result<Self> {
         let name = wide(&format!("Askee.{purpose}.{}", std::process::id())).ok_or(io::ErrorKind::InvalidInput)?;
         let mut sid = null_mut();

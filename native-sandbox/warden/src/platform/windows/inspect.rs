@@ -91,7 +91,7 @@ fn information(token: &OwnedHandle, class: u32) -> io::Result<Vec<u64>> {
     Ok(words)
 }
 
-/// Reads the first DWORD of a class: its value, or the count of a `TOKEN_GROUPS`.
+/// Reads the first 32 bits of a token information class: its value, or a list's number of entries.
 fn first_number(token: &OwnedHandle, class: u32) -> io::Result<u32> {
     Ok(information(token, class)?[0] as u32)
 }

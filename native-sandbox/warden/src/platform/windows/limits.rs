@@ -13,7 +13,7 @@ pub mod flag {
     pub const KILL_ON_JOB_CLOSE: u32 = 0x2000;
 }
 
-/// The `CpuRate` value for all CPUs together. Rates are in hundredths of a percent.
+/// The `CpuRate` value that means 100 % of all CPUs together. Rates are in hundredths of a percent.
 const WHOLE_MACHINE: u32 = 10_000;
 const HUNDREDTHS_PER_PERCENT: u32 = 100;
 /// `LARGE_INTEGER` times are in units of 100 ns.

@@ -39,7 +39,7 @@ mod entry {
     use crate::session::Containment;
     use std::io::{stdin, stdout};
 
-    /// Serves one session and returns the warden's exit code.
+    /// Runs the warden's protocol with the agent, from POLICY to EXIT, and returns the exit code.
     pub fn run() -> i32 {
         // The agent's death closes its end of the pipe.
         let agent = Agent { input: Box::new(stdin()), output: Box::new(stdout()), death: None };

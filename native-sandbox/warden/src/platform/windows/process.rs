@@ -40,7 +40,8 @@ pub struct Process {
     _container: AppContainer,
 }
 
-/// Starts the program. Each layer of the result is either verified or reported as missing.
+/// Starts the program. Each containment layer is either verified to be active or reported as
+/// missing.
 pub fn start(spec: &Spec) -> io::Result<(Process, StartedProcess)> {
     let purpose = if spec.role == Role::Runner { "Runner" } else { "Compiler" };
     let container = AppContainer::create(purpose)?;

@@ -106,7 +106,7 @@ impl Containment for Supervisor {
         self.page.suspend.store(1, Ordering::Relaxed);
     }
 
-    /// Nothing to do: the job limits the process from its first instruction.
+    /// Nothing to do: the Job Object limits the process from its first instruction.
     fn on_load(&mut self) {}
 
     fn on_task_start(&mut self) {

@@ -57,7 +57,8 @@ pub fn duplicate(handle: RawHandle, access: Option<u32>) -> io::Result<OwnedHand
     own(copy)
 }
 
-/// The page shared with the runner: its running time in tenths of a second, and the suspend flag.
+/// The memory page shared with the runner. It holds the task's running time in tenths of a second,
+/// and the suspend flag.
 pub struct ControlPage {
     /// A read-only handle of the page.
     pub for_runner: OwnedHandle,
